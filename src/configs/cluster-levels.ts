@@ -12,7 +12,7 @@ import {
 } from '../protocol/schema/enums.ts';
 import { compareTimes } from '../request/instants.ts';
 import type { Server } from '../request/server.ts';
-import { type Cause, type ConfigResource, LOOK_BACK, type ResourceDescription } from './facts.ts';
+import { type Cause, type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from './facts.ts';
 import { type IsBeforeMoment, justAfter, type Level, NO_VALUE, valueIn } from './level.ts';
 import { LevelHistory, type LevelReport } from './level-history.ts';
 import { BROKER_SOURCES, hasUnits, rankOf } from './levels.ts';
@@ -20,7 +20,7 @@ import { changingKeys, type ReplayedKey, replay } from './replay.ts';
 import type { ConfigServers } from './servers.ts';
 import { CONTROLLER, levelId, ShownLevels } from './shown-levels.ts';
 import { fallbackKeys, type Synonym } from './synonyms.ts';
-import { type ConfigValue, isOfFile, isOneBroker, ownSource, UNSET } from './values.ts';
+import { type ConfigValue, isOneBroker, isStaticOrDefault, ownSource, UNSET } from './values.ts';
 import { isAccepted, replacesAll } from './writes.ts';
 
 /** The levels of one key, by {@link levelId}. Each is derived when it is first needed. */
@@ -56,7 +56,7 @@ export class ClusterLevels {
     for (const { name, descriptions } of this.#brokers.values())
       for (const { server } of name === '' ? [] : descriptions) this.#namesByServer.set(server, name);
     this.#shown = new ShownLevels(resources, (resource, description) => this.brokerOf(resource, description));
-    this.#brokerNames = [...new Set([...this.#shown.brokers, ...this.#brokers.keys()])].filter(Boolean).slice(0, LOOK_BACK);
+    this.#brokerNames = [...new Set([...this.#shown.brokers, ...this.#brokers.keys()])].filter(Boolean).slice(0, MAX_SEARCHED_ITEMS);
   }
 
   /** The keys that some response shows as set for one broker or for all. */
@@ -173,7 +173,7 @@ export class ClusterLevels {
     const brokerKey = this.#shown.brokerKeyOf(resource, key);
     return this.#brokerNames.flatMap((broker) => {
       const last = this.#levelsOf(brokerKey).reports.get(levelId(STATIC_BROKER_CONFIG, broker))?.at(-1);
-      const found = last && valueIn(this.parents(resource, key, broker).filter(isOfFile), justAfter(last.at));
+      const found = last && valueIn(this.parents(resource, key, broker).filter(isStaticOrDefault), justAfter(last.at));
       return found ? [[broker, { at: last.at, state: { ...found, isSet: false } }]] : [];
     });
   }

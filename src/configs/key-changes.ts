@@ -7,13 +7,13 @@ import { BROKER, BROKER_LOGGER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CO
 import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../request/timings.ts';
 import type { ClusterLevels } from './cluster-levels.ts';
-import { type ConfigChange, type ConfigResource, isOnlyDescribed, LOOK_BACK } from './facts.ts';
+import { type ConfigChange, type ConfigResource, isOnlyDescribed, MAX_SEARCHED_ITEMS } from './facts.ts';
 import { type IsBeforeMoment, justAfter, justBefore, type Level, type LevelChange, type LevelEvent, valueIn } from './level.ts';
 import type { LevelReport } from './level-history.ts';
 import type { ReplayedKey } from './replay.ts';
 import { CONTROLLER } from './shown-levels.ts';
 import { differ, isSameInEffect, stepsBetween, type ValueStep } from './steps.ts';
-import { type ConfigValue, completed, isClusterDefault, isOfFile } from './values.ts';
+import { type ConfigValue, completed, isClusterDefault, isStaticOrDefault } from './values.ts';
 import { countUntil, isAccepted, isCreation } from './writes.ts';
 
 /** A change that one broker showed, and the change of a level that caused it. */
@@ -85,14 +85,14 @@ export class KeyChanges {
       const now = valueIn(chain, justAfter(report.at));
       return now !== null && !differ({ ...now, isSet: null }, report.state);
     };
-    if (own === undefined && !(steps.every(({ cause }) => cause?.change.by) && hasFollowed())) return;
+    if (own === undefined && !(steps.every(({ cause }) => cause?.change.madeBy) && hasFollowed())) return;
     for (const step of steps) this.#add(step, earlier, report);
   }
 
   #wasCreated(first: PacketPosition, last: PacketPosition): boolean {
     const { writes } = this.#resource;
     const [start = 0, end = 0] = [first, last].map((at) => countUntil(writes, at, (write) => write.sentAt));
-    return writes.slice(Math.max(start, end - LOOK_BACK), end).some((write) => isCreation(write) && isAccepted(write));
+    return writes.slice(Math.max(start, end - MAX_SEARCHED_ITEMS), end).some((write) => isCreation(write) && isAccepted(write));
   }
 
   /** Adds a step, unless the resource's own level lists it or it was shown before. */
@@ -102,7 +102,7 @@ export class KeyChanges {
 
     const broker = this.#brokerOf(earlier);
     const inherited = { cause, change: this.#changeOf(step, earlier, later), broker };
-    const duplicate = this.#inherited.slice(-LOOK_BACK).findLast((other) => isSameChange(other, inherited));
+    const duplicate = this.#inherited.slice(-MAX_SEARCHED_ITEMS).findLast((other) => isSameChange(other, inherited));
     if (duplicate === undefined) this.#inherited.push(inherited);
     // A change that two brokers show is not limited to one of them.
     else if (duplicate.broker !== broker) duplicate.change.broker = null;
@@ -110,7 +110,7 @@ export class KeyChanges {
 
   /** A step between two reports, as a change without a request of its own. */
   #changeOf({ from, to, cause, notBefore, notAfter }: ValueStep, earlier: LevelReport, later: LevelReport): ConfigChange {
-    const { by = null, edit = null, evidence = [] } = cause?.change ?? {};
+    const { madeBy = null, edit = null, evidence = [] } = cause?.change ?? {};
     const isInLaterReport = notAfter === later.at;
 
     return {
@@ -121,17 +121,17 @@ export class KeyChanges {
       isSecret: false,
       op: null,
       effect: 'changed',
-      by: null,
+      madeBy: null,
       edit: null,
-      inherited: by && edit ? [{ write: by, edit }] : [],
-      at: by?.sentAt ?? notAfter,
+      writesToDefault: madeBy && edit ? [{ write: madeBy, edit }] : [],
+      at: madeBy?.sentAt ?? notAfter,
       server: later.server,
       notBefore,
       notAfter,
       evidence: isInLaterReport ? ['described'] : evidence,
       broker: this.#mayBeLimitedToBroker(cause, earlier) ? this.#levels.nameOf(earlier.server) : null,
       contradictedAt: null,
-      shownAt: isInLaterReport ? notAfter : null,
+      firstShownAt: isInLaterReport ? notAfter : null,
       isUndo: false,
       previous: null,
       next: null,
@@ -143,7 +143,7 @@ export class KeyChanges {
     const { type } = this.#resource;
     if (type === BROKER || type === BROKER_LOGGER || this.#brokerOf(report) === CONTROLLER) return false;
 
-    const request = cause?.change.by;
+    const request = cause?.change.madeBy;
     const isForAllBrokers = request ? isClusterDefault(request.resource) : cause?.level.source === DYNAMIC_DEFAULT_BROKER_CONFIG;
     return !isForAllBrokers;
   }
@@ -155,7 +155,7 @@ export class KeyChanges {
     const since = cause?.notAfter ?? notAfter;
     const disagrees = ([other, { at, state }]: [string, Pick<LevelReport, 'at' | 'state'>]) =>
       other !== broker && other !== CONTROLLER && elapsed(since, at) >= PROPAGATION_MILLIS && !isSameInEffect(state, to);
-    return ![...this.#lastReports, ...(isOfFile(to) ? this.#levels.lastOfFiles(this.#resource, this.#key) : [])].some(disagrees);
+    return ![...this.#lastReports, ...(isStaticOrDefault(to) ? this.#levels.lastOfFiles(this.#resource, this.#key) : [])].some(disagrees);
   }
 
   #withSource(state: ConfigValue, report: LevelReport): ConfigValue {
@@ -179,7 +179,7 @@ export class KeyChanges {
   }
 
   #inheritedAt(isPast: IsBeforeMoment, prefersNew: boolean): ConfigValue | null {
-    const brokers = [...this.#lastReports.keys()].slice(0, LOOK_BACK).filter((broker) => broker !== CONTROLLER);
+    const brokers = [...this.#lastReports.keys()].slice(0, MAX_SEARCHED_ITEMS).filter((broker) => broker !== CONTROLLER);
     const inherited = this.#levels.inherited(this.#resource, this.#key, isPast, brokers, prefersNew);
     return inherited.source === null ? null : inherited;
   }
@@ -187,7 +187,7 @@ export class KeyChanges {
 
 function isSameChange(one: InheritedChange, other: InheritedChange): boolean {
   if (differ(one.change.to, other.change.to)) return false;
-  if (one.cause?.by || other.cause?.by) return one.cause === other.cause;
+  if (one.cause?.madeBy || other.cause?.madeBy) return one.cause === other.cause;
 
   // A new value in the file of each broker in turn counts as one change.
   return one.broker !== other.broker && !differ(one.change.from, other.change.from);

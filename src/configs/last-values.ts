@@ -14,7 +14,7 @@ import {
   type ConfigResource,
   type ConfigWrite,
   isOnlyDescribed,
-  LOOK_BACK,
+  MAX_SEARCHED_ITEMS,
   mayHaveEffect,
   type ResourceDescription,
 } from './facts.ts';
@@ -100,7 +100,9 @@ function addOwnChanges(
   changes: readonly ConfigChange[],
   isPast: IsBeforeMoment,
 ): void {
-  const ownChanges = changes.filter(({ at, effect, inherited }) => isPast(at) && effect !== 'not-applied' && inherited.length === 0);
+  const ownChanges = changes.filter(
+    ({ at, effect, writesToDefault }) => isPast(at) && effect !== 'not-applied' && writesToDefault.length === 0,
+  );
 
   for (const [key, keyChanges] of groupBy(ownChanges, (change) => change.key)) {
     const described = values.get(key);
@@ -112,7 +114,7 @@ function addOwnChanges(
       values.set(key, describedAfterChange(described, change, isPast));
     } else if (!isUnlistedSince(resource, change, isPast)) {
       values.set(key, resultOf(change, isPast));
-    } else if (change.shownAt === null) {
+    } else if (change.firstShownAt === null) {
       // If no broker has ever listed the value, they may only be hiding it.
       values.set(key, { ...resultOf(change, isPast), isOutdated: true });
     }
@@ -157,7 +159,7 @@ function withDoubtsMarked(
 ): LastConfig[] {
   const unconfirmedWrites = resource.writes
     .filter((write) => mayBeApplied(write) && !isAccepted(write) && isPast(write.sentAt))
-    .slice(-LOOK_BACK);
+    .slice(-MAX_SEARCHED_ITEMS);
 
   return configs.map((config) => {
     const raisesDoubt = (write: ConfigWrite) => mayReplace(write, config) && !isSettledByOthers(write, config.key, levels, isPast);
@@ -196,9 +198,9 @@ function isReadDespite({ conflictingRead, notAfter }: ConfigChange, known: LastC
 
 /** What the responses say of a value that is derived from a change. */
 function readBackOf(change: ConfigChange | undefined, isPast: IsBeforeMoment): Pick<LastConfig, 'isDescribed' | 'conflictsWith'> {
-  const { shownAt = null, conflictingRead } = change ?? {};
+  const { firstShownAt = null, conflictingRead } = change ?? {};
   if (conflictingRead && isPast(conflictingRead.at)) return { isDescribed: false, conflictsWith: 'response' };
-  return { isDescribed: shownAt !== null && isPast(shownAt) };
+  return { isDescribed: firstShownAt !== null && isPast(firstShownAt) };
 }
 
 /** Whether a change came after a description, or so shortly before it that the broker had not applied it yet. */
@@ -213,7 +215,7 @@ function replaces(change: ConfigChange, described: LastConfig): boolean {
 function isUnlistedSince({ descriptions }: ConfigResource, { key, to, at }: ConfigChange, isPast: IsBeforeMoment): boolean {
   const lacks = ({ configs, isComplete, absentKeys, last }: ResourceDescription) =>
     isPast(last) && elapsed(at, last) >= PROPAGATION_MILLIS && (isComplete ? !configs.get(key) : absentKeys.includes(key));
-  return to.isSet === true && descriptions.slice(-LOOK_BACK).some(lacks);
+  return to.isSet === true && descriptions.slice(-MAX_SEARCHED_ITEMS).some(lacks);
 }
 
 /** Whether a request whose outcome is unknown may have replaced a value. */
@@ -261,7 +263,7 @@ function addInferredChanges(
       isSecret,
       at: change.notAfter,
       broker: null,
-      isDescribed: change.shownAt !== null,
+      isDescribed: change.firstShownAt !== null,
       isOutdated: false,
     });
   }
@@ -282,7 +284,7 @@ function addNewDefaults({ name }: ConfigResource, values: Map<string, LastConfig
     const { isSet, value, source } = level.at(isPast);
     if (change === undefined || !isSet) continue;
     const at = effectiveFrom(change);
-    const isDescribed = change.shownAt !== null;
+    const isDescribed = change.firstShownAt !== null;
     values.set(key, { key, value, source, isSet: false, isSecret: false, at, broker: null, isDescribed, isOutdated: false });
   }
 }
@@ -311,7 +313,7 @@ function withParentChanges(resource: ConfigResource, config: LastConfig, levels:
   const changedAt = lastEvent ? effectiveFrom(lastEvent.change) : at;
   const hasChangedSince = isAfter(changedAt, at);
   // On servers other than Apache Kafka, each topic may have a default of its own. So one that another resource showed is not taken over.
-  const isInferredDefault = lastEvent?.change.by === null && lastEvent.level.source >= STATIC_BROKER_CONFIG;
+  const isInferredDefault = lastEvent?.change.madeBy === null && lastEvent.level.source >= STATIC_BROKER_CONFIG;
   if (inheritedValue === undefined || isInferredDefault) return { ...config, isOutdated: hasChangedSince || isInDoubt };
 
   if (lastEvent && isReadDespite(lastEvent.change, config)) return { ...config, conflictsWith: 'change', isOutdated: true };

@@ -2,7 +2,7 @@ import { countWhile, lastWhere } from '../base/collections.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { DEFAULT_CONFIG } from '../protocol/schema/enums.ts';
 import { compareTimes, isAfter } from '../request/instants.ts';
-import { type ConfigChange, type ConfigRead, LOOK_BACK, mayHaveEffect } from './facts.ts';
+import { type ConfigChange, type ConfigRead, MAX_SEARCHED_ITEMS, mayHaveEffect } from './facts.ts';
 import { type ConfigValue, UNKNOWN, UNSET } from './values.ts';
 
 /** A moment, as the test of whether a packet lies before it. */
@@ -38,9 +38,9 @@ export interface Doubt {
 }
 
 /** The time from which a level is known to have the result of a change. A response on another clock may show it before its request. */
-export function effectiveFrom({ by, at, notAfter, shownAt }: ConfigChange): PacketPosition {
-  const time = by === null ? notAfter : at;
-  return shownAt !== null && isAfter(time, shownAt) ? shownAt : time;
+export function effectiveFrom({ madeBy, at, notAfter, firstShownAt }: ConfigChange): PacketPosition {
+  const time = madeBy === null ? notAfter : at;
+  return firstShownAt !== null && isAfter(time, firstShownAt) ? firstShownAt : time;
 }
 
 /**
@@ -74,7 +74,7 @@ export class Level {
     const count = this.#countUntil(isPast);
     const last = this.changes[count - 1];
     const next = this.changes[count];
-    const isChanging = next?.by === null && isPast(next.oldStateAt ?? next.notBefore);
+    const isChanging = next?.madeBy === null && isPast(next.oldStateAt ?? next.notBefore);
     if (isChanging ? !prefersNew : this.isInDoubt(isPast)) return UNKNOWN;
     const state = isChanging ? next.to : (last?.contradiction ?? last?.to ?? this.#initial);
     return state.isSet === false ? UNSET : state;
@@ -85,10 +85,10 @@ export class Level {
     return doubt !== undefined && (doubt.last === null || !isPast(doubt.last));
   }
 
-  /** The changes between two moments that may have had an effect. Only the last {@link LOOK_BACK} changes are looked at. */
+  /** The changes between two moments that may have had an effect. Only the last {@link MAX_SEARCHED_ITEMS} changes are looked at. */
   between(start: IsBeforeMoment, end: IsBeforeMoment): LevelChange[] {
     const count = this.#countUntil(end);
-    return this.changes.slice(Math.max(this.#countUntil(start), count - LOOK_BACK), count).filter(mayHaveEffect);
+    return this.changes.slice(Math.max(this.#countUntil(start), count - MAX_SEARCHED_ITEMS), count).filter(mayHaveEffect);
   }
 
   #countUntil(isPast: IsBeforeMoment): number {

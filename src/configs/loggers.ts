@@ -3,7 +3,7 @@ import { pluralize } from '../base/text/quantities.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { parentLoggers } from '../protocol/schema/config-verdicts.ts';
 import { BROKER_LOGGER } from '../protocol/schema/enums.ts';
-import { type ConfigResource, LOOK_BACK } from './facts.ts';
+import { type ConfigResource, MAX_SEARCHED_ITEMS } from './facts.ts';
 import type { IsBeforeMoment } from './level.ts';
 import type { ConfigEdit } from './values.ts';
 import { countUntil, mayBeApplied } from './writes.ts';
@@ -26,7 +26,7 @@ export function mayFollowAncestor({ type, writes }: ConfigResource, { key, value
   if (start >= end) return false;
   const ancestors = new Set(parentLoggers(key));
   const mayChange = (edit: ConfigEdit) => ancestors.has(edit.key) && (edit.op === 'DELETE' || edit.value !== value);
-  return writes.slice(Math.max(start, end - LOOK_BACK), end).some((write) => mayBeApplied(write) && write.edits.some(mayChange));
+  return writes.slice(Math.max(start, end - MAX_SEARCHED_ITEMS), end).some((write) => mayBeApplied(write) && write.edits.some(mayChange));
 }
 
 /** `30 loggers in kafka.server`, for loggers that changed together. */

@@ -6,7 +6,7 @@ import { MAX_LAG_MILLIS } from './facts.ts';
 import { effectiveFrom, eventsBetween, type IsBeforeMoment, justAfter, justBefore, type Level, type LevelEvent, valueIn } from './level.ts';
 import type { LevelReport } from './level-history.ts';
 import { rankOf } from './levels.ts';
-import { type ConfigValue, completed, isOfFile, reported } from './values.ts';
+import { type ConfigValue, completed, isStaticOrDefault, reported } from './values.ts';
 
 /** Each step is listed for every topic that inherits it. So more changes than this between two responses count as one step. */
 const MAX_STEPS = 8;
@@ -124,7 +124,7 @@ function datedSteps(interval: ReportInterval, steps: readonly UndatedStep[], eve
 
   return steps.map(({ from, to, cause }, index) => {
     const isLast = index === steps.length - 1;
-    const sentAt = cause?.change.by?.sentAt;
+    const sentAt = cause?.change.madeBy?.sentAt;
     const notBefore = sentAt && isDatedByRequest(sentAt, from) ? sentAt : previousStepAt;
     const notAfter = isLast || !cause ? later.at : cause.change.notAfter;
     previousStepAt = sentAt ?? notAfter;
@@ -143,7 +143,7 @@ export function differ(one: ConfigValue, other: ConfigValue): boolean {
 
 /** Servers don't agree on whether a value from the broker's file is static or a default, so that alone is no difference. */
 export function isSameInEffect(one: ConfigValue, other: ConfigValue): boolean {
-  return !differ(isOfFile(one) && isOfFile(other) ? { ...one, source: other.source } : one, other);
+  return !differ(isStaticOrDefault(one) && isStaticOrDefault(other) ? { ...one, source: other.source } : one, other);
 }
 
 /** Whether the change of a level can have led from one value to another. Of their two levels, it must be the one that takes precedence. */
@@ -154,6 +154,6 @@ function leadsTo({ level, change }: LevelEvent, from: ConfigValue, to: ConfigVal
 }
 
 /** Loggers, and configs in DescribeConfigs v0, don't say which level their value is from. A request may have caused the value that it set. */
-function givesValue({ change: { by, to, notAfter } }: LevelEvent, earlier: LevelReport, { state }: LevelReport): boolean {
-  return by !== null && (to.isSet === false ? isAfter(notAfter, earlier.at) : to.value === null || isSameValue(to.value, state.value));
+function givesValue({ change: { madeBy, to, notAfter } }: LevelEvent, earlier: LevelReport, { state }: LevelReport): boolean {
+  return madeBy !== null && (to.isSet === false ? isAfter(notAfter, earlier.at) : to.value === null || isSameValue(to.value, state.value));
 }

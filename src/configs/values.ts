@@ -51,13 +51,13 @@ export function isStaticValue({ type }: Resource, { source }: ConfigValue): bool
 }
 
 /** Whether a value comes from the broker's file or is Kafka's default. Servers don't agree on which of the two to call it. */
-export function isOfFile({ source }: Pick<ConfigValue, 'source'>): boolean {
+export function isStaticOrDefault({ source }: Pick<ConfigValue, 'source'>): boolean {
   return source === codes.STATIC_BROKER_CONFIG || source === codes.DEFAULT_CONFIG;
 }
 
 /** Whether both values of a change lie below the dynamic levels, which no request can change. */
 export function isStaticChange({ from, to }: Record<'from' | 'to', Pick<ConfigValue, 'source'>>): boolean {
-  return isOfFile(from) && isOfFile(to);
+  return isStaticOrDefault(from) && isStaticOrDefault(to);
 }
 
 /** The source that brokers report for an override of this resource. */

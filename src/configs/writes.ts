@@ -33,7 +33,7 @@ export function replacesAll({ apiKey }: ConfigWrite): boolean {
  */
 export function allDescriptions(resource: ConfigResource): ResourceDescription[] {
   const created = resource.writes.flatMap((write) => {
-    const { server, created: configs, answeredAt, client } = write;
+    const { server, createdConfigs: configs, answeredAt, client } = write;
     if (configs === null || !isAccepted(write)) return [];
     const isComplete = listsAllKeys(resource, configs);
     return {

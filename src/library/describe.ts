@@ -1,8 +1,9 @@
 import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
 import { Details } from '../analysis/model/details/details.ts';
-import { describePages, describeRows } from '../analysis/queries/describe/describe.ts';
+import { describePages } from '../analysis/queries/describe/describe.ts';
+import { describeRows } from '../analysis/queries/describe/describe-rows.ts';
 import { subjectListPage } from '../analysis/queries/describe/subject-list.ts';
-import type { SectionStyle } from '../analysis/queries/shared/scope-facts.ts';
+import type { SectionStyle } from '../analysis/queries/shared/section-style.ts';
 import { clientDetails } from '../analysis/read/details/clients.ts';
 import { fetchDetails } from '../analysis/read/details/fetches.ts';
 import { memberDetails } from '../analysis/read/details/members.ts';
@@ -83,14 +84,14 @@ export function describeAnswer(
   const choice = new SubjectChoice(options, model);
   if (choice.filter !== null) model.limits.priorityOf = (entry) => choice.priorityOf(entry);
   model.clients.isSelected = (id) => selectsClientId(choice.filter, id);
-  scope.filteredCounts.volumes.traffic.timesFetches = !isForPages;
-  model.requests.timesApis = false;
+  scope.filteredCounts.volumes.traffic.measuresFetchLatency = !isForPages;
+  model.requests.measuresApiTimes = false;
 
   const details = new Details(model);
   const handlers = detailReaders(choice, isForPages).map((handlerOf) => handlerOf(details, choice, scope));
   const pass = analysisPass(scope, [...allHandlers, ...handlers], allCountHandlers);
   const keys = Filter.of({ key });
-  const query = { scope, details, showSecrets, packets: new PacketNames(captures), hasKey: keys && ((each: string) => keys.key(each)) };
+  const query = { scope, details, showSecrets, packets: new PacketNames(captures), keyFilter: keys && ((each: string) => keys.key(each)) };
 
   return {
     ...pass,

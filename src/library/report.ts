@@ -3,7 +3,7 @@ import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
 import { ChartActivity } from '../analysis/model/activity.ts';
 import { Details } from '../analysis/model/details/details.ts';
 import { bodyFacts, bodyRows } from '../analysis/queries/body/body.ts';
-import type { DependsOn } from '../analysis/queries/body/configs.ts';
+import type { DependsOn } from '../analysis/queries/body/resource-block.ts';
 import { reportOverrideSection } from '../analysis/queries/describe/override-sections.ts';
 import { Axis } from '../analysis/queries/report/axis.ts';
 import { ReportContext } from '../analysis/queries/report/context.ts';
@@ -158,7 +158,7 @@ function pagesOf(
   record: SummaryRecord,
   analysis: ReportAnalysis,
 ): SubjectPage[] {
-  const options = { scope, details, showSecrets: false, packets: new PacketNames(source.captures), hasKey: null };
+  const options = { scope, details, showSecrets: false, packets: new PacketNames(source.captures), keyFilter: null };
   // The browser has no manual of the config keys, and a dropped capture must give the same report as the command.
   const facts = new ScopeFacts(options, { clock: source.clockOf(record), explain: () => null, maxRows: SECTION_ROWS });
   const context = new ReportContext(scope.model, new Axis(scope.span), {

@@ -1,5 +1,6 @@
 import { Details } from '../analysis/model/details/details.ts';
-import { type DescribeOptions, NO_STYLE, ScopeFacts } from '../analysis/queries/shared/scope-facts.ts';
+import { type DescribeOptions, ScopeFacts } from '../analysis/queries/shared/scope-facts.ts';
+import { NO_STYLE } from '../analysis/queries/shared/section-style.ts';
 import { chosenSubjects } from '../analysis/queries/shared/subjects.ts';
 import type { Handler } from '../analysis/read/handler.ts';
 import { Scope } from '../analysis/scope/scope.ts';

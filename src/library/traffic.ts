@@ -59,7 +59,7 @@ export function trafficAnswer(
   ],
 ): TrafficAnswer {
   const scope = new Scope(Filter.of(options));
-  scope.filteredCounts.volumes.traffic.timesFetches = true;
+  scope.filteredCounts.volumes.traffic.measuresFetchLatency = true;
   const pass = analysisPass(scope, handlers, trafficCountHandlers);
   return {
     ...pass,

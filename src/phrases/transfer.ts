@@ -156,7 +156,7 @@ export function transferOf(decoded: DecodedExchange, say: NameFormatter): Transf
   return apiKey === FETCH ? transfer : shareFetched(transfer, decoded, say);
 }
 
-export function isMarked({ mark, overlap }: Transfer): boolean {
+export function isUnusual({ mark, overlap }: Transfer): boolean {
   return mark !== '' || overlap !== null;
 }
 

@@ -25,6 +25,17 @@ test('beyond MAX_GROUP_MEMBERS the oldest member is dropped, and reported', (t) 
   t.is(limits.dropped.get('group members'), 1);
 });
 
+test('beyond MAX_GROUP_MEMBERS the oldest member stays if the filter selects its client', (t) => {
+  const { clients, groups, limits } = new Model();
+  const selectedClient = clients.ensure('selected', '10.0.0.8');
+  limits.priorityOf = (entry) => (entry.request?.client === selectedClient ? 'chosen' : 'context');
+
+  const oldest = groups.recordRequest({ ...request, client: selectedClient }, 'billing', 'oldest', 1);
+  for (let member = 0; member < MAX_GROUP_MEMBERS; member++) groups.recordRequest(request, 'billing', `m${member}`, 1);
+
+  t.true(groups.member('billing', 'oldest', request.server) === oldest);
+});
+
 test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others are still followed', (t) => {
   const { fetchers, limits } = new Model();
   const fetcher = fetchers.beginRound(0, {
@@ -45,6 +56,6 @@ test('beyond MAX_PRODUCERS the oldest connection is dropped, and reported', (t) 
   const { producers, limits } = new Model();
   const event = { request, topic: 'orders', partition: 0, acks: 1, batches: noBatches(), errorCode: 0, logStartOffset: 0, baseOffset: 0 };
   for (let stream = 0; stream <= MAX_PRODUCERS; stream++) producers.recordProduce(stream, event);
-  t.false(producers.senders.has(0));
+  t.false(producers.connections.has(0));
   t.is(limits.dropped.get('producing connections'), 1);
 });

@@ -5,7 +5,8 @@ import { withInferredNodeIds } from '../../src/analysis/inference/brokers/node-i
 import { waits, waitsByFault } from '../../src/analysis/inference/brokers/waits.ts';
 import { Details } from '../../src/analysis/model/details/details.ts';
 import { pageOf } from '../../src/analysis/queries/describe/pages.ts';
-import { NO_STYLE, ScopeFacts } from '../../src/analysis/queries/shared/scope-facts.ts';
+import { ScopeFacts } from '../../src/analysis/queries/shared/scope-facts.ts';
+import { NO_STYLE } from '../../src/analysis/queries/shared/section-style.ts';
 import { chosenSubjects, NO_SUBJECTS, type Subjects } from '../../src/analysis/queries/shared/subjects.ts';
 import { everySubjectHandlers } from '../../src/analysis/read/details/every-subject.ts';
 import { allHandlers } from '../../src/analysis/read/index.ts';
@@ -66,7 +67,7 @@ async function analysed(segments: readonly Segment[]): Promise<Analysed> {
   const pass = analysisPass(scope, [...allHandlers, ...everySubjectHandlers(details, scope)]);
   const record = await observe(captureInputs(captureFrom(segments)), {}, pass);
   const model = withInferredNodeIds(pass.observer.finish(record));
-  const options = { scope, details, showSecrets: false, packets: new PacketNames(['']), hasKey: null };
+  const options = { scope, details, showSecrets: false, packets: new PacketNames(['']), keyFilter: null };
   const facts = new ScopeFacts(options, { ...NO_STYLE, maxRows: Number.POSITIVE_INFINITY, listsAllFindings: true });
   const { topics, groups, clients, brokers } = chosenSubjects(facts, new EverySubject(model));
   const named = (kind: string, names: readonly (string | null)[], subjects: Partial<Subjects>) => ({

@@ -25,7 +25,7 @@ export function countConnections(connections: readonly Countable[]): ConnectionC
     // If the list has all kept connections of a series, they stand for the whole series: 10 kept and 90 dropped count as 100.
     if (listedConnections.length === series.kept) {
       count += series.dropped;
-      syns += series.droppedAttempts;
+      syns += series.droppedSyns;
     } else if (series.dropped > 0) {
       // The caller selected only a part of the series, and it is unknown how many of the dropped connections belong to that part.
       isLowerBound = true;

@@ -19,7 +19,7 @@ interface DuplicatedBatch {
 interface Duplicates extends DuplicatedBatch {
   readonly batches: number;
   /** The number of extra copies. A record that was written three times counts twice here, and once in `distinctRecords`. */
-  readonly records: number;
+  readonly extraCopies: number;
   readonly distinctRecords: number;
   readonly lastRequest: RequestInfo;
 }
@@ -32,7 +32,7 @@ export const duplicatesOf = memoized((model): Duplicates[] => {
 
 function duplicatedBatches(model: Model): DuplicatedBatch[] {
   // A broker doesn't process a request that arrives after the SASL session has expired (KIP-368).
-  const unprocessedRequests = model.connections.unanswered.all().filter(({ login }) => login === 'expired');
+  const unprocessedRequests = model.connections.unanswered.all().filter(({ loginProblem }) => loginProblem === 'expired');
   const unprocessedPackets = new Set(unprocessedRequests.map(({ request }) => request.sentAt));
 
   return model.producers.repeats
@@ -54,7 +54,7 @@ function totalOf(duplicates: NonEmpty<DuplicatedBatch>): Duplicates {
   return {
     ...first,
     batches: retriesByBatch.length,
-    records: sumOf(retries, ({ batches }) => batches.records),
+    extraCopies: sumOf(retries, ({ batches }) => batches.records),
     distinctRecords: sumOf(retriesByBatch, ([firstRetry]) => firstRetry.batches.records),
     lastRequest: last.retry.request,
   };

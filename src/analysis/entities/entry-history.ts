@@ -29,7 +29,7 @@ export interface EntryChange<Target, Entry> {
 /** A period in which a target was seen in the same state. */
 export interface Period<Target, Entry> extends EntryChange<Target, Entry> {
   /** True if `request` is the change that set this state. False if `request` is only the first listing that shows the state. */
-  readonly isChange: boolean;
+  readonly isSetByRequest: boolean;
   readonly first: PacketPosition;
   last: PacketPosition;
 }
@@ -37,7 +37,7 @@ export interface Period<Target, Entry> extends EntryChange<Target, Entry> {
 /** A point in time. Changes at that very time count as made unless `isBefore`. */
 export interface EntryMoment {
   readonly at: PacketPosition;
-  readonly isBefore?: boolean;
+  readonly isJustBefore?: boolean;
 }
 
 /**
@@ -82,18 +82,18 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
   entryAt(target: Target, moment: EntryMoment): Entry | null | undefined {
     const { at } = moment;
     const periods = this.periodsOf(target);
-    const hasBegun = ({ first }: Period<Target, Entry>) => (moment.isBefore ? isBefore(first, at) : !isAfter(first, at));
+    const hasBegun = ({ first }: Period<Target, Entry>) => (moment.isJustBefore ? isBefore(first, at) : !isAfter(first, at));
     const index = periods.findLastIndex(hasBegun);
     const currentPeriod = periods[index];
     const nextPeriod = periods[index + 1];
 
     if (nextPeriod === undefined) return currentPeriod?.entry;
     // The moment is before the first observation. A state that was only listed is assumed to have held earlier too.
-    if (currentPeriod === undefined) return nextPeriod.isChange ? this.#kind.entryBefore(nextPeriod) : nextPeriod.entry;
+    if (currentPeriod === undefined) return nextPeriod.isSetByRequest ? this.#kind.entryBefore(nextPeriod) : nextPeriod.entry;
 
     // If two successive listings differ, somebody made a change that the capture lacks. The nearer listing is more likely right: an ACL
     // that was listed at 10 s and missing at 50 s is taken to exist until 30 s.
-    const isBetweenListings = !currentPeriod.isChange && !nextPeriod.isChange;
+    const isBetweenListings = !currentPeriod.isSetByRequest && !nextPeriod.isSetByRequest;
     const isNextNearer = elapsed(at, nextPeriod.first) < elapsed(currentPeriod.last, at);
     return isBetweenListings && isNextNearer ? nextPeriod.entry : currentPeriod.entry;
   }
@@ -107,7 +107,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
     const observations: Period<Target, Entry>[] = [];
     for (const change of this.#changes.get(id) ?? []) {
       const { sentAt } = change.request;
-      observations.push({ ...change, isChange: true, first: sentAt, last: sentAt });
+      observations.push({ ...change, isSetByRequest: true, first: sentAt, last: sentAt });
     }
 
     for (const listing of this.listings) {
@@ -116,7 +116,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
       if (entry === null && !this.#kind.selects(listing.filter, target)) continue;
       // Identical listings are stored as one, with the first and the last of their requests.
       for (const request of [listing.request, listing.lastRequest])
-        observations.push({ target, entry, request, isChange: false, first: request.answeredAt, last: request.answeredAt });
+        observations.push({ target, entry, request, isSetByRequest: false, first: request.answeredAt, last: request.answeredAt });
     }
     return observations.sort((one, other) => compareTimes(one.first, other.first));
   }
@@ -129,12 +129,12 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
     const periods: Period<Target, Entry>[] = [];
     for (const observation of observations) {
       const current = periods.at(-1);
-      if (current === undefined || observation.isChange) {
+      if (current === undefined || observation.isSetByRequest) {
         periods.push(observation);
       } else if (this.#kind.isSame(current.entry, observation.entry)) {
         current.last = observation.last;
       } else {
-        const mayBeStale = current.isChange && elapsed(current.first, observation.first) < PROPAGATION_MILLIS;
+        const mayBeStale = current.isSetByRequest && elapsed(current.first, observation.first) < PROPAGATION_MILLIS;
         if (!mayBeStale) periods.push(observation);
       }
     }

@@ -74,19 +74,19 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
     code: failure.code,
     effectiveCode: failure.effectiveCode,
     count: failure.count,
-    firstInResponses: failure.firstInResponses,
+    responsesAsFirstFailure: failure.responsesAsFirstFailure,
     records: failure.records,
     isResent: failure.isResent,
     smallestBatchBytes: failure.smallestBatchBytes,
     largestBatchBytes: failure.largestBatchBytes,
     longestThrottleMillis: failure.longestThrottleMillis,
-    longestMillis: failure.longestMillis,
-    longestCount: failure.longestCount,
-    longestSince: failure.longestSince,
-    recovered: failure.recovered,
+    longestRunMillis: failure.longestRunMillis,
+    mostErrorsInRun: failure.mostErrorsInRun,
+    longestRunStart: failure.longestRunStart,
+    recoveredAt: failure.recoveredAt,
     comparableSuccess: failure.comparableSuccess,
     longestRelapseMillis: failure.longestRelapseMillis,
-    runCount: failure.runCount,
+    consecutiveCount: failure.consecutiveCount,
     lastRequest: failure.lastRequest,
     otherServers: failure.otherServers,
     first: failure.first,
@@ -156,7 +156,7 @@ function minResponseCount(failures: readonly Failure[]): number {
   const mostRepetitions = maxOf(byErrorAndResource, (episodes) => sumOf(episodes, ({ count }) => count));
 
   // Each response is credited only to the first failure in it, so this sum counts no response twice.
-  const creditedResponses = sumOf(failures, (failure) => failure.firstInResponses);
+  const creditedResponses = sumOf(failures, (failure) => failure.responsesAsFirstFailure);
   return Math.max(mostRepetitions, creditedResponses);
 }
 

@@ -24,7 +24,7 @@ export function hasEpoch({ leaderEpoch }: ReplicationState): boolean {
 export function claimsInOrder(model: Model, listings: readonly ListedState[], signs: readonly LeaderSign[]): LeaderState[] {
   // Without an epoch, the last repetition of a listing is a claim too. If Metadata lists broker 1 at 0 s and again at 60 s, and broker 2
   // served requests at 30 s, only the repetition shows that broker 1 became the leader again.
-  const repetitions = listings.filter((state) => !hasEpoch(state)).map((state) => ({ ...state, since: state.seen }));
+  const repetitions = listings.filter((state) => !hasEpoch(state)).map((state) => ({ ...state, since: state.lastSeenAt }));
   const signClaims = signs.flatMap((sign) => claimsOf(model, sign));
   return [...listings, ...repetitions, ...signClaims].sort((one, other) => compareTimes(one.since, other.since));
 }

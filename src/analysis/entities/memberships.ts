@@ -4,7 +4,7 @@ import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../request
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Member } from '../model/members.ts';
 import { type Model, memoized } from '../model/model.ts';
-import { type Assignment, type Participant, PENDING } from '../model/participants.ts';
+import { type Assignment, type Participant, PENDING_GENERATION } from '../model/participants.ts';
 import { type Group, groupAt } from './groups.ts';
 
 export interface CountedSpan extends Span {
@@ -61,7 +61,7 @@ export function membersOf(model: Model, group: Group): readonly Member[] {
 const clientsInGroups = memoized((model) => {
   const pairs = new Set<string>();
   for (const { group, members } of memberships(model).values())
-    for (const { firstRequest, lastRequest } of members)
+    for (const { request: firstRequest, lastRequest } of members)
       for (const { client } of [firstRequest, lastRequest]) pairs.add(`${client.serial} ${group.serial}`);
   return pairs;
 });
@@ -109,7 +109,7 @@ function comparableText(assignment: Assignment): string {
 
 /** A rebalance is complete with the first response that has its generation. A join that never got a response has the generation PENDING. */
 function completedRebalances(participants: readonly Participant[]): PacketPosition[] {
-  const joiners = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING);
+  const joiners = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING_GENERATION);
   const joinersByGeneration = groupBy(joiners, ({ generation }) => generation);
   return Array.from(joinersByGeneration.values(), ([firstJoiner]) => firstJoiner.request.answeredAt).sort(compareTimes);
 }

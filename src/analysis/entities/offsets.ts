@@ -5,11 +5,11 @@
 
 import { getOrCreate, groupBy } from '../../base/collections.ts';
 import type { Server } from '../../request/server.ts';
+import type { Point } from '../model/gauge-intervals.ts';
+import type { GroupOffset } from '../model/group-offset.ts';
 import { type Model, memoized } from '../model/model.ts';
-import type { GroupOffset } from '../model/offsets.ts';
 import { byTime, secondsOf } from '../model/series.ts';
 import { nextRecord } from '../model/skipped-offsets.ts';
-import type { Point } from '../model/thinning.ts';
 import { type Group, groupAt } from './groups.ts';
 import { type InPartition, logsOf, type PartitionLog, withPartition } from './topics.ts';
 import { isInDoubt, joinCommittedOffsets, mergeByKey } from './traffic.ts';

@@ -42,9 +42,9 @@ export function groupStartsOf(model: Model): GroupStart[] {
 }
 
 /** A "fetcher" is the state of one connection that sends Fetch requests. */
-export const fetchersByClient = memoized((model) => groupBy(model.fetchers.all(), ({ latest }) => latest.request.client));
+export const fetchersByClient = memoized((model) => groupBy(model.fetchers.all(), ({ latestRound }) => latestRound.request.client));
 
 /** The connections that fetch from each broker. */
 export function fetchersByBroker(model: Model) {
-  return groupBy(model.fetchers.all(), ({ latest }) => brokerAt(model, latest.request.server));
+  return groupBy(model.fetchers.all(), ({ latestRound }) => brokerAt(model, latestRound.request.server));
 }

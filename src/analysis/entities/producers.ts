@@ -6,8 +6,6 @@ import type { TransactionalWriter } from '../model/transactional-writer.ts';
 import type { FetchPosition } from './positions.ts';
 import { type InPartition, inPartition, type Topic, topicAt } from './topics.ts';
 
-export { duplicatesOf } from './duplicates.ts';
-
 /** A transactional producer in one partition. */
 export type PartitionWriter = InPartition<TransactionalWriter>;
 
@@ -45,7 +43,7 @@ export function abortedRecordsRead(model: Model, position: FetchPosition): numbe
 /** The start time of a position is that of its first Fetch, and is reset whenever the consumer skips offsets. */
 function hasSkippedOffsets(position: FetchPosition): boolean {
   const firstFetchAt = position.request.sentAt;
-  return position.since !== firstFetchAt;
+  return position.readsWithoutSkipSince !== firstFetchAt;
 }
 
 /** The records whose timestamps are far from the capture's clock, by client and topic. */

@@ -46,7 +46,7 @@ export function historiesOf(model: Model, partition: Partition): PartitionHistor
 
   for (const state of listedStatesOf(model, partition)) {
     // A state that replaced no other is the first of its topic. If states precede it, the topic was deleted and created again.
-    const isFirstOfTopic = state.replaced.length === 0;
+    const isFirstOfTopic = state.replacedStates.length === 0;
     if (isFirstOfTopic && states.length > 0) {
       histories.push({ partition, states, leaders: states });
       states = [];

@@ -12,9 +12,9 @@ import type { TruncatedLeadership } from './truncations.ts';
  * The ranges that may repeat records of a leadership. A retry keeps the timestamps of its records, so newer ranges are left out. A Fetch
  * doesn't show when a batch was written, so fetched ranges count only if their whole leadership is a later one.
  */
-export function possibleRetriesOf({ leadership, nearby }: TruncatedLeadership): BatchRange[] {
+export function possibleRetriesOf({ leadership, nearbyLeaderships }: TruncatedLeadership): BatchRange[] {
   const newestTimestamp = maxOf(leadership.ranges, ({ maxTimestamp }) => maxTimestamp);
-  return nearby
+  return nearbyLeaderships
     .filter((each) => !each.isKnownFromFetches || isLater(each, leadership))
     .flatMap(({ ranges }) => ranges.filter(({ minTimestamp }) => minTimestamp <= newestTimestamp));
 }

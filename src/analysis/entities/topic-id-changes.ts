@@ -7,8 +7,8 @@ import type { IdChange } from '../model/topic-ids.ts';
 import { brokerAt, isOneCluster } from './brokers.ts';
 
 /** Whether a change of id proves that the topic was deleted and created again. */
-export function provesNewTopic(model: Model, { from, to, isRefuted }: IdChange): boolean {
-  if (mayBeTwoClusters(model, from.server, to.server) || isRefuted) return false;
+export function provesNewTopic(model: Model, { from, to, hasOldIdReturned }: IdChange): boolean {
+  if (mayBeTwoClusters(model, from.server, to.server) || hasOldIdReturned) return false;
 
   // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
   return from.apiKey !== CREATE_TOPICS;

@@ -20,8 +20,6 @@ import { operationsOnTopic } from './operations.ts';
 import { idChangesOf, type Topic } from './topics.ts';
 import type { TruncatedLeadership, Truncation } from './truncations.ts';
 
-export { wasOutsideIsr } from './failovers.ts';
-
 /** Whether the log that went on after a truncation is of the same topic, or of a new one with its name. */
 export type TopicIdentity = 'same' | 'new' | 'unknown';
 
@@ -47,11 +45,11 @@ function isCertainlySameTopic(model: Model, truncated: TruncatedLeadership, { pr
  * OffsetForLeaderEpoch has only a topic's name, so its response may be about a new topic whose id the capture lacks. That is ruled out
  * if the old id was still in use afterwards, or if a complete capture lists a later epoch under it.
  */
-function isTopicIdUnchanged(model: Model, { partition, leadership, nearby }: TruncatedLeadership, proof: RequestInfo): boolean {
+function isTopicIdUnchanged(model: Model, { partition, leadership, nearbyLeaderships }: TruncatedLeadership, proof: RequestInfo): boolean {
   const { topicId } = leadership;
   if (topicId === null) return true;
 
-  const isIdStillUsed = nearby.some((each) => each.topicId === topicId && isAfter(each.lastRequest.sentAt, proof.sentAt));
+  const isIdStillUsed = nearbyLeaderships.some((each) => each.topicId === topicId && isAfter(each.lastRequest.sentAt, proof.sentAt));
   if (isIdStillUsed) return true;
 
   const { topic, index } = partition;

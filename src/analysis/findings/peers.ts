@@ -2,12 +2,10 @@ import { getOrCreate, type NonEmpty, unique } from '../../base/collections.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { literal, type Message, message } from '../../wording/message.ts';
 import { type Model, memoized } from '../model/model.ts';
-import type { Profile } from '../model/profiles.ts';
+import type { Profile } from '../model/profile.ts';
 import * as say from '../wording/say.ts';
 import type { Sentences } from './rule.ts';
 import { type ClientAttempt, isMissingLogin, mostSimilarPeer, type PeerComparison } from './similar-peer.ts';
-
-export type { ClientAttempt } from './similar-peer.ts';
 
 // Compares clients that failed with a peer: a client that succeeded at the same operation. Each rule decides which clients are comparable.
 
@@ -95,7 +93,7 @@ export function lastSuccessfulApiVersion(
   { client, server }: Pick<RequestInfo, 'client' | 'server'>,
   key: number,
 ): NonNullable<ClientAttempt['api']> | null {
-  const version = model.profiles.of(client)?.served?.get(server)?.get(key);
+  const version = model.profiles.of(client)?.servedVersions?.get(server)?.get(key);
   return version === undefined ? null : { key, version };
 }
 
@@ -103,7 +101,7 @@ export function lastSuccessfulApiVersion(
 const servedProfiles = memoized(({ profiles }) => {
   const byServerAndApi = new Map<string, Profile[]>();
   for (const profile of profiles.all()) {
-    for (const [server, versionsByApi] of profile.served ?? []) {
+    for (const [server, versionsByApi] of profile.servedVersions ?? []) {
       for (const apiKey of versionsByApi.keys()) getOrCreate(byServerAndApi, `${server} ${apiKey}`, () => []).push(profile);
     }
   }

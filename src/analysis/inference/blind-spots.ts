@@ -96,7 +96,7 @@ function blindSpotOfCommits(model: Model, { group, topics = [] }: ActivitySubjec
 }
 
 /** A member commits on its connection to the coordinator, so only packets that are missing there matter. */
-export function wouldShowCommitsOf(model: Model, { firstRequest, lastRequest }: Member): boolean {
+export function wouldShowCommitsOf(model: Model, { request: firstRequest, lastRequest }: Member): boolean {
   return [firstRequest, lastRequest].every((request) => wouldShowTraffic(model, request, firstRequest.sentAt, lastRequest.answeredAt));
 }
 
@@ -106,7 +106,7 @@ const clientsByGroup = memoized(() => new Map<Group, Client[]>());
 function clientsOfGroup(model: Model, group: Group): Client[] {
   return getOrCreate(clientsByGroup(model), group, () => {
     const requests = [
-      ...membersOf(model, group).flatMap(({ firstRequest, lastRequest }) => [firstRequest, lastRequest]),
+      ...membersOf(model, group).flatMap(({ request: firstRequest, lastRequest }) => [firstRequest, lastRequest]),
       ...(offsetsByGroup(model).get(group) ?? []).flatMap(({ lastCommit }) => lastCommit ?? []),
     ];
     return [...new Set(requests.map(({ client }) => client))];

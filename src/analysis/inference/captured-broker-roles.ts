@@ -27,7 +27,7 @@ export const capturePoint = memoized((model): CapturePoint | null => {
   // An unresponsive broker may still be running.
   const lastOutage = outages(model).findLast((outage) => outage.kind !== 'unresponsive' && brokerOf(model, outage) === broker);
   const stoppedAt = lastOutage === undefined ? null : (lastOutage.stops[0]?.at ?? lastOutage.first);
-  const isDownAtEnd = lastOutage !== undefined && lastOutage.back === null;
+  const isDownAtEnd = lastOutage !== undefined && lastOutage.recoveredAt === null;
   const groupCounts = countCoordinatedGroups(model, broker, stoppedAt);
 
   // "Listed" partitions are those that a captured Metadata response describes.

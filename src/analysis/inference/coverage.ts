@@ -9,10 +9,6 @@ import { type Model, memoized } from '../model/model.ts';
 import { type EpochInterval, type IntervalIndex, interval } from './intervals.ts';
 import { indexHoles, uncapturedPeriods } from './uncaptured-periods.ts';
 
-export { capturedSince, capturedUntil, millisCapturedAfter, millisCapturedBefore } from './captured-spans.ts';
-export { lacksOneDirection, lacksPureAcks, lacksTcpEvidence, NO_TCP_EVIDENCE, onlyCapturedSide, wouldShowClosing } from './tcp-coverage.ts';
-export { uncapturedPeriods } from './uncaptured-periods.ts';
-
 // Says whether the capture would have shown some traffic. A hole is a period in which bytes of one connection are missing from the capture.
 
 /** A server or, if `endpoint` is set, one client connection to that server. A {@link RequestInfo} can be passed as its connection. */

@@ -10,8 +10,8 @@ import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import { tcpConnections } from '../entities/connections.ts';
 import type { Model } from '../model/model.ts';
-import { wouldShowClosing } from './coverage.ts';
 import { type EpochInterval, epochSeconds, interval } from './intervals.ts';
+import { wouldShowClosing } from './tcp-coverage.ts';
 
 export interface FileBreaks {
   readonly periods: readonly EpochInterval[];

@@ -1,4 +1,4 @@
-import { MIN_PAUSE_SECONDS } from '../model/thinning.ts';
+import { MIN_PAUSE_SECONDS } from '../model/gauge-intervals.ts';
 
 /** Pauses that together take less than this share of a client's time are incidents, not its usual behaviour. */
 const RARE_TIME_SHARE = 0.1;

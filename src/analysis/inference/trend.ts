@@ -1,6 +1,6 @@
 import { groupBy } from '../../base/collections.ts';
+import type { Point } from '../model/gauge-intervals.ts';
 import { byTime } from '../model/series.ts';
-import type { Point } from '../model/thinning.ts';
 
 /** A shorter rise is a burst. */
 export const MIN_RISE_SECONDS = 10;

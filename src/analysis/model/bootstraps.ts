@@ -23,7 +23,7 @@ export interface Bootstrap {
   /** The client runs on another host than the server. */
   readonly isRemote: boolean;
   /** The number of the client's Metadata requests that got no error. */
-  requests: number;
+  metadataRequestCount: number;
   /** Whether any of those requests named a topic. */
   namesTopics: boolean;
   last: PacketPosition;

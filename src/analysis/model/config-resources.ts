@@ -29,7 +29,15 @@ export class ConfigResources {
     if (existing !== undefined) return existing;
     if (!this.#memory.reserve(pool, BYTES.resource, name.length)) return null;
 
-    const resource = { type, name, descriptions: EMPTY_LIST, openFrom: 0, writes: EMPTY_LIST, deletions: EMPTY_LIST, records: EMPTY_LIST };
+    const resource = {
+      type,
+      name,
+      descriptions: EMPTY_LIST,
+      firstMergeableIndex: 0,
+      writes: EMPTY_LIST,
+      deletions: EMPTY_LIST,
+      records: EMPTY_LIST,
+    };
     this.#byTypeAndName.set(type, (this.#byTypeAndName.get(type) ?? new Map()).set(name, resource));
     return resource;
   }
@@ -37,5 +45,5 @@ export class ConfigResources {
 
 /** Keeps later results from being merged into the descriptions so far, because the configs may have changed in between. */
 export function closeDescriptions(resource: ConfigResource): void {
-  resource.openFrom = resource.descriptions.length;
+  resource.firstMergeableIndex = resource.descriptions.length;
 }

@@ -172,7 +172,7 @@ export class Configs {
         // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
         .filter(({ from }) => from.apiKey !== CREATE_TOPICS)
         // A change is refuted if the former id came back. And two clusters may each have a topic of this name, with different ids.
-        .filter(({ from, to, isRefuted }) => !isRefuted && this.#brokers.isOneCluster(from.server, to.server))
+        .filter(({ from, to, hasOldIdReturned }) => !hasOldIdReturned && this.#brokers.isOneCluster(from.server, to.server))
         .map(({ from, to }) => ({ first: from.answeredAt, last: to.answeredAt, server: to.server }));
     }
   }

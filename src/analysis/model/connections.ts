@@ -36,9 +36,9 @@ export interface Unanswered {
   /** The response didn't arrive by its due time. This is true even if an interruption of the capture may have hidden the response. */
   isOverdue: boolean;
   /** The oldest unanswered request on the connection, behind which this one waits; null if this one is the oldest. */
-  readonly behind: Unanswered | null;
+  readonly queuedBehind: Unanswered | null;
   /** The last response to any other request on the connection; null if there was none. */
-  readonly answeredAt: PacketPosition | null;
+  readonly lastResponseAt: PacketPosition | null;
   /**
    * A problem with the SASL login that may explain the lack of a response; null if there is none.
    *
@@ -46,7 +46,7 @@ export interface Unanswered {
    * - `expired`: the SASL session's lifetime had run out.
    * - `lifetime-unknown`: the client logged in without SaslAuthenticate version 1 or later, so the broker could not tell it the lifetime.
    */
-  readonly login: 'missing' | 'expired' | 'lifetime-unknown' | null;
+  readonly loginProblem: 'missing' | 'expired' | 'lifetime-unknown' | null;
   /** The server doesn't list this API version, or, if its ApiVersions wasn't captured, the version is newer than any that we know. */
   readonly isUnsupported: boolean;
   /** ApiVersions was refused on the connection, and not sent again. */
@@ -58,12 +58,12 @@ export interface LateResponse {
   readonly request: RequestInfo;
   readonly delayMillis: number;
   /** The server's part of the delay. */
-  readonly millis: number;
+  readonly overdueMillis: number;
   readonly needsIsr: boolean;
   /** The response's last packet, or its first if it was cut short. */
-  readonly until: PacketPosition;
+  readonly responseEnd: PacketPosition;
   /** The request on which the server itself spent at least 1 s: this one, or else an earlier one behind which it queued. */
-  readonly slowRequest: RequestInfo | null;
+  readonly blamedRequest: RequestInfo | null;
 }
 
 /** An exchange that may make one side close the connection: a Produce with acks=0, or a response that may be too large for the client. */
@@ -73,8 +73,8 @@ type CloseTrigger = { readonly request: RequestInfo } & (
       readonly topics: readonly string[];
       readonly bytes: number;
       /** The number of such requests before this one on the connection, and the size of the largest. */
-      readonly earlier: number;
-      readonly earlierBytes: number;
+      readonly earlierCount: number;
+      readonly largestEarlierBytes: number;
     }
   | {
       readonly kind: 'large-response';

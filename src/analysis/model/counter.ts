@@ -48,10 +48,15 @@ export class Counter {
   /** In order of time, without empty ones. */
   buckets(): Bucket[] {
     const data = this.#data;
-    const { seconds } = this.#resolution;
+    const { bucketSeconds } = this.#resolution;
     const buckets: Bucket[] = [];
     for (let at = 0; at < data.length; at += BUCKET_LENGTH)
-      buckets.push({ time: data[at] as number, seconds, records: data[at + RECORDS] as number, bytes: data[at + BYTES] as number });
+      buckets.push({
+        time: data[at] as number,
+        seconds: bucketSeconds,
+        records: data[at + RECORDS] as number,
+        bytes: data[at + BYTES] as number,
+      });
     return buckets;
   }
 
@@ -62,12 +67,12 @@ export class Counter {
    */
   addBytesTo(parts: Float64Array, start: number, end: number): void {
     const data = this.#data;
-    const { seconds } = this.#resolution;
+    const { bucketSeconds } = this.#resolution;
     for (let at = 0; at < data.length; at += BUCKET_LENGTH) {
       const time = data[at] as number;
       const bytes = data[at + BYTES] as number;
       const from = positionAmong(parts.length, time, start, end);
-      const to = positionAmong(parts.length, time + seconds, start, end);
+      const to = positionAmong(parts.length, time + bucketSeconds, start, end);
       for (let part = Math.floor(from); part < to; part++) {
         const overlap = Math.min(to, part + 1) - Math.max(from, part);
         (parts[part] as number) += (bytes * overlap) / (to - from);
@@ -96,12 +101,12 @@ export class Counter {
     const data = this.#data;
     let at = 0;
     while (at < data.length && (data[at] as number) < from) at += BUCKET_LENGTH;
-    return at < data.length && (data[at] as number) + this.#resolution.seconds <= to;
+    return at < data.length && (data[at] as number) + this.#resolution.bucketSeconds <= to;
   }
 
   /** The sum has the widest buckets of any of the counters. There must be at least one. */
   static sum(counters: readonly Counter[]): Counter {
-    const widest = counters.reduce((one, other) => (one.#resolution.seconds > other.#resolution.seconds ? one : other));
+    const widest = counters.reduce((one, other) => (one.#resolution.bucketSeconds > other.#resolution.bucketSeconds ? one : other));
     const sum = new Counter(widest.#resolution);
 
     const buckets = counters.flatMap((counter) => counter.buckets()).sort(byTime);
@@ -113,7 +118,7 @@ export class Counter {
   private widenToFit(): void {
     while (this.hasTooManyBuckets()) {
       // Wider buckets would hide the gaps in the traffic, so from here on the active periods are stored separately.
-      if (this.#resolution.seconds === PRECISION_SECONDS) this.#periods = this.activePeriods();
+      if (this.#resolution.bucketSeconds === PRECISION_SECONDS) this.#periods = this.activePeriods();
       this.#resolution = this.#resolution.wider;
       this.mergeBuckets();
     }
@@ -130,7 +135,7 @@ export class Counter {
     // `mergedAt` is the index of the merged bucket that is being filled. It starts before the array, and never overtakes `at`.
     let mergedAt = -BUCKET_LENGTH;
     for (let at = 0; at < data.length; at += BUCKET_LENGTH) {
-      const start = this.#resolution.bucketOf(data[at] as number);
+      const start = this.#resolution.bucketStartOf(data[at] as number);
       const records = data[at + RECORDS] as number;
       const bytes = data[at + BYTES] as number;
 
@@ -149,7 +154,7 @@ export class Counter {
   /** Returns whether a new bucket was needed. */
   private addToBucket(time: number, records: number, bytes: number): boolean {
     const data = this.#data;
-    const start = this.#resolution.bucketOf(time);
+    const start = this.#resolution.bucketStartOf(time);
     const next = this.indexAfter(start);
     if (next > 0 && data[next - BUCKET_LENGTH] === start) {
       this.increase(next - BUCKET_LENGTH, records, bytes);

@@ -1,4 +1,4 @@
-import { type ConfigResource, LOOK_BACK, type ResourceDescription } from '../../configs/facts.ts';
+import { type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from '../../configs/facts.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { isAfter, isBefore } from '../../request/instants.ts';
@@ -12,7 +12,7 @@ import { BYTES } from './config-sizes.ts';
 import { contradicts, type DescribeResult, isSameResult } from './describe-results.ts';
 
 /** How many earlier descriptions of a resource are searched for one that a new result repeats. The limit only bounds the work. */
-const SEARCHED_DESCRIPTIONS = 4 * LOOK_BACK;
+const SEARCHED_DESCRIPTIONS = 4 * MAX_SEARCHED_ITEMS;
 
 /** Returns false to keep a result apart from an identical earlier one, as when only one of them lies in the user's time window. */
 export type MergeTest = (earlierResponseAt: PacketPosition) => boolean;
@@ -45,10 +45,10 @@ export class DescriptionRecorder {
   }
 
   /** The recent descriptions that came from the same server and cluster, and after which nothing is known to have changed. */
-  #mergeCandidates({ descriptions, openFrom }: ConfigResource, server: Server): ResourceDescription[] {
+  #mergeCandidates({ descriptions, firstMergeableIndex }: ConfigResource, server: Server): ResourceDescription[] {
     const clusterId = this.#brokers.reportedClusterOf(server);
     return descriptions
-      .slice(Math.max(openFrom, descriptions.length - SEARCHED_DESCRIPTIONS))
+      .slice(Math.max(firstMergeableIndex, descriptions.length - SEARCHED_DESCRIPTIONS))
       .filter((description) => description.server === server && (description.reportedClusterId ?? clusterId) === clusterId);
   }
 

@@ -41,7 +41,7 @@ export class Errors extends PerClusterStore {
     details: ErrorDetails,
   ): StoredFailure {
     const failure = this.#ensureEpisode(request, code, resource, details);
-    const beginsToFail = failure.count === 0 || failure.recovered !== null;
+    const beginsToFail = failure.count === 0 || failure.recoveredAt !== null;
     if (beginsToFail && code !== THROTTLED) this.#countUnrecovered(request, 1);
     failure.recordError(request, partitions);
     return failure;

@@ -3,12 +3,10 @@ import { OFFSET_OUT_OF_RANGE } from '../../protocol/schema/error-codes.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { Gauge } from './gauge.ts';
+import { MIN_PAUSE_SECONDS } from './gauge-intervals.ts';
 import type { Resolution } from './resolution.ts';
 import { freezeWaitEnd, type SessionRun, type StableOffsetWait, trackWait, wholeMillis } from './stable-offset-waits.ts';
-import { MIN_PAUSE_SECONDS } from './thinning.ts';
 import type { Fetched } from './traffic-events.ts';
-
-export { type StableOffsetWait, waitMillis } from './stable-offset-waits.ts';
 
 // Methods use `private` here, because a #method adds a word of memory to each of many instances.
 
@@ -30,7 +28,7 @@ export interface OffsetReset {
   logStart: number;
   last: PacketPosition;
   /** Offsets that it skipped in earlier resets. */
-  readonly skippedBefore: number;
+  readonly skippedInEarlierResets: number;
   /** No Fetch has succeeded since. */
   isOpen: boolean;
 }
@@ -54,13 +52,13 @@ export class StoredFetchPosition {
   /** The high watermark minus the fetch offset, at each response with records; null if the consumer never got records. */
   fetchLag: Gauge | null = null;
   /** The latest reread, and the most often repeated one before it. */
-  reread: Reread | null = null;
-  longestReread: Reread | null = null;
+  latestReread: Reread | null = null;
+  mostRepeatedReread: Reread | null = null;
   /** The current wait at the last stable offset, and the longest one that is over. */
-  wait: StableOffsetWait | null = null;
-  longestWait: StableOffsetWait | null = null;
+  transactionWait: StableOffsetWait | null = null;
+  longestPastWait: StableOffsetWait | null = null;
   /** The number and the total length of the waits that are over. */
-  pastWaits = 0;
+  pastWaitCount = 0;
   waitedMillis = 0;
   reset: OffsetReset | null = null;
   /** The latest fetch offset, and the offset after the latest batch that was returned. */
@@ -77,7 +75,7 @@ export class StoredFetchPosition {
    * Since when the consumer has read without skipping offsets: its first Fetch, or the response after the latest skip. It skips, for
    * example, when it gets the partition back from another consumer that has read on.
    */
-  since: PacketPosition;
+  readsWithoutSkipSince: PacketPosition;
   /** The number of responses whose records reached the high watermark. */
   catchUps = 0;
   /** The longest time between two responses with records. */
@@ -87,12 +85,12 @@ export class StoredFetchPosition {
   /** The error code in the latest response. */
   errorCode = 0;
   /** The unbroken series of incremental fetches that includes the partition; null after an error, and once it has left the session. */
-  run: SessionRun | null = null;
+  sessionRun: SessionRun | null = null;
   readonly #resolution: Resolution;
 
   constructor(request: RequestInfo, topic: string, partition: number, resolution: Resolution) {
     this.request = request;
-    this.since = request.sentAt;
+    this.readsWithoutSkipSince = request.sentAt;
     this.nameOrId = topic;
     this.index = partition;
     this.#resolution = resolution;
@@ -110,8 +108,8 @@ export class StoredFetchPosition {
 
   /** Stops following `run`, as when the partition has failed or left the fetch session. A wait then ends at the previous response. */
   leaveRun(run: SessionRun): void {
-    this.run = null;
-    freezeWaitEnd(this.wait, run);
+    this.sessionRun = null;
+    freezeWaitEnd(this.transactionWait, run);
   }
 
   recordResponse(event: Fetched, isReadCommitted: boolean, run: SessionRun): void {
@@ -133,7 +131,7 @@ export class StoredFetchPosition {
     else if (event.batches.bytes > 0) this.deliveredTo = event.batches.nextOffset;
 
     if (isReadCommitted) trackWait(this, this.offset, event, run);
-    this.run = run;
+    this.sessionRun = run;
   }
 
   private recordOutOfRange(request: RequestInfo): void {
@@ -144,7 +142,15 @@ export class StoredFetchPosition {
     }
 
     const skippedBefore = totalSkippedOffsets(reset);
-    this.reset = { request, from: this.offset, to: -1, logStart: -1, last: request.answeredAt, skippedBefore, isOpen: true };
+    this.reset = {
+      request,
+      from: this.offset,
+      to: -1,
+      logStart: -1,
+      last: request.answeredAt,
+      skippedInEarlierResets: skippedBefore,
+      isOpen: true,
+    };
   }
 
   /** Handles a response with records. */
@@ -156,7 +162,7 @@ export class StoredFetchPosition {
     this.recordReread(from, previousDeliveryAt, answeredAt);
 
     const hasSkippedOffsets = this.deliveredTo >= 0 && this.offset > this.deliveredTo;
-    if (hasSkippedOffsets) this.since = answeredAt;
+    if (hasSkippedOffsets) this.readsWithoutSkipSince = answeredAt;
     else this.recordPause(wholeMillis(elapsed(previousDeliveryAt, answeredAt)));
 
     this.recordDeliveredOffsets(from, to);
@@ -170,15 +176,15 @@ export class StoredFetchPosition {
    * still prefetches: deliveries from 100, 150, 100, 150 and 100 are one `Reread` of offset 100 with a count of 3.
    */
   private recordReread(offset: number, previousDeliveryAt: PacketPosition, deliveredAt: PacketPosition): void {
-    const { reread } = this;
-    if (offset === reread?.offset) {
-      reread.count++;
-      reread.last = deliveredAt;
+    const { latestReread } = this;
+    if (offset === latestReread?.offset) {
+      latestReread.count++;
+      latestReread.last = deliveredAt;
     } else if (offset < this.deliveredTo) {
-      const highestCount = this.longestReread?.count ?? 0;
-      if (reread !== null && reread.count > highestCount) this.longestReread = reread;
+      const highestCount = this.mostRepeatedReread?.count ?? 0;
+      if (latestReread !== null && latestReread.count > highestCount) this.mostRepeatedReread = latestReread;
       // The count includes the first delivery.
-      this.reread = { offset, first: previousDeliveryAt, last: deliveredAt, count: 2 };
+      this.latestReread = { offset, first: previousDeliveryAt, last: deliveredAt, count: 2 };
     }
   }
 
@@ -205,5 +211,5 @@ export class StoredFetchPosition {
 /** The offsets that a consumer skipped in a reset and in those before it. */
 function totalSkippedOffsets(reset: OffsetReset | null): number {
   if (reset === null || reset.from < 0) return 0;
-  return reset.skippedBefore + Math.max(0, reset.to - reset.from);
+  return reset.skippedInEarlierResets + Math.max(0, reset.to - reset.from);
 }

@@ -28,7 +28,7 @@ export interface FetchRound {
 
 /** The Fetch requests of one connection, and so of one process, whatever client id it shares with others. */
 export class Fetcher {
-  latest: FetchRound;
+  latestRound: FetchRound;
   /** From the software name in the connection's ApiVersions request; null without one. */
   isLibrdkafka: boolean | null = null;
   isClosed = false;
@@ -56,7 +56,7 @@ export class Fetcher {
   #finalPositions: readonly StoredFetchPosition[] | null = null;
 
   constructor(round: FetchRound) {
-    this.latest = round;
+    this.latestRound = round;
     this.run = { previous: round.request.answeredAt, last: round.request.answeredAt };
     this.textLength = senderTextLength(round.request);
   }
@@ -81,7 +81,7 @@ export class Fetcher {
 
     // Positions take `run.last` as the time until which their state is confirmed. A failed, missed or full Fetch confirms nothing about the
     // partitions that it omits. So it gets a new object, and the times in the old one stop advancing.
-    const continuesRun = errorCode === 0 && sessionEpoch > 0 && sessionEpoch === this.latest.sessionEpoch + 1;
+    const continuesRun = errorCode === 0 && sessionEpoch > 0 && sessionEpoch === this.latestRound.sessionEpoch + 1;
     if (continuesRun) {
       this.run.previous = this.run.last;
       this.run.last = request.answeredAt;
@@ -89,7 +89,7 @@ export class Fetcher {
       this.run = { previous: this.run.last, last: request.answeredAt };
     }
 
-    this.latest = round;
+    this.latestRound = round;
     this.rounds++;
 
     // `Fetchers.recordPartition` updates these for each partition of the response.
@@ -107,7 +107,7 @@ export class Fetcher {
   endRound(): void {
     if (!this.isEmpty) return;
 
-    const { answeredAt } = this.latest.request;
+    const { answeredAt } = this.latestRound.request;
     if (elapsed(this.#lastEmptyAt, answeredAt) < BUSY_LOOP_MILLIS)
       this.busyLoopResponses = withOccurrence(this.busyLoopResponses, answeredAt);
     this.#lastEmptyAt = answeredAt;

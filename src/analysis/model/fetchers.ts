@@ -12,8 +12,6 @@ import type { Limits } from './store-limits.ts';
 import { STORE_NAMES } from './store-names.ts';
 import type { Fetched } from './traffic-events.ts';
 
-export { BUSY_LOOP_MILLIS, FETCH_SESSION_ID_NOT_FOUND, Fetcher, type FetchRound, INVALID_FETCH_SESSION_EPOCH } from './fetcher.ts';
-
 /** The estimated heap sizes of a fetcher (the state of one connection that fetches) and of its position in one partition. */
 const FETCHER_BYTES = 1500;
 const POSITION_BYTES = 900;
@@ -52,7 +50,7 @@ export class Fetchers extends Store {
 
   /** Drops the connections that have long been idle while their client fetched from the same server on another one. */
   forgetReplaced(): void {
-    const replacedFetchers = takeReplaced(this.#fetchers, ({ latest }) => latest.request);
+    const replacedFetchers = takeReplaced(this.#fetchers, ({ latestRound }) => latestRound.request);
     for (const { positionsCost } of replacedFetchers) this.#positionBudget.release(positionsCost);
   }
 
@@ -66,8 +64,8 @@ export class Fetchers extends Store {
    * and those that match the user's filter go last.
    */
   #dropClosed(): void {
-    const worthOf = ({ positionsCost, latest }: Fetcher) => {
-      const matchesFilter = this.limits.priorityOf(latest) === 'chosen';
+    const worthOf = ({ positionsCost, latestRound }: Fetcher) => {
+      const matchesFilter = this.limits.priorityOf(latestRound) === 'chosen';
       return matchesFilter ? HIGHEST_WORTH : HIGHEST_WORTH - positionsCost;
     };
     const closedEntries = [...this.#fetchers].filter(([, fetcher]) => fetcher.isClosed && fetcher.positionsCost > 0);
@@ -98,17 +96,17 @@ export class Fetchers extends Store {
   recordListedStart(client: Client, partition: number, offset: number): void {
     const hasFetched = this.#lastRecordsByClient.has(client);
     if (!hasFetched) return;
-    this.#listedStarts.set(`${client.serial} ${partition} ${offset}`, this.timesListed(client, partition, offset) + 1);
+    this.#listedStarts.set(`${client.serial} ${partition} ${offset}`, this.countLogStartLookups(client, partition, offset) + 1);
   }
 
-  timesListed(client: Client, partition: number, offset: number): number {
+  countLogStartLookups(client: Client, partition: number, offset: number): number {
     return this.#listedStarts.get(`${client.serial} ${partition} ${offset}`) ?? 0;
   }
 
   /** Records one partition of a Fetch response. */
   recordPartition(fetcher: Fetcher, position: StoredFetchPosition | null, event: Fetched): void {
     const { request, batches } = event;
-    const { isReadCommitted } = fetcher.latest;
+    const { isReadCommitted } = fetcher.latestRound;
     if (event.errorCode !== 0 || batches.bytes > 0) fetcher.isEmpty = false;
 
     if (batches.records > 0) {
@@ -129,7 +127,7 @@ export class Fetchers extends Store {
     if (!this.#positionBudget.take(costInEntries(topic.length))) return null;
     fetcher.positionsCost += costInEntries(topic.length);
 
-    const position = new StoredFetchPosition(fetcher.latest.request, topic, partition, this.#resolution);
+    const position = new StoredFetchPosition(fetcher.latestRound.request, topic, partition, this.#resolution);
     fetcher.positions.set(
       topic,
       withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, ({ index }) => index),

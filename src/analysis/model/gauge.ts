@@ -1,8 +1,9 @@
 import { maxOf } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { type Dropped, droppedIn, errorIn, type GaugeInterval, interpolate, type Point, secondsIn } from './gauge-intervals.ts';
 import { MAX_COPIED_LENGTH, NO_POINTS, PRECISION_SECONDS, type Resolution } from './resolution.ts';
 import { byTime, secondsOf } from './series.ts';
-import { type Dropped, droppedIn, errorIn, type GaugeInterval, interpolate, type Point, secondsIn, thin } from './thinning.ts';
+import { thin } from './thinning.ts';
 
 /** The most points that {@link Gauge.samples} returns for one interval. */
 const MAX_SAMPLES = 16;
@@ -68,7 +69,7 @@ export class Gauge {
     const isNewPoint = this.storeChange(secondsOf(at), value);
     if (!isNewPoint) return;
     this.widenToFit();
-    if (this.#resolution.seconds === PRECISION_SECONDS) this.thinToFit();
+    if (this.#resolution.bucketSeconds === PRECISION_SECONDS) this.thinToFit();
   }
 
   points(): Point[] {
@@ -176,7 +177,7 @@ export class Gauge {
     // The result must end with the value that was seen last, even if the other gauge changed more recently.
     points.push({ time: secondsOf(newer.lastSeenAt as PacketPosition), value: newer.value as number });
 
-    const finerResolution = this.#resolution.seconds < other.#resolution.seconds ? this.#resolution : other.#resolution;
+    const finerResolution = this.#resolution.bucketSeconds < other.#resolution.bucketSeconds ? this.#resolution : other.#resolution;
     const merged = new Gauge(finerResolution);
     for (const { time, value } of points) {
       if (value !== merged.value) merged.storeChange(time, value);
@@ -229,7 +230,7 @@ export class Gauge {
   }
 
   private widenToFit(): void {
-    while (this.#resolution.seconds < PRECISION_SECONDS && this.#resolution.recordSizeAndCheckLimit(this.pointCount)) {
+    while (this.#resolution.bucketSeconds < PRECISION_SECONDS && this.#resolution.recordSizeAndCheckLimit(this.pointCount)) {
       this.#resolution = this.#resolution.wider;
       this.keepLastChangeOfEachBucket();
     }
@@ -239,8 +240,8 @@ export class Gauge {
   private keepLastChangeOfEachBucket(): void {
     let lastKept = 1;
     for (let index = 2; index < this.pointCount; index++) {
-      // `bucketOf` gives the time at which a bucket starts.
-      const isInNewBucket = this.#resolution.bucketOf(this.timeAt(index)) > this.timeAt(lastKept);
+      // `bucketStartOf` gives the time at which a bucket starts.
+      const isInNewBucket = this.#resolution.bucketStartOf(this.timeAt(index)) > this.timeAt(lastKept);
       if (isInNewBucket) lastKept++;
       this.overwritePoint(lastKept, this.timeAt(index), this.valueAt(index));
     }
@@ -255,7 +256,7 @@ export class Gauge {
     // The points must stay in order even if a change is reported late.
     const pointTime = Math.max(time, lastTime);
 
-    const replacesLastChange = lastIndex > 0 && this.#resolution.bucketOf(pointTime) <= lastTime;
+    const replacesLastChange = lastIndex > 0 && this.#resolution.bucketStartOf(pointTime) <= lastTime;
     if (replacesLastChange) {
       this.overwritePoint(lastIndex, pointTime, value);
       return false;
@@ -293,7 +294,7 @@ export class Gauge {
 
     // No point was dropped, so the value stood still until the bucket of `to` began. With buckets of 1 s and points at 3.2 s and 9.7 s, it
     // moved between 9.0 s and 9.7 s. The finest buckets are so short that the change counts as instant.
-    const startTime = this.#resolution.isFinest ? to.time : Math.max(from.time, this.#resolution.bucketOf(to.time));
+    const startTime = this.#resolution.isFinest ? to.time : Math.max(from.time, this.#resolution.bucketStartOf(to.time));
     return { from: { time: startTime, value: from.value }, to };
   }
 

@@ -52,7 +52,7 @@ export interface CommitPause {
   /** When `offset` was first seen, in seconds since 1970. */
   readonly from: number;
   /** When OffsetFetch last returned this offset, or a commit last repeated it. */
-  readonly confirmed: PacketPosition;
+  readonly lastConfirmedAt: PacketPosition;
   readonly endedBy: RequestInfo;
   /** The client and member that had committed before the pause. */
   readonly before: Pick<GroupOffset, 'lastCommit' | 'member'>;
@@ -60,7 +60,7 @@ export interface CommitPause {
    * Whether the member that ended the pause was already on its connection when the offset was last confirmed. It has then owned the
    * partition ever since, because a new owner sends an OffsetFetch, which would be a later confirmation.
    */
-  readonly isOneMember: boolean;
+  readonly hadOneOwner: boolean;
 }
 
 export function newGroupOffset({ request: { server }, group, topic, partition }: Committed, resolution: Resolution): GroupOffset {
@@ -94,10 +94,10 @@ export function recordPause(offset: GroupOffset, { request, member = null, offse
     offset: lastChange.value,
     nextOffset,
     from: lastChange.time,
-    confirmed: confirmedAt,
+    lastConfirmedAt: confirmedAt,
     endedBy: request,
     before: { lastCommit: offset.lastCommit, member: offset.member },
-    isOneMember: member !== null && secondsOf(member.connectedSince) <= secondsOf(confirmedAt),
+    hadOneOwner: member !== null && secondsOf(member.connectedSince) <= secondsOf(confirmedAt),
   };
   const withNewPauseFirst = offset.pauses.toSpliced(0, 0, pause);
   offset.pauses = likeliestStalls(withNewPauseFirst, resolution.maxPauses);

@@ -41,12 +41,12 @@ export class Groups extends PerClusterStore {
   /** By the id of a Streams group. Members send the topology only when they join. */
   readonly topologies = this.perCluster<string, readonly Subtopology[]>('Streams topologies', MAX_GROUP_MEMBERS, jsonLength);
   /** The changes of subscription that a member has sent since its epoch began. They take effect in its next epoch. */
-  readonly resubscriptions = this.map<Member, Subscribed>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS, jsonLength);
+  readonly pendingSubscriptionChanges = this.map<Member, Subscribed>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS, jsonLength);
   readonly #fetchers: Fetchers;
   readonly #members = this.list<Member>(
     STORE_NAMES.members,
     MAX_GROUP_MEMBERS,
-    ({ groupId, firstId, firstRequest: request }) => groupId.length + firstId.length + senderTextLength(request),
+    ({ groupId, firstId, request }) => groupId.length + firstId.length + senderTextLength(request),
   ).keepWhile(isActive);
   readonly #byMemberId = this.perCluster<string, Member>('member ids', MAX_GROUP_MEMBERS).keepWhile(isActive);
   /** By the client's end of the connection of each member's latest request. */

@@ -3,7 +3,7 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
 import { Store } from './bounded.ts';
-import { MIN_PAUSE_SECONDS } from './thinning.ts';
+import { MIN_PAUSE_SECONDS } from './gauge-intervals.ts';
 
 /** Once a connection has this many holes, two of its latest ones are merged for each new one. */
 const KEPT_HOLES = 8;

@@ -16,7 +16,7 @@ export function recordSilence(member: Member, { sentAt }: RequestInfo): void {
   // The silence is kept to explain why a membership ended, so requests after the end don't count. The exception is a membership that ended
   // with its first request in the capture: there, only the later requests can show how far apart the member's requests are.
   const hasEnded = end !== null;
-  const endedWithFirstRequest = end?.request === member.firstRequest;
+  const endedWithFirstRequest = end?.request === member.request;
   if (hasEnded && !endedWithFirstRequest) return;
 
   const longestMillis = silence === null ? 0 : elapsed(silence.first, silence.last);

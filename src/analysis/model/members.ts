@@ -40,7 +40,7 @@ export class Member {
   /** Its `group.instance.id`, which makes it static (KIP-345). */
   instanceId: string | null = null;
   /** Its first request in the capture. */
-  readonly firstRequest: RequestInfo;
+  readonly request: RequestInfo;
   /** The member joined with that first request, so it wasn't in the group before. */
   readonly isNew: boolean;
   lastRequest: RequestInfo;
@@ -73,7 +73,7 @@ export class Member {
   /** When it learned that another member had taken its instance id. */
   fencedAt: PacketPosition | null = null;
   /** The heartbeat whose response revoked partitions; reset to null when the member gets the next epoch (KIP-848). */
-  revocation: RequestInfo | null = null;
+  revokingHeartbeat: RequestInfo | null = null;
   /** How many partitions it has, or active tasks in a Streams group; null where that isn't known, as during a rebalance. */
   assignment: { readonly partitions: number; readonly since: PacketPosition } | null = null;
   /** One of its assignments in the capture was not empty. */
@@ -89,12 +89,12 @@ export class Member {
    * consumer makes when it gives up its partitions.
    */
   advancedAt: PacketPosition | null = null;
-  advancedBefore: PacketPosition | null = null;
+  previouslyAdvancedAt: PacketPosition | null = null;
 
   constructor(request: RequestInfo, groupId: string, id: string, isNew: boolean) {
     this.groupId = groupId;
     this.id = this.firstId = id;
-    this.firstRequest = this.lastRequest = request;
+    this.request = this.lastRequest = request;
     this.isNew = isNew;
     this.steadySince = this.connectedSince = request.answeredAt;
   }

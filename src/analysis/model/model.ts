@@ -59,7 +59,7 @@ export interface CaptureState {
   /** Captures overlap in time, but their clocks could not be aligned. */
   readonly hasUnalignedClocks: boolean;
   /** Where the difference between the clocks of two capture points changed. These are clock offsets, not Kafka offsets. */
-  readonly offsetChanges: readonly OffsetChange[];
+  readonly clockOffsetChanges: readonly OffsetChange[];
 }
 
 /** The largest amount that was subtracted from the times of any capture to align its clock. */
@@ -72,7 +72,7 @@ export function maxShiftMillis({ shiftsNanos }: CaptureState): number {
  * `limits.separate()` shares the memory budget, but what it drops is left out of `limits.dropped`, which is reported to the user.
  */
 export class Model {
-  capture: CaptureState = { record: null, start: null, end: null, shiftsNanos: [], hasUnalignedClocks: false, offsetChanges: [] };
+  capture: CaptureState = { record: null, start: null, end: null, shiftsNanos: [], hasUnalignedClocks: false, clockOffsetChanges: [] };
   readonly limits = new Limits();
   readonly directory = new ServerDirectory(this.limits);
   readonly brokers = new Brokers(this.limits);
@@ -111,7 +111,7 @@ export class Model {
   /** Drops the state of connections that their clients have replaced, so that a live run's memory doesn't grow as clients reconnect. */
   forgetReplacedConnections(): void {
     this.fetchers.forgetReplaced();
-    takeReplaced(this.producers.senders, ({ lastRequest, request }) => lastRequest ?? request);
+    takeReplaced(this.producers.connections, ({ lastRequest, request }) => lastRequest ?? request);
     takeReplaced(this.connections.closeTriggers, ({ request }) => request);
   }
 }

@@ -42,7 +42,7 @@ export class PathMeter implements ByteMeter {
     if (time < this.#bucketStart || time >= this.#bucketEnd) {
       this.flush();
       // Even a counter with wider buckets records its active periods to PRECISION_SECONDS, so bytes are never summed for longer than that.
-      const seconds = Math.min(this.#counter.resolution.seconds, PRECISION_SECONDS);
+      const seconds = Math.min(this.#counter.resolution.bucketSeconds, PRECISION_SECONDS);
       this.#bucketStart = Math.floor(time / seconds) * seconds;
       this.#bucketEnd = this.#bucketStart + seconds;
     }

@@ -1,13 +1,13 @@
 /** What a client that isn't a member of a group did to that group, such as an admin tool that resets offsets. */
 export interface NonMemberClient {
   /** It asked for a description of the group, as admin tools do. */
-  hasDescribed: boolean;
+  hasDescribedGroup: boolean;
   /** The connection of its latest commit. */
-  endpoint: string | null;
+  lastCommitEndpoint: string | null;
   /** It committed more than once on the same connection. */
-  isRegular: boolean;
+  commitsRepeatedly: boolean;
   /** How its first commit moved the offsets. */
-  moved: OffsetMove | null;
+  firstMove: OffsetMove | null;
 }
 
 /** How a commit moved the offsets that were known before. */
@@ -24,7 +24,7 @@ export interface OffsetMove {
 const NO_MOVE: OffsetMove = { partitions: 0, from: 0, to: 0, forward: 0, back: 0 };
 
 export function newNonMemberClient(): NonMemberClient {
-  return { hasDescribed: false, endpoint: null, isRegular: false, moved: null };
+  return { hasDescribedGroup: false, lastCommitEndpoint: null, commitsRepeatedly: false, firstMove: null };
 }
 
 /** Adds one partition, whose committed offset went from `from` to `to`. */

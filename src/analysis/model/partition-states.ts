@@ -24,11 +24,11 @@ export interface ReplicationState {
 /** A state that a message listed with its ISR. */
 export interface ListedState extends ReplicationState {
   /** When it was last seen. */
-  readonly seen: PacketPosition;
+  readonly lastSeenAt: PacketPosition;
   /** When it was last seen before the time of the option `--until`. It equals `since` if the state wasn't repeated before that time. */
-  readonly seenInWindow: PacketPosition;
+  readonly lastSeenBeforeWindowEnd: PacketPosition;
   /** The states that this one replaced, which a lagging broker may still list. See {@link leaderAndIsr}. Empty for the first state. */
-  readonly replaced: readonly string[];
+  readonly replacedStates: readonly string[];
   /** Servers other than `server` that are known not to lag, since they listed this state while it was new. */
   readonly confirmedBy: readonly Server[];
 }
@@ -54,7 +54,7 @@ export function isStale(state: ReplicationState, current: ListedState, source: S
   if (isFromUpToDateBroker) return false;
 
   // Otherwise the listing is stale if the current state is recent, and the listing shows one of the states before it.
-  return isPropagating(current, state.since) && current.replaced.includes(leaderAndIsr(state));
+  return isPropagating(current, state.since) && current.replacedStates.includes(leaderAndIsr(state));
 }
 
 /**

@@ -3,8 +3,6 @@
 import type { Percentiles } from '../../contract/rows.ts';
 import { indexInPage, pageOf, STEPS_PER_PAGE, startNanosOf, stepOf } from './histogram-steps.ts';
 
-export { isOffScale } from './histogram-steps.ts';
-
 const BUFFER_SIZE = 512;
 /** A list of this many steps takes about as much memory as a histogram's pages. */
 const MAX_SPARSE_VALUES = 4096;

@@ -33,7 +33,7 @@ export interface ProducingConnection {
   /** The sum of response and throttle times. */
   waitedMillis: number;
   /** That sum over time, in steps of {@link WAITED_STEP_MILLIS}; null before the first step. */
-  waited: Gauge | null;
+  waitedOverTime: Gauge | null;
   /** The highest record timestamp among the batches that were considered for `age`. */
   newestTimestamp: number;
   lastRequest: RequestInfo | null;
@@ -74,7 +74,7 @@ export function isSkewed(request: RequestInfo, timestamp: number): boolean {
 /** What rules need to know of producers besides their volume: their backlog, skewed timestamps and duplicated batches. */
 export class Producers extends PerClusterStore {
   /** By the number of the connection. */
-  readonly senders = this.map<number, ProducingConnection>('producing connections', MAX_PRODUCERS, ({ request }) =>
+  readonly connections = this.map<number, ProducingConnection>('producing connections', MAX_PRODUCERS, ({ request }) =>
     senderTextLength(request),
   );
   readonly skewed = this.perCluster<string, SkewedRecords>('topics with skewed timestamps', MAX_PRODUCERS, ({ request }) =>
@@ -102,11 +102,11 @@ export class Producers extends PerClusterStore {
     if (isWritten && maxTimestamp > 0 && isSkewed(request, maxTimestamp)) this.#recordSkewedBatch(event);
     if (errorCode !== 0) return;
 
-    const connection = this.senders.ensure(stream, () => ({
+    const connection = this.connections.ensure(stream, () => ({
       request,
       age: new Gauge(this.#resolution),
       waitedMillis: 0,
-      waited: null,
+      waitedOverTime: null,
       newestTimestamp: 0,
       lastRequest: null,
     }));
@@ -121,10 +121,10 @@ export class Producers extends PerClusterStore {
   #recordWait(connection: ProducingConnection, { sentAt, answeredAt }: RequestInfo, throttleMillis: number): void {
     connection.waitedMillis += elapsed(sentAt, answeredAt) + throttleMillis;
 
-    const nextStepMillis = (connection.waited?.value ?? 0) + WAITED_STEP_MILLIS;
+    const nextStepMillis = (connection.waitedOverTime?.value ?? 0) + WAITED_STEP_MILLIS;
     if (connection.waitedMillis >= nextStepMillis) {
-      connection.waited ??= new Gauge(this.#resolution);
-      connection.waited.set(answeredAt, connection.waitedMillis);
+      connection.waitedOverTime ??= new Gauge(this.#resolution);
+      connection.waitedOverTime.set(answeredAt, connection.waitedMillis);
     }
   }
 

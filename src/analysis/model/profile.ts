@@ -27,14 +27,14 @@ export class Profile {
   /** Counts by API key, in the order of first use. */
   readonly requests = new SmallMap<number, number>();
   /** By server and API key, the version of the latest request that got a response without an error. */
-  served: Map<Server, SmallMap<number, number>> | null = null;
+  servedVersions: Map<Server, SmallMap<number, number>> | null = null;
   readonly lifeCycle: LifeCycle;
   /** Where the time of its Produce, Fetch and ShareFetch requests went, by API key. */
   readonly timeBreakdowns = new SmallMap<number, RequestTimeBreakdown>();
   /** By name or id of the topic. */
   commits: Map<string, Commits> | null = null;
   /** The oldest record format that it wrote. */
-  magic: number | null = null;
+  oldestMagic: number | null = null;
   /** The first and the latest Fetch that returned records. */
   firstDelivery: RequestInfo | null = null;
   latestDelivery: RequestInfo | null = null;
@@ -60,7 +60,7 @@ export class Profile {
 export class ProfiledConnection {
   readonly profile: Profile;
   /** The profile's served versions for its server, once there are any. */
-  served: SmallMap<number, number> | null = null;
+  servedVersions: SmallMap<number, number> | null = null;
   readonly produces = new ConnectionTimer();
   readonly fetches = new ConnectionTimer();
   /** The values last seen on this connection, so that settings are read again only when they change. */

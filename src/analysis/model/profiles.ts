@@ -9,13 +9,11 @@ import { oldestEndedQuarter } from './clients.ts';
 import { Profile, ProfiledConnection } from './profile.ts';
 import { SmallMap } from './small-map.ts';
 
-export { type Commits, Profile, ProfiledConnection } from './profile.ts';
-
 /**
  * The most values that a profile lists for one setting, for principals, or for software. There may be several, because processes may share
  * a client id.
  */
-export const LISTED_VALUES = 4;
+export const MAX_LISTED_VALUES = 4;
 /**
  * A "detail" is one value in a list or map of a profile, and the unit of their memory budget. Text costs one more detail for this many
  * characters, so that all profiles together hold no more text than `MAX_STORE_TEXT`.
@@ -58,18 +56,18 @@ export class Profiles extends Store {
 
   /** Records the version of a request that got a response without an error. */
   recordServedVersion(connection: ProfiledConnection, { server, apiKey }: RequestInfo, apiVersion: number): void {
-    connection.served ??= this.#ensureServedVersions(connection.profile, server);
-    connection.served.set(apiKey, apiVersion);
+    connection.servedVersions ??= this.#ensureServedVersions(connection.profile, server);
+    connection.servedVersions.set(apiKey, apiVersion);
   }
 
   /** A profile's versions at one server, by API key. If the profile has no room for them, the returned map isn't stored in it. */
   #ensureServedVersions(profile: Profile, server: Server): SmallMap<number, number> {
-    profile.served ??= new Map();
-    const storedVersions = profile.served.get(server);
+    profile.servedVersions ??= new Map();
+    const storedVersions = profile.servedVersions.get(server);
     if (storedVersions !== undefined) return storedVersions;
 
     const versions = new SmallMap<number, number>();
-    if (this.#reserveDetail(profile, NO_TEXT)) profile.served.set(server, versions);
+    if (this.#reserveDetail(profile, NO_TEXT)) profile.servedVersions.set(server, versions);
     return versions;
   }
 
@@ -93,7 +91,7 @@ export class Profiles extends Store {
     const values = profile.settings.get(key) ?? [];
     if (values.includes(value)) return;
 
-    if (values.length === LISTED_VALUES && typeof value === 'number') {
+    if (values.length === MAX_LISTED_VALUES && typeof value === 'number') {
       // One value must go. Any but the least and the greatest would do.
       const sortedValues = [...values, value].sort((one, other) => Number(one) - Number(other));
       const withoutSecondLeast = sortedValues.toSpliced(1, 1);
@@ -148,7 +146,7 @@ export class Profiles extends Store {
 
   /** A copy with one more value, if there is room. `push` would reserve 16 more slots in each of these many short arrays. */
   #withValue<Value>(profile: Profile, values: readonly Value[], value: Value, characters: number): readonly Value[] {
-    if (values.length >= LISTED_VALUES || values.includes(value)) return values;
+    if (values.length >= MAX_LISTED_VALUES || values.includes(value)) return values;
     if (!this.#reserveDetail(profile, characters)) return values;
     return values.toSpliced(values.length, 0, value);
   }

@@ -20,9 +20,6 @@ import { TimeHistogram } from './percentiles.ts';
 import { countCall, RequestCounts, ResponseCounts } from './request-counts.ts';
 import { SmallMap } from './small-map.ts';
 
-export { ConfigClient } from './config-client.ts';
-export { countCall, missingResponses, RequestCounts, ResponseCounts, SIZE_PREFIX_BYTES } from './request-counts.ts';
-
 export interface ApiTimes {
   /** From the end of a request to the end of its response. */
   readonly latency: TimeHistogram;
@@ -79,7 +76,7 @@ const BYTES_PER_CHARACTER = 1;
 /** Counts of requests: by API, by client, by client id for DescribeConfigs, and for API versions that brokers reject. */
 export class Requests extends PerClusterStore {
   /** Whether to measure the times of each API, which only `summary` shows. */
-  timesApis = true;
+  measuresApiTimes = true;
   readonly apis = new Map<number, ApiStatistics>();
   readonly byClient = this.map<Client, ClientLoad>('request counts of single clients', MAX_PROFILES, ({ client }) =>
     textLength(client.id),
@@ -106,7 +103,7 @@ export class Requests extends PerClusterStore {
     let api = this.apis.get(apiKey);
     if (api === undefined) {
       api = new ApiStatistics();
-      if (this.timesApis && this.apis.size < MAX_MEASURED_APIS)
+      if (this.measuresApiTimes && this.apis.size < MAX_MEASURED_APIS)
         api.times = {
           latency: new TimeHistogram(),
           broker: new TimeHistogram(),

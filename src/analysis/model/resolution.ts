@@ -33,22 +33,22 @@ export const NO_POINTS: number[] = [];
  * have more than a few points.
  */
 export class Resolution {
-  readonly seconds: number;
+  readonly bucketSeconds: number;
   /** The number of series that share the budget. */
   readonly #shared: { seriesCount: number };
   #wider: Resolution | null = null;
 
   constructor(seconds = FINEST_SECONDS, shared = { seriesCount: 0 }) {
-    this.seconds = seconds;
+    this.bucketSeconds = seconds;
     this.#shared = shared;
   }
 
   get isFinest(): boolean {
-    return this.seconds === FINEST_SECONDS;
+    return this.bucketSeconds === FINEST_SECONDS;
   }
 
   get wider(): Resolution {
-    this.#wider ??= new Resolution(2 * this.seconds, this.#shared);
+    this.#wider ??= new Resolution(2 * this.bucketSeconds, this.#shared);
     return this.#wider;
   }
 
@@ -63,8 +63,8 @@ export class Resolution {
   }
 
   /** The start of the bucket of a time. */
-  bucketOf(time: number): number {
-    return Math.floor(time / this.seconds) * this.seconds;
+  bucketStartOf(time: number): number {
+    return Math.floor(time / this.bucketSeconds) * this.bucketSeconds;
   }
 
   /**

@@ -35,12 +35,12 @@ export interface ServerState {
    * A server that serves a partition must be its leader, so read/node-ids.ts infers the server's node id by looking up that leader. This
    * counts the look-ups, which stop at a limit.
    */
-  leaderChecks: number;
+  leaderLookups: number;
   /**
    * The number of look-ups at the end of the server's last silence. The limit applies anew from there, because another broker may have taken over
    * the address.
    */
-  leaderChecksAtSilence: number;
+  leaderLookupsAtLastSilence: number;
   /** The API versions in its ApiVersions response, with the size and the packet of that response. */
   offer: {
     readonly versions: ReadonlyMap<number, { readonly min: number; readonly max: number }>;
@@ -81,7 +81,7 @@ export interface OfflineLogDir {
   count: number;
   last: PacketPosition;
   /** The first response without the error after `last`. */
-  back: PacketPosition | null;
+  recoveredAt: PacketPosition | null;
 }
 
 /** When each server responded, and when each follower fetched, as evidence of whether brokers were up. */
@@ -125,7 +125,7 @@ export class Servers extends PerClusterStore {
     const isFirstResponse = state.lastResponse === null;
     if (isFirstResponse || isSilence(state.lastResponse, at)) {
       this.#silences.push(silenceOf(state, at));
-      state.leaderChecksAtSilence = state.leaderChecks;
+      state.leaderLookupsAtLastSilence = state.leaderLookups;
     }
 
     // Responses may be recorded out of order, and an older one must not move `lastResponse` back.
@@ -155,13 +155,13 @@ export class Servers extends PerClusterStore {
     const key = `${request.server} ${path}`;
     const { answeredAt } = request;
     if (isOffline) {
-      const dir = this.offlineLogDirs.ensure(key, () => ({ request, path, count: 0, last: answeredAt, back: null }));
+      const dir = this.offlineLogDirs.ensure(key, () => ({ request, path, count: 0, last: answeredAt, recoveredAt: null }));
       dir.count++;
       dir.last = answeredAt;
-      dir.back = null;
+      dir.recoveredAt = null;
     } else {
       const recoveredDir = this.offlineLogDirs.get(key);
-      if (recoveredDir !== undefined) recoveredDir.back ??= answeredAt;
+      if (recoveredDir !== undefined) recoveredDir.recoveredAt ??= answeredAt;
     }
   }
 
@@ -203,8 +203,8 @@ function newState(server: Server): ServerState {
     lastResponse: null,
     lastProduce: null,
     lastRedirect: null,
-    leaderChecks: 0,
-    leaderChecksAtSilence: 0,
+    leaderLookups: 0,
+    leaderLookupsAtLastSilence: 0,
     offer: null,
   };
 }

@@ -32,17 +32,17 @@ export interface StableOffsetWait {
 /** The waits of one consumer in one partition. */
 interface Waits {
   /** The current wait at the last stable offset, and the longest one that is over. */
-  wait: StableOffsetWait | null;
-  longestWait: StableOffsetWait | null;
+  transactionWait: StableOffsetWait | null;
+  longestPastWait: StableOffsetWait | null;
   /** The number and the total length of the waits that are over. */
-  pastWaits: number;
+  pastWaitCount: number;
   waitedMillis: number;
 }
 
 /** Begins, extends or ends the wait of a read_committed consumer at the last stable offset. */
 export function trackWait(waits: Waits, fetchOffset: number, event: Fetched, run: SessionRun): void {
   const { request, batches, highWatermark, lastStableOffset } = event;
-  if (waits.wait !== null && waits.wait.offset !== lastStableOffset) endWait(waits, waits.wait, run);
+  if (waits.transactionWait !== null && waits.transactionWait.offset !== lastStableOffset) endWait(waits, waits.transactionWait, run);
 
   const hasOpenTransaction = lastStableOffset >= 0 && lastStableOffset < highWatermark;
   // If the fetch offset is unknown, an empty response shows that the consumer has read all that it may.
@@ -50,31 +50,31 @@ export function trackWait(waits: Waits, fetchOffset: number, event: Fetched, run
   const isAtStableOffset = Math.max(fetchOffset, batches.nextOffset) >= lastStableOffset || isEmptyAtUnknownOffset;
   if (!hasOpenTransaction || !isAtStableOffset) return;
 
-  waits.wait ??= {
+  waits.transactionWait ??= {
     offset: lastStableOffset,
     first: request.answeredAt,
     until: run,
     highWatermark,
     isOver: false,
-    longestOtherMillis: waitMillis(waits.longestWait),
+    longestOtherMillis: waitMillis(waits.longestPastWait),
   };
-  waits.wait.until = run;
-  waits.wait.highWatermark = highWatermark;
+  waits.transactionWait.until = run;
+  waits.transactionWait.highWatermark = highWatermark;
 }
 
 function endWait(waits: Waits, wait: StableOffsetWait, run: SessionRun): void {
   // The transaction was last seen open in the previous response. The time since then may be the consumer's own delay.
   freezeWaitEnd(wait, run);
   wait.isOver = true;
-  waits.wait = null;
+  waits.transactionWait = null;
 
   const millis = waitMillis(wait);
-  waits.pastWaits++;
+  waits.pastWaitCount++;
   waits.waitedMillis += wholeMillis(millis);
 
-  const { longestWait } = waits;
-  if (longestWait === null || millis > waitMillis(longestWait)) waits.longestWait = wait;
-  else longestWait.longestOtherMillis = Math.max(longestWait.longestOtherMillis, millis);
+  const { longestPastWait } = waits;
+  if (longestPastWait === null || millis > waitMillis(longestPastWait)) waits.longestPastWait = wait;
+  else longestPastWait.longestOtherMillis = Math.max(longestPastWait.longestOtherMillis, millis);
 }
 
 /** Stops the end of a wait from advancing with `run`, and fixes it at the run's previous response. */

@@ -31,10 +31,10 @@ export class StatePool {
       replicas: replicas.slice(),
       offlineReplicas: offlineReplicas?.length === 0 ? NO_ITEMS : offlineReplicas?.slice(),
       since,
-      seen: since,
-      seenInWindow: since,
+      lastSeenAt: since,
+      lastSeenBeforeWindowEnd: since,
       server,
-      replaced,
+      replacedStates: replaced,
       confirmedBy: NO_ITEMS,
     }));
   }
@@ -48,7 +48,7 @@ export class StatePool {
     if (pooledCopy !== undefined && isSameState(pooledCopy, state)) return pooledCopy;
 
     // A server that lists a change while it is still spreading among the brokers confirms that its own metadata doesn't lag.
-    const isFirstState = previous.replaced.length === 0;
+    const isFirstState = previous.replacedStates.length === 0;
     const isRecentChange = !isFirstState && isPropagating(previous, seen);
     const isNewConfirmation = isRecentChange && !hasListed(state.server, previous);
     // The members are in the same order as in `newState`, so that V8 gives all states one hidden class. A spread would not.
@@ -59,10 +59,10 @@ export class StatePool {
       replicas: previous.replicas,
       offlineReplicas: previous.offlineReplicas ?? state.offlineReplicas?.slice(),
       since: previous.since,
-      seen,
-      seenInWindow: isBeforeWindowEnd(seen) ? seen : previous.seenInWindow,
+      lastSeenAt: seen,
+      lastSeenBeforeWindowEnd: isBeforeWindowEnd(seen) ? seen : previous.lastSeenBeforeWindowEnd,
       server: previous.server,
-      replaced: previous.replaced,
+      replacedStates: previous.replacedStates,
       confirmedBy: isNewConfirmation ? [...previous.confirmedBy, state.server].slice(-MAX_CONFIRMATIONS) : previous.confirmedBy,
     };
     this.#repeatedStatesByPrevious.set(previous, copy);
@@ -82,6 +82,6 @@ export class StatePool {
 
 /** After several changes in quick succession, a lagging broker may list any of the earlier states. */
 function replacedStates(previous: ListedState, now: PacketPosition): string[] {
-  const olderStates = isPropagating(previous, now) ? previous.replaced : [];
+  const olderStates = isPropagating(previous, now) ? previous.replacedStates : [];
   return [...olderStates, leaderAndIsr(previous)].slice(-MAX_REPLACED_STATES);
 }

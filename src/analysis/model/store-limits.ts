@@ -3,7 +3,10 @@ import type { Resource } from '../../protocol/decode/resources.ts';
 import type { Client } from '../../request/request-info.ts';
 import { HeapBudget } from './heap-budget.ts';
 
-/** The members of a store's entry that say which request, topic, group or resource it is about. They determine its {@link Priority}. */
+/**
+ * The members of a store's entry that say which request, topic, group or resource it is about. They determine its {@link Priority}.
+ * They are optional and found by name, so the compiler doesn't notice if a stored type renames one.
+ */
 export interface PrioritizedEntry {
   readonly request?: { readonly sentAt: PacketTime; readonly client?: Client };
   readonly topic?: unknown;

@@ -71,7 +71,7 @@ export class StoredFailure {
    * The number of responses in which this error was the first one. A response that fails for three topics adds to `count` in three
    * episodes, but to this number in only one. So the sum over episodes is the number of failed responses.
    */
-  firstInResponses = 0;
+  responsesAsFirstFailure = 0;
   /**
    * Records in rejected batches. A retried batch counts each time. Of a batch that was split, only the records that were not resent count.
    */
@@ -82,12 +82,12 @@ export class StoredFailure {
   smallestBatchBytes = 0;
   largestBatchBytes = 0;
   longestThrottleMillis = 0;
-  longestMillis = 0;
+  longestRunMillis = 0;
   /** The most errors in one run, which need not be the longest run. */
-  longestCount = 0;
-  longestSince: PacketPosition;
+  mostErrorsInRun = 0;
+  longestRunStart: PacketPosition;
   /** The success after the last error; null if none was seen. */
-  recovered: PacketPosition | null = null;
+  recoveredAt: PacketPosition | null = null;
   /**
    * A successful request that shows that the cause of the error is gone. Usually it is that of the recovery. After a size error, a
    * smaller batch proves nothing, so it is the first request with a batch at least as large as the smallest refused one.
@@ -96,7 +96,7 @@ export class StoredFailure {
   /** The longest time between two errors that had a success between them. */
   longestRelapseMillis = 0;
   /** The number of errors in the latest run. */
-  runCount = 0;
+  consecutiveCount = 0;
   lastRequest: RequestInfo;
   /** The servers that returned the error too, apart from that of `request`. Null if there are none, which is usual. */
   otherServers: Server[] | null = null;
@@ -110,7 +110,7 @@ export class StoredFailure {
     this.effectiveCode = effectiveErrorCode(code, details.message);
     this.resource = resource;
     this.details = details;
-    this.longestSince = this.#runSince = request.answeredAt;
+    this.longestRunStart = this.#runSince = request.answeredAt;
   }
 
   get first(): PacketPosition {
@@ -128,7 +128,7 @@ export class StoredFailure {
     const isOutOfOrder = isBefore(request.answeredAt, previousErrorAt);
     if (!isOutOfOrder) this.lastRequest = request;
 
-    const isRelapse = this.recovered !== null;
+    const isRelapse = this.recoveredAt !== null;
     if (isRelapse) this.beginRun(elapsed(previousErrorAt, request.answeredAt));
     this.extendRun(request.answeredAt);
     this.addServer(request.server);
@@ -142,18 +142,18 @@ export class StoredFailure {
   private beginRun(millisSincePreviousError: number): void {
     if (millisSincePreviousError > this.longestRelapseMillis) this.longestRelapseMillis = millisSincePreviousError;
     this.#runSince = this.last;
-    this.runCount = 0;
-    this.recovered = null;
+    this.consecutiveCount = 0;
+    this.recoveredAt = null;
   }
 
   private extendRun(errorAt: PacketPosition): void {
-    this.runCount++;
-    this.longestCount = Math.max(this.longestCount, this.runCount);
+    this.consecutiveCount++;
+    this.mostErrorsInRun = Math.max(this.mostErrorsInRun, this.consecutiveCount);
 
     const runMillis = elapsed(this.#runSince, errorAt);
-    if (runMillis > this.longestMillis) {
-      this.longestMillis = runMillis;
-      this.longestSince = this.#runSince;
+    if (runMillis > this.longestRunMillis) {
+      this.longestRunMillis = runMillis;
+      this.longestRunStart = this.#runSince;
     }
   }
 
@@ -178,7 +178,7 @@ export class StoredFailure {
     this.#failingPartitions.delete(partition);
     if (this.#failingPartitions.size > 0) return false;
 
-    this.recovered = request.answeredAt;
+    this.recoveredAt = request.answeredAt;
     if (!isSizeError) this.comparableSuccess = request;
     this.#failingPartitions = null;
     return true;

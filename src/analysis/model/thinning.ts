@@ -13,18 +13,6 @@
 
 import { distanceFromLine, type GaugeInterval, joinIntervals, secondsIn } from './gauge-intervals.ts';
 
-export {
-  type Dropped,
-  droppedIn,
-  errorIn,
-  type GaugeInterval,
-  interpolate,
-  longestUnchangedSeconds,
-  MIN_PAUSE_SECONDS,
-  type Point,
-  secondsIn,
-} from './gauge-intervals.ts';
-
 /** Joins intervals until about a quarter of the capacity is free. The grid is `gridSeconds` wide, or doubled as often as needed. */
 export function thin(
   intervals: readonly GaugeInterval[],

@@ -9,11 +9,11 @@ export class RequestTimeBreakdown {
   /** Time in which the broker had the whole request and no reason to wait. */
   brokerMillis = 0;
   /** Time in which the broker waited for records, as the client had asked. */
-  askedMillis = 0;
+  askedWaitMillis = 0;
   /** Time in which the request or the response was in transit. */
   transitMillis = 0;
   /** Requests that followed another one on their connection. */
-  successors = 0;
+  requestsAfterFirst = 0;
   /** Time from a response to the next request on its connection. */
   pauseMillis = 0;
   /** Time after a throttled response, in which the client waits or the broker doesn't read from the connection (KIP-219). */
@@ -27,18 +27,18 @@ export class RequestTimeBreakdown {
   connections = 0;
 
   get isMostlyPipelined(): boolean {
-    return this.pipelined > this.successors / 2;
+    return this.pipelined > this.requestsAfterFirst / 2;
   }
 }
 
 /** The times of one exchange, besides those of its `RequestInfo`. */
 export interface ExchangeTimes {
   /** The request's last packet. */
-  readonly sent: PacketPosition;
+  readonly requestEnd: PacketPosition;
   /** The response's first packet; null with acks=0. */
-  readonly responded: PacketPosition | null;
+  readonly responseStart: PacketPosition | null;
   /** How long the client let the broker wait. */
-  readonly allowedMillis: number;
+  readonly allowedWaitMillis: number;
   /** The round-trip time between the capture point and the broker; 0 if it isn't known. */
   readonly roundTripMillis: number;
   /** The throttle time in the response. */
@@ -63,15 +63,15 @@ export class ConnectionTimer {
     if (Number.isNaN(exchangeMillis) || exchangeMillis < 0) return 0;
 
     if (!this.#isConnectionCounted) breakdown.connections++;
-    if (times.responded !== null) breakdown.responses++;
-    if (previousResponseAt !== null) breakdown.successors++;
+    if (times.responseStart !== null) breakdown.responses++;
+    if (previousResponseAt !== null) breakdown.requestsAfterFirst++;
     if (isPipelined) breakdown.pipelined++;
 
     // The time has three parts: the client's pause before the request, the time for which the broker held it, and the transit.
     const pauseMillis = previousResponseAt === null ? 0 : Math.max(0, elapsed(previousResponseAt, sentAt));
     const heldMillis = millisAtBroker(times, previousResponseAt ?? sentAt);
     breakdown.transitMillis += Math.max(0, exchangeMillis - heldMillis);
-    this.#addPauseAndHold(breakdown, pauseMillis, heldMillis, times.allowedMillis);
+    this.#addPauseAndHold(breakdown, pauseMillis, heldMillis, times.allowedWaitMillis);
 
     this.#isConnectionCounted = true;
     this.#previousResponseAt = answeredAt;
@@ -96,7 +96,7 @@ export class ConnectionTimer {
     // Of the remaining time at the broker, only what exceeds the wait that the client allowed is the broker's own.
     const remainingMillis = heldMillis - throttledHoldMillis;
     const askedMillis = Math.min(remainingMillis, allowedWaitMillis);
-    breakdown.askedMillis += askedMillis;
+    breakdown.askedWaitMillis += askedMillis;
     breakdown.brokerMillis += remainingMillis - askedMillis;
   }
 
@@ -108,12 +108,12 @@ export class ConnectionTimer {
 }
 
 /** How long the broker held a request; 0 without a response. */
-function millisAtBroker({ sent, responded, roundTripMillis }: ExchangeTimes, earliestStart: PacketPosition): number {
-  const sinceArrivalMillis = elapsed(sent, responded) - roundTripMillis;
+function millisAtBroker({ requestEnd, responseStart, roundTripMillis }: ExchangeTimes, earliestStart: PacketPosition): number {
+  const sinceArrivalMillis = elapsed(requestEnd, responseStart) - roundTripMillis;
   if (Number.isNaN(sinceArrivalMillis) || sinceArrivalMillis <= 0) return 0;
 
   // A broker handles a connection's requests one at a time, so it starts on a pipelined request only after the previous response. Both
   // responses take equally long to reach the capture point, so no round trip is subtracted here.
-  const sinceEarliestStartMillis = elapsed(earliestStart, responded);
+  const sinceEarliestStartMillis = elapsed(earliestStart, responseStart);
   return Math.max(0, Math.min(sinceArrivalMillis, sinceEarliestStartMillis));
 }

@@ -100,11 +100,11 @@ export abstract class TopicCatalog extends PerClusterStore {
     // of order, or are of two clusters.
     const earlierChange = this.#changesByFormerId.get(newId);
     const isChangeBack = earlierChange !== undefined;
-    if (isChangeBack) earlierChange.isRefuted = true;
+    if (isChangeBack) earlierChange.hasOldIdReturned = true;
     if (lastSightingOfId === null) return;
 
     const clusterId = this.brokers.clusterOf(sighting.server);
-    const change = { topic, from: lastSightingOfId, to: sighting, clusterId, isRefuted: isChangeBack };
+    const change = { topic, from: lastSightingOfId, to: sighting, clusterId, hasOldIdReturned: isChangeBack };
     if (!isChangeBack) this.idChanges.push(change);
     this.#changesByFormerId.set(formerId, change);
   }

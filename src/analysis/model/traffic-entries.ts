@@ -76,7 +76,7 @@ export interface StoredPartitionLog {
   partition: unknown;
   readonly server: Server;
   /** The latest Produce that wasn't refused. */
-  producer: RequestInfo | null;
+  lastProduce: RequestInfo | null;
   recordsProduced: number | null;
   recordsRefused: number | null;
   recordsUnconfirmed: number | null;
@@ -141,7 +141,7 @@ export function newLog(nameOrId: string, index: number, server: Server, resoluti
     topic: null,
     partition: null,
     server,
-    producer: null,
+    lastProduce: null,
     recordsProduced: null,
     recordsRefused: null,
     recordsUnconfirmed: null,

@@ -75,5 +75,5 @@ function mayBeAbortByCoordinator(state: TransactionalIdState, transaction: Trans
 function recordMarker(transaction: Transaction, at: PacketPosition): void {
   if (transaction.endedAt !== null) return;
   transaction.endedAt = at;
-  transaction.hasMarker = true;
+  transaction.isEndFirstSeenInMarker = true;
 }

@@ -8,7 +8,7 @@ import type { Produced } from './traffic-events.ts';
 export type TransactionOutcome = 'committed' | 'aborted';
 
 /** The fields that identify a transaction in a request. In transactions v2 each has an epoch of its own (KIP-890); in v1 many share one. */
-export interface ProducerOfId {
+export interface TransactionalProducer {
   readonly transactionalId: string;
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -40,7 +40,7 @@ export interface Refusals {
  * to add the transaction's outcome to its counters.
  */
 export class Transaction {
-  readonly producer: ProducerOfId;
+  readonly producer: TransactionalProducer;
   readonly client: Client;
   /** Earlier requests may precede the capture. */
   readonly request: RequestInfo;
@@ -52,7 +52,7 @@ export class Transaction {
   lastRequest: RequestInfo;
   /** The earliest evidence that the transaction has ended; null while it is open. */
   endedAt: PacketPosition | null = null;
-  hasMarker = false;
+  isEndFirstSeenInMarker = false;
   outcome: TransactionOutcome | null = null;
   /**
    * `client`: by EndTxn. `new-instance`: by InitProducerId. `coordinator`: by neither, in a capture that would show both. Null if it isn't
@@ -68,7 +68,7 @@ export class Transaction {
   readonly #countedFlows = new Set<StoredFlow>();
   #isSettled = false;
 
-  constructor(producer: ProducerOfId, client: Client, request: RequestInfo, timeoutMillis: number | null) {
+  constructor(producer: TransactionalProducer, client: Client, request: RequestInfo, timeoutMillis: number | null) {
     this.producer = producer;
     this.client = client;
     this.request = this.lastRequest = request;

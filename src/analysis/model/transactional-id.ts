@@ -1,6 +1,6 @@
 import { isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
-import type { ProducerOfId, Transaction } from './transaction.ts';
+import type { Transaction, TransactionalProducer } from './transaction.ts';
 
 /** A transactional.id in one cluster. */
 export interface TransactionalIdState {
@@ -22,7 +22,7 @@ export interface TransactionalIdState {
 export function transactionOf(
   { transactions }: TransactionalIdState,
   { sentAt }: RequestInfo,
-  { producerId, producerEpoch }: ProducerOfId,
+  { producerId, producerEpoch }: TransactionalProducer,
 ): Transaction | undefined {
   return transactions.findLast((transaction) => {
     const { producer } = transaction;

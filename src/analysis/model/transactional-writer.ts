@@ -16,7 +16,7 @@ export interface TransactionalWriter extends PartitionEvent {
    * only a batch that doesn't directly follow the producer's previous batch can begin a transaction. For example, batches at offsets 0-4,
    * 5-9 and 11-14 give the starts 0 and 11.
    */
-  readonly starts: number[];
+  readonly startOffsets: number[];
   /** When the batch at the latest start was sent. */
   startedAt: PacketPosition;
   /** The start of the transaction that seems to have lasted longest; -1 if there is none yet. It may no longer be in `startOffsets`. */
@@ -33,7 +33,7 @@ export function newWriter(transactionalId: string, { request, topic, partition }
     request,
     topic,
     partition,
-    starts: [],
+    startOffsets: [],
     startedAt: request.sentAt,
     longestStart: -1,
     longestMillis: 0,
@@ -51,11 +51,11 @@ function recordStart(writer: TransactionalWriter, offset: number, at: PacketPosi
   const previousTransactionMillis = elapsed(writer.startedAt, at);
   if (previousTransactionMillis > writer.longestMillis) {
     writer.longestMillis = previousTransactionMillis;
-    writer.longestStart = writer.starts.at(-1) ?? -1;
+    writer.longestStart = writer.startOffsets.at(-1) ?? -1;
   }
 
   writer.startedAt = at;
-  writer.starts.push(offset);
+  writer.startOffsets.push(offset);
   // The very first start is always kept.
-  if (writer.starts.length > KEPT_STARTS) writer.starts.splice(1, 1);
+  if (writer.startOffsets.length > KEPT_STARTS) writer.startOffsets.splice(1, 1);
 }

@@ -8,13 +8,11 @@ import type { Limits } from './store-limits.ts';
 import type { Traffic } from './traffic.ts';
 import type { StoredFlow } from './traffic-entries.ts';
 import type { Fetched, Produced } from './traffic-events.ts';
-import { type ProducerOfId, Transaction, type TransactionOutcome, type Write } from './transaction.ts';
+import { Transaction, type TransactionalProducer, type TransactionOutcome, type Write } from './transaction.ts';
 import { abortedErrors, TransactionEnds } from './transaction-ends.ts';
 import { applyFetchedMarker, applyWrittenMarker } from './transaction-markers.ts';
 import { type TransactionalIdState, transactionOf } from './transactional-id.ts';
 import { newWriter, recordAcceptedBatches, type TransactionalWriter } from './transactional-writer.ts';
-
-export { abortedErrors } from './transaction-ends.ts';
 
 /** How many transactions are kept for each transactional id. A marker may appear in a Fetch a few transactions later. */
 const KEPT_TRANSACTIONS = 4;
@@ -71,7 +69,7 @@ export class Transactions extends PerClusterStore {
   }
 
   /** The transaction that a request names by its producer id and epoch, if it is still kept. */
-  namedBy(request: RequestInfo, producer: ProducerOfId): Transaction | undefined {
+  namedBy(request: RequestInfo, producer: TransactionalProducer): Transaction | undefined {
     const state = this.#ids.get(request.server, producer.transactionalId);
     return state && transactionOf(state, request, producer);
   }
@@ -80,12 +78,12 @@ export class Transactions extends PerClusterStore {
    * The transaction that a request aborted, or was the first to find aborted. Only the latest end of a transaction is remembered, so this
    * must be called right after the request was recorded.
    */
-  abortedAt(request: RequestInfo): Transaction | null {
+  abortRevealedBy(request: RequestInfo): Transaction | null {
     return this.#ends.abortRevealedBy(request);
   }
 
   /** Lets a second handler of the same Produce avoid recording it again. */
-  hasRead(request: RequestInfo): boolean {
+  isLastRecordedProduce(request: RequestInfo): boolean {
     return this.#lastProduce === request;
   }
 
@@ -122,7 +120,11 @@ export class Transactions extends PerClusterStore {
    * Records an accepted request within a transaction, and returns that transaction. In v2 a broker adds partitions on behalf of the
    * producer (KIP-890). Returns undefined if the producer's client is unknown, if its epoch is outdated, or if there is no room.
    */
-  beginOrContinue(request: RequestInfo, producer: ProducerOfId, sender: 'producer' | 'broker' = 'producer'): Transaction | undefined {
+  beginOrContinue(
+    request: RequestInfo,
+    producer: TransactionalProducer,
+    sender: 'producer' | 'broker' = 'producer',
+  ): Transaction | undefined {
     const state = this.#ensureState(request, producer.transactionalId);
     const client = sender === 'broker' ? state.init?.client : request.client;
     if (client === undefined) return undefined;
@@ -171,7 +173,7 @@ export class Transactions extends PerClusterStore {
   }
 
   /** Records an EndTxn that was accepted. `outcome` is null if it has no response. */
-  recordEndTxn(request: RequestInfo, producer: ProducerOfId, outcome: TransactionOutcome | null): void {
+  recordEndTxn(request: RequestInfo, producer: TransactionalProducer, outcome: TransactionOutcome | null): void {
     const state = this.#ensureState(request, producer.transactionalId);
     let transaction = transactionOf(state, request, producer);
     // The EndTxn may be the only request of its transaction in the capture.
@@ -180,7 +182,7 @@ export class Transactions extends PerClusterStore {
   }
 
   /** Records an error that may show that a transaction was aborted. `isCommit` says that the request is an EndTxn that commits. */
-  recordRefusal(request: RequestInfo, producer: ProducerOfId, errorCode: number, isCommit = false): void {
+  recordRefusal(request: RequestInfo, producer: TransactionalProducer, errorCode: number, isCommit = false): void {
     if (!abortedErrors.has(errorCode)) return;
 
     const state = this.#ensureState(request, producer.transactionalId);
@@ -204,7 +206,7 @@ export class Transactions extends PerClusterStore {
     return [...this.#ids.values()].flatMap(({ transactions }) => transactions);
   }
 
-  #begin(state: TransactionalIdState, request: RequestInfo, { producerId, producerEpoch }: ProducerOfId, client: Client) {
+  #begin(state: TransactionalIdState, request: RequestInfo, { producerId, producerEpoch }: TransactionalProducer, client: Client) {
     const { transactionalId, init, transactions } = state;
     const previous = transactions.at(-1);
     if (previous !== undefined) {

@@ -1,4 +1,4 @@
-import { type ConfigWrite, LOOK_BACK } from '../../configs/facts.ts';
+import { type ConfigWrite, MAX_SEARCHED_ITEMS } from '../../configs/facts.ts';
 import { DELETE_TOPICS } from '../../protocol/schema/api-keys.ts';
 import type { Brokers } from './brokers.ts';
 import { appended, CHANGE_POOL, type ConfigMemory } from './config-memory.ts';
@@ -47,7 +47,7 @@ export class WriteRecorder {
   #mergeCopies(write: ConfigWrite, storedWrites: ConfigWrite[]): boolean {
     // Each test recognises one kind of copy, and the most certain test comes first.
     for (const copyTest of COPY_TESTS) {
-      for (const stored of storedWrites.slice(-LOOK_BACK)) {
+      for (const stored of storedWrites.slice(-MAX_SEARCHED_ITEMS)) {
         const isCopyOfStored = mergeIfCopy(stored, write, copyTest, this.#brokers);
         if (isCopyOfStored) return true;
 

@@ -65,8 +65,8 @@ function changesIn<Target, Entry extends Target, Filter>(
     for (const period of history.periodsOf(target)) {
       if (previous !== undefined) {
         changes.push({ ...period, previous, oldEntry: previous.entry });
-      } else if (period.isChange) {
-        changes.push({ ...period, previous, oldEntry: history.entryAt(target, { at: period.first, isBefore: true }) });
+      } else if (period.isSetByRequest) {
+        changes.push({ ...period, previous, oldEntry: history.entryAt(target, { at: period.first, isJustBefore: true }) });
       }
       previous = period;
     }
@@ -132,17 +132,19 @@ function changeMembers(
   isUnchanged: boolean,
   { packets, scope }: ConfigOptions,
 ): AccessChangeMembers {
-  const { request, isChange, previous } = change;
+  const { request, isSetByRequest, previous } = change;
   const { client, endpoint, principal, apiKey, server, sentAt, answeredAt } = request;
   const clusterId = clusterIdOf(scope.model, server);
   // A change that only a listing shows happened at some time after the previous state was last seen.
-  const earliestTime = !isChange && previous ? previous.last : sentAt;
+  const earliestTime = !isSetByRequest && previous ? previous.last : sentAt;
 
   return {
     ...(clusterId === null ? {} : { clusterId }),
     notBefore: isoTime(earliestTime),
     notAfter: isoTime(answeredAt),
-    by: isChange ? { ...packets.ref(sentAt), apiName: codeName(apiNames, apiKey), clientId: client.id, client: endpoint, principal } : null,
+    by: isSetByRequest
+      ? { ...packets.ref(sentAt), apiName: codeName(apiNames, apiKey), clientId: client.id, client: endpoint, principal }
+      : null,
     effect: effectOf(change, isUnchanged),
   };
 }

@@ -28,7 +28,7 @@ export class BrokerQuery {
   /** The partitions of which a broker holds a replica. */
   readonly hostedPartitions: ByBroker<Partition>;
   /** The brokers that responses listed, or that hold a replica. Metadata doesn't list a broker while it is down. */
-  readonly members: readonly Broker[];
+  readonly clusterMembers: readonly Broker[];
   readonly #capturedBrokers: ReadonlySet<Broker>;
   /** By cluster id, the latest response that listed the brokers. */
   readonly #latestListings: ReadonlyMap<string | null, PacketPosition | null>;
@@ -53,7 +53,7 @@ export class BrokerQuery {
     this.#clustersWithLeaders = clusterIdsIn(byLeader);
     this.#clustersWithReplicas = clusterIdsIn(byFirstReplica);
 
-    this.members = [...new Set([...this.listeners.keys(), ...byReplica.keys()])]
+    this.clusterMembers = [...new Set([...this.listeners.keys(), ...byReplica.keys()])]
       .filter((broker) => broker !== null)
       .sort((one, other) => (one.nodeId ?? 0) - (other.nodeId ?? 0));
     this.#capturedBrokers = brokersWithTraffic(scope);
@@ -103,7 +103,7 @@ export class BrokerQuery {
    */
   rows(brokers: readonly Broker[]): BrokerRow[] {
     return brokers
-      .filter((broker) => broker.nodeId !== null || this.logs.has(broker) || this.members.length === 0)
+      .filter((broker) => broker.nodeId !== null || this.logs.has(broker) || this.clusterMembers.length === 0)
       .map((broker) => this.row(broker));
   }
 

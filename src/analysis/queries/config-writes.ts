@@ -1,5 +1,5 @@
 import { groupBy } from '../../base/collections.ts';
-import { type ConfigWrite, LOOK_BACK } from '../../configs/facts.ts';
+import { type ConfigWrite, MAX_SEARCHED_ITEMS } from '../../configs/facts.ts';
 import { countUntil, isAccepted, isCreation } from '../../configs/writes.ts';
 import type { AlterationRow, CreatedRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
@@ -70,7 +70,7 @@ export function deletionMembers(write: ConfigWrite | null, model: Model, { packe
 function nextDeletionAfter(creation: ConfigWrite, model: Model): RequestInfo | undefined {
   const deletions = deletionsByTopic(model).get(creation.resource.name) ?? [];
   const earlierCount = countUntil(deletions, creation.sentAt, ({ request }) => request.sentAt);
-  const laterDeletions = deletions.slice(earlierCount, earlierCount + LOOK_BACK);
+  const laterDeletions = deletions.slice(earlierCount, earlierCount + MAX_SEARCHED_ITEMS);
   return laterDeletions.find(({ request }) => model.brokers.mayBeOneCluster(request.server, creation.server))?.request;
 }
 

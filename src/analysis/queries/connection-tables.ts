@@ -4,7 +4,7 @@ import { literal, type Message, messageText, withMessages } from '../../wording/
 import type { Scope } from '../scope/scope.ts';
 import { closeSection } from './shared/close-section.ts';
 import { headerSection } from './shared/header-section.ts';
-import type { SectionStyle } from './shared/scope-facts.ts';
+import type { SectionStyle } from './shared/section-style.ts';
 
 /** The tables about connections that `summary` shares with a broker's page and the report. */
 export function connectionTableRows(scope: Scope, clock: SectionStyle['clock']): ConnectionTableRow[] {

@@ -43,12 +43,12 @@ function isLastAlteration(side: ComparedSide, change: ConfigChange): boolean {
 }
 
 /** Whether the side described the changed config at or after the time at which any response first showed the new value. */
-function isDescribedAfter(side: ComparedSide, { resource, key, shownAt }: ConfigChange): boolean {
-  if (shownAt === null) return false;
+function isDescribedAfter(side: ComparedSide, { resource, key, firstShownAt }: ConfigChange): boolean {
+  if (firstShownAt === null) return false;
 
   const descriptions = side.model.configs.get(resource.type, resource.name)?.descriptions ?? [];
   return descriptions.some(({ configs, isComplete, absentKeys, server, last }) => {
-    const predatesNewValue = isBefore(last, shownAt);
+    const predatesNewValue = isBefore(last, firstShownAt);
     if (predatesNewValue) return false;
 
     // A response also settles a key by lacking it, if the response lists all keys or the request asked for this one (`absentKeys`).

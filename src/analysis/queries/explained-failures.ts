@@ -9,10 +9,12 @@ import type { CapturedConnection } from '../entities/connections.ts';
 import type { Failure } from '../entities/failures.ts';
 import type { Topic } from '../entities/topics.ts';
 import type { Finding } from '../findings/rule.ts';
-import { mayHost, outageAt, outageConnections, outages } from '../inference/brokers/outages.ts';
+import { outageConnections } from '../inference/brokers/outage-connections.ts';
+import { mayHost, outageAt, outages } from '../inference/brokers/outages.ts';
 import { outageBehindFailure } from '../inference/requests/triage.ts';
 import type { Model } from '../model/model.ts';
-import { linkedFindings, type RenderedFinding } from './findings.ts';
+import type { RenderedFinding } from './finding-rows.ts';
+import { linkedFindings } from './findings.ts';
 
 /** A broker gives these to the clients of a partition whose leader has changed. */
 export const leaderErrors = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'UNKNOWN_LEADER_EPOCH', 'LEADER_NOT_AVAILABLE');
@@ -26,7 +28,7 @@ type FailureTest = (failure: Failure) => boolean;
 
 export function explainedErrorTest(model: Model, renderedFindings: readonly RenderedFinding[]): FailureTest {
   const isNamedByFinding = namedByFindingTest(renderedFindings);
-  const isCausedByLeaderChange = leaderChangeCoverage(model, renderedFindings);
+  const isCausedByLeaderChange = causedByLeaderChangeTest(model, renderedFindings);
   const isCausedByRestart = causedByRestartTest(model);
   const isCausedByOutage = (failure: Failure) => outageBehindFailure(model, failure) !== undefined;
   return (failure) =>
@@ -52,7 +54,7 @@ function namesSender({ about: { clients = [], groups = [] } }: Finding, { reques
 }
 
 /** True for an error that only told a client of a new leader or coordinator, after an event that a finding reports. */
-export function leaderChangeCoverage(model: Model, renderedFindings: readonly RenderedFinding[]): FailureTest {
+export function causedByLeaderChangeTest(model: Model, renderedFindings: readonly RenderedFinding[]): FailureTest {
   const leaderChanges = renderedFindings.filter(({ linked }) => linked.rule.code === 'leader-changed').map(({ linked }) => linked.finding);
   const changesByTopic = indexFindings(leaderChanges, ({ about }) => about.topics);
   const movedCoordinatorTopics = [...changesByTopic.keys()].filter(({ name }) => coordinatorTopics.has(name));

@@ -13,8 +13,6 @@ import { chosenFindings } from '../scope/chosen-findings.ts';
 import type { Scope } from '../scope/scope.ts';
 import { isProblem, type RenderedFinding, renderFinding } from './finding-rows.ts';
 
-export { labelledRow, type RenderedFinding } from './finding-rows.ts';
-
 /** Runs the rules on the whole capture. The worst finding is first, and each symptom follows its cause. */
 export const linkedFindings = memoized((model) => {
   const withContext = (finding: Finding) => withCluster(model, withConfigValues(model, finding));

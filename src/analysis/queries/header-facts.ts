@@ -1,10 +1,11 @@
 import { groupBy } from '../../base/collections.ts';
 import type { HeaderMembers, ReplyTime } from '../../contract/path-row.ts';
 import { isoTime } from '../../contract/time.ts';
-import type { Replies, Silence } from '../../pipeline/tcp/connection-facts.ts';
+import type { Replies, WaitInSilence } from '../../pipeline/tcp/connection-facts.ts';
 import { connectionCount, countConnections } from '../entities/connection-counts.ts';
 import type { CapturedConnection } from '../entities/connections.ts';
-import { headerOnlyConnections, medianMillis, notableSilences, repliesOf } from '../inference/connections/header-only.ts';
+import { headerOnlyConnections, notableSilences } from '../inference/connections/header-only.ts';
+import { medianMillis, repliesOf } from '../inference/connections/reply-times.ts';
 import { instantAt, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 
@@ -42,8 +43,8 @@ export function headerMembers(scope: Scope, connections: readonly CapturedConnec
 }
 
 /** The waits of single connections, by the id of the server's silence in which they occurred. */
-function waitsBySilence(scope: Scope, replies: readonly Replies[]): Map<number, Silence[]> {
-  const isInWindow = ({ first, millis }: Silence) => scope.overlapsWindow(first, instantAt(secondsOf(first) + millis / 1000));
+function waitsBySilence(scope: Scope, replies: readonly Replies[]): Map<number, WaitInSilence[]> {
+  const isInWindow = ({ first, millis }: WaitInSilence) => scope.overlapsWindow(first, instantAt(secondsOf(first) + millis / 1000));
   const waits = replies.flatMap(({ silences }) => silences).filter((wait) => notableSilences(scope.model).has(wait) && isInWindow(wait));
   return groupBy(waits, ({ id }) => id);
 }

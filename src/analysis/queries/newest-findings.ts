@@ -2,7 +2,8 @@ import type { FindingRow } from '../../contract/rows.ts';
 import { PacketNames } from '../../request/instants.ts';
 import { secondsAt } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
-import { findingsIn, foldedFindings, type RenderedFinding } from './findings.ts';
+import type { RenderedFinding } from './finding-rows.ts';
+import { findingsIn, foldedFindings } from './findings.ts';
 
 /** With only one capture, rows refer to a packet by its number alone, so this name is never shown. */
 const SINGLE_CAPTURE = ['-'];

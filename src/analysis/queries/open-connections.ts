@@ -5,7 +5,7 @@ import { type Message, message, messageText, withMessages } from '../../wording/
 import { connectionCount, countConnections } from '../entities/connection-counts.ts';
 import { type CapturedConnection, tcpConnections } from '../entities/connections.ts';
 import { isExpectedToBeKafka } from '../entities/kafka-servers.ts';
-import { wouldShowClosing } from '../inference/coverage.ts';
+import { wouldShowClosing } from '../inference/tcp-coverage.ts';
 import { type Model, memoized } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 import * as say from '../wording/say.ts';

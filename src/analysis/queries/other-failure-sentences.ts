@@ -37,8 +37,8 @@ export function errorSentence({ model }: Scope, failures: NonEmpty<Failure>): Me
 
 export function meaningSentence({ model }: Scope, failures: NonEmpty<Failure>): Message {
   const [failure] = failures;
-  const isBriefAtFollower = ({ request, code, longestMillis }: Failure) =>
-    request.apiKey === FETCH && request.client.nodeId !== null && staleMetadataErrors.has(code) && longestMillis < RECOVERY_MILLIS;
+  const isBriefAtFollower = ({ request, code, longestRunMillis }: Failure) =>
+    request.apiKey === FETCH && request.client.nodeId !== null && staleMetadataErrors.has(code) && longestRunMillis < RECOVERY_MILLIS;
   if (failures.every(isBriefAtFollower)) return literal('a follower gets this briefly when a partition is created, moved or deleted');
 
   return hintOf(model, failure, failure.last)?.sentence ?? literal(errorFacts(failure.request.apiKey, failure.code).meaning);

@@ -13,20 +13,19 @@ import { type Message, messageText, withMessages } from '../../wording/message.t
 import { connectionCount } from '../entities/connection-counts.ts';
 import type { CapturedConnection } from '../entities/connections.ts';
 import { countResponses, type Failure, failurePartsOf } from '../entities/failures.ts';
-import { sentence } from '../findings/render.ts';
 import type { Sentences } from '../findings/rule.ts';
+import { sentence } from '../findings/sentences.ts';
 import { attemptsSentence, brokerHostSentence, closingStageText } from '../findings/wording/attempts.ts';
 import { outcomeSentence } from '../findings/wording/recoveries.ts';
 import { failedConnections } from '../inference/connections/failed-attempts.ts';
-import { reportedFailures, routineFailures } from '../inference/requests/triage.ts';
+import { routineFailures } from '../inference/requests/routine-failures.ts';
+import { reportedFailures } from '../inference/requests/triage.ts';
 import { THROTTLED } from '../model/errors.ts';
 import type { Scope } from '../scope/scope.ts';
 import * as say from '../wording/say.ts';
 import { explainedAttemptTest, explainedErrorTest } from './explained-failures.ts';
-import type { RenderedFinding } from './findings.ts';
+import type { RenderedFinding } from './finding-rows.ts';
 import { errorSentence, meaningSentence } from './other-failure-sentences.ts';
-
-export { isDuring, leaderChangeCoverage } from './explained-failures.ts';
 
 /** If more client ids than this got the same error, they share an entry. Brokers always share one. */
 const MAX_SEPARATE_CLIENTS = 2;

@@ -43,11 +43,11 @@ export function* rebalanceRows(scope: Scope, packets: PacketNames): Generator<Re
   }
 }
 
-function matchesFilter(scope: Scope, { group, participants, absent, left, first, last }: Rebalance): boolean {
+function matchesFilter(scope: Scope, { group, participants, absentMembers, left, first, last }: Rebalance): boolean {
   if (!scope.overlapsWindow(first, last)) return false;
 
   const joinsAndSyncs = participants.flatMap(({ join, sync }) => [join, sync]);
-  const lastRequests = [...absent, ...left].map(({ lastRequest }) => lastRequest);
+  const lastRequests = [...absentMembers, ...left].map(({ lastRequest }) => lastRequest);
   if (![...joinsAndSyncs, ...lastRequests].some((request) => request && scope.selectsRequest(request))) return false;
 
   const hasMatchingTopic = ({ topics }: Participant) => topics?.some((name) => scope.selectsResource({ type: TOPIC, name }));
@@ -56,7 +56,7 @@ function matchesFilter(scope: Scope, { group, participants, absent, left, first,
 
 function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
   // The group had to wait both for the members that joined late and for those that never joined (`absent`).
-  const awaitedMembers = new Set([...rebalance.late, ...rebalance.absent]);
+  const awaitedMembers = new Set([...rebalance.lateMembers, ...rebalance.absentMembers]);
   const unsyncedMembers = new Set(rebalance.unsynced);
 
   return outcomesOf(model, rebalance).map((facts) => {
@@ -80,11 +80,11 @@ function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
 
 /** The members of the new generation, and then those of the previous one that are gone. */
 function outcomesOf(model: Model, rebalance: Rebalance): MemberOutcome[] {
-  const { participants, absent, retained, left } = rebalance;
+  const { participants, absentMembers, absentStatic, left } = rebalance;
   // A static member that did not join stays in the group, so it is among the participants.
-  const absentStaticById = new Map(retained.map((member) => [member.id, member]));
+  const absentStaticById = new Map(absentStatic.map((member) => [member.id, member]));
   const expiredMembers = (expiriesOf(model).get(rebalance) ?? []).map(({ member }) => member);
-  const removedMembers = [...new Set([...absent, ...expiredMembers, ...left])].filter(({ id }) => !absentStaticById.has(id));
+  const removedMembers = [...new Set([...absentMembers, ...expiredMembers, ...left])].filter(({ id }) => !absentStaticById.has(id));
 
   return [
     ...participants.map((each) => participantOutcome(each, absentStaticById.get(each.memberId))),

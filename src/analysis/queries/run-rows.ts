@@ -45,8 +45,8 @@ function changeRow(view: ConfigView, previousRun: ResponseRun, run: CausedRun, h
   const notAfter = view.kind === 'log' ? endOfMillisecond(run.first) : run.first;
 
   // A run that a log record began already knows the requests behind it. For other runs, the history is searched.
-  const causes = run.by
-    ? { by: run.by, inherited: [] }
+  const causes = run.causes
+    ? { by: run.causes, inherited: [] }
     : history.causesOf(resource, entry.key, { server, to: reported(resource, entry.value, entry.source), notBefore, notAfter });
   const requests = causeMembers(causes, entry.isSensitive, options);
 

@@ -102,8 +102,8 @@ function historyRow(change: ConfigChange, model: Model, options: ConfigOptions):
     Object.assign(sourcedValue(change.resource.type, { key: change.key, ...state }, isSecret && !options.showSecrets), {
       isSet: state.isSet,
     });
-  const directCauses = change.by && edit ? [{ write: change.by, edit }] : [];
-  const causes = causeMembers({ by: directCauses, inherited: change.inherited }, isSecret, options);
+  const directCauses = change.madeBy && edit ? [{ write: change.madeBy, edit }] : [];
+  const causes = causeMembers({ by: directCauses, inherited: change.writesToDefault }, isSecret, options);
   const clusterId = model.configs.history.servers.clusterIdOf(change.server);
 
   return {
@@ -121,8 +121,8 @@ function historyRow(change: ConfigChange, model: Model, options: ConfigOptions):
     evidence: change.evidence,
     effect: change.effect,
     ...(conflictingRead && { conflictingRead: { ...valueMembers(conflictingRead.state), time: isoTime(conflictingRead.at) } }),
-    ...(change.op === 'CREATE' && change.by === null ? { isOfNewTopic: true } : {}),
-    ...deletionMembers(change.by, model, options),
+    ...(change.op === 'CREATE' && change.madeBy === null ? { isOfNewTopic: true } : {}),
+    ...deletionMembers(change.madeBy, model, options),
     ...authorOf(causes),
   };
 }

@@ -5,7 +5,7 @@ import type { UnseenRow } from '../../contract/rows.ts';
 import { hidesTraffic, totalOf, type Unread, undecryptedConnections } from '../../contract/unread.ts';
 import { unreadTexts } from '../../wording/unread.ts';
 import { unreadData } from '../entities/connections.ts';
-import { onlyCapturedSide } from '../inference/coverage.ts';
+import { onlyCapturedSide } from '../inference/tcp-coverage.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 
@@ -68,7 +68,7 @@ export function unconfirmedWriteRows(scope: Scope): UnseenRow[] {
 export function unalignedClockRows({ capture }: Model): UnseenRow[] {
   const explanation =
     "The captures' clocks could not be aligned. If they differ, changes may be in the wrong order and have wrong old values";
-  const hasUnsteadyClockOffset = capture.offsetChanges.length > 0;
+  const hasUnsteadyClockOffset = capture.clockOffsetChanges.length > 0;
   return capture.hasUnalignedClocks || hasUnsteadyClockOffset ? [unseen('clocks', NO_COUNT, explanation)] : [];
 }
 

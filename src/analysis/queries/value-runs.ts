@@ -23,7 +23,7 @@ const NO_VALUE = null;
 
 export interface CausedRun extends ResponseRun {
   /** Present if a record of the metadata log began the run. Holds the request that caused the record, or is empty if none was captured. */
-  readonly by?: Cause[];
+  readonly causes?: Cause[];
 }
 
 /** The runs of each wanted key in the responses of one broker. */
@@ -68,8 +68,8 @@ function withUnsetPeriods(runs: readonly ResponseRun[], changes: readonly Config
   const changeBefore = changes.findLast((change) => mayHaveEffect(change) && precedesResponses(change));
   const changeAfter = changes.find((change) => mayHaveEffect(change) && mayFollowResponses(change));
 
-  const settingRequest = changeBefore?.from.isSet === false ? changeBefore.by : null;
-  const deletingRequest = changeAfter?.to.isSet === false ? changeAfter.by : null;
+  const settingRequest = changeBefore?.from.isSet === false ? changeBefore.madeBy : null;
+  const deletingRequest = changeAfter?.to.isSet === false ? changeAfter.madeBy : null;
 
   const unsetRunAt = (at: PacketPosition) => runAt(at, entry.key, NO_VALUE, DEFAULT_CONFIG);
   const periods = [...runs];
@@ -96,7 +96,7 @@ export function loggedRuns(resource: ConfigResource, records: readonly LogRecord
 
       const source = stored(resource, value).source ?? UNKNOWN_SOURCE;
       const isSecret = value !== null && secrecy.isSecret(resource.type, key);
-      runs.push({ ...runAt(at, key, value, source, isSecret), by: causes });
+      runs.push({ ...runAt(at, key, value, source, isSecret), causes });
 
       if (value === null) overriddenKeys.delete(key);
       else overriddenKeys.add(key);

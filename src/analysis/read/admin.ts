@@ -5,8 +5,6 @@ import { aclAndQuotaHooks } from './acls-and-quotas.ts';
 import { recordActions, succeeded } from './admin-actions.ts';
 import { forwardedTo, type Handler } from './handler.ts';
 
-export { aclsAndQuotas } from './acls-and-quotas.ts';
-
 /** The names of Kafka Streams' repartition topics, including those of a foreign-key join (`KTableImpl.doJoinOnForeignKey`). */
 const REPARTITION_TOPIC = /-(repartition|subscription-(registration|response)(-\d+)?-topic)$/i;
 

@@ -5,7 +5,7 @@ import { BROKER } from '../../protocol/schema/enums.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { endpointOf } from '../model/advertised-listeners.ts';
 import type { Bootstrap } from '../model/bootstraps.ts';
-import { preparingApis } from '../model/life-cycle.ts';
+import { preparingApis } from '../model/start-up-apis.ts';
 import type { Handler } from './handler.ts';
 
 // A client bootstraps by asking a configured server for the addresses of the brokers. It counts as bootstrapped once it sends a request for
@@ -73,7 +73,7 @@ export const bootstraps: Handler = {
     // Repeated Metadata requests suggest that the client can't reach the brokers. A response with an error isn't counted, because a healthy
     // client also repeats its request while a topic is missing.
     if (responseBody.topics.some(({ errorCode }) => errorCode !== 0)) return;
-    bootstrap.requests++;
+    bootstrap.metadataRequestCount++;
     bootstrap.namesTopics ||= Boolean(requestBody?.topics?.length);
     bootstrap.last = request.answeredAt;
   },
@@ -97,5 +97,5 @@ function newBootstrap(request: RequestInfo, brokers: readonly { readonly host: s
     const host = hostOf(address);
     return { address, host, port: portOf(address), isLoopback: isLoopback(address), isName: isIP(host) === 0 };
   });
-  return { request, advertised, isRemote: isRemote(request), requests: 0, namesTopics: false, last: request.answeredAt };
+  return { request, advertised, isRemote: isRemote(request), metadataRequestCount: 0, namesTopics: false, last: request.answeredAt };
 }

@@ -1,6 +1,6 @@
 import type { SettingKey } from '../../wording/profile-settings.ts';
 import type { Model } from '../model/model.ts';
-import type { Profile } from '../model/profiles.ts';
+import type { Profile } from '../model/profile.ts';
 
 /** Settings by the Java client's config key. A value is null or undefined if the request doesn't have it. */
 export type Settings = { readonly [Key in SettingKey]?: string | number | null | undefined };

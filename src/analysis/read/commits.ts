@@ -1,7 +1,7 @@
 import type { CountingStores } from '../model/counts.ts';
+import type { Commit } from '../model/group-offset.ts';
 import { type Member, NO_GENERATION } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
-import type { Commit } from '../model/offsets.ts';
 import type { Committed } from '../model/traffic-events.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 import { ByPartition } from './partitions.ts';

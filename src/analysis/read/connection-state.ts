@@ -8,12 +8,12 @@ import { readSaslToken } from '../../protocol/decode/sasl.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import type { Clients } from '../model/clients.ts';
+import type { ConfigClient } from '../model/config-client.ts';
 import type { ReplicationLink } from '../model/confirmations.ts';
 import type { LateResponse, Unanswered } from '../model/connections.ts';
 import type { Hole } from '../model/holes.ts';
 import type { ConnectionUse } from '../model/network.ts';
-import type { ProfiledConnection } from '../model/profiles.ts';
-import type { ConfigClient } from '../model/requests.ts';
+import type { ProfiledConnection } from '../model/profile.ts';
 import type { ServerDirectory } from '../model/server-directory.ts';
 
 /**
@@ -39,10 +39,10 @@ export class ConnectionState {
   isUnnegotiated = false;
 
   /** The latest response, and the byte offset of its request in the TCP stream. */
-  answeredAt: PacketPosition | null = null;
-  answeredOffset = 0;
+  lastResponseAt: PacketPosition | null = null;
+  lastAnsweredRequestOffset = 0;
   /** The latest response that the server was slow to send. */
-  late: LateResponse | null = null;
+  lastLateResponse: LateResponse | null = null;
   /** The first packet of the first request that finished. */
   firstRequestAt: PacketPosition | null = null;
   /** The latest request that was declared unanswered since the latest response. */
@@ -52,7 +52,7 @@ export class ConnectionState {
   largestUnacknowledgedBytes = 0;
 
   /** The DescribeConfigs statistics whose number of connections already includes this one. */
-  configClients: WeakSet<ConfigClient> | null = null;
+  countedInConfigClients: WeakSet<ConfigClient> | null = null;
   /** The connection's entry in `Model.network`, and the network delays on its path. Both are set when the first request finishes. */
   use: ConnectionUse | null = null;
   transitTime: TransitTime | null = null;
@@ -92,7 +92,7 @@ export class ConnectionState {
   }
 
   /** The broker has answered a request that needs a login, and the client has sent no SASL token since. */
-  get isServed(): boolean {
+  get hasServedRequest(): boolean {
     return this.connection.isServed === true;
   }
 
@@ -149,7 +149,7 @@ export class ConnectionState {
   /** Bytes of the connection are missing. */
   recordGap(): void {
     this.hasGap = true;
-    if (!this.isServed) this.#mayHaveMissedLogin = true;
+    if (!this.hasServedRequest) this.#mayHaveMissedLogin = true;
   }
 
   recordSaslHandshake(mechanism: string | null): void {

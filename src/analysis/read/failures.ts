@@ -48,7 +48,7 @@ export function readErrors(
     for (const resultsOfFailure of groupByFields(resultsWithCode, (result) => failureKey(apiKey, response, result))) {
       const failure = recordFailure(request, response, resultsOfFailure, details, counts);
       // Only one failure counts this response, so that a sum over failures gives the number of failed responses.
-      if (isFirstFailure) failure.firstInResponses++;
+      if (isFirstFailure) failure.responsesAsFirstFailure++;
       isFirstFailure = false;
       if (batches !== null) countRefusedBatches(failure, resultsOfFailure, batches, counts);
     }

@@ -3,7 +3,7 @@
 
 import { fetcherRole, type TopicOutline } from '../../protocol/decode/outline.ts';
 import type { CountingStores } from '../model/counts.ts';
-import type { Fetcher } from '../model/fetchers.ts';
+import type { Fetcher } from '../model/fetcher.ts';
 import type { Model } from '../model/model.ts';
 import type { StoredFlow } from '../model/traffic-entries.ts';
 import { readFetcher } from './fetch-positions.ts';

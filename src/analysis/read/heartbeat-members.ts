@@ -3,7 +3,7 @@ import type { Member } from '../model/members.ts';
 import type { ReadExchange } from './handler.ts';
 import type { Heartbeat, HeartbeatChanges, JoinKind } from './heartbeat-facts.ts';
 import { recordChanges } from './member-epochs.ts';
-import { readResult } from './members.ts';
+import { recordMemberResponse } from './members.ts';
 
 /** A member joins with this epoch. It leaves with a negative one: -1, or -2 if it is static. */
 const JOIN_EPOCH = 0;
@@ -32,7 +32,7 @@ export function readHeartbeat(
   const joinKind = joinKindOf(groups, heartbeat);
   const member = recordMember(groups, memberId, heartbeat, joinKind);
   member.protocol = protocol;
-  readResult(groups, member, responseBody?.errorCode, instanceId);
+  recordMemberResponse(groups, member, responseBody?.errorCode, instanceId);
 
   const isLeaving = sentEpoch < 0;
   if (isLeaving && !responseBody?.errorCode) groups.endMembership(member, 'left');

@@ -10,7 +10,7 @@
 import { admin } from './admin.ts';
 import { bootstraps, offers } from './bootstraps.ts';
 import { commits } from './commits.ts';
-import { describedConfigs, writtenConfigs } from './configs.ts';
+import { describedConfigs } from './configs.ts';
 import { confirmations } from './confirmations.ts';
 import { connections } from './connections.ts';
 import { lookups } from './dns.ts';
@@ -32,6 +32,7 @@ import { exposedFields, exposedLogins } from './secrets.ts';
 import { sharePartitions } from './share-partitions.ts';
 import { shareDeliveries } from './shares.ts';
 import { transactions } from './transactions.ts';
+import { writtenConfigs } from './written-configs.ts';
 
 /** All the handlers that findings need, with the caller's choice of a handler for DescribeConfigs responses. */
 export const handlersWith = (describeConfigsHandler: Handler): readonly Handler[] => [

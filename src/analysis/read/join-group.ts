@@ -2,10 +2,10 @@ import type { Bodies } from '../../protocol/decode/views.ts';
 import type { Groups } from '../model/groups.ts';
 import { type Member, NO_GENERATION } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
-import { type ParticipantFacts, PENDING } from '../model/participants.ts';
+import { type ParticipantFacts, PENDING_GENERATION } from '../model/participants.ts';
 import { subscribedTopicsIn } from './consumer-protocol.ts';
 import type { ReadExchange } from './handler.ts';
-import { readResult } from './members.ts';
+import { recordMemberResponse } from './members.ts';
 import { joinsWithoutRebalance, restartedStaticMember } from './rejoins.ts';
 
 type JoinRequest = Bodies['JoinGroupRequest'];
@@ -32,7 +32,7 @@ export function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model)
 
   const member = groups.recordRequest(request, groupId, memberId, generation, isFirstJoinRequest);
   applyJoinRequest(member, requestBody);
-  readResult(groups, member, responseBody?.errorCode, requestBody.groupInstanceId);
+  recordMemberResponse(groups, member, responseBody?.errorCode, requestBody.groupInstanceId);
   const topics = recordSubscriptions(groups, member, requestBody);
 
   const assignors = requestBody.protocols.map(({ name }) => name);
@@ -50,7 +50,7 @@ function recordParticipants(
 ): void {
   const { member } = facts;
   // The capture ends before the response, so PENDING stands in for the unknown generation.
-  if (request.responseState === 'in-flight') participants.record(request, member.groupId, PENDING, memberId, facts);
+  if (request.responseState === 'in-flight') participants.record(request, member.groupId, PENDING_GENERATION, memberId, facts);
   if (responseBody?.errorCode !== 0) return;
 
   const generation = responseBody.generationId;

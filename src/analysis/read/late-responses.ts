@@ -16,22 +16,22 @@ export function noteIfLate(exchange: ReadExchange, response: Frame, model: Model
   const isLate = delay >= LATE_MILLIS;
   if (!isLate) return;
 
-  const previousLate = connectionState.late;
-  const wasQueued = previousLate !== null && isBefore(request.sentAt, previousLate.until);
-  const blamedRequestAhead = wasQueued ? previousLate.slowRequest : null;
+  const previousLate = connectionState.lastLateResponse;
+  const wasQueued = previousLate !== null && isBefore(request.sentAt, previousLate.responseEnd);
+  const blamedRequestAhead = wasQueued ? previousLate.blamedRequest : null;
 
   const overdueMillis = serverDelayMillis(decoded);
   const isItselfToBlame = overdueMillis >= LATE_MILLIS;
   const blamedRequest = isItselfToBlame ? request : blamedRequestAhead;
 
   const { needsIsr } = allowedWaitOf(request.apiKey, exchange);
-  connectionState.late = {
+  connectionState.lastLateResponse = {
     request,
     delayMillis: delay,
-    millis: overdueMillis,
+    overdueMillis,
     needsIsr,
-    until: response.last ?? response.first,
-    slowRequest: blamedRequest,
+    responseEnd: response.last ?? response.first,
+    blamedRequest,
   };
-  model.connections.late.push(connectionState.late);
+  model.connections.late.push(connectionState.lastLateResponse);
 }

@@ -1,5 +1,5 @@
 import type { Model } from '../model/model.ts';
-import type { ProfiledConnection } from '../model/profiles.ts';
+import type { ProfiledConnection } from '../model/profile.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 
 /** When each client connects, sends requests and disconnects. This handler creates the profiles, which `profileDetails` fills in. */

@@ -2,8 +2,6 @@ import type { Call } from '../../pipeline/kafka/exchange.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { ReadExchange } from './handler.ts';
 
-export type { CountHandlers } from './second-pass.ts';
-
 /**
  * Returns whether an exchange matches the filter, and if so marks its packets in `scope.matches`. Without a filter, everything matches and
  * needs no mark.

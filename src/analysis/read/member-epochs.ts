@@ -13,8 +13,9 @@ export function recordChanges(groups: Groups, member: Member, heartbeat: Heartbe
   for (const topic of subscribed.topics ?? []) groups.recordSubscription(member, topic);
 
   // Changes of the subscription are collected until the member's next epoch, in which they take effect.
-  const { resubscriptions } = groups;
-  if (Object.keys(subscribed).length > 0) resubscriptions.set(member, { ...resubscriptions.get(member), ...subscribed });
+  const { pendingSubscriptionChanges } = groups;
+  if (Object.keys(subscribed).length > 0)
+    pendingSubscriptionChanges.set(member, { ...pendingSubscriptionChanges.get(member), ...subscribed });
 
   const gotNewEpoch = currentEpochOf(member) > heartbeat.sentEpoch;
   if (gotNewEpoch) recordNewEpoch(groups, member, heartbeat, joinKind);
@@ -30,11 +31,11 @@ function recordChangeWithinEpoch(groups: Groups, member: Member, { request, sent
   const previousCount = member.assignment?.partitions ?? 0;
   const revokesPartitions = changes.assignedCount < previousCount;
   if (revokesPartitions) {
-    member.revocation = request;
+    member.revokingHeartbeat = request;
     return;
   }
 
-  const isMovingToNextEpoch = member.revocation !== null;
+  const isMovingToNextEpoch = member.revokingHeartbeat !== null;
   if (isMovingToNextEpoch) return;
 
   // The added partitions complete the assignment of the current epoch.
@@ -46,7 +47,7 @@ function recordChangeWithinEpoch(groups: Groups, member: Member, { request, sent
 /** Records the member as a participant of the epoch that it has just got. What is unchanged is taken from its previous epoch. */
 function recordNewEpoch(groups: Groups, member: Member, { request, sentEpoch, changes }: Heartbeat, joinKind: JoinKind): void {
   const previous = participantIn(groups, member, sentEpoch);
-  const { topics, pattern, assignors } = { ...previous, ...groups.resubscriptions.get(member) };
+  const { topics, pattern, assignors } = { ...previous, ...groups.pendingSubscriptionChanges.get(member) };
   const subscribesOnlyByPattern = pattern && topics?.length === 0;
 
   const hasNewAssignment = changes.assignedCount !== undefined;
@@ -59,15 +60,15 @@ function recordNewEpoch(groups: Groups, member: Member, { request, sentEpoch, ch
     isWithoutRebalance: joinKind === 'static-rejoin',
     isDeferred: joinKind === 'deferred',
     join: syntheticJoin(member, request, completesDeferredJoin),
-    revocationMillis: member.revocation ? elapsed(member.revocation.answeredAt, request.sentAt) : undefined,
+    revocationMillis: member.revokingHeartbeat ? elapsed(member.revokingHeartbeat.answeredAt, request.sentAt) : undefined,
     topics: subscribesOnlyByPattern ? undefined : topics,
     pattern: pattern || undefined,
     assignors,
     assignment: hasNewAssignment ? changes.assigned : previousAssignment,
   });
 
-  groups.resubscriptions.delete(member);
-  member.revocation = null;
+  groups.pendingSubscriptionChanges.delete(member);
+  member.revokingHeartbeat = null;
 }
 
 /**
@@ -76,9 +77,9 @@ function recordNewEpoch(groups: Groups, member: Member, { request, sentEpoch, ch
  */
 function syntheticJoin(member: Member, finalHeartbeat: RequestInfo, completesDeferredJoin: boolean): RequestInfo {
   // A join is deferred if the coordinator accepts a new member before it has computed the member's assignment.
-  if (completesDeferredJoin) return { ...finalHeartbeat, sentAt: member.firstRequest.sentAt };
+  if (completesDeferredJoin) return { ...finalHeartbeat, sentAt: member.request.sentAt };
 
-  const firstHeartbeat = member.revocation ?? finalHeartbeat;
+  const firstHeartbeat = member.revokingHeartbeat ?? finalHeartbeat;
   return { ...finalHeartbeat, sentAt: firstHeartbeat.sentAt };
 }
 

@@ -15,7 +15,7 @@ const [FENCED_INSTANCE_ID] = errorCodesOf('FENCED_INSTANCE_ID');
  * Records what the response to a member's request says about its membership, in any group protocol. `errorCode` is undefined without a
  * response. `instanceId` is the `group.instance.id` in the request.
  */
-export function readResult(groups: Groups, member: Member, errorCode: number | undefined, instanceId?: string | null): void {
+export function recordMemberResponse(groups: Groups, member: Member, errorCode: number | undefined, instanceId?: string | null): void {
   if (errorCode === undefined) return;
   if (errorCode === 0) groups.recordAcceptedRequest(member);
 

@@ -28,9 +28,9 @@ export const metadataLog: Handler = {
     if (partition === undefined) return;
 
     // For each cluster, this store has one entry, 'latest': the offset of the last record that was applied.
-    const { logOffsets } = model.topics;
+    const { metadataLogOffsets } = model.topics;
     // Every broker fetches every record, so most responses have nothing new.
-    const isNew = (offset: number) => offset > (logOffsets.get(request.server, 'latest') ?? -1);
+    const isNew = (offset: number) => offset > (metadataLogOffsets.get(request.server, 'latest') ?? -1);
     const lastOffset = batchesOf(decoded, 'response', partition).nextOffset - 1;
     if (!isNew(lastOffset)) return;
 
@@ -42,7 +42,7 @@ export const metadataLog: Handler = {
       const decodedValue = meaning.value?.data;
       if (!isFresh || !isNew(Number(record.offset)) || !decodedValue) continue;
 
-      logOffsets.set(request.server, 'latest', Number(record.offset));
+      metadataLogOffsets.set(request.server, 'latest', Number(record.offset));
       readRecord(decodedValue, request, model);
     }
   },

@@ -21,7 +21,7 @@ export function inferNodeId(request: RequestInfo, response: Outline | null, mode
   const { brokers, servers } = model;
   const { server } = request;
   const serverState = servers.ensure(server);
-  const checksSinceSilence = serverState.leaderChecks - serverState.leaderChecksAtSilence;
+  const checksSinceSilence = serverState.leaderLookups - serverState.leaderLookupsAtLastSilence;
   if (response === null || checksSinceSilence >= MAX_CHECKS) return;
 
   brokers.markAsServingRecords(server);
@@ -31,17 +31,17 @@ export function inferNodeId(request: RequestInfo, response: Outline | null, mode
 
   // The node id is "stated" if a message gives it directly, as Metadata does when it lists the server's address.
   const hasStatedNodeId = brokers.statedIdentityOf(server).nodeId !== null;
-  const isInFirstChecks = serverState.leaderChecks < MAX_CHECKS;
+  const isInFirstChecks = serverState.leaderLookups < MAX_CHECKS;
   if (isInFirstChecks && !mayLeadersHaveMoved(model)) {
-    serverState.leaderChecks += checkPartitions(request, response, 'all', model);
+    serverState.leaderLookups += checkPartitions(request, response, 'all', model);
   } else if (!hasStatedNodeId) {
     // Known leaders may be out of date, so only those that this client has just been told are trusted.
     const toldAt = recentLeaderUpdate(request, model);
-    if (toldAt !== null) serverState.leaderChecks += checkPartitions(request, response, toldAt, model);
+    if (toldAt !== null) serverState.leaderLookups += checkPartitions(request, response, toldAt, model);
   }
 
   // A stated node id needs no further evidence, so it uses up the server's checks.
-  if (hasStatedNodeId) serverState.leaderChecks += MAX_CHECKS;
+  if (hasStatedNodeId) serverState.leaderLookups += MAX_CHECKS;
 }
 
 function mayLeadersHaveMoved({ topics, servers }: Model): boolean {

@@ -3,7 +3,7 @@
 import type { Outline } from '../../protocol/decode/outline.ts';
 import { FETCH } from '../../protocol/schema/api-keys.ts';
 import type { Model } from '../model/model.ts';
-import type { Profile, ProfiledConnection } from '../model/profiles.ts';
+import type { Profile, ProfiledConnection } from '../model/profile.ts';
 import { type ConnectionTimer, RequestTimeBreakdown } from '../model/time-breakdown.ts';
 import type { ReadExchange } from './handler.ts';
 
@@ -34,9 +34,9 @@ export function recordExchangeTime(exchange: ReadExchange, profile: Profile, tim
   const isBehindFetch = waited?.behind === FETCH && requestInfo.apiKey !== FETCH;
   const queuedMillis = isBehindFetch ? waited.nanos / 1e6 : 0;
   return timer.add(timeBreakdownOf(profile, requestInfo.apiKey), requestInfo, {
-    sent: request.last,
-    responded: response?.first ?? null,
-    allowedMillis: allowedWaitMillis + queuedMillis,
+    requestEnd: request.last,
+    responseStart: response?.first ?? null,
+    allowedWaitMillis: allowedWaitMillis + queuedMillis,
     // A tap is a capture point. The network delay has a part between the taps, if there are several, and a part on to the server.
     roundTripMillis: transitTime === null ? 0 : transitTime.betweenTapsMillis + transitTime.toServerMillis,
     throttleMillis: responseOutline?.throttleTimeMs ?? 0,
@@ -54,7 +54,7 @@ export function recordFetchTime(
 
   // The handler `fetches` has already recorded what the response held, unless it skipped this exchange as incomplete.
   const fetcher = model.fetchers.of(connectionState.connection.stream);
-  const isResponseRecorded = fetcher?.latest.request === request;
+  const isResponseRecorded = fetcher?.latestRound.request === request;
   const hasRecords = isResponseRecorded && fetcher.hasRecords;
   const hasBacklog = isResponseRecorded && fetcher.hasBacklog;
 

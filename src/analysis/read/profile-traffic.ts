@@ -2,7 +2,7 @@
 
 import type { Outline } from '../../protocol/decode/outline.ts';
 import type { Model } from '../model/model.ts';
-import type { Profile, ProfiledConnection } from '../model/profiles.ts';
+import type { Profile, ProfiledConnection } from '../model/profile.ts';
 import { ACKS_ALL } from '../model/traffic.ts';
 import { recordSettings } from './client-settings.ts';
 import { READ_COMMITTED } from './fetch-positions.ts';
@@ -36,7 +36,7 @@ function recordBatchSettings({ decoded, requestOutline }: ReadExchange<'Produce'
   if (count === 0) return;
 
   connection.hasShownBatch = true;
-  profile.magic = Math.min(magic, profile.magic ?? magic);
+  profile.oldestMagic = Math.min(magic, profile.oldestMagic ?? magic);
   recordSettings(model, profile, { 'enable.idempotence': String(producerId >= 0) });
 }
 

@@ -1,5 +1,6 @@
 import type { Model } from '../model/model.ts';
-import { LISTED_VALUES, type ProfiledConnection } from '../model/profiles.ts';
+import type { ProfiledConnection } from '../model/profile.ts';
+import { MAX_LISTED_VALUES } from '../model/profiles.ts';
 import { recordSettings, type Settings } from './client-settings.ts';
 import { topicOf } from './commits.ts';
 import type { ConnectionState } from './connection-state.ts';
@@ -34,7 +35,7 @@ export const profileDetails = {
 
     // The topics are recorded only for a client that started during the capture and has not yet begun its actual work.
     if (!profile.lifeCycle.isPreparing) return;
-    for (const { name } of requestBody?.topics?.slice(0, LISTED_VALUES) ?? []) if (name) profiles.recordAskedTopic(profile, name);
+    for (const { name } of requestBody?.topics?.slice(0, MAX_LISTED_VALUES) ?? []) if (name) profiles.recordAskedTopic(profile, name);
   }),
 
   Produce: withProfile(profileProduce),
@@ -93,9 +94,9 @@ export const profiles: Handler = {
 
 /** Records the principal and the client software of a connection whenever they change. */
 function recordIdentity(connectionState: ConnectionState, connection: ProfiledConnection, model: Model): void {
-  const { isServed, usesSasl, software } = connectionState;
+  const { hasServedRequest, usesSasl, software } = connectionState;
   // Until the broker has answered a request that needs a login, the client may still log in.
-  const isPrincipalCertain = isServed || usesSasl;
+  const isPrincipalCertain = hasServedRequest || usesSasl;
   const principal = isPrincipalCertain ? (connectionState.connection.principal ?? null) : null;
   if (principal === connection.principal && software === connection.software) return;
 

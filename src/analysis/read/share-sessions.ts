@@ -1,7 +1,7 @@
 import { FINAL_EPOCH, type ShareRequest } from '../../protocol/decode/shares.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { secondsOf } from '../model/series.ts';
-import type { ShareSession } from '../model/share-partitions.ts';
+import type { ShareSession } from '../model/share-locks.ts';
 import type { ConnectionState } from './connection-state.ts';
 
 /** The share session on each connection, and the epoch that its next request must have. */

@@ -12,7 +12,7 @@ import { transactions } from './transactions.ts';
 export function stepHandler(tracer: Tracer): Handler {
   return {
     anyApi: (exchange, { transactions }) =>
-      tracer.recordExchange(exchange.decoded, exchange.request, transactions.abortedAt(exchange.request)),
+      tracer.recordExchange(exchange.decoded, exchange.request, transactions.abortRevealedBy(exchange.request)),
     requestFinished(call, connectionState, { clients }) {
       if (!apiNames.has(call.apiKey)) tracer.recordUnknownApi(call, connectionState.requestInfo(clients, call, call.first));
     },
@@ -29,7 +29,7 @@ export function stepHandler(tracer: Tracer): Handler {
 export const transactionsOnly: Handler = {
   ...transactions,
   Produce(exchange, model) {
-    if (!exchange.requestOutline?.transactionalId || model.transactions.hasRead(exchange.request)) return;
+    if (!exchange.requestOutline?.transactionalId || model.transactions.isLastRecordedProduce(exchange.request)) return;
 
     const withVolumes = false;
     readProduce(exchange, model, withVolumes);

@@ -15,8 +15,8 @@ export function layoutOf(requested: NewTopic, result: NewTopic | undefined, prev
     // A request has either explicit assignments or the two counts.
     partitions: requested.assignments?.length || countOrNull(requested.numPartitions),
     replicas: requested.assignments?.[0]?.brokerIds?.length ?? countOrNull(requested.replicationFactor),
-    givenPartitions: countOrNull(result?.numPartitions),
-    givenReplicas: countOrNull(result?.replicationFactor),
+    reportedPartitions: countOrNull(result?.numPartitions),
+    reportedReplicas: countOrNull(result?.replicationFactor),
   };
   return previous !== null && JSON.stringify(previous) === JSON.stringify(layout) ? previous : layout;
 }

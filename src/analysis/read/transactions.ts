@@ -1,7 +1,7 @@
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Model } from '../model/model.ts';
-import type { ProducerOfId } from '../model/transaction.ts';
+import type { TransactionalProducer } from '../model/transaction.ts';
 import { firstErrorCode } from './first-error-code.ts';
 import type { Api, Handler, ReadExchange } from './handler.ts';
 
@@ -90,7 +90,7 @@ function recordCoordinatorResponse<Name extends Api>(exchange: ReadExchange<Name
 }
 
 /** Records the result of a request that adds partitions or offsets to a transaction. */
-function recordResult(model: Model, request: RequestInfo, producer: ProducerOfId, errorCode: number | null): void {
+function recordResult(model: Model, request: RequestInfo, producer: TransactionalProducer, errorCode: number | null): void {
   if (errorCode === 0) model.transactions.beginOrContinue(request, producer);
   else if (errorCode !== null) model.transactions.recordRefusal(request, producer, errorCode);
 }

@@ -50,12 +50,12 @@ export function noteUnanswered(call: Call, connectionState: ConnectionState, mod
   const isUnsupported = !isSupportedVersion(call, offer);
   if (isUnsupported && isClosed(reason)) model.requests.unsupported.push({ request, apiVersion, outcome: 'closed' });
 
-  const { answeredAt, isUnnegotiated, unanswered: previous } = connectionState;
+  const { lastResponseAt, isUnnegotiated, unanswered: previous } = connectionState;
   connectionState.unanswered = {
     request,
     apiVersion,
     isEndedByClose: isClosed(reason),
-    answeredAt,
+    lastResponseAt,
     isUnsupported,
     isUnnegotiated,
     bytes: call.requestBytes,
@@ -64,8 +64,8 @@ export function noteUnanswered(call: Call, connectionState: ConnectionState, mod
     dueAfterMillis: allowedWaitMillis(apiKey, NOT_DECODED),
     isOverdue: false,
     // The oldest unanswered request on the connection, behind which all later ones wait.
-    behind: previous?.behind ?? previous,
-    login: loginProblem(call, connectionState),
+    queuedBehind: previous?.queuedBehind ?? previous,
+    loginProblem: loginProblem(call, connectionState),
   };
   model.connections.unanswered.push(connectionState.unanswered);
 }
@@ -94,15 +94,15 @@ function isSupportedVersion({ apiKey, apiVersion }: Call, offer: ServerState['of
 }
 
 /** What about the connection's SASL login may have kept the broker from responding. */
-function loginProblem({ apiKey, first }: Call, connectionState: ConnectionState): Unanswered['login'] {
-  const { login, hasNoLogin, isServed, usesSasl, knowsLifetime, hasGap } = connectionState;
+function loginProblem({ apiKey, first }: Call, connectionState: ConnectionState): Unanswered['loginProblem'] {
+  const { login, hasNoLogin, hasServedRequest, usesSasl, knowsLifetime, hasGap } = connectionState;
   if (login !== null && elapsed(login.at, first) >= login.lifetimeMillis) return 'expired';
 
-  const mayListenerRequireLogin = hasNoLogin && !isServed;
+  const mayListenerRequireLogin = hasNoLogin && !hasServedRequest;
   if (mayListenerRequireLogin && !preLoginApis.has(apiKey)) return 'missing';
 
   // Before SaslAuthenticate version 1, a broker can't tell the client its session's lifetime (KIP-368), so it may expire unnoticed.
-  const hadWorkingSession = usesSasl && isServed;
+  const hadWorkingSession = usesSasl && hasServedRequest;
   const mayHaveBeenToldLifetime = knowsLifetime || hasGap;
   if (hadWorkingSession && !mayHaveBeenToldLifetime) return 'lifetime-unknown';
   return null;

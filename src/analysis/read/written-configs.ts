@@ -32,21 +32,21 @@ const readDeletion: ExchangeHook<'DeleteTopics'> = ({ request, responseBody, dec
     if (errorCode !== 0) continue;
     const resource = { type: TOPIC, name: name ?? model.topics.name(topicId ?? '') };
     model.configs.setCurrentResource(resource, request);
-    const contents = { validateOnly: false, resource, edits: [], created: null, layout: null, errorCode, errorMessage: null };
+    const contents = { validateOnly: false, resource, edits: [], createdConfigs: null, layout: null, errorCode, errorMessage: null };
     model.configs.recordWrite(writeOf(request, decoded, model, contents));
   }
 };
 
-type WriteContents = Pick<ConfigWrite, 'validateOnly' | 'resource' | 'edits' | 'created' | 'layout' | 'errorCode' | 'errorMessage'>;
+type WriteContents = Pick<ConfigWrite, 'validateOnly' | 'resource' | 'edits' | 'createdConfigs' | 'layout' | 'errorCode' | 'errorMessage'>;
 
 function writeOf(request: RequestInfo, { forwarded, exchange }: DecodedExchange, { brokers }: Model, contents: WriteContents): ConfigWrite {
   const { client, endpoint, principal, server, apiKey, sentAt, answeredAt, responseState } = request;
   const { apiVersion, correlationId } = forwarded ?? exchange;
-  const { validateOnly, resource, edits, created, layout, errorCode, errorMessage } = contents;
+  const { validateOnly, resource, edits, createdConfigs, layout, errorCode, errorMessage } = contents;
   // biome-ignore format: named one by one, since an object made by spreading takes twice the memory
   return {
     client, endpoint, principal, server, apiKey, sentAt, answeredAt, responseState, apiVersion, correlationId, validateOnly,
-    resource, edits, created, layout, errorCode, errorMessage,
+    resource, edits, createdConfigs, layout, errorCode, errorMessage,
     stream: exchange.connection.stream,
     // If a broker forwarded the request to the controller, these are the Envelope's packet and the client id of that broker.
     forwardedIn: forwarded && sentAt,
@@ -85,7 +85,7 @@ function readWrite(
       validateOnly,
       resource,
       edits: editsOf(entry, isCreation),
-      created: createdConfigsOf(result, resource, response, model),
+      createdConfigs: createdConfigsOf(result, resource, response, model),
       layout,
       errorCode: result?.errorCode ?? null,
       errorMessage: result?.errorMessage || null,

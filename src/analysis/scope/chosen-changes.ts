@@ -11,9 +11,9 @@ export function chosenChanges(scope: Scope): ConfigChange[] {
 
 /** The source of a change is the request that made it or, if that wasn't captured, another message that reveals it. */
 function selectsSource(scope: Scope, change: ConfigChange): boolean {
-  if (change.by !== null) return scope.selectsRequest(change.by);
+  if (change.madeBy !== null) return scope.selectsRequest(change.madeBy);
   if (scope.selectsPacket(change.at)) return true;
-  if (change.inherited.some(({ write }) => scope.selectsRequest(write))) return true;
+  if (change.writesToDefault.some(({ write }) => scope.selectsRequest(write))) return true;
   return change.evidence.includes('metadata-log') && selectsLogRecord(scope, change);
 }
 
@@ -25,7 +25,7 @@ function selectsLogRecord(scope: Scope, { server, at }: ConfigChange): boolean {
 
 /** Whether the filter selects both a response with the old value and one with the new value. */
 function selectsOldAndNewValue(scope: Scope, change: ConfigChange): boolean {
-  const newValueShownAt = change.shownAt;
+  const newValueShownAt = change.firstShownAt;
   if (newValueShownAt === null) return false;
 
   const responseRuns = selectedResponseRuns(scope, change);

@@ -80,7 +80,7 @@ export class Scope {
     const { filter } = this;
     if (filter !== null) this.model.limits.priorityOf = (entry) => priorityOf(entry, this);
     this.model.clients.isSelected = (id) => selectsClientId(filter, id);
-    this.model.topics.isInWindow = (at) => this.isBeforeWindowEnd(at);
+    this.model.topics.isBeforeWindowEnd = (at) => this.isBeforeWindowEnd(at);
   }
 
   /** Whether `--topic`, `--group` or `--resource` was given. */

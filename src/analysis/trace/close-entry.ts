@@ -6,7 +6,8 @@ import type { Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts'
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { elapsed, isAfter, isBefore } from '../../request/instants.ts';
-import { type LifeCycle, preparingApis } from '../model/life-cycle.ts';
+import type { LifeCycle } from '../model/life-cycle.ts';
+import { preparingApis } from '../model/start-up-apis.ts';
 import type { ConnectionHistory, SentRequest } from './connection-history.ts';
 import { connectionsText } from './connection-steps.ts';
 import { type ConnectionEvent, connectionEventEntry, mergeRules, type TraceEntry } from './step.ts';

@@ -1,5 +1,5 @@
 import type { ExchangePhrases } from '../../phrases/description.ts';
-import { isMarked, type Transfer } from '../../phrases/transfer.ts';
+import { isUnusual, type Transfer } from '../../phrases/transfer.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { isClosed, wasLeftWaiting } from '../../pipeline/kafka/exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
@@ -47,14 +47,14 @@ function hasRealError({ forwarded, response }: DecodedExchange, apiKey: number):
  * gets the least prominent rule, `setup`. The line for the close mentions the request anyway.
  */
 function isUsuallyInFlight(apiKey: number, transfer: Transfer | null): boolean {
-  const isOrdinaryFetch = transfer?.kind === 'fetch' && !isMarked(transfer);
+  const isOrdinaryFetch = transfer?.kind === 'fetch' && !isUnusual(transfer);
   return isOrdinaryFetch || apiKey === METADATA || heartbeatApis.has(apiKey);
 }
 
 function mergeRuleOfTransfer(transfer: Transfer): MergeRule {
   if (transfer.isRefetch) return mergeRules.refetch;
 
-  return isMarked(transfer) || transfer.throttleMillis > 0 ? mergeRules.anomaly : mergeRules.run;
+  return isUnusual(transfer) || transfer.throttleMillis > 0 ? mergeRules.anomaly : mergeRules.run;
 }
 
 function mergeRuleOfApi(apiKey: number, apiVersion: number, { request, response, isBad }: ExchangePhrases): MergeRule {

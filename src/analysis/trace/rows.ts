@@ -10,7 +10,7 @@ import { compareTimes, elapsed, type PacketNames } from '../../request/instants.
 import { literal, withMessages } from '../../wording/message.ts';
 import { brokerAt, hasSeveralClusters } from '../entities/brokers.ts';
 import { serverAt } from '../entities/servers.ts';
-import { onlyCapturedBrokerFor } from '../inference/capture-point.ts';
+import { onlyCapturedBrokerFor } from '../inference/captured-broker.ts';
 import { departuresWithoutLeaving } from '../inference/connections/departures.ts';
 import { stalls } from '../inference/network/paths.ts';
 import type { Member } from '../model/members.ts';

@@ -18,7 +18,8 @@ export function stallMergeKey({ kind, sender, outcome, millis, retransmissions, 
 
   // The key has the facts that `stallText` prints, since one text must be true of all merged stalls.
   key.push(retransmissions, evidence.delivered === 'smaller-segments', evidence.repeatedSynAcks > 0, evidence.icmpMtu);
-  if (evidence.lostBytes >= FULL_SIZE_BYTES) key.push(evidence.lostBytes, evidence.sackedBytes, evidence.recoveryBytes);
+  if (evidence.lostSegmentBytes >= FULL_SIZE_BYTES)
+    key.push(evidence.lostSegmentBytes, evidence.largestSackedSegmentBytes, evidence.arrivedRetransmissionBytes);
   return key;
 }
 
@@ -44,12 +45,22 @@ export function stallText(stall: TcpStall, time: string): string {
 }
 
 /** Signs of an MTU problem, in which full-size segments are lost while smaller ones arrive. */
-function evidenceTexts({ lostBytes, sackedBytes, recoveryBytes, delivered, repeatedSynAcks, icmpMtu }: StallEvidence): (string | false)[] {
-  const isFullSize = lostBytes >= FULL_SIZE_BYTES;
+function evidenceTexts({
+  lostSegmentBytes,
+  largestSackedSegmentBytes,
+  arrivedRetransmissionBytes,
+  delivered,
+  repeatedSynAcks,
+  icmpMtu,
+}: StallEvidence): (string | false)[] {
+  const isFullSize = lostSegmentBytes >= FULL_SIZE_BYTES;
   return [
-    isFullSize && `segments of ${lostBytes} bytes were lost`,
-    isFullSize && sackedBytes > FIN_BYTES && `a later one of ${sackedBytes} bytes arrived`,
-    isFullSize && recoveryBytes > 0 && recoveryBytes < lostBytes && `a retransmission of ${recoveryBytes} bytes arrived`,
+    isFullSize && `segments of ${lostSegmentBytes} bytes were lost`,
+    isFullSize && largestSackedSegmentBytes > FIN_BYTES && `a later one of ${largestSackedSegmentBytes} bytes arrived`,
+    isFullSize &&
+      arrivedRetransmissionBytes > 0 &&
+      arrivedRetransmissionBytes < lostSegmentBytes &&
+      `a retransmission of ${arrivedRetransmissionBytes} bytes arrived`,
     delivered === 'smaller-segments' && 'smaller segments passed',
     repeatedSynAcks > 0 && 'the server repeated its SYN-ACK',
     icmpMtu !== null && `ICMP reported an MTU of ${icmpMtu}`,

@@ -80,7 +80,7 @@ function pauseText({ pauseMillis }: TraceStep, { onlyBroker }: TraceFacts): stri
 }
 
 /** Only the classic protocol has a LeaveGroup. The others leave with a heartbeat (KIP-848). */
-function departureText({ firstRequest, lastRequest }: Member): string {
+function departureText({ request: firstRequest, lastRequest }: Member): string {
   return classicGroupApis.has(firstRequest.apiKey) || classicGroupApis.has(lastRequest.apiKey)
     ? 'without LeaveGroup'
     : 'without leaving its group';

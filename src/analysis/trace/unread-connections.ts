@@ -5,7 +5,7 @@ import { elapsed } from '../../request/instants.ts';
 import { wereSimilarConnectionsDropped } from '../entities/connection-counts.ts';
 import type { CapturedConnection } from '../entities/connections.ts';
 import { isTls } from '../entities/first-bytes.ts';
-import { isHandshakeUnfinished } from '../inference/connections/short-connections.ts';
+import { isHandshakeUnfinished } from '../inference/connections/opaque-tls.ts';
 import { connectionsText } from './connection-steps.ts';
 import { entryOn, type NetworkEntry } from './network-entry.ts';
 import { mergeRules } from './step.ts';

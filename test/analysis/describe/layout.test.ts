@@ -1,7 +1,9 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
 import { name, numberList } from '../../../src/analysis/queries/shared/cells.ts';
-import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../../../src/analysis/queries/shared/table.ts';
+import { table } from '../../../src/analysis/queries/shared/table.ts';
+import { type Column, prefixedWith } from '../../../src/analysis/queries/shared/table-column.ts';
+import { ABNORMAL_WEIGHT } from '../../../src/analysis/queries/shared/table-rows.ts';
 import { type Extras, TablePrinter } from '../../../src/output/tables/table.ts';
 import { createTheme } from '../../../src/output/theme.ts';
 import type { Section } from '../../../src/wording/description.ts';

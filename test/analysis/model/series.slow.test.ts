@@ -1,10 +1,10 @@
 import test from 'ava';
 import { Counter } from '../../../src/analysis/model/counter.ts';
 import { Gauge } from '../../../src/analysis/model/gauge.ts';
+import { longestUnchangedSeconds } from '../../../src/analysis/model/gauge-intervals.ts';
 import { Model } from '../../../src/analysis/model/model.ts';
 import { Resolution } from '../../../src/analysis/model/resolution.ts';
 import { instantAt } from '../../../src/analysis/model/series.ts';
-import { longestUnchangedSeconds } from '../../../src/analysis/model/thinning.ts';
 import { consumerStopped } from '../../../src/analysis/rules/consumers/consumer-stopped.ts';
 import { lagGrowing } from '../../../src/analysis/rules/consumers/lag-growing.ts';
 import { maxOf } from '../../../src/base/collections.ts';

@@ -121,6 +121,6 @@ test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its c
     });
     model.forgetReplacedConnections();
   }
-  t.deepEqual([fetchers.all().length, producers.senders.size, limits.dropped.size], [12, 11, 0]);
+  t.deepEqual([fetchers.all().length, producers.connections.size, limits.dropped.size], [12, 11, 0]);
   t.is(fetchers.all()[0], stopped);
 });

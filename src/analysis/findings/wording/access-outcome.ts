@@ -6,7 +6,7 @@ import type { AdminOperation } from '../../entities/operations.ts';
 import { accessOutcome } from '../../inference/requests/access-outcomes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { noFurtherChange } from './config-outcomes.ts';
+import { noFurtherChange } from './config-end-values.ts';
 
 /** Whether changes of ACLs or quotas still held at the end of the capture. Null for other operations. */
 export function accessOutcomeSentence(model: Model, operations: NonEmpty<AdminOperation>): Message | null {
@@ -31,7 +31,7 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<AdminOp
   if (replacement === undefined) return message`at the end of the capture, ${endState}`;
 
   const duration = say.duration(elapsed(operation.request.sentAt, replacement.first));
-  const isKnownOnlyFromListing = !replacement.isChange;
+  const isKnownOnlyFromListing = !replacement.isSetByRequest;
   return message`the change lasted ${isKnownOnlyFromListing ? 'at most ' : ''}${duration}, and at the end of the capture ${endState}`;
 }
 

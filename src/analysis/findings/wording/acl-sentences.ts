@@ -21,8 +21,6 @@ import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import type { Finding, Sentences } from '../rule.ts';
 
-export { aclMessage, furtherAclSentence, impliedAclSentence, neededAclMessage } from './needed-acls.ts';
-
 /** A refused request, and what the ACLs that the capture shows say about it. */
 export type Refusal = AclDecision & {
   readonly failure: Failure;
@@ -112,7 +110,7 @@ function explainRefusalDespiteAllow(model: Model, { failure: { request, lastRequ
     };
   }
 
-  const creations = periodsBeforeRefusal.filter(({ isChange, entry }) => isChange && entry !== null);
+  const creations = periodsBeforeRefusal.filter(({ isSetByRequest, entry }) => isSetByRequest && entry !== null);
   // A new ACL takes time to reach all brokers. That explains the failure only if even the last refused request came within that time.
   const wasJustCreated = creations.some(({ first }) => elapsed(first, lastRequest.sentAt) < PROPAGATION_MILLIS);
   if (wasJustCreated) {

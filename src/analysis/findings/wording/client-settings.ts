@@ -2,7 +2,7 @@ import { unique } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { LibraryName } from '../../../wording/client-libraries.ts';
 import { literal, type Message } from '../../../wording/message.ts';
-import { libraryOfClient } from '../../inference/groups/timeouts.ts';
+import { libraryOfClient } from '../../inference/groups/member-libraries.ts';
 import type { Model } from '../../model/model.ts';
 
 /** Null where a library has no such setting, or not in all versions. */

@@ -4,7 +4,7 @@ import { valueMessage } from '../../../configs/wording.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
-import { configsMessage } from './config-changes.ts';
+import { configsMessage } from './config-names.ts';
 
 /** More values than this don't fit into a sentence. The finding's command lists them. */
 const MAX_UNDONE_VALUES = 4;

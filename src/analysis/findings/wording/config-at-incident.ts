@@ -61,7 +61,7 @@ function lookupTime(resource: Resource, key: string, { model, start, server }: I
   if (start === undefined) return undefined;
 
   const nextChange = model.configs.history.changesOf(resource, key, server).find(({ notAfter }) => isAfter(notAfter, start));
-  const mayPrecedeIncident = nextChange !== undefined && nextChange.by === null && isBefore(nextChange.notBefore, start);
+  const mayPrecedeIncident = nextChange !== undefined && nextChange.madeBy === null && isBefore(nextChange.notBefore, start);
   return mayPrecedeIncident ? nextChange.notAfter : start;
 }
 

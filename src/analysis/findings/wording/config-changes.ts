@@ -14,14 +14,14 @@ import { configsMessage, keysMessage, resourcesMessage, type WithResource } from
 // The sentences of findings about config changes. The words for a single change are in configs/wording.ts.
 
 /** The subject of a sentence about a change. It ends in "may have" if no response confirms the request. */
-export function authorMessage({ by }: ConfigChange): Message {
-  if (by === null) return literal('somebody whose request was not seen');
-  return message`${say.actor(by)}${isAccepted(by) ? '' : ' may have'}`;
+export function authorMessage({ madeBy }: ConfigChange): Message {
+  if (madeBy === null) return literal('somebody whose request was not seen');
+  return message`${say.actor(madeBy)}${isAccepted(madeBy) ? '' : ' may have'}`;
 }
 
 /** The sentence that explains the "may have" of {@link authorMessage}. */
-export function unconfirmedSentence({ by }: ConfigChange): Message | null {
-  return by === null || isAccepted(by) ? null : literal('no response confirms the request');
+export function unconfirmedSentence({ madeBy }: ConfigChange): Message | null {
+  return madeBy === null || isAccepted(madeBy) ? null : literal('no response confirms the request');
 }
 
 /** `the last response for retention.ms, 3 s after the change, still had 7 days`; null if no response conflicts with the change. */
@@ -88,6 +88,3 @@ function verbOfRepeats(changes: Changes) {
   if (deletes === 0) return 'set';
   return deletes === changes.length ? 'deleted' : 'set or deleted';
 }
-
-export { batchSentences } from './config-batches.ts';
-export { configsInShort, configsMessage, keysInShort, keysMessage, resourcesInShort, resourcesMessage } from './config-names.ts';

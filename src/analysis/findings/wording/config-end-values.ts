@@ -16,7 +16,7 @@ const MAX_LISTED = 2;
 /** The sentence on the values that changed configs had at the end of the capture. */
 export function valuesAtEnd(model: Model, outcomes: NonEmpty<ConfigOutcome>): Message {
   // Many resources may end with the same value of a key. One outcome represents each such group.
-  const distinctEnds = groupByFields(outcomes, ({ change, end, isRestored }) => [change.key, end.value, isRestored]).map(
+  const distinctEnds = groupByFields(outcomes, ({ change, endState, isRestored }) => [change.key, endState.value, isRestored]).map(
     ([first]) => first,
   );
 
@@ -32,11 +32,11 @@ export function valuesAtEnd(model: Model, outcomes: NonEmpty<ConfigOutcome>): Me
 
 /** Whether the config still has the value that the change gave it. An unknown (null) new value is assumed to have stayed. */
 function isUnchanged(outcome: ConfigOutcome): boolean {
-  const wasChangedAgain = outcome.last !== outcome.change;
+  const wasChangedAgain = outcome.lastChange !== outcome.change;
   if (wasChangedAgain || differsByBroker(outcome)) return false;
 
   const newValue = outcome.change.to.value;
-  return newValue === null || isSameValue(newValue, outcome.end.value);
+  return newValue === null || isSameValue(newValue, outcome.endState.value);
 }
 
 /** Says only that no later change was seen, and not that the changes still hold: a request outside the capture may have undone them. */
@@ -51,7 +51,7 @@ function lastValueClause([outcome, ...others]: readonly ConfigOutcome[]): Messag
   if (outcome === undefined || others.length > 0) return [];
 
   // After the default for all brokers is deleted, each broker falls back to a value of its own.
-  const isDeletedDefault = isClusterDefault(outcome.change.resource) && outcome.end.isSet === false;
+  const isDeletedDefault = isClusterDefault(outcome.change.resource) && outcome.endState.isSet === false;
   return isDeletedDefault ? [] : message`; last value: ${endMessage(outcome)}`;
 }
 
@@ -62,8 +62,8 @@ function fitInSentence(distinctEnds: readonly ConfigOutcome[]): boolean {
   return distinctEnds.length <= maxListed && hasOneValuePerKey;
 }
 
-function differsByBroker({ byBroker }: ConfigOutcome): boolean {
-  return byBroker.length > 0;
+function differsByBroker({ endValuesByBroker }: ConfigOutcome): boolean {
+  return endValuesByBroker.length > 0;
 }
 
 /** `3 configs had the new value and 1 config had the old value again` */
@@ -81,10 +81,10 @@ function countsClause(outcomes: readonly ConfigOutcome[]): Message {
 
 /** When the final value was set. Other sentences already give the times of the first change and of the one that replaced it. */
 function lastChangeClause(outcome: ConfigOutcome): Message {
-  const { change, last } = outcome;
-  const isTimeAlreadyStated = last === change || last === change.next;
+  const { change, lastChange } = outcome;
+  const isTimeAlreadyStated = lastChange === change || lastChange === change.next;
   if (isTimeAlreadyStated || differsByBroker(outcome)) return [];
-  return message`, as set ${say.duration(elapsed(change.at, last.at))} after the first change`;
+  return message`, as set ${say.duration(elapsed(change.at, lastChange.at))} after the first change`;
 }
 
 /** `retention.ms was 7 days again` */
@@ -93,20 +93,20 @@ function keyAndEndValue(outcome: ConfigOutcome): Message {
   return message`${say.configKey(outcome.change.key)} was ${endMessage(outcome)}${isRestoredEverywhere ? ' again' : ''}`;
 }
 
-function endMessage({ last, end, byBroker }: ConfigOutcome): Message {
-  if (byBroker.length > 0) return valuesByBroker(last.key, byBroker);
-  if (end.value !== null && !last.isSecret) return valueMessage(last.key, end.value);
-  if (end.isSet === false) return fallbackMessage(last.resource, end);
+function endMessage({ lastChange, endState, endValuesByBroker }: ConfigOutcome): Message {
+  if (endValuesByBroker.length > 0) return valuesByBroker(lastChange.key, endValuesByBroker);
+  if (endState.value !== null && !lastChange.isSecret) return valueMessage(lastChange.key, endState.value);
+  if (endState.isSet === false) return fallbackMessage(lastChange.resource, endState);
   // The key is set to an unknown value, for example after an item was appended to a list that the capture doesn't show.
-  if (!last.isSecret) return literal('the result of that edit');
+  if (!lastChange.isSecret) return literal('the result of that edit');
 
   // A misspelt form of a known key, such as one with underscores, has its value hidden too, but it is not called a secret.
-  const isMisspeltKey = dottedKeyOf(last.resource.type, last.key) !== null;
+  const isMisspeltKey = dottedKeyOf(lastChange.resource.type, lastChange.key) !== null;
   return literal(isMisspeltKey ? 'hidden' : 'a secret');
 }
 
 /** `1 hour on broker 1, but 7 days on brokers 2 and 3` */
-function valuesByBroker(key: string, byBroker: ConfigOutcome['byBroker']): Message {
+function valuesByBroker(key: string, byBroker: ConfigOutcome['endValuesByBroker']): Message {
   const [firstClause, ...otherClauses] = groupByFields(byBroker, ([, value]) => value).map((entries) => {
     const [, value] = entries[0];
     const nodeIds = entries.map(([nodeId]) => say.node(nodeId));

@@ -53,13 +53,13 @@ export function coordinatorHint(model: Model, failure: Failure): Hint | null {
 /** Whether the coordinator's internal topic seems not to exist, and its replication factor exceeds the number of brokers. */
 function lacksBrokersForTopic(
   model: Model,
-  { request: { server }, broker, recovered }: Failure,
+  { request: { server }, broker, recoveredAt }: Failure,
   { topic, factorKey, apis }: CoordinatorKind,
 ): boolean {
   if (model.topics.partitionCount(topic, server) !== null) return false;
 
   // If a coordinator served any request, the topic exists. But if the errors ended, it may have been created only then.
-  const didErrorsPersist = recovered === null;
+  const didErrorsPersist = recoveredAt === null;
   if (didErrorsPersist && hasServed(model, broker, apis)) return false;
 
   const brokerConfigs = model.configs.ofBrokerAt(server);
@@ -71,8 +71,8 @@ function lacksBrokersForTopic(
 
 /** Whether any broker of the same cluster responded to one of these APIs without an error. */
 function hasServed(model: Model, { clusterId }: Broker, apis: ReadonlySet<number>): boolean {
-  for (const { served } of model.profiles.all()) {
-    for (const [server, versionsByApi] of served ?? []) {
+  for (const { servedVersions } of model.profiles.all()) {
+    for (const [server, versionsByApi] of servedVersions ?? []) {
       const hasServedApi = [...apis].some((apiKey) => versionsByApi.get(apiKey) !== undefined);
       if (hasServedApi && brokerAt(model, server).clusterId === clusterId) return true;
     }

@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { OutOfSyncPeriod } from '../../inference/brokers/isr.ts';
 import type { Outage } from '../../inference/brokers/outage.ts';
-import { outageBehind } from '../../inference/brokers/outages.ts';
+import { outageAtStateChange } from '../../inference/brokers/outages.ts';
 import { shortIsrs } from '../../inference/requests/short-isrs.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -11,7 +11,7 @@ import * as say from '../../wording/say.ts';
 export const underMinIsrPeriods = memoized((model) => new Set([...shortIsrs(model).values()].flat()));
 
 const refusingPeriodsByOutage = memoized((model) =>
-  groupBy(underMinIsrPeriods(model), ({ nodeId, state }) => outageBehind(model, nodeId, state)),
+  groupBy(underMinIsrPeriods(model), ({ nodeId, state }) => outageAtStateChange(model, nodeId, state)),
 );
 
 export function underMinIsrPeriodsIn(model: Model, outage: Outage): readonly OutOfSyncPeriod[] {
@@ -26,7 +26,7 @@ export function withMinIsrAdvice(brokerAdvice: Message, periods: readonly OutOfS
 
 /** The advice is for the topics with the shortest ISR. If some replicas are still out of sync, only their topics are considered. */
 function minIsrAdvice(allPeriods: readonly OutOfSyncPeriod[]): Message | null {
-  const ongoingPeriods = allPeriods.filter((period) => period.back === null);
+  const ongoingPeriods = allPeriods.filter((period) => period.rejoinedAt === null);
   const isOngoing = ongoingPeriods.length > 0;
   const periods = isOngoing ? ongoingPeriods : allPeriods;
 

@@ -6,7 +6,7 @@ import { clusterIdOf } from '../../entities/brokers.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
 import { addedPartitionsInUse } from '../../inference/producers/added-partitions.ts';
 import type { Model } from '../../model/model.ts';
-import type { OffsetMove } from '../../model/offsets.ts';
+import type { OffsetMove } from '../../model/non-member-client.ts';
 import * as say from '../../wording/say.ts';
 import { type About, type Finding, findingFromRequests, type Sentences } from '../rule.ts';
 import { accessOutcomeSentence } from './access-outcome.ts';
@@ -86,7 +86,3 @@ function moveSentence({ partitions, from, to, forward, back }: OffsetMove): Mess
   if (effect.length > 0) return message`${moved}, so the group ${effect}`;
   return partitions === 1 ? message`the offset stayed at ${to}` : message`the offsets of ${partitions} partitions stayed as they were`;
 }
-
-export { accessOutcomeSentence } from './access-outcome.ts';
-
-export { operationMessage, operationTitle, resourceOfOperation } from './operation-phrases.ts';

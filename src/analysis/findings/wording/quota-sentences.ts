@@ -9,10 +9,10 @@ import {
   quotaClientOf,
   quotasFor,
   quotasOfPossibleUsers,
-  sentFarLessThan,
   showsAllOverridingQuotas,
   userOfQuota,
 } from '../../inference/requests/quota-decisions.ts';
+import { sentFarLessThan } from '../../inference/requests/quota-usage.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import type { Finding, Sentences } from '../rule.ts';

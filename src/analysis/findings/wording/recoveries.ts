@@ -33,7 +33,7 @@ const rejoinErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION');
 export function successSentence(model: Model, failures: readonly Failure[], end = model.capture.end): Message | null {
   const episodesPerError = groupEpisodesByError(failures);
   const lastEpisodes = episodesPerError.map(latestOf);
-  if (lastEpisodes.some(({ recovered, isResent }) => recovered === null || isResent)) return null;
+  if (lastEpisodes.some(({ recoveredAt, isResent }) => recoveredAt === null || isResent)) return null;
 
   const successes = lastEpisodes.flatMap(({ comparableSuccess }) => comparableSuccess ?? []);
   if (successes.length < lastEpisodes.length) {
@@ -81,7 +81,7 @@ export function outcomeSentence(model: Model, failures: NonEmpty<Failure>, end: 
 
   const episodesPerError = groupEpisodesByError(failures);
   const lastEpisodes = episodesPerError.map(latestOf);
-  const unrecovered = lastEpisodes.filter(({ recovered }) => recovered === null);
+  const unrecovered = lastEpisodes.filter(({ recoveredAt }) => recoveredAt === null);
   if (unrecovered.length === 0) return successSentence(model, failures, end);
   if (unrecovered.length < lastEpisodes.length) return literal('only some of these requests are known to have succeeded later');
 
@@ -114,9 +114,9 @@ function latestOf(episodes: NonEmpty<Failure>): Failure {
 
 /** Whether the last two attempts both failed: within the last episode, or in two episodes without a success between them. */
 function hasFailedAgain(episodes: NonEmpty<Failure>): boolean {
-  const endsWithRepeatedError = latestOf(episodes).runCount > 1;
+  const endsWithRepeatedError = latestOf(episodes).consecutiveCount > 1;
   const previousEpisode = episodes.at(-2);
-  return endsWithRepeatedError || previousEpisode?.recovered === null;
+  return endsWithRepeatedError || previousEpisode?.recoveredAt === null;
 }
 
 function beforeEnd({ capture }: Model, last: Instant, end: Instant | null): Message {

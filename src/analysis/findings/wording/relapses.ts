@@ -18,9 +18,9 @@ export function mayStillRelapse(episodesPerError: readonly NonEmpty<Failure>[], 
 /** The longest time in milliseconds that the error took to return, within an episode or between two. It is 0 without a relapse. */
 function longestRelapse(episodes: NonEmpty<Failure>): number {
   const relapsesMillis = episodes.map(({ longestRelapseMillis }) => longestRelapseMillis);
-  for (const [index, { recovered, last }] of episodes.entries()) {
+  for (const [index, { recoveredAt, last }] of episodes.entries()) {
     const nextEpisode = episodes[index + 1];
-    if (recovered && nextEpisode) relapsesMillis.push(elapsed(last, nextEpisode.first));
+    if (recoveredAt && nextEpisode) relapsesMillis.push(elapsed(last, nextEpisode.first));
   }
   return maxOf(relapsesMillis, (millis) => millis);
 }

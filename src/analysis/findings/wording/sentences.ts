@@ -1,6 +1,6 @@
 import type { Message } from '../../../wording/message.ts';
-import { paragraph } from '../render.ts';
 import type { Sentences } from '../rule.ts';
+import { paragraph } from '../sentences.ts';
 
 /** Joins sentences into one message without the last full stop. Null if there are no sentences. */
 export function joinSentences(first: Message, ...others: Sentences): Message;

@@ -56,7 +56,7 @@ export function unknownTopicHint(model: Model, topic: Topic, failure: Failure, l
   return {
     sentence: message`the broker did not know the topic or the partition, but ${isListedLater ? 'a later' : 'an earlier'} Metadata response lists the topic`,
     action:
-      isListedLater && failure.recovered !== null
+      isListedLater && failure.recoveredAt !== null
         ? message`the topic exists now. To prevent this, create topics and partitions before their clients start`
         : message`check with kafka-topics --describe that the topic still exists and has the requested partition. If it is missing but needed, create it`,
     ofRefusalRow,

@@ -5,8 +5,8 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerWithId, mayBeOneCluster } from '../../entities/brokers.ts';
 import type { Model } from '../../model/model.ts';
 import { IntervalIndex, interval } from '../intervals.ts';
-import { SHUTDOWN_MILLIS } from './closures.ts';
 import type { Outage } from './outage.ts';
+import { SHUTDOWN_MILLIS } from './stop-timings.ts';
 
 /**
  * Adds the controlled shutdowns that brokers requested from the controller. If `outages` already has the stop that followed a request, that
@@ -27,7 +27,7 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
       return closing.outage;
     }
 
-    const shutdown: Outage = { kind: 'shutdown', nodeId, servers: [], observedServer: controller, first: at, back: null, stops: [] };
+    const shutdown: Outage = { kind: 'shutdown', nodeId, servers: [], observedServer: controller, first: at, recoveredAt: null, stops: [] };
     outages.push(shutdown);
     return shutdown;
   }
@@ -42,14 +42,14 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
     if (kind === 'start') {
       // The broker registered with the controller again. If its listeners were captured, their connections show the end instead.
       const hasNoCapturedListener = shutdown?.servers.length === 0;
-      if (shutdown && hasNoCapturedListener) shutdown.back = at;
+      if (shutdown && hasNoCapturedListener) shutdown.recoveredAt = at;
       currentShutdowns.delete(broker);
       continue;
     }
 
     // A broker repeats its request until the controller has moved its leaderships (KIP-631). So a further request begins a new shutdown
     // only if the broker was back in between.
-    if (shutdown === undefined || isKnownBefore(shutdown.back, at)) {
+    if (shutdown === undefined || isKnownBefore(shutdown.recoveredAt, at)) {
       shutdown = beginShutdown(nodeId, server, at);
       currentShutdowns.set(broker, shutdown);
     }

@@ -17,13 +17,13 @@ const MIN_DROPPED_ATTEMPTS = 2;
 /** A listener closed all its connections. stops.ts judges whether its broker stopped, and how. */
 export interface Closure {
   readonly at: PacketPosition;
-  readonly closed: readonly CapturedConnection[];
+  readonly closedConnections: readonly CapturedConnection[];
   /** Connections that the listener never served as it went down. The kernel keeps accepting them until the listening socket is closed. */
   readonly backlog: readonly CapturedConnection[];
   /** The connection attempts that failed before the listener was back. */
-  readonly failed: readonly CapturedConnection[];
+  readonly failedAttempts: readonly CapturedConnection[];
   /** When the listener next served a new connection; null if it never did. */
-  readonly back: PacketPosition | null;
+  readonly recoveredAt: PacketPosition | null;
 }
 
 /** Finds the moments at which a server closed connections and no open connection survived. `connections` must be sorted by start time. */
@@ -67,9 +67,9 @@ export function* closuresOf(model: Model, server: Server, connections: readonly 
  */
 const connectionsEndedAtLateResponse = memoized((model) => {
   const connections = new Set<CapturedConnection>();
-  for (const { request, until } of model.connections.late.all()) {
+  for (const { request, responseEnd } of model.connections.late.all()) {
     const connection = connectionOf(model, request);
-    if (connection && Math.abs(elapsed(until, connection.ended)) < STOP_MILLIS) connections.add(connection);
+    if (connection && Math.abs(elapsed(responseEnd, connection.ended)) < STOP_MILLIS) connections.add(connection);
   }
   return connections;
 });
@@ -81,12 +81,9 @@ function closureAt(at: PacketPosition, closed: readonly CapturedConnection[], li
   const backlog = attempts.filter(beganAroundClosure);
 
   const wasUnreachable = attempts.some(isNotAccepted) || attempts.filter(isDroppedByProxy).length >= MIN_DROPPED_ATTEMPTS;
-  if (wasUnreachable) return { at, closed, backlog, failed: attempts, back: listener.nextSeenRunningAt };
+  if (wasUnreachable) return { at, closedConnections: closed, backlog, failedAttempts: attempts, recoveredAt: listener.nextSeenRunningAt };
 
   // The listener may have stayed reachable, so a connection that began after the closure was closed for a reason of its own.
   const openedEarlier = closed.filter(({ first }) => isBefore(first, at));
-  return { at, closed: openedEarlier, backlog, failed: [], back: listener.nextSeenRunningAt };
+  return { at, closedConnections: openedEarlier, backlog, failedAttempts: [], recoveredAt: listener.nextSeenRunningAt };
 }
-
-export { silenceAt } from './stop-silences.ts';
-export { RESTART_MILLIS, SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';

@@ -35,15 +35,15 @@ export function partitionFor(id: string, partitions: number): number {
 
 /** The periods in which each partition had no leader. `from` is null if no leader was seen before, and `to` if none was seen afterwards. */
 const offlinePeriods = memoized((model) => {
-  const initialPeriods = offlineFromTheStart(model).map(({ partition, state, back }) => ({
+  const initialPeriods = offlineFromTheStart(model).map(({ partition, state, recoveredAt }) => ({
     partition,
     state,
     from: null,
-    to: back ?? null,
+    to: recoveredAt ?? null,
   }));
   const laterPeriods = leaderMoves(model)
     .filter(({ newLeader }) => newLeader === null)
-    .map((move) => ({ partition: move.partition, state: move.to, from: move.first, to: move.back ?? null }));
+    .map((move) => ({ partition: move.partition, state: move.to, from: move.first, to: move.recoveredAt ?? null }));
   return groupBy([...initialPeriods, ...laterPeriods], ({ partition }) => partition);
 });
 

@@ -36,8 +36,8 @@ const cutOffByConnection = memoized((model) => {
   return groupBy(requests, (request) => connectionOf(model, request));
 });
 
-export function finalActivityOf(model: Model, server: Server, { at, closed }: Closure): FinalActivity {
-  const cutOff = closed
+export function finalActivityOf(model: Model, server: Server, { at, closedConnections }: Closure): FinalActivity {
+  const cutOff = closedConnections
     .flatMap((connection) => cutOffByConnection(model).get(connection) ?? [])
     .filter(({ sentAt }) => isBefore(sentAt, at));
   const cutOffRecordRequests = cutOff.filter(({ apiKey }) => recordApis.has(apiKey));

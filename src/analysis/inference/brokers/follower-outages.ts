@@ -5,11 +5,11 @@ import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Model } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
 import { type IntervalIndex, interval } from '../intervals.ts';
-import { SHUTDOWN_MILLIS } from './closures.ts';
 import { coveredWaits } from './freezes.ts';
 import { indexByTime, type Outage } from './outage.ts';
-import { ISR_MILLIS, isDelayedBy, isProvenByCapture, isrExitOf, outageDelaying } from './outage-delays.ts';
+import { ISR_REMOVAL_MILLIS, isDelayedBy, isProvenByCapture, isrExitOf, outageDelaying } from './outage-delays.ts';
 import { isSameNode, suspectedOutages } from './silent-followers.ts';
+import { SHUTDOWN_MILLIS } from './stop-timings.ts';
 import type { ResponseWait } from './waits.ts';
 
 // A wait is a request whose response was late or missing.
@@ -53,7 +53,7 @@ function isrExitNearStop(model: Model, suspect: Outage): PacketPosition | null {
     return fitsShutdown ? exit : null;
   }
 
-  const fitsCrash = elapsed(stoppedAt, exit) < ISR_MILLIS;
+  const fitsCrash = elapsed(stoppedAt, exit) < ISR_REMOVAL_MILLIS;
   return fitsCrash ? exit : null;
 }
 
@@ -68,7 +68,7 @@ function isStartOfKnownOutage(model: Model, suspect: Outage, knownOutages: Inter
 /** The long waits of requests that need the whole ISR, sorted by time. A wait that another outage explains proves nothing. */
 function unexplainedIsrWaits(model: Model, knownOutages: IntervalIndex<Outage>): ResponseWait[] {
   return coveredWaits(model)
-    .filter(({ needsIsr, millis }) => needsIsr && millis >= SILENCE_MILLIS)
+    .filter(({ needsIsr, overdueMillis }) => needsIsr && overdueMillis >= SILENCE_MILLIS)
     .filter((wait) => isProvenByCapture(model, wait) && !outageDelaying(model, knownOutages, wait));
 }
 
@@ -81,8 +81,8 @@ function causedWait(model: Model, suspect: Outage, isrWaits: readonly ResponseWa
 
 /** A silent follower holds up writes until it fetches again or leaves the ISR, which takes at most ISR_MILLIS. */
 function millisSilentInIsr(model: Model, suspect: Outage): number {
-  const silentMillis = elapsed(suspect.first, suspect.back ?? model.capture.end);
+  const silentMillis = elapsed(suspect.first, suspect.recoveredAt ?? model.capture.end);
   const exit = isrExitOf(model, suspect);
-  const inIsrMillis = exit === null ? ISR_MILLIS : Math.min(ISR_MILLIS, elapsed(suspect.first, exit));
+  const inIsrMillis = exit === null ? ISR_REMOVAL_MILLIS : Math.min(ISR_REMOVAL_MILLIS, elapsed(suspect.first, exit));
   return Math.min(silentMillis, inIsrMillis);
 }

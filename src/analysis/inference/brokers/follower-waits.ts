@@ -3,7 +3,7 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { IntervalIndex, interval } from '../intervals.ts';
-import { isLeader, type SlowFollower, slowFollowers } from './slow-followers.ts';
+import { isLeader, type SlowFollowerPeriod, slowFollowers } from './slow-followers.ts';
 import type { ResponseWait } from './waits.ts';
 
 // A follower confirms the records of a Fetch response by sending its next Fetch. A write with acks=all waits for that confirmation.
@@ -32,12 +32,12 @@ const slowFollowersByTime = memoized(
   (model) => new IntervalIndex(slowFollowers(model), ({ first, last }) => interval(first, last, EARLY_MILLIS)),
 );
 
-function slowFollowerDuring(model: Model, { needsIsr, request, until }: ResponseWait): SlowFollower | undefined {
+function slowFollowerDuring(model: Model, { needsIsr, request, until }: ResponseWait): SlowFollowerPeriod | undefined {
   if (!needsIsr) return undefined;
   return slowFollowersByTime(model).findLast(interval(request.sentAt, until), (period) => isLeader(period, request.server));
 }
 
 function medianMillis(waits: readonly ResponseWait[]): number {
-  const durations = waits.map(({ millis }) => millis).sort((one, other) => one - other);
+  const durations = waits.map(({ overdueMillis }) => overdueMillis).sort((one, other) => one - other);
   return durations[Math.floor(durations.length / 2)] ?? 0;
 }

@@ -64,9 +64,9 @@ function wasLoggedInBeforeCapture(model: Model, request: RequestInfo): boolean {
   return lacksSyn && !preLoginApis.has(request.apiKey);
 }
 
-function needsNoOtherNode({ request, behind, needsIsr }: ResponseWait): boolean {
+function needsNoOtherNode({ request, queuedBehind, needsIsr }: ResponseWait): boolean {
   // A request that is queued behind another on its connection waits for whatever that one needs.
-  const blockingRequest = behind ?? request;
+  const blockingRequest = queuedBehind ?? request;
   return !needsIsr && localApis.has(blockingRequest.apiKey);
 }
 

@@ -22,13 +22,13 @@ export interface OutOfSyncPeriod {
   /** The first state without the replica in the ISR. */
   readonly state: ReplicationState;
   /** The state before that; null if the replica was missing from the first one that was captured. */
-  readonly before: ListedState | null;
+  readonly inSyncState: ListedState | null;
   /** The partition had a leader in this time. Without one it is offline, not under-replicated (`Partition.isUnderReplicated`). */
   hadLeader: boolean;
   /** The last listing without the replica in the ISR. */
   lastSeen: PacketPosition;
   /** When the replica was in the ISR again; null if the capture doesn't show that. */
-  back: PacketPosition | null;
+  rejoinedAt: PacketPosition | null;
 }
 
 export const outOfSyncPeriods = memoized((model): OutOfSyncPeriod[] =>
@@ -45,7 +45,7 @@ function endIfElected(period: OutOfSyncPeriod, leaders: readonly ReplicationStat
   const pastStateCount = countWhile(leaders, ({ since }) => !isAfter(since, period.lastSeen));
   const nextState = leaders[pastStateCount];
   if (nextState?.leader !== period.nodeId) return;
-  if (period.back === null || isBefore(nextState.since, period.back)) period.back = nextState.since;
+  if (period.rejoinedAt === null || isBefore(nextState.since, period.rejoinedAt)) period.rejoinedAt = nextState.since;
 }
 
 /**
@@ -57,7 +57,7 @@ function periodsOf(model: Model, nodeId: number, partition: Partition, states: r
   let openPeriod: OutOfSyncPeriod | null = null;
   for (const [index, state] of states.entries()) {
     if (state.isr.includes(nodeId)) {
-      if (openPeriod !== null) openPeriod.back = state.since;
+      if (openPeriod !== null) openPeriod.rejoinedAt = state.since;
       openPeriod = null;
       continue;
     }
@@ -65,7 +65,7 @@ function periodsOf(model: Model, nodeId: number, partition: Partition, states: r
     const hasLeader = state.leader >= 0;
     if (openPeriod !== null) {
       openPeriod.hadLeader ||= hasLeader;
-      openPeriod.lastSeen = state.seen;
+      openPeriod.lastSeen = state.lastSeenAt;
       continue;
     }
 
@@ -74,7 +74,16 @@ function periodsOf(model: Model, nodeId: number, partition: Partition, states: r
     const hasDroppedOut = previousState?.isr.includes(nodeId) === true && !isBeingRemoved(nodeId, states, index);
     if (isMissingFromStart || hasDroppedOut) {
       const broker = brokerWithId(model, nodeId, state.server);
-      openPeriod = { nodeId, broker, partition, state, before: previousState, hadLeader: hasLeader, lastSeen: state.seen, back: null };
+      openPeriod = {
+        nodeId,
+        broker,
+        partition,
+        state,
+        inSyncState: previousState,
+        hadLeader: hasLeader,
+        lastSeen: state.lastSeenAt,
+        rejoinedAt: null,
+      };
       periods.push(openPeriod);
     }
   }
@@ -96,12 +105,10 @@ export function isrExits(model: Model, server: Server, first: Instant, last: Ins
   if (nodeId === null) return [];
 
   return outOfSyncPeriodsWithin(model, server, interval(first, last, 0, PROPAGATION_MILLIS))
-    .filter((period) => period.nodeId === nodeId && period.before !== null)
+    .filter((period) => period.nodeId === nodeId && period.inSyncState !== null)
     .map(({ state }) => state);
 }
 
-export function hadRejoinedBefore({ back }: OutOfSyncPeriod, at: Instant): boolean {
-  return back !== null && isKnownBefore(back, at);
+export function hadRejoinedBefore({ rejoinedAt }: OutOfSyncPeriod, at: Instant): boolean {
+  return rejoinedAt !== null && isKnownBefore(rejoinedAt, at);
 }
-
-export { exitFromMostIsrs } from './majority-isr-exit.ts';

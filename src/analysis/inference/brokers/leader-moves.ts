@@ -1,7 +1,7 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { inOrder } from '../../../request/instants.ts';
 import { type Broker, brokerWithId } from '../../entities/brokers.ts';
-import type { LeaderState } from '../../entities/leaders.ts';
+import type { LeaderState } from '../../entities/leader-claims.ts';
 import { partitionHistories } from '../../entities/replicas.ts';
 import type { Partition } from '../../entities/topics.ts';
 import type { Model } from '../../model/model.ts';
@@ -18,7 +18,7 @@ export interface LeaderMove {
   readonly newLeader: Broker | null;
   readonly first: PacketPosition;
   /** When the partition next had a leader. */
-  readonly back: PacketPosition | undefined;
+  readonly recoveredAt: PacketPosition | undefined;
 }
 
 /** In order of time. */
@@ -33,7 +33,7 @@ function movesOf(model: Model, partition: Partition, states: readonly LeaderStat
 
     const oldLeader = brokerWithId(model, from.leader, from.server);
     const newLeader = hasLeader(to) ? brokerWithId(model, to.leader, to.server) : null;
-    return { partition, from, to, oldLeader, newLeader, first: to.since, back: firstTimeWithLeader(states, index) };
+    return { partition, from, to, oldLeader, newLeader, first: to.since, recoveredAt: firstTimeWithLeader(states, index) };
   });
 }
 
@@ -83,7 +83,7 @@ export function offlineFromTheStart(model: Model) {
     if (state === undefined || !isOffline(state)) return [];
 
     const replicas = state.replicas.map((nodeId) => brokerWithId(model, nodeId, state.server));
-    return { partition, state, replicas, first: state.since, back: firstTimeWithLeader(states, 0) };
+    return { partition, state, replicas, first: state.since, recoveredAt: firstTimeWithLeader(states, 0) };
   });
 }
 
@@ -95,10 +95,10 @@ function isOffline(state: LeaderState): boolean {
   return state.isr.every((nodeId) => state.offlineReplicas?.includes(nodeId));
 }
 
-export type OfflinePeriod = Pick<LeaderMove, 'partition' | 'first' | 'back'>;
+export type OfflinePeriod = Pick<LeaderMove, 'partition' | 'first' | 'recoveredAt'>;
 
 /** When a partition that got no leader again was last listed without one. */
 export function lastSeenOffline({ partition, first }: OfflinePeriod): PacketPosition {
   const latest = partition.topic.stateOf(partition.index);
-  return latest !== undefined && latest.leader < 0 ? latest.seen : first;
+  return latest !== undefined && latest.leader < 0 ? latest.lastSeenAt : first;
 }

@@ -43,7 +43,7 @@ function isFreeze({ kind }: Outage): boolean {
 /** A freeze shows for as long as it lasts, but a stop only at the moment at which the connections closed. */
 function timeOfSign(sign: Sign) {
   const start = stoppedAt(sign);
-  return isFreeze(sign) ? interval(start, sign.back) : interval(start, start);
+  return isFreeze(sign) ? interval(start, sign.recoveredAt) : interval(start, start);
 }
 
 /** How many identifiers a listener lacks: its node id, and its TLS server name if several names share its address. */
@@ -85,7 +85,7 @@ function isSameBroker({ nodeId, observedServer: server, stops }: Sign, outage: O
   if (isSignAtBootstrapName) return true;
 
   // Neither name has a node id. If the address did not even accept TCP connections, the one process behind both names has ended.
-  return stops.some(({ failed }) => failed.some(isNotAccepted));
+  return stops.some(({ failedAttempts }) => failedAttempts.some(isNotAccepted));
 }
 
 function mergeInto(outage: Outage, sign: Sign): void {

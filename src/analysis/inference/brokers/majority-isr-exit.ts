@@ -40,6 +40,6 @@ function periodsOfStop(model: Model, broker: Broker, stoppedAt: Instant): OutOfS
  * at 2 s, 50 s and 51 s, that is the median, 50 s. Null unless more than half of the periods have such a listing.
  */
 function lastTimeMostWereInSync(periods: readonly OutOfSyncPeriod[]): PacketPosition | null {
-  const latestFirst = periods.flatMap(({ before }) => before?.seen ?? []).sort((one, other) => compareTimes(other, one));
+  const latestFirst = periods.flatMap(({ inSyncState }) => inSyncState?.lastSeenAt ?? []).sort((one, other) => compareTimes(other, one));
   return latestFirst[Math.floor(periods.length / 2)] ?? null;
 }

@@ -8,7 +8,7 @@ import { IntervalIndex, interval } from '../intervals.ts';
 import { adminOperations } from '../requests/operations.ts';
 import { type LeaderMove, leaderMoves } from './leader-moves.ts';
 import type { Outage } from './outage.ts';
-import { outageAt, outageBehind } from './outages.ts';
+import { outageAt, outageAtStateChange } from './outages.ts';
 
 /**
  * How long after a restart a broker may get its partitions back. Preferred leaders are elected every 300 s
@@ -58,7 +58,7 @@ const moveRequestsByTopic = memoized((model) =>
 
 /** An outage of the old leader, or else the latest admin request for the topic. */
 function directCauseOf(model: Model, { partition, from, to, first: movedAt }: LeaderMove): MoveCause {
-  const outage = outageBehind(model, from.leader, to);
+  const outage = outageAtStateChange(model, from.leader, to);
   const operations = moveRequestsByTopic(model).get(partition.topic) ?? [];
   const requestedAt = operations.findLast(({ request }) => isBefore(request.sentAt, movedAt))?.request.sentAt;
   if (outage === undefined || requestedAt === undefined) return outage ?? requestedAt;
@@ -72,16 +72,16 @@ function directCauseOf(model: Model, { partition, from, to, first: movedAt }: Le
 function outageBeforeFailback(model: Model, { to }: LeaderMove, previousMove: LeaderMove | undefined): Outage | undefined {
   // The move reverses the previous one, in which the broker may have lost the partition because it was down.
   if (previousMove?.from.leader === to.leader) {
-    const outageAtPreviousMove = outageBehind(model, to.leader, previousMove.to);
+    const outageAtPreviousMove = outageAtStateChange(model, to.leader, previousMove.to);
     if (outageAtPreviousMove !== undefined) return outageAtPreviousMove;
   }
 
   const areReplicasKnown = to.replicas.length > 0;
-  if (!areReplicasKnown) return outageBehind(model, to.leader, to);
+  if (!areReplicasKnown) return outageAtStateChange(model, to.leader, to);
 
   // Kafka fails back only to the preferred leader, which is the first replica.
   if (to.leader !== to.replicas[0]) return undefined;
 
   const isRestart = ({ nodeId, kind }: Outage) => nodeId === to.leader && kind !== 'unresponsive';
-  return outageAt(model, to.server, to.since, isRestart, RETURN_MILLIS) ?? outageBehind(model, to.leader, to);
+  return outageAt(model, to.server, to.since, isRestart, RETURN_MILLIS) ?? outageAtStateChange(model, to.leader, to);
 }

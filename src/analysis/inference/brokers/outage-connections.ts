@@ -15,7 +15,7 @@ import type { Stop } from './stops.ts';
 export const attemptsAfterReturn = memoized((model) => {
   const outageByAttempt = new Map<CapturedConnection, Outage>();
   for (const outage of outages(model)) {
-    const permanentStops = outage.stops.filter(({ back }) => back === null);
+    const permanentStops = outage.stops.filter(({ recoveredAt }) => recoveredAt === null);
     for (const attempt of permanentStops.flatMap((stop) => persistentAttempts(outage, stop))) outageByAttempt.set(attempt, outage);
   }
   return outageByAttempt;
@@ -23,8 +23,8 @@ export const attemptsAfterReturn = memoized((model) => {
 
 /** A host's attempts count only if they went on for longer than a broker needs to open its listeners, and a client to notice a change. */
 function persistentAttempts(outage: Outage, stop: Stop): CapturedConnection[] {
-  const beganAfterReturn = (attempt: CapturedConnection) => elapsed(outage.back, attempt.first) >= 0;
-  const lateAttempts = stop.failed.filter(isNotAccepted).filter(beganAfterReturn);
+  const beganAfterReturn = (attempt: CapturedConnection) => elapsed(outage.recoveredAt, attempt.first) >= 0;
+  const lateAttempts = stop.failedAttempts.filter(isNotAccepted).filter(beganAfterReturn);
   return [...groupBy(lateAttempts, ({ host }) => host).values()].flatMap((attemptsOfHost) => {
     const { first, last } = spanOf(attemptsOfHost);
     return elapsed(first, last) > RECOVERY_MILLIS ? attemptsOfHost : [];
@@ -35,6 +35,6 @@ function persistentAttempts(outage: Outage, stop: Stop): CapturedConnection[] {
 export const outageConnections = memoized((model) => {
   const connections = outages(model)
     .flatMap(({ stops }) => stops)
-    .flatMap(({ closed, backlog, failed }) => [...closed, ...backlog, ...failed]);
+    .flatMap(({ closedConnections, backlog, failedAttempts }) => [...closedConnections, ...backlog, ...failedAttempts]);
   return new Set(connections.filter((connection) => !attemptsAfterReturn(model).has(connection)));
 });

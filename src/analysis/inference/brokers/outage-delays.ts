@@ -7,13 +7,13 @@ import { type Model, memoized } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { lacksPackets, wouldShowResponse } from '../coverage.ts';
 import { type IntervalIndex, interval } from '../intervals.ts';
-import { exitFromMostIsrs } from './isr.ts';
+import { exitFromMostIsrs } from './majority-isr-exit.ts';
 import { brokerOf, isDuring, type Outage } from './outage.ts';
 import { hasFollowers } from './replica-counts.ts';
 import type { ResponseWait } from './waits.ts';
 
 /** A follower that stops fetching is removed from the ISR within 1.5 times `replica.lag.time.max.ms`. */
-export const ISR_MILLIS = 45_000;
+export const ISR_REMOVAL_MILLIS = 45_000;
 
 /** The outage that explains a wait for a response. An outage of the server itself is preferred to that of a follower. */
 export function outageDelaying(model: Model, outages: IntervalIndex<Outage>, wait: ResponseWait): Outage | undefined {
@@ -40,7 +40,7 @@ export function isDelayedBy(model: Model, outage: Outage, wait: ResponseWait): b
 function responseDueAt(wait: ResponseWait): Instant {
   if (wait.until === null) return wait.request.sentAt;
 
-  const overdueSeconds = wait.millis / 1000;
+  const overdueSeconds = wait.overdueMillis / 1000;
   return instantAt(secondsOf(wait.until) - overdueSeconds);
 }
 
@@ -52,7 +52,7 @@ function mayStillBeInIsr(model: Model, outage: Outage, sentAt: PacketPosition): 
   // A controlled shutdown first removes the broker from every ISR.
   if (outage.kind === 'shutdown') return false;
 
-  const isWithinLagTime = elapsed(outage.first, sentAt) < ISR_MILLIS;
+  const isWithinLagTime = elapsed(outage.first, sentAt) < ISR_REMOVAL_MILLIS;
   if (!isWithinLagTime) return false;
 
   const exit = isrExitOf(model, outage);

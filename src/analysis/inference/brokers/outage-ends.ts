@@ -8,7 +8,7 @@ import { interval } from '../intervals.ts';
 import { outOfSyncPeriodsWithin } from './isr.ts';
 import { laterServersOf } from './new-addresses.ts';
 import { brokerOf, type Outage, stoppedAt } from './outage.ts';
-import { ISR_MILLIS } from './outage-delays.ts';
+import { ISR_REMOVAL_MILLIS } from './outage-delays.ts';
 import { followerSilencesAtStart } from './outage-node-id.ts';
 
 // A broker may be running again long before a client connects to its old address. This file has the other signs that an outage ended.
@@ -16,15 +16,15 @@ import { followerSilencesAtStart } from './outage-node-id.ts';
 /** Ends an outage at a time when the broker was seen running. A known end is moved earlier only if no connection failed after that time. */
 export function endWhenSeenRunning(outage: Outage, runningAt: PacketPosition | null): void {
   if (runningAt === null) return;
-  if (outage.back === null) {
-    outage.back = runningAt;
+  if (outage.recoveredAt === null) {
+    outage.recoveredAt = runningAt;
     return;
   }
 
   const isAfterFailures = outage.stops.every(
-    ({ at, failed }) => isAfter(runningAt, at) && failed.every(({ last }) => isAfter(runningAt, last)),
+    ({ at, failedAttempts }) => isAfter(runningAt, at) && failedAttempts.every(({ last }) => isAfter(runningAt, last)),
   );
-  if (isAfterFailures && isBefore(runningAt, outage.back)) outage.back = runningAt;
+  if (isAfterFailures && isBefore(runningAt, outage.recoveredAt)) outage.recoveredAt = runningAt;
 }
 
 /** A restarted broker fetches as a follower long before it leads a partition and clients connect to it. */
@@ -35,13 +35,14 @@ export function resumedFetchingAt(model: Model, outage: Outage): PacketPosition 
 export function endAtNewAddress(model: Model, outage: Outage): void {
   const connection = newAddressOf(model, outage);
   if (connection === undefined) return;
-  if (outage.back === null || isBefore(connection.first, outage.back)) outage.back = connection.first;
+  if (outage.recoveredAt === null || isBefore(connection.first, outage.recoveredAt)) outage.recoveredAt = connection.first;
 }
 
 /** The first connection that the broker of an outage served at another address, if the old address never served one again. */
 export function newAddressOf(model: Model, outage: Outage): CapturedConnection | undefined {
   const broker = brokerOf(model, outage);
-  const respondedAgain = (server: Server) => outage.back !== null && elapsed(outage.back, model.servers.of(server).lastResponse) >= 0;
+  const respondedAgain = (server: Server) =>
+    outage.recoveredAt !== null && elapsed(outage.recoveredAt, model.servers.of(server).lastResponse) >= 0;
   const abandonedServers = outage.servers.filter((server) => !respondedAgain(server));
 
   const firstConnections = abandonedServers
@@ -55,10 +56,10 @@ export function newAddressOf(model: Model, outage: Outage): CapturedConnection |
  */
 export function rejoinedIsrAt(model: Model, outage: Outage): PacketPosition | null {
   // The broker may have left the ISR before its outage was noticed, so search from ISR_MILLIS earlier to the end of the capture.
-  const searchInterval = interval(outage.first, null, ISR_MILLIS);
+  const searchInterval = interval(outage.first, null, ISR_REMOVAL_MILLIS);
   const rejoinTimes = outOfSyncPeriodsWithin(model, outage.observedServer, searchInterval)
     .filter(({ nodeId }) => nodeId === outage.nodeId)
-    .flatMap(({ back }) => back ?? [])
+    .flatMap(({ rejoinedAt }) => rejoinedAt ?? [])
     .filter((rejoinedAt) => elapsed(stoppedAt(outage), rejoinedAt) > EARLY_MILLIS);
   return rejoinTimes.length === 0 ? null : spanOf(rejoinTimes).first;
 }

@@ -27,7 +27,7 @@ function suspectedNodeIds(model: Model, outage: Outage, outages: IntervalIndex<O
   );
   if (silences.length > 0) return silences.map(({ nodeId }) => nodeId);
 
-  const duringOutage = interval(outage.first, outage.back, EARLY_MILLIS);
+  const duringOutage = interval(outage.first, outage.recoveredAt, EARLY_MILLIS);
   return outOfSyncPeriodsWithin(model, outage.observedServer, duringOutage).map(({ nodeId }) => nodeId);
 }
 

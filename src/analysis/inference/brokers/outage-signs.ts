@@ -18,15 +18,15 @@ export interface Sign extends Outage {
 
 export function signsOfStops(model: Model): Sign[] {
   return stops(model).map((stop) => {
-    const { server, handover, back, isProven } = stop;
-    const kind = handover ? 'shutdown' : 'stopped';
-    return { ...placeOf(model, server), kind, first: handover ?? stop.at, back, stops: [stop], isProven, lastResponse: null };
+    const { server, handoverAt, recoveredAt, isProven } = stop;
+    const kind = handoverAt ? 'shutdown' : 'stopped';
+    return { ...placeOf(model, server), kind, first: handoverAt ?? stop.at, recoveredAt, stops: [stop], isProven, lastResponse: null };
   });
 }
 
 export function signsOfFreezes(model: Model): Sign[] {
   return Array.from(freezes(model), ({ server, first, from, to, isProven }) => {
-    return { ...placeOf(model, server), kind: 'unresponsive', first, back: to, stops: [], isProven, lastResponse: from };
+    return { ...placeOf(model, server), kind: 'unresponsive', first, recoveredAt: to, stops: [], isProven, lastResponse: from };
   });
 }
 
@@ -35,7 +35,7 @@ export function signsOfUndecodedFreezes(model: Model): Sign[] {
   return stalls(model)
     .filter(({ kind, server, millis }) => kind === 'unanswered' && millis >= SILENCE_MILLIS && model.servers.of(server).apis.size === 0)
     .map(({ server, first, last }) => {
-      return { ...placeOf(model, server), kind: 'unresponsive', first, back: last, stops: [], isProven: false, lastResponse: null };
+      return { ...placeOf(model, server), kind: 'unresponsive', first, recoveredAt: last, stops: [], isProven: false, lastResponse: null };
     });
 }
 

@@ -29,6 +29,6 @@ export const waitsByCause = memoized((model) => {
 
 /** Whether the only long wait in a controlled shutdown was a Fetch without a response. Its client fetches from the new leader instead. */
 export function cutOffOnlyOneFetch(model: Model, outage: Outage): boolean {
-  const [wait, ...others] = (waitsByCause(model).get(outage) ?? []).filter(({ millis }) => millis >= SILENCE_MILLIS);
+  const [wait, ...others] = (waitsByCause(model).get(outage) ?? []).filter(({ overdueMillis }) => overdueMillis >= SILENCE_MILLIS);
   return outage.kind === 'shutdown' && others.length === 0 && wait?.request.apiKey === FETCH && wait.outcome !== 'late';
 }

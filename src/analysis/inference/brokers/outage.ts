@@ -24,7 +24,7 @@ export interface Outage {
   /** The first sign of the outage. In a controlled shutdown, that is the start of the handover of partitions. */
   first: PacketPosition;
   /** When the broker was running again; null if the capture doesn't show that. */
-  back: PacketPosition | null;
+  recoveredAt: PacketPosition | null;
   /** How each listener closed its connections, if the capture shows that. */
   readonly stops: Stop[];
   /** What the broker and the controller said about a controlled shutdown. Without this, such a shutdown is only inferred. */
@@ -44,11 +44,11 @@ export function stoppedAt({ stops, first }: Outage): PacketPosition {
 export function isDuring(model: Model, outage: Outage, server: Server, at: Instant, graceMillis = 0): boolean {
   // An effect of the outage may appear up to EARLY_MILLIS before `first`, for example on a request that was already in flight.
   const hadBegun = isKnownBefore(outage.first, at) || elapsed(at, outage.first) < EARLY_MILLIS;
-  const hadEnded = outage.back !== null && elapsed(outage.back, at) > graceMillis;
+  const hadEnded = outage.recoveredAt !== null && elapsed(outage.recoveredAt, at) > graceMillis;
   return hadBegun && !hadEnded && mayBeOneCluster(model, outage.observedServer, server);
 }
 
 /** In the index each outage begins a little early, because a symptom may precede its first sign. */
 export function indexByTime(outages: readonly Outage[]): IntervalIndex<Outage> {
-  return new IntervalIndex(outages, ({ first, back }) => interval(first, back, EARLY_MILLIS));
+  return new IntervalIndex(outages, ({ first, recoveredAt }) => interval(first, recoveredAt, EARLY_MILLIS));
 }

@@ -6,9 +6,10 @@ import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { IntervalIndex, interval } from '../intervals.ts';
 import { dataPathApis } from '../requests/error-verdicts.ts';
-import { SHUTDOWN_MILLIS } from './closures.ts';
 import { brokerOf, type Outage, stoppedAt } from './outage.ts';
-import { outages, waitsByCause } from './outages.ts';
+import { waitsByCause } from './outage-waits.ts';
+import { outages } from './outages.ts';
+import { SHUTDOWN_MILLIS } from './stop-timings.ts';
 import { type DelayedResponse, withQueued } from './waits.ts';
 
 /** The next broker is stopped when the previous one has caught up. Stops that are further apart are taken for separate events. */
@@ -38,15 +39,15 @@ function sequencesOf(model: Model, stops: readonly Outage[]): NonEmpty<Outage>[]
 
 function continues(model: Model, sequence: NonEmpty<Outage>, next: Outage): boolean {
   const previous = sequence.at(-1) ?? sequence[0];
-  if (previous.back === null || !mayBePlanned(model, previous) || !mayBePlanned(model, next)) return false;
+  if (previous.recoveredAt === null || !mayBePlanned(model, previous) || !mayBePlanned(model, next)) return false;
   if (sequence.some((outage) => brokerOf(model, outage) === brokerOf(model, next))) return false;
 
   const nextStopAt = stoppedAt(next);
-  if (isKnownBefore(previous.back, nextStopAt)) return elapsed(previous.back, nextStopAt) < MAX_PAUSE_MILLIS;
+  if (isKnownBefore(previous.recoveredAt, nextStopAt)) return elapsed(previous.recoveredAt, nextStopAt) < MAX_PAUSE_MILLIS;
 
   // The outages may seem to overlap slightly. A broker's return is seen only when a client connects, which it may not do until the next
   // broker hands over its partitions.
-  const overlapMillis = elapsed(nextStopAt, previous.back);
+  const overlapMillis = elapsed(nextStopAt, previous.recoveredAt);
   return overlapMillis < EARLY_MILLIS;
 }
 
@@ -64,7 +65,7 @@ const clientWaits = memoized((model) => {
   const dataPathWaits = [...waitsByCause(model).values()]
     .flat()
     .filter(({ request }) => request.client.nodeId === null && dataPathApis.has(request.apiKey));
-  const longWaits = dataPathWaits.filter(({ outcome, millis }) => outcome === 'late' || millis >= LATE_MILLIS);
+  const longWaits = dataPathWaits.filter(({ outcome, overdueMillis }) => outcome === 'late' || overdueMillis >= LATE_MILLIS);
   return new IntervalIndex(withQueued(model, longWaits), ({ request }) => interval(request.sentAt, request.sentAt));
 });
 
@@ -73,9 +74,9 @@ const clientWaits = memoized((model) => {
  * end. For an outage without a known end, that margin counts from its start.
  */
 export function longestWaitDuring(model: Model, restart: readonly Outage[]): DelayedResponse | null {
-  const waits = restart.flatMap(({ first, back, observedServer }) =>
+  const waits = restart.flatMap(({ first, recoveredAt, observedServer }) =>
     clientWaits(model)
-      .overlapping(interval(first, back ?? first, EARLY_MILLIS, SHUTDOWN_MILLIS))
+      .overlapping(interval(first, recoveredAt ?? first, EARLY_MILLIS, SHUTDOWN_MILLIS))
       .filter(({ request }) => mayBeOneCluster(model, observedServer, request.server)),
   );
   const longestMillis = maxOf(waits, ({ delayMillis }) => delayMillis);

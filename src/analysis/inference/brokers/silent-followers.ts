@@ -21,7 +21,7 @@ export function* suspectedOutages(model: Model, knownOutages: IntervalIndex<Outa
       servers: [],
       observedServer: leader,
       first: silentSince,
-      back: resumedAt,
+      recoveredAt: resumedAt,
       stops: [],
     };
     if (wasAlreadyDown(model, suspect, knownOutages)) continue;
@@ -47,7 +47,7 @@ export function* suspectedOutages(model: Model, knownOutages: IntervalIndex<Outa
 
 function wasAlreadyDown(model: Model, suspect: Outage, knownOutages: IntervalIndex<Outage>): boolean {
   const beganLater = (outage: Outage) => elapsed(suspect.first, outage.first) > EARLY_MILLIS;
-  const silence = interval(suspect.first, suspect.back);
+  const silence = interval(suspect.first, suspect.recoveredAt);
   return knownOutages.findLast(silence, (outage) => isSameNode(model, outage, suspect) && !beganLater(outage)) !== undefined;
 }
 
@@ -60,5 +60,7 @@ const waitsByEndpoint = memoized((model) => groupBy(waits(model), ({ request }) 
 /** If a follower's last Fetch is itself waiting for a response, the leader is the silent one. */
 function isWaitingForLeader(model: Model, lastFetch: RequestInfo): boolean {
   const waitsOfConnection = waitsByEndpoint(model).get(lastFetch.endpoint) ?? [];
-  return waitsOfConnection.some(({ request, millis }) => request.sentAt.number === lastFetch.sentAt.number && millis >= SILENCE_MILLIS);
+  return waitsOfConnection.some(
+    ({ request, overdueMillis }) => request.sentAt.number === lastFetch.sentAt.number && overdueMillis >= SILENCE_MILLIS,
+  );
 }

@@ -5,7 +5,7 @@ import { isTls } from '../../entities/first-bytes.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
 import { runsBetweenPauses } from '../episodes.ts';
-import { faultBehind } from '../network/path-faults.ts';
+import { faultBehind } from '../network/fault-behind.ts';
 import { stalls } from '../network/paths.ts';
 import { outageAt } from './outages.ts';
 

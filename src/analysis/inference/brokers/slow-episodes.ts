@@ -5,9 +5,9 @@ import { elapsed } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import type { Model } from '../../model/model.ts';
 import { isFrequent, runsBetweenPauses } from '../episodes.ts';
-import { SHUTDOWN_MILLIS } from './closures.ts';
 import { brokerOf, type Outage } from './outage.ts';
 import { outageAt } from './outages.ts';
+import { SHUTDOWN_MILLIS } from './stop-timings.ts';
 import type { ResponseWait } from './waits.ts';
 
 /** Fewer slow responses within a minute may come from a broker that was busy for a moment. */
@@ -40,7 +40,7 @@ export function shutdownBehind(model: Model, selectedWaits: NonEmpty<ResponseWai
 
 /** Whether the waits of an episode are more than a few. Long waits in a row count even if they don't fit into one window. */
 export function isSustained(waits: readonly ResponseWait[]): boolean {
-  if (waits.filter(({ millis }) => millis >= TIMEOUT_MILLIS).length >= MIN_SLOW_RESPONSES) return true;
+  if (waits.filter(({ overdueMillis }) => overdueMillis >= TIMEOUT_MILLIS).length >= MIN_SLOW_RESPONSES) return true;
 
   const requests = waits.map(({ request }) => request);
   return isFrequent(requests, MIN_SLOW_RESPONSES, WINDOW_MILLIS);
@@ -51,7 +51,7 @@ function isNotable(waits: readonly ResponseWait[]): boolean {
 }
 
 function longestMillis(waits: readonly ResponseWait[]): number {
-  return maxOf(waits, ({ millis }) => millis);
+  return maxOf(waits, ({ overdueMillis }) => overdueMillis);
 }
 
 function splitAtPauses(model: Model, waits: readonly ResponseWait[]): NonEmpty<ResponseWait>[] {
@@ -66,7 +66,7 @@ function splitAtPauses(model: Model, waits: readonly ResponseWait[]): NonEmpty<R
  * so its downtime must not count as a pause that ends the episode.
  */
 function millisWithDowntime(model: Model, { broker, request: { server, sentAt, answeredAt }, delayMillis }: ResponseWait): number {
-  const recoveredAt = outageAt(model, server, answeredAt, (outage) => brokerOf(model, outage) === broker)?.back;
+  const recoveredAt = outageAt(model, server, answeredAt, (outage) => brokerOf(model, outage) === broker)?.recoveredAt;
   return recoveredAt ? Math.max(delayMillis, elapsed(sentAt, recoveredAt)) : delayMillis;
 }
 

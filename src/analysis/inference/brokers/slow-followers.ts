@@ -26,7 +26,7 @@ export interface FollowerPace {
 }
 
 /** A period in which the writes at a leader waited for one follower in the ISR. */
-export interface SlowFollower extends FollowerPace, Span {
+export interface SlowFollowerPeriod extends FollowerPace, Span {
   readonly leader: Broker;
   readonly link: ReplicationLink;
   /** The number of slow confirmations. */
@@ -37,12 +37,12 @@ export interface SlowFollower extends FollowerPace, Span {
   readonly others: readonly FollowerPace[];
 }
 
-export const slowFollowers = memoized((model): SlowFollower[] =>
+export const slowFollowers = memoized((model): SlowFollowerPeriod[] =>
   model.confirmations.slowPeriods.all().flatMap((period) => slowFollowerIn(model, period) ?? []),
 );
 
 /** Null unless the follower was slow for long enough, and much slower than is usual at its leader. */
-function slowFollowerIn(model: Model, period: SlowPeriod): SlowFollower | null {
+function slowFollowerIn(model: Model, period: SlowPeriod): SlowFollowerPeriod | null {
   const { link, first, last, delays, slowCount } = period;
   const pace = paceOf(model, link, delays);
   const isSlowForLong = elapsed(first, last) >= MIN_PERIOD_MILLIS && pace.delayMillis >= SLOW_FOLLOWER_MILLIS;
@@ -104,7 +104,7 @@ function shortestRoundTrip(model: Model, { servers }: Broker): number {
 }
 
 /** Whether a server is a listener of the leader. The listener for followers may never be advertised, which leaves only its host to go by. */
-export function isLeader({ leader, link }: SlowFollower, server: Server): boolean {
+export function isLeader({ leader, link }: SlowFollowerPeriod, server: Server): boolean {
   return leader.nodeId === null ? server.host === link.request.server.host : leader.servers.includes(server);
 }
 
@@ -112,5 +112,3 @@ export function isLeader({ leader, link }: SlowFollower, server: Server): boolea
 export function hasSlowNetwork({ path, delayMillis }: FollowerPace): boolean {
   return (path?.rttMillis ?? 0) >= delayMillis / 2;
 }
-
-export { waitsByFollower } from './follower-waits.ts';

@@ -6,8 +6,8 @@ import { brokerCount, isController, mayBeOneCluster } from '../../entities/broke
 import { lossesOf } from '../../entities/losses.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { brokerOf, type Outage, stoppedAt } from './outage.ts';
-import { ISR_MILLIS } from './outage-delays.ts';
-import { waitsByCause } from './outages.ts';
+import { ISR_REMOVAL_MILLIS } from './outage-delays.ts';
+import { waitsByCause } from './outage-waits.ts';
 import { HANDOVER_MILLIS, type Stop } from './stops.ts';
 
 // In a controlled shutdown, a broker hands its partitions over to other brokers before it stops. An outage's `stops` say how each listener
@@ -22,7 +22,7 @@ export function recordsLostIn(model: Model, outage: Outage): number {
     const wasSentBeforeStop = elapsed(request.sentAt, stoppedAt(outage)) >= 0;
     // An in-sync follower lags by at most ISR_MILLIS, so older records would have been replicated.
     const ageAtOutageMillis = elapsed(request.answeredAt, outage.first);
-    const mayBeUnreplicated = ageAtOutageMillis < ISR_MILLIS;
+    const mayBeUnreplicated = ageAtOutageMillis < ISR_REMOVAL_MILLIS;
     const lossNoticedAt = proof.answeredAt;
     const wasNoticedNearOrAfterOutage = elapsed(lossNoticedAt, outage.first) < EARLY_MILLIS;
     return wasSentBeforeStop && mayBeUnreplicated && wasNoticedNearOrAfterOutage;
@@ -79,6 +79,7 @@ function otherBrokerKeptServing(model: Model, outage: Outage): boolean {
 /** The broker was already idle when the capture began, shortly before it stopped. It may have handed over its partitions earlier. */
 export function mayHaveMissedHandover({ capture }: Model, { stops, first }: Outage): boolean {
   // A connection without a captured SYN is older than the capture.
-  const wasIdleFromTheStart = ({ wasBusy, closed }: Stop) => !wasBusy && closed.some(({ synCount }) => synCount === 0);
+  const wasIdleFromTheStart = ({ wasBusy, closedConnections }: Stop) =>
+    !wasBusy && closedConnections.some(({ synCount }) => synCount === 0);
   return elapsed(capture.start, first) < HANDOVER_MILLIS && stops.some(wasIdleFromTheStart);
 }

@@ -11,10 +11,10 @@ import { type Model, memoized } from '../../model/model.ts';
 export const alterations = memoized((model) => model.configs.changes().filter((change) => isAlteration(change, model)));
 
 function isAlteration(change: ConfigChange, model: Model): boolean {
-  const { by, op, effect, inherited, from, to, at } = change;
-  const onlyFollowsDefault = inherited.length > 0;
+  const { madeBy, op, effect, writesToDefault, from, to, at } = change;
+  const onlyFollowsDefault = writesToDefault.length > 0;
   if (op === 'CREATE' || !mayHaveEffect(change) || onlyFollowsDefault) return false;
-  if (by !== null) return true;
+  if (madeBy !== null) return true;
 
   // Without a request, the change is inferred from responses or from the metadata log, which can mislead.
   if (effect !== 'changed' || isOnlyDisagreement(change, model) || alternates(change)) return false;
@@ -37,7 +37,7 @@ export function alternates(change: ConfigChange): boolean {
   if (!hasUndo) return false;
 
   // It takes three changes in a row to tell alternation from a single undo, and `change` may be any of the three.
-  const isUnrequestedChange = (other: ConfigChange | null | undefined) => other?.by === null;
+  const isUnrequestedChange = (other: ConfigChange | null | undefined) => other?.madeBy === null;
   const isFirstOfThree = isUnrequestedChange(next?.next);
   const isSecondOfThree = previous !== null && isUnrequestedChange(next);
   const isLastOfThree = isUnrequestedChange(previous?.previous);

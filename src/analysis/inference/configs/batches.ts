@@ -17,17 +17,17 @@ export interface Batch {
 }
 
 /** The cluster, the client and the type of resource of a change. Changes that differ in these never share a finding. */
-export function senderKeyOf(model: Model, { server, by, resource }: Pick<ConfigChange, 'server' | 'by' | 'resource'>): unknown[] {
-  return [clusterIdOf(model, server), by?.client.serial, resource.type];
+export function senderKeyOf(model: Model, { server, madeBy, resource }: Pick<ConfigChange, 'server' | 'madeBy' | 'resource'>): unknown[] {
+  return [clusterIdOf(model, server), madeBy?.client.serial, resource.type];
 }
 
 /** Groups changes by request, and then merges similar requests into batches. Sorted by time. */
 export function batches(model: Model, changes: readonly ConfigChange[]): Batch[] {
   // A change whose request was not captured forms a group of its own.
-  const changesPerRequest = groupBy(changes, (change) => change.by ?? change).values();
+  const changesPerRequest = groupBy(changes, (change) => change.madeBy ?? change).values();
   const bySenderAndKeys = groupByFields(changesPerRequest, (requestChanges) => {
     const [first] = requestChanges;
-    return [senderKeyOf(model, first), first.by?.principal, requestChanges.map(({ key }) => key)];
+    return [senderKeyOf(model, first), first.madeBy?.principal, requestChanges.map(({ key }) => key)];
   });
   return bySenderAndKeys.flatMap(splitByValues).sort(earliestFirst);
 }

@@ -13,7 +13,7 @@ export const conflictingWrites = memoized((model): Changes[] => {
   const conflicts: Changes[] = [];
   const visited = new Set<ConfigChange>();
   for (const first of alterations(model)) {
-    if (first.by === null || first.next === null || visited.has(first)) continue;
+    if (first.madeBy === null || first.next === null || visited.has(first)) continue;
 
     const series = alternatingSeriesFrom(first);
     if (series.length < MIN_CONFLICTING_CHANGES) continue;
@@ -27,7 +27,7 @@ export const conflictingWrites = memoized((model): Changes[] => {
 /** The changes of a config from `first` on, for as long as their senders go A, B, A, B. Recreating the topic ends the series. */
 function alternatingSeriesFrom(first: ConfigChange): Changes {
   const series: NonEmpty<ConfigChange> = [first];
-  for (let change = first.next; change?.by && change.op !== 'CREATE'; change = change.next) {
+  for (let change = first.next; change?.madeBy && change.op !== 'CREATE'; change = change.next) {
     const isSameSenderAgain = senderOf(change) === senderOf(series.at(-1));
     const isThirdSender = series.length > 1 && senderOf(change) !== senderOf(series.at(-2));
     if (isSameSenderAgain || isThirdSender) break;
@@ -37,7 +37,7 @@ function alternatingSeriesFrom(first: ConfigChange): Changes {
 }
 
 function senderOf(change: ConfigChange | undefined): string | null {
-  return change?.by ? `${change.by.client.serial} ${change.by.principal}` : null;
+  return change?.madeBy ? `${change.madeBy.client.serial} ${change.madeBy.principal}` : null;
 }
 
 /** Whether, in a later turn, a sender repeats its previous value or deletes the override. */

@@ -1,4 +1,4 @@
-import { type ConfigChange, LOOK_BACK, mayHaveEffect, type ResourceDescription } from '../../../configs/facts.ts';
+import { type ConfigChange, MAX_SEARCHED_ITEMS, mayHaveEffect, type ResourceDescription } from '../../../configs/facts.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed } from '../../../request/instants.ts';
@@ -9,7 +9,7 @@ import type { Model } from '../../model/model.ts';
 // A description is a DescribeConfigs result, which one server returned unchanged from `first` to `last`.
 
 /** Whether a broker accepted a value for a key, but a later description of all the resource's configs lacks that key. */
-export function isMissing(change: ConfigChange, model: Model): boolean {
+export function isKeyMissing(change: ConfigChange, model: Model): boolean {
   const { resource, key, to, evidence, next, notAfter: changedAt } = change;
   const setsFinalValue = to.isSet && next === null && mayHaveEffect(change);
   if (!setsFinalValue || resource.type === BROKER_LOGGER) return false;
@@ -34,10 +34,10 @@ function mayBeUnlisted({ resource, key }: ConfigChange): boolean {
 }
 
 /** The last description of the changed resource that should have listed the key. */
-function lastFullDescription({ resource, key, op, by, server }: ConfigChange, model: Model): ResourceDescription | undefined {
-  const descriptions = model.configs.get(resource.type, resource.name, server)?.descriptions.slice(-LOOK_BACK) ?? [];
+function lastFullDescription({ resource, key, op, madeBy, server }: ConfigChange, model: Model): ResourceDescription | undefined {
+  const descriptions = model.configs.get(resource.type, resource.name, server)?.descriptions.slice(-MAX_SEARCHED_ITEMS) ?? [];
   // A CreateTopics response lists the new topic's configs (KIP-525).
-  const isOnlyInCreateRequest = op === 'CREATE' && !by?.created?.get(key);
+  const isOnlyInCreateRequest = op === 'CREATE' && !madeBy?.createdConfigs?.get(key);
   // A request alone is weak evidence of the value, so a description that may be incomplete is enough to refute it.
   const shouldListKey = isOnlyInCreateRequest ? wereAllKeysRequested : isKnownToListAllKeys;
   return descriptions.findLast((description) => shouldListKey(description) && isOneCluster(model, description.server, server));

@@ -43,8 +43,8 @@ export function overridesOf(change: ConfigChange, model: Model): NonEmpty<Overri
 }
 
 /** Whether a change deleted a broker config or set it to a visible value, and is still in effect. */
-function isLastingWriteToDefault({ resource, inherited, to, op, effect, next, isSecret, isUndo }: ConfigChange): boolean {
-  const onlyFollowsDefault = inherited.length > 0;
+function isLastingWriteToDefault({ resource, writesToDefault, to, op, effect, next, isSecret, isUndo }: ConfigChange): boolean {
+  const onlyFollowsDefault = writesToDefault.length > 0;
   const isWriteToBrokers = resource.type === BROKER && !onlyFollowsDefault;
   const isInEffect = next === null && effect !== 'not-applied';
   if (!isWriteToBrokers || !isInEffect || isSecret || isUndo) return false;
@@ -57,8 +57,8 @@ function isLastingWriteToDefault({ resource, inherited, to, op, effect, next, is
  * Whether a deletion looks routine: its request has other keys too, and it is not known to have changed a value. Config management tools
  * delete all keys that are not in their desired state, and don't mean to change any topic by that.
  */
-function isCleanUp({ op, effect, by }: ConfigChange): boolean {
-  const isOnlyKeyOfRequest = by?.edits.length === 1;
+function isCleanUp({ op, effect, madeBy }: ConfigChange): boolean {
+  const isOnlyKeyOfRequest = madeBy?.edits.length === 1;
   return op === 'DELETE' && effect !== 'changed' && !isOnlyKeyOfRequest;
 }
 

@@ -21,7 +21,7 @@ export function hasKnownOverrides({ resource, sentAt, server }: ConfigWrite, { c
  */
 export const redundantWrites = memoized((model): ReadonlySet<ConfigWrite | null> => {
   const writes = new Set<ConfigWrite>();
-  for (const [write, changes] of groupBy(model.configs.changes(), ({ by }) => by)) {
+  for (const [write, changes] of groupBy(model.configs.changes(), ({ madeBy }) => madeBy)) {
     const changedNoKey = changes.every(({ effect }) => effect === 'none');
     if (write !== null && changedNoKey && hasNoOtherEffects(write, model)) writes.add(write);
   }
@@ -36,6 +36,6 @@ function hasNoOtherEffects(write: ConfigWrite, model: Model): boolean {
 
 /** The changes whose whole request changed nothing, grouped by cluster and sender. */
 export function repeatsAmong(changes: readonly ConfigChange[], model: Model): Changes[] {
-  const redundant = changes.filter(({ by }) => redundantWrites(model).has(by));
-  return groupByFields(redundant, (change) => [senderKeyOf(model, change), change.by?.principal]);
+  const redundant = changes.filter(({ madeBy }) => redundantWrites(model).has(madeBy));
+  return groupByFields(redundant, (change) => [senderKeyOf(model, change), change.madeBy?.principal]);
 }

@@ -29,8 +29,8 @@ export const staticChanges = memoized((model): StaticChange[] => {
 });
 
 function isNewStaticValue(change: ConfigChange, { configs }: Model): boolean {
-  const { resource, from, to, server, isSecret, by, inherited } = change;
-  const isCausedByRequest = by !== null || inherited.length > 0;
+  const { resource, from, to, server, isSecret, madeBy, writesToDefault } = change;
+  const isCausedByRequest = madeBy !== null || writesToDefault.length > 0;
   if (isCausedByRequest || !isStaticChange(change)) return false;
 
   const areValuesKnown = !isSecret && from.value !== null && to.value !== null;

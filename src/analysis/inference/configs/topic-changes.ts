@@ -1,4 +1,4 @@
-import { type ConfigChange, LOOK_BACK } from '../../../configs/facts.ts';
+import { type ConfigChange, MAX_SEARCHED_ITEMS } from '../../../configs/facts.ts';
 import { countUntil, isAccepted, isCreation } from '../../../configs/writes.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
@@ -13,14 +13,14 @@ const SETUP_MILLIS = 60_000;
  * Whether the client is still setting up a topic that it has just created, and that has no records yet. A key that an AlterConfigs request
  * resets by leaving it out never counts as setup.
  */
-export function isTopicSetup({ resource, op, by, at, server }: ConfigChange, model: Model): boolean {
+export function isTopicSetup({ resource, op, madeBy, at, server }: ConfigChange, model: Model): boolean {
   if (op === 'RESET') return false;
 
   const writes = model.configs.get(resource.type, resource.name, server)?.writes ?? [];
   const earlierCount = countUntil(writes, at, ({ sentAt }) => sentAt);
-  const recentWrites = writes.slice(Math.max(0, earlierCount - LOOK_BACK), earlierCount);
+  const recentWrites = writes.slice(Math.max(0, earlierCount - MAX_SEARCHED_ITEMS), earlierCount);
   const creation = recentWrites.findLast((write) => isCreation(write) && isAccepted(write));
-  if (creation === undefined || creation.client !== by?.client) return false;
+  if (creation === undefined || creation.client !== madeBy?.client) return false;
 
   const isJustCreated = elapsed(creation.answeredAt, at) < SETUP_MILLIS;
   if (!isJustCreated) return false;

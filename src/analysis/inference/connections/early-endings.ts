@@ -6,7 +6,7 @@ import type { CapturedConnection } from '../../entities/connections.ts';
 import { isTls } from '../../entities/first-bytes.ts';
 import { speaksPlaintextKafka } from '../../entities/kafka-servers.ts';
 import type { Model } from '../../model/model.ts';
-import { lacksOneDirection, wouldShowClosing } from '../coverage.ts';
+import { lacksOneDirection, wouldShowClosing } from '../tcp-coverage.ts';
 import { ALERT_BYTES, bytesAfterHello, isHandshakeUnfinished, mayBeOnlyLogin, tlsCloser } from './opaque-tls.ts';
 import { proxyFailures } from './proxy-failures.ts';
 import { lacksUsualServerName } from './server-names.ts';

@@ -7,8 +7,8 @@ import { brokersOnHost, type CapturedConnection, tcpConnections } from '../../en
 import { isExpectedToBeKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isNotAccepted } from '../brokers/connection-outcomes.ts';
-import { lacksOneDirection } from '../coverage.ts';
 import { isFrequent } from '../episodes.ts';
+import { lacksOneDirection } from '../tcp-coverage.ts';
 import { clientHosts } from './failed-lookups.ts';
 import { bytesAfterHello, isHandshakeUnfinished } from './opaque-tls.ts';
 

@@ -5,7 +5,7 @@ import { type CapturedConnection, tcpConnections } from '../../entities/connecti
 import { isTls } from '../../entities/first-bytes.ts';
 import { carriesKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { outageConnections } from '../brokers/outages.ts';
+import { outageConnections } from '../brokers/outage-connections.ts';
 import { failedConnections, isHelloGivenUp } from './failed-attempts.ts';
 import { bytesAfterHello } from './opaque-tls.ts';
 import { proxyFailures } from './proxy-failures.ts';

@@ -2,17 +2,15 @@
 // be a long poll, a JoinGroup or replication.
 
 import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
-import type { Silence } from '../../../pipeline/tcp/connection-facts.ts';
+import type { WaitInSilence } from '../../../pipeline/tcp/connection-facts.ts';
 import { withCorrectSides } from '../../entities/connection-sides.ts';
 import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
 import { carriesKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isServerAtFault } from '../brokers/silent-servers.ts';
-import { lacksOneDirection } from '../coverage.ts';
+import { lacksOneDirection } from '../tcp-coverage.ts';
 import { mayBeOnlyLogin } from './opaque-tls.ts';
 import { medianMillis, repliesOf } from './reply-times.ts';
-
-export { medianMillis, repliesOf } from './reply-times.ts';
 
 /** A wait is unusual from this many times its connection's median. */
 const UNUSUAL_RATIO = 4;
@@ -60,19 +58,19 @@ const undecryptedAddresses = memoized((model) => {
  * The silences that the usual waits of their connections don't explain. A silence is a period in which a server sent no data although
  * clients were waiting. Each waiting connection has its own record of the silence, and these records share an id.
  */
-export const notableSilences = memoized((model): ReadonlySet<Silence> => {
+export const notableSilences = memoized((model): ReadonlySet<WaitInSilence> => {
   const byAddress = groupBy(headerOnlyConnections(model), ({ server }) => server.address);
   return new Set([...byAddress.values()].flatMap((connections) => notableSilencesAmong(model, connections)));
 });
 
-function notableSilencesAmong(model: Model, connections: readonly CapturedConnection[]): Silence[] {
+function notableSilencesAmong(model: Model, connections: readonly CapturedConnection[]): WaitInSilence[] {
   const waits = connections.flatMap((each) => unusualWaitsOf(model, each));
   const waitsBySilence = [...groupBy(waits, ({ id }) => id).values()];
   if (waitsBySilence.length >= MIN_LONE_SILENCES) return waitsBySilence.flat();
   return waitsBySilence.filter((simultaneousWaits) => simultaneousWaits.length > 1).flat();
 }
 
-function unusualWaitsOf(model: Model, connection: CapturedConnection): Silence[] {
+function unusualWaitsOf(model: Model, connection: CapturedConnection): WaitInSilence[] {
   const { client, server } = connection;
   const replies = repliesOf(connection);
   if (!replies?.silences.length) return [];

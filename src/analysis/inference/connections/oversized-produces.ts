@@ -26,12 +26,12 @@ export function oversizedProduces(model: Model, requestsBeforeClose: readonly Re
 
   // The other requests are the last ones of the other connections, and the earlier ones of all connections.
   const otherLastProduces = lastProduces.filter(({ request }) => !suspects.has(request));
-  const otherCount = otherLastProduces.length + sumOf(lastProduces, ({ earlier }) => earlier);
+  const otherCount = otherLastProduces.length + sumOf(lastProduces, ({ earlierCount }) => earlierCount);
   if (otherCount === 0) return null;
 
   const largestOtherBytes = Math.max(
     maxOf(otherLastProduces, ({ bytes }) => bytes),
-    maxOf(lastProduces, ({ earlierBytes }) => earlierBytes),
+    maxOf(lastProduces, ({ largestEarlierBytes }) => largestEarlierBytes),
   );
   const areOversized = sizes.every((bytes) => bytes >= MIN_FACTOR * largestOtherBytes);
   return areOversized ? { sizes, otherCount, largestOtherBytes } : null;

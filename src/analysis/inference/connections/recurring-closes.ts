@@ -7,7 +7,7 @@ import type { CapturedConnection } from '../../entities/connections.ts';
 import { isTls } from '../../entities/first-bytes.ts';
 import { carriesKafka } from '../../entities/kafka-servers.ts';
 import type { Model } from '../../model/model.ts';
-import { lacksOneDirection } from '../coverage.ts';
+import { lacksOneDirection } from '../tcp-coverage.ts';
 import { SHORTEST_TIMEOUT_MILLIS } from './failed-attempts.ts';
 import { headerOnlyConnections } from './header-only.ts';
 import { tlsCloser } from './opaque-tls.ts';

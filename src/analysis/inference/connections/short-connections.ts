@@ -7,8 +7,6 @@ import { isFrequent } from '../episodes.ts';
 import { type Ending, endingOf } from './early-endings.ts';
 import { FINISHED_BYTES } from './opaque-tls.ts';
 
-export { isHandshakeUnfinished } from './opaque-tls.ts';
-
 // Finds the connections that keep ending within seconds, and for the same reason. A connection's "peer" is the host that opened it,
 // which is the client's host or a proxy.
 

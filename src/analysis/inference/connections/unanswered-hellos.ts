@@ -4,7 +4,7 @@ import { type CapturedConnection, serverClosedAfter, tcpConnections } from '../.
 import { isTls } from '../../entities/first-bytes.ts';
 import { isExpectedToBeKafka, speaksPlaintextKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { outageConnections } from '../brokers/outages.ts';
+import { outageConnections } from '../brokers/outage-connections.ts';
 import { proxyFailures } from './proxy-failures.ts';
 import { shortConnections } from './short-connections.ts';
 

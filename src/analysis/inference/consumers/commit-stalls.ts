@@ -1,9 +1,9 @@
 import { groupBy, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import { isGone, memberships, membersOf } from '../../entities/memberships.ts';
 import { type CommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
+import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { type CommitStall, combineStalls } from './combined-stalls.ts';
 import { wouldShowAllMembers } from './commit-coverage.ts';
@@ -11,8 +11,6 @@ import { movedAt } from './commit-rhythm.ts';
 import { offsetsByConsumer, ownerOf } from './consumers.ts';
 import { currentStall, mayStillBeStalled, type StalledConsumer, type StalledGroup } from './partition-stalls.ts';
 import { pastStall } from './past-stalls.ts';
-
-export { type CommitStall, MIN_RECORDS } from './combined-stalls.ts';
 
 // Finds consumers whose committed offsets did not advance although records were waiting. Times are seconds since 1970.
 
@@ -62,7 +60,7 @@ function stateOfGroup(model: Model, offsets: NonEmpty<CommittedOffset>): Stalled
 }
 
 /** Whether a member got its assignment before the capture, and stayed long enough for a stall. */
-function mayHaveUnknownPartitions({ isNew, assignment, firstRequest, lastRequest }: Member): boolean {
+function mayHaveUnknownPartitions({ isNew, assignment, request: firstRequest, lastRequest }: Member): boolean {
   const presentSeconds = secondsOf(lastRequest.answeredAt) - secondsOf(firstRequest.sentAt);
   return !isNew && assignment === null && presentSeconds >= MIN_STALL_SECONDS;
 }

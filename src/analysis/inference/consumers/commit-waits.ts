@@ -1,7 +1,7 @@
 import { maxOf } from '../../../base/collections.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { Gauge } from '../../model/gauge.ts';
-import { type GaugeInterval, longestUnchangedSeconds, MIN_PAUSE_SECONDS } from '../../model/thinning.ts';
+import { type GaugeInterval, longestUnchangedSeconds, MIN_PAUSE_SECONDS } from '../../model/gauge-intervals.ts';
 import { MIN_INTERVALS } from './commit-rhythm.ts';
 import { waitingSince } from './waiting-records.ts';
 

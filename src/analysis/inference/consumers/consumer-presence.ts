@@ -1,7 +1,7 @@
 import type { CommittedOffset } from '../../entities/offsets.ts';
+import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt } from '../../model/series.ts';
 import { wouldShowRequests } from './commit-coverage.ts';
 import { middleOf, type SecondsSpan } from './commit-rhythm.ts';

@@ -84,7 +84,7 @@ export function hasLogGrownAtBroker({ request, partition }: FetchPosition, span:
 /** The members that have the same client id as another member of their group. */
 export const membersWithSharedId = memoized((model) => {
   const membersPerId = [...memberships(model).values()].flatMap(({ members }) =>
-    groupByFields(members, ({ firstRequest }) => firstRequest.client.id),
+    groupByFields(members, ({ request: firstRequest }) => firstRequest.client.id),
   );
   return new Set(membersPerId.filter((members) => members.length > 1).flat());
 });

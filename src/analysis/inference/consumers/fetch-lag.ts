@@ -1,9 +1,9 @@
 import { groupByFields, groupByFieldsWithin, isNonEmpty, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import { elapsed, isKnownBefore, spanOf } from '../../../request/instants.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
+import type { Point } from '../../model/gauge-intervals.ts';
 import type { Model } from '../../model/model.ts';
 import { byTime, secondsOf } from '../../model/series.ts';
-import type { Point } from '../../model/thinning.ts';
 import { MIN_RISE_SECONDS, risesIn } from '../trend.ts';
 import { lastRecordsTime } from './consumers.ts';
 import { committedOffsetsOfConsumer } from './partition-consumers.ts';
@@ -83,7 +83,7 @@ function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
     const unreadRecords = Math.max(0, logEndAt(log, time) - maxOf(positions, ({ deliveredTo }) => deliveredTo));
     return Math.min(lastLag, unreadRecords);
   };
-  return { log, measurements, sources: positions.map(({ fetchLag }) => fetchLag), since: 0, at };
+  return { log, measurements, sources: positions.map(({ fetchLag }) => fetchLag), knownFrom: 0, at };
 }
 
 /** The lag at each response with records. If the first response was empty, the lag was 0 at that time. */

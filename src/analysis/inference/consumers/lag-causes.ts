@@ -6,7 +6,7 @@ import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import type { Partition } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
-import { waitsByCause } from '../brokers/outages.ts';
+import { waitsByCause } from '../brokers/outage-waits.ts';
 import type { LagGrowth } from './lag-growth.ts';
 import { BUFFERED_POLLS } from './lag-jitter.ts';
 
@@ -31,7 +31,7 @@ export function delayMillisExplaining(model: Model, requests: readonly RequestIn
   const waitsNearPeak = unique(requests, ({ client }) => client)
     .flatMap((client) => lateResponsesByClient(model).get(client) ?? [])
     .filter(({ request }) => Math.abs(secondsOf(request.answeredAt) - peak.time) * 1000 <= RECOVERY_MILLIS);
-  const delayMillis = maxOf(waitsNearPeak, ({ millis }) => millis);
+  const delayMillis = maxOf(waitsNearPeak, ({ overdueMillis }) => overdueMillis);
 
   // A consumer that leaves a fifth of the new records unread for 30 s falls 6 s behind.
   const unreadShare = (peak.value - from.value) / produced;

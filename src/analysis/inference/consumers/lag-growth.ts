@@ -1,10 +1,8 @@
 import { getOrCreate, maxOf, sumOf } from '../../../base/collections.ts';
-import type { Point } from '../../model/thinning.ts';
+import type { Point } from '../../model/gauge-intervals.ts';
 import { exceedsInterpolationError, type Rise, risesIn, sumOfSeries } from '../trend.ts';
 import { exceedsJitter } from './lag-jitter.ts';
-import { type PartitionLag, recordsWrittenBetween, type TopicLag } from './lag-measurements.ts';
-
-export { delayMillisExplaining, dominantPartition } from './lag-causes.ts';
+import { type PartitionLag, recordsWrittenBetween, type TopicLag } from './topic-lag.ts';
 
 // Decides whether the measured lag in a topic grew by more than normal polling explains. Times are seconds since 1970.
 
@@ -46,8 +44,8 @@ function producedIn(partitions: readonly PartitionLag[], { from, peak }: Rise): 
 function actualGrowthDuring(allPartitions: readonly PartitionLag[], rise: Rise): LagGrowth {
   // The total can start only when the lag of all its partitions is known. Partitions that become known in the second half of the
   // rise are left out, so that at least half of the rise remains.
-  const partitions = allPartitions.filter(({ since }) => since <= (rise.from.time + rise.peak.time) / 2);
-  const allKnownFrom = maxOf(partitions, ({ since }) => since);
+  const partitions = allPartitions.filter(({ knownFrom }) => knownFrom <= (rise.from.time + rise.peak.time) / 2);
+  const allKnownFrom = maxOf(partitions, ({ knownFrom }) => knownFrom);
 
   // The totals are cached, because the peak, the end and the latest point are often the same.
   const totals = new Map<number, Point>();

@@ -1,5 +1,5 @@
+import type { Point } from '../../model/gauge-intervals.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
-import type { Point } from '../../model/thinning.ts';
 import type { Rise } from '../trend.ts';
 
 // A `Rise` of a consumer's lag goes `from` one point to a `peak`. A point has a time in seconds, and the lag as its value.

@@ -4,10 +4,8 @@ import type { Model } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { replacementsOf } from '../requests/replacements.ts';
 import { lagsFromFetches } from './fetch-lag.ts';
-import { isLogEndOld } from './lag-coverage.ts';
+import { isLogEndOld } from './log-end-age.ts';
 import type { PartitionLag, TopicLag } from './topic-lag.ts';
-
-export { type PartitionLag, recordsWrittenBetween, type TopicLag } from './topic-lag.ts';
 
 // Measures the lag of groups and consumers over time. Times are seconds since 1970.
 
@@ -51,7 +49,7 @@ function lagOfOffset(model: Model, offset: CommittedOffset): PartitionLag {
   const measurements = commitTimes(offset)
     .filter(isLagKnownAt)
     .map((time) => ({ time, value: at(time) }));
-  return { log, measurements, sources: [committed, log?.highWatermark], since, at };
+  return { log, measurements, sources: [committed, log?.highWatermark], knownFrom: since, at };
 }
 
 /**
@@ -74,5 +72,5 @@ function splitAtReplacements(model: Model, topicLag: TopicLag): TopicLag[] {
 
 function lagBetween(lag: PartitionLag, start: number, end: number): PartitionLag | null {
   const measurements = lag.measurements.filter(({ time }) => time >= start && time <= end);
-  return isNonEmpty(measurements) ? { ...lag, measurements, since: Math.max(lag.since, measurements[0].time) } : null;
+  return isNonEmpty(measurements) ? { ...lag, measurements, knownFrom: Math.max(lag.knownFrom, measurements[0].time) } : null;
 }

@@ -25,8 +25,8 @@ export function isLogEndOld(model: Model, log: PartitionLog, time: number, commi
 /** For each partition, the time of the last response in any fetch session that includes it. */
 const lastSessionResponses = memoized((model) => {
   const times = new Map<Partition, number>();
-  for (const { partition, run } of positionsOf(model)) {
-    if (run) times.set(partition, Math.max(secondsOf(run.last), times.get(partition) ?? 0));
+  for (const { partition, sessionRun } of positionsOf(model)) {
+    if (sessionRun) times.set(partition, Math.max(secondsOf(sessionRun.last), times.get(partition) ?? 0));
   }
   return times;
 });

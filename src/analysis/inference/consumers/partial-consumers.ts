@@ -5,7 +5,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import { isMemberOf } from '../../entities/memberships.ts';
 import { fetchersByClient, positionsOf } from '../../entities/positions.ts';
 import type { Flow, Partition, Topic } from '../../entities/topics.ts';
-import type { Fetcher } from '../../model/fetchers.ts';
+import type { Fetcher } from '../../model/fetcher.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { hasDroppedAtLimit } from '../blind-spots.ts';
@@ -58,7 +58,7 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
   if (fetched.size === 0 || activeSeconds < STARTUP_SECONDS || hasDroppedAtLimit(model, 'positions')) return [];
 
   const fetchers = fetchersByClient(model).get(lastFetch.client) ?? [];
-  const fetchersByBroker = groupBy(fetchers, ({ latest }) => brokerAt(model, latest.request.server));
+  const fetchersByBroker = groupBy(fetchers, ({ latestRound }) => brokerAt(model, latestRound.request.server));
   // A capture at one broker can seem to show all brokers, because that broker fetches from the others as a follower. So it must be ruled
   // out separately.
   const isCapturedAtClient = wouldShowAllBrokers(model) && !isCapturedAtServer(model, lastFetch.server);
@@ -77,14 +77,14 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
 }
 
 /** Whether a captured message on a connection would name the partition, if the client fetched it there. */
-function wouldNamePartition(model: Model, flow: Flow, { latest, reusesSessions }: Fetcher, partition: Partition): boolean {
-  if (!wouldShowTraffic(model, latest.request, flow.first, flow.request.answeredAt)) return false;
+function wouldNamePartition(model: Model, flow: Flow, { latestRound, reusesSessions }: Fetcher, partition: Partition): boolean {
+  if (!wouldShowTraffic(model, latestRound.request, flow.first, flow.request.answeredAt)) return false;
   if (!reusesSessions) return true;
 
   // After the first Fetch of a session, messages name only the partitions that have changed (KIP-227). So the capture must either have the
   // connection from its start, including that first Fetch, or the partition must have got new records. Records of the last few seconds
   // don't count, because the client may not have fetched them yet.
-  const hasTcpHandshake = (connectionOf(model, latest.request)?.synCount ?? 0) > 0;
+  const hasTcpHandshake = (connectionOf(model, latestRound.request)?.synCount ?? 0) > 0;
   return hasTcpHandshake || hasCertainlyGrown(partition, secondsOf(flow.first), secondsOf(flow.request.answeredAt) - STARTUP_SECONDS);
 }
 

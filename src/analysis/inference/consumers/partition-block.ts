@@ -2,14 +2,14 @@ import { lastWhere } from '../../../base/collections.ts';
 import { type Membership, memberships } from '../../entities/memberships.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
 import type { FetchPosition } from '../../entities/positions.ts';
+import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { secondsAfterBacklog } from './backlog-time.ts';
-import { confirmedUntil } from './commit-coverage.ts';
 import { lengthOf, middleOf, movedAt, type SecondsSpan, STALL_FACTOR, showsUsualInterval } from './commit-rhythm.ts';
 import { lastRecordsTime, MAX_UNSEEN_MARKERS, ownerOf } from './consumers.ts';
+import { confirmedUntil } from './unchanged-offsets.ts';
 import { longestUsualWait } from './usual-wait.ts';
 import { waitingSince } from './waiting-records.ts';
 
@@ -88,7 +88,7 @@ function hasSurvivedRestart(model: Model, fetch: UncommittedFetch, owner: Member
   if (!owner?.isNew || startedBeyondOffset) return false;
 
   // The predecessor is taken to be the member that fell silent last before the owner joined.
-  const joinedAt = secondsOf(owner.firstRequest.sentAt);
+  const joinedAt = secondsOf(owner.request.sentAt);
   const memberEnds = lastRequestTimesByGroup(model).get(committedOffset.group) ?? [];
   const predecessorEnd = lastWhere(memberEnds, (time) => time < joinedAt) ?? 0;
   const secondsToCommit = predecessorEnd - waitStartOf(fetch);

@@ -58,7 +58,7 @@ const groupClients = memoized((model) => {
   const add = (group: Group, client: Client) => pairs.set(`${client.serial} ${group.serial}`, { group, client });
 
   for (const { group, members } of memberships(model).values()) {
-    for (const { firstRequest, lastRequest } of members) {
+    for (const { request: firstRequest, lastRequest } of members) {
       add(group, firstRequest.client);
       // A static member may have moved to another host.
       add(group, lastRequest.client);
@@ -84,7 +84,7 @@ export function startsIn(model: Model, partition: Partition): Starts {
   return getOrCreate(startsCache(model), partition, () => {
     const positions = positionsByPartition(model).get(partition) ?? [];
     const withoutGroup = positions.filter(({ group }) => group === null);
-    const startOf = ({ since }: FetchPosition) => secondsOf(since);
+    const startOf = ({ readsWithoutSkipSince }: FetchPosition) => secondsOf(readsWithoutSkipSince);
     return { latest: maxOf(positions, startOf), latestWithoutGroup: maxOf(withoutGroup, startOf) };
   });
 }

@@ -1,18 +1,16 @@
 import { type CommittedOffset, firstUncommittedOffset } from '../../entities/offsets.ts';
 import type { Topic } from '../../entities/topics.ts';
+import type { CommitPause } from '../../model/group-offset.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
-import type { CommitPause } from '../../model/offsets.ts';
 import { secondsAt } from '../../model/series.ts';
-import { confirmedUntil } from './commit-coverage.ts';
 import { lengthOf, MIN_INTERVALS, middleOf, movedAt, type SecondsSpan, STALL_FACTOR } from './commit-rhythm.ts';
 import { hasLeft, isAbsent, isGroupFetching, lastRequestTime, logLastSeenAt } from './consumer-presence.ts';
 import { hasLogGrownAtBroker } from './consumers.ts';
 import { positionsOfGroup, startsIn } from './partition-consumers.ts';
+import { confirmedUntil } from './unchanged-offsets.ts';
 import { longestUsualWait } from './usual-wait.ts';
 import { spanWithWaitingRecords } from './waiting-records.ts';
-
-export { isGroupFetching } from './consumer-presence.ts';
 
 // Decides whether the committed offset of one partition stalled, that is, did not advance although records were waiting. Times are seconds
 // since 1970. test/analysis/rules/consumers/progress.slow.test.ts has a capture for each case.

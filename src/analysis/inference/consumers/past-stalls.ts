@@ -1,10 +1,10 @@
 import type { CommittedOffset } from '../../entities/offsets.ts';
+import type { CommitPause } from '../../model/group-offset.ts';
 import type { Model } from '../../model/model.ts';
-import type { CommitPause } from '../../model/offsets.ts';
 import { secondsOf } from '../../model/series.ts';
-import { completeUntil } from './commit-coverage.ts';
 import { lengthOf, type SecondsSpan, STALL_FACTOR } from './commit-rhythm.ts';
 import type { PartitionStall } from './partition-stalls.ts';
+import { completeUntil } from './unchanged-offsets.ts';
 import { longestUsualWait } from './usual-wait.ts';
 import { spanWithWaitingRecords } from './waiting-records.ts';
 
@@ -43,8 +43,8 @@ export function pastWaits(model: Model, committedOffset: CommittedOffset): PastW
 }
 
 /** Until when the capture proves that there was no commit during a pause. */
-function observedUntil(model: Model, { confirmed, endedBy, isOneMember }: CommitPause): number {
-  if (!isOneMember) return secondsOf(confirmed);
+function observedUntil(model: Model, { lastConfirmedAt, endedBy, hadOneOwner }: CommitPause): number {
+  if (!hadOneOwner) return secondsOf(lastConfirmedAt);
   // Any earlier commit of that member would have been on the same connection as the one that ended the pause.
-  return completeUntil(model, [endedBy], confirmed, endedBy.answeredAt);
+  return completeUntil(model, [endedBy], lastConfirmedAt, endedBy.answeredAt);
 }

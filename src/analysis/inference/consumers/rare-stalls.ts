@@ -1,6 +1,6 @@
 import { sumOf } from '../../../base/collections.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
-import { type GaugeInterval, longestUnchangedSeconds, MIN_PAUSE_SECONDS, secondsIn } from '../../model/thinning.ts';
+import { type GaugeInterval, longestUnchangedSeconds, MIN_PAUSE_SECONDS, secondsIn } from '../../model/gauge-intervals.ts';
 import { MIN_INTERVALS, movedAt, STALL_FACTOR } from './commit-rhythm.ts';
 import type { CommitWait } from './commit-waits.ts';
 

@@ -4,9 +4,6 @@ import { MIN_LOOP_MILLIS, type RereadLoop } from './loop-criteria.ts';
 import { restartLoops } from './restart-loops.ts';
 import { seekLoops } from './seek-loops.ts';
 
-export type { RereadLoop } from './loop-criteria.ts';
-export { isExplainedByRebalances, maxRetryGapMillis } from './seek-loops.ts';
-
 // Finds consumers that read the same offset again and again, because they seek back to it or keep restarting there.
 
 export function rereadLoopsOf(model: Model): RereadLoop[] {

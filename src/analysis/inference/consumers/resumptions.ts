@@ -19,7 +19,7 @@ export function offsetsBeforeResumption(model: Model, offsets: readonly Committe
   const members = membersOf(model, offsets[0].group);
   const [firstMember] = members;
   if (firstMember === undefined || !members.every(({ isNew }) => isNew)) return null;
-  if (!offsets.every((offset) => hasResumedAtLogEnd(model, offset, firstMember.firstRequest.sentAt))) return null;
+  if (!offsets.every((offset) => hasResumedAtLogEnd(model, offset, firstMember.request.sentAt))) return null;
 
   let count = 0;
   for (const { committed, log } of offsets) {

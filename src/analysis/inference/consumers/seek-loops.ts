@@ -21,9 +21,9 @@ interface ConnectionReread extends Reread {
 export function seekLoops(model: Model): RereadLoop[] {
   const rereads: ConnectionReread[] = [];
   for (const position of positionsOf(model)) {
-    if (position.reread === null) continue;
-    if (position.longestReread !== null) rereads.push({ ...position.longestReread, position });
-    rereads.push({ ...position.reread, position });
+    if (position.latestReread === null) continue;
+    if (position.mostRepeatedReread !== null) rereads.push({ ...position.mostRepeatedReread, position });
+    rereads.push({ ...position.latestReread, position });
   }
 
   return groupByFields(rereads, ({ position, offset }) => [consumerKey(position), offset])
@@ -66,7 +66,7 @@ function seekLoopOf(model: Model, rereads: NonEmpty<ConnectionReread>): RereadLo
 
 /** Whether ListOffsets requests for the log start, as `seekToBeginning` sends them, account for at least a third of the reads. */
 function keepsSeekingToBeginning(model: Model, { position, offset, count }: ConnectionReread): boolean {
-  const logStartLookups = model.fetchers.timesListed(position.request.client, position.partition.index, offset);
+  const logStartLookups = model.fetchers.countLogStartLookups(position.request.client, position.partition.index, offset);
   return logStartLookups >= count / 3;
 }
 
@@ -79,7 +79,7 @@ export function isExplainedByRebalances(model: Model, group: Group | null, readC
 }
 
 function hasMovedOn(model: Model, loop: ConnectionReread, committedOffset: CommittedOffset | undefined): boolean {
-  const rereadsAnotherOffset = loop.position.reread?.offset !== loop.offset;
+  const rereadsAnotherOffset = loop.position.latestReread?.offset !== loop.offset;
   const lastCommit = committedOffset?.committed.last;
   const committedPastLoop = lastCommit && lastCommit.value > loop.offset && lastCommit.time > secondsOf(loop.last);
   return rereadsAnotherOffset || committedPastLoop || gotRecordsLongAfter(model, loop);

@@ -3,7 +3,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Group } from '../../entities/groups.ts';
 import type { PartitionLog, Topic } from '../../entities/topics.ts';
 import type { Gauge } from '../../model/gauge.ts';
-import type { Point } from '../../model/thinning.ts';
+import type { Point } from '../../model/gauge-intervals.ts';
 
 // Times are seconds since 1970.
 
@@ -23,7 +23,7 @@ export interface PartitionLag {
   /** The series that the measurements come from. */
   readonly sources: readonly (Gauge | null | undefined)[];
   /** The time from which {@link at} is known; 0 if it gives a value for any time. */
-  readonly since: number;
+  readonly knownFrom: number;
   /** The lag at any time, also between two measurements. */
   at(time: number): number;
 }

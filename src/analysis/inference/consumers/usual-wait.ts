@@ -1,11 +1,9 @@
 import { maxOf } from '../../../base/collections.ts';
 import type { CommittedOffset } from '../../entities/offsets.ts';
-import { type GaugeInterval, MIN_PAUSE_SECONDS } from '../../model/thinning.ts';
+import { type GaugeInterval, MIN_PAUSE_SECONDS } from '../../model/gauge-intervals.ts';
 import type { SecondsSpan } from './commit-rhythm.ts';
 import { commitWaitsOf } from './commit-waits.ts';
 import { rareStalls } from './rare-stalls.ts';
-
-export { RARE_SHARE } from './rare-stalls.ts';
 
 // Estimates how long records usually wait until a consumer commits them. A stall is a wait that is far longer than the others.
 //

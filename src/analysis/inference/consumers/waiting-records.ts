@@ -1,8 +1,8 @@
 import { type CommittedOffset, knownSince } from '../../entities/offsets.ts';
 import type { Gauge } from '../../model/gauge.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { errorIn, type GaugeInterval } from '../../model/gauge-intervals.ts';
+import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import { secondsOf } from '../../model/series.ts';
-import { errorIn, type GaugeInterval } from '../../model/thinning.ts';
 import { lengthOf, type SecondsSpan } from './commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from './consumers.ts';
 

@@ -10,20 +10,20 @@ import { type JoinPhase, SIMULTANEOUS_MILLIS } from './join-phase.ts';
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
 
 /** The members of the previous generation that never joined in a classic rebalance. `absent` includes `absentStatic`. */
-export function absentMembers(
+export function findAbsentMembers(
   model: Model,
   participants: NonEmpty<Participant>,
   previousMembers: readonly Member[],
-  { first, joinedAt }: JoinPhase,
-): { absent: Member[]; absentStatic: Member[] } {
+  { first, joinPhaseEnd }: JoinPhase,
+): { absentMembers: Member[]; absentStatic: Member[] } {
   const joinedIds = new Set(participants.map(({ memberId }) => memberId));
   const missing = previousMembers
-    .filter((member) => wasMemberUntil(member, joinedAt) && !joinedIds.has(member.id))
+    .filter((member) => wasMemberUntil(member, joinPhaseEnd) && !joinedIds.has(member.id))
     // A join counts as missing only if the capture would have shown it.
-    .filter((member) => wouldShowTraffic(model, member.lastRequest, first, joinedAt));
+    .filter((member) => wouldShowTraffic(model, member.lastRequest, first, joinPhaseEnd));
 
-  const absentStatic = absentStaticMembers(model, participants, first, joinedAt);
-  return { absent: [...absentStatic, ...missing], absentStatic };
+  const absentStatic = absentStaticMembers(model, participants, first, joinPhaseEnd);
+  return { absentMembers: [...absentStatic, ...missing], absentStatic };
 }
 
 /** Whether a membership lasted until about `time`, or longer. A silent member stays in the group for one session timeout. */

@@ -7,14 +7,12 @@ import { wouldShowTraffic } from '../coverage.ts';
 import { type Expiry, fellSilentBefore, possibleExpiries } from './possible-expiries.ts';
 import { type Rebalance, rebalancesOf } from './rebalances.ts';
 
-export type { Expiry } from './possible-expiries.ts';
-
 /**
  * The members that the coordinator removed after their session timeout, by the rebalance that followed. No message reports such a removal,
- * so it is inferred. Members that expired while a rebalance was already waiting for them are in {@link Rebalance.absent} instead.
+ * so it is inferred. Members that expired while a rebalance was already waiting for them are in {@link Rebalance.absentMembers} instead.
  */
 export const expiriesOf = memoized((model): ReadonlyMap<Rebalance, readonly Expiry[]> => {
-  const awaitedMembers = new Set(rebalancesOf(model).flatMap((rebalance) => rebalance.absent));
+  const awaitedMembers = new Set(rebalancesOf(model).flatMap((rebalance) => rebalance.absentMembers));
   const rebalancesByGroup = groupBy(completedRebalances(model), ({ group }) => group);
 
   const candidates = [...rebalancesByGroup].flatMap(([group, rebalances]) => {
@@ -32,7 +30,7 @@ export const expiriesOf = memoized((model): ReadonlyMap<Rebalance, readonly Expi
 export const removalsOf = memoized((model): ReadonlyMap<Member, Rebalance> => {
   const removals = new Map<Member, Rebalance>();
   for (const rebalance of completedRebalances(model)) {
-    for (const member of rebalance.absent) removals.set(member, rebalance);
+    for (const member of rebalance.absentMembers) removals.set(member, rebalance);
     for (const { member } of expiriesOf(model).get(rebalance) ?? []) removals.set(member, rebalance);
   }
   return removals;

@@ -2,7 +2,7 @@ import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections
 import { isAfter } from '../../../request/instants.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import type { Model } from '../../model/model.ts';
-import { type Participant, PENDING } from '../../model/participants.ts';
+import { type Participant, PENDING_GENERATION } from '../../model/participants.ts';
 
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
 // The generation of a JoinGroup that was never answered is PENDING.
@@ -18,7 +18,7 @@ export function generationsOf(model: Model, participants: readonly Participant[]
 
 /** Whether a member no longer waits for its unanswered JoinGroup: it has since got a new generation or connection (`steadySince`). */
 function hasAbandonedJoin({ generation, member, join }: Participant): boolean {
-  if (generation !== PENDING || member === undefined || join === undefined) return false;
+  if (generation !== PENDING_GENERATION || member === undefined || join === undefined) return false;
   return isAfter(member.steadySince, join.sentAt);
 }
 

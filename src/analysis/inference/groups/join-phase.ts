@@ -5,7 +5,7 @@ import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Model } from '../../model/model.ts';
-import { type Participant, PENDING } from '../../model/participants.ts';
+import { type Participant, PENDING_GENERATION } from '../../model/participants.ts';
 
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
 // The generation of a JoinGroup that was never answered is PENDING.
@@ -24,7 +24,7 @@ export interface JoinPhase {
   readonly isClassic: boolean;
   readonly first: PacketPosition;
   /** When the coordinator stopped waiting for joins. */
-  readonly joinedAt: Instant;
+  readonly joinPhaseEnd: Instant;
   /** The participants that joined before the phase ended. */
   readonly joiners: readonly Participant[];
   /** The last packet of their JoinGroup and SyncGroup exchanges. */
@@ -35,13 +35,13 @@ export function joinPhaseOf(model: Model, participants: NonEmpty<Participant>): 
   const [{ generation, request }] = participants;
   const isClassic = participants.every(isInClassicGroup);
 
-  if (generation === PENDING) {
+  if (generation === PENDING_GENERATION) {
     const { first, last } = spanOf([request, ...joinsAndSyncsOf(participants)]);
-    return { isClassic, generation: null, joiners: participants, first, joinedAt: model.capture.end ?? last, lastPacket: last };
+    return { isClassic, generation: null, joiners: participants, first, joinPhaseEnd: model.capture.end ?? last, lastPacket: last };
   }
   if (!isClassic) {
     const { first, last } = spanOf([request, ...joinsAndSyncsOf(participants)]);
-    return { isClassic, generation, joiners: participants, first, joinedAt: last, lastPacket: last };
+    return { isClassic, generation, joiners: participants, first, joinPhaseEnd: last, lastPacket: last };
   }
 
   // The coordinator answers all joins at once, so the response to the first participant ends the phase. A follower may repeat its JoinGroup
@@ -49,7 +49,7 @@ export function joinPhaseOf(model: Model, participants: NonEmpty<Participant>): 
   const joinedAt = request.answeredAt;
   const joiners = participants.filter(({ join }) => join === undefined || !isAfter(join.sentAt, joinedAt));
   const { first, last } = spanOf([request, ...joinsAndSyncsOf(joiners)]);
-  return { isClassic, generation, joiners, first, joinedAt, lastPacket: last };
+  return { isClassic, generation, joiners, first, joinPhaseEnd: joinedAt, lastPacket: last };
 }
 
 function isInClassicGroup({ request, leaderId }: Participant): boolean {
@@ -62,11 +62,14 @@ function joinsAndSyncsOf(participants: readonly Participant[]): RequestInfo[] {
 }
 
 /** Whether the others waited for this participant's join or revocation. */
-export function isLate({ join, isNew, revocationMillis = 0 }: Participant, { generation, isClassic, first, joinedAt }: JoinPhase): boolean {
+export function isLate(
+  { join, isNew, revocationMillis = 0 }: Participant,
+  { generation, isClassic, first, joinPhaseEnd }: JoinPhase,
+): boolean {
   if (join === undefined || generation === null || isNew) return false;
   if (!isClassic) return revocationMillis >= SIMULTANEOUS_MILLIS;
 
   const cameAfterOthers = elapsed(first, join.sentAt) >= SIMULTANEOUS_MILLIS;
-  const endedTheWait = elapsed(join.sentAt, joinedAt) < SIMULTANEOUS_MILLIS;
+  const endedTheWait = elapsed(join.sentAt, joinPhaseEnd) < SIMULTANEOUS_MILLIS;
   return generation > FIRST_GENERATION && cameAfterOthers && endedTheWait;
 }

@@ -2,7 +2,7 @@ import type { CommittedOffset } from '../../entities/offsets.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { POLL_TOLERANCE_MILLIS, type PollGap } from './poll-intervals.ts';
-import { successorOf } from './timeouts.ts';
+import { successorOf } from './successors.ts';
 
 // Judges whether a member left its group because it had not polled for a whole poll interval (`max.poll.interval.ms`). A capture doesn't
 // show polls, only events that accompany them: a Fetch, a commit or an assignment. A gap is the time from such an event until the leave.

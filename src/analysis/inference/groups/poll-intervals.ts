@@ -2,8 +2,9 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isBefore } from '../../../request/instants.ts';
 import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
+import { POLL_KEY, sendsPollInterval } from './member-libraries.ts';
 import type { Removal } from './removals.ts';
-import { POLL_KEY, pollLimitOf, sendsPollInterval, timeoutSourceOf } from './timeouts.ts';
+import { pollLimitKeyOf, timeoutSourceOf } from './timeouts.ts';
 
 // A capture doesn't show the calls of `poll()`. This file finds the events that usually accompany a poll, and a member's poll interval.
 
@@ -18,7 +19,7 @@ export interface PollGap {
 }
 
 /** Up to two gaps that last until `end`: first the one since the member last got records, then the one since it got its partitions. */
-export function pollGapsUntil({ fetchedAt, assignment, firstRequest, isNew }: Member, end: PacketPosition): PollGap[] {
+export function pollGapsUntil({ fetchedAt, assignment, request: firstRequest, isNew }: Member, end: PacketPosition): PollGap[] {
   const gaps: PollGap[] = [];
   if (fetchedAt !== null) {
     const belongsToPreviousMembership = isNew && isBefore(fetchedAt, firstRequest.sentAt);
@@ -36,14 +37,14 @@ export function pollGapsUntil({ fetchedAt, assignment, firstRequest, isNew }: Me
  * as it gives up its partitions, which shows no poll. So a commit just before the leave is skipped in favour of the previous one.
  */
 export function gapSinceCommit(member: Member, leftAt: PacketPosition): PollGap | null {
-  const { advancedAt, advancedBefore } = member;
-  for (const committedAt of [advancedAt, advancedBefore]) {
+  const { advancedAt, previouslyAdvancedAt } = member;
+  for (const committedAt of [advancedAt, previouslyAdvancedAt]) {
     const millis = elapsed(committedAt, leftAt);
     if (millis > POLL_TOLERANCE_MILLIS) return { since: 'commit', millis };
   }
 
   // With two commits just before it left, the member made progress until the end.
-  return advancedBefore === null ? null : { since: 'commit', millis: 0 };
+  return previouslyAdvancedAt === null ? null : { since: 'commit', millis: 0 };
 }
 
 /** Whether a gap is as long as the poll interval. The tolerance is smaller for very short intervals. */
@@ -81,7 +82,7 @@ export function pollIntervalCausingRemoval(model: Model, { member, first: lastRe
   // After a poll timeout, most members leave the group at once, so their sessions don't expire. There are two exceptions: a static member
   // doesn't leave (KIP-345), and librdkafka with the consumer protocol (KIP-848) leaves only at the next poll.
   const wouldHaveLeft = member.instanceId === null && member.protocol !== 'consumer';
-  if (wouldHaveLeft || pollLimitOf(model, member) !== POLL_KEY) return null;
+  if (wouldHaveLeft || pollLimitKeyOf(model, member) !== POLL_KEY) return null;
 
   const gaps = pollGapsUntil(member, lastRequestAt);
   const intervalMillis = pollIntervalOf(model, member, { gaps, hasStatedReason: false });

@@ -9,10 +9,12 @@ import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
-import { wouldShowClosing } from '../coverage.ts';
+import { wouldShowClosing } from '../tcp-coverage.ts';
+import { sendsPollInterval } from './member-libraries.ts';
 import { firstLongGap, gapSinceLastPoll, hasRejoined, isProbableTimeout } from './poll-inactivity.ts';
 import { equalsInterval, gapSinceCommit, POLL_TOLERANCE_MILLIS, type PollGap, pollGapsUntil, pollIntervalOf } from './poll-intervals.ts';
-import { pollLimitOf, sendsPollInterval, successorOf, WORKER_POLL_KEY } from './timeouts.ts';
+import { successorOf } from './successors.ts';
+import { pollLimitKeyOf, WORKER_POLL_KEY } from './timeouts.ts';
 
 // A consumer leaves its group by itself if its application doesn't poll in time (`AbstractCoordinator.handlePollTimeoutExpiry`), and joins
 // again with the next poll. Only some clients state that reason (KIP-800). For the others, the process must have kept running: it
@@ -56,7 +58,7 @@ export function pollTimeoutsOf(model: Model, { group, members }: Membership): Po
 
 function pollTimeoutOf(model: Model, member: Member, offsets: readonly CommittedOffset[]): PollTimeout | null {
   if (member.end?.how !== 'left') return null;
-  const limitKey = pollLimitOf(model, member);
+  const limitKey = pollLimitKeyOf(model, member);
   if (limitKey === null) return null;
 
   const { request, reason } = member.end;
@@ -95,7 +97,7 @@ function mayHaveHadLag(model: Model, offsets: readonly CommittedOffset[], { memb
 
   // Records that were written while the consumer didn't fetch become visible only just after it rejoins. They count if it was back soon.
   // For example, if it last fetched 60 s before the leave and rejoined 10 s after it, most of them were probably written before the leave.
-  const rejoinedAt = successorOf(model, member)?.firstRequest.answeredAt;
+  const rejoinedAt = successorOf(model, member)?.request.answeredAt;
   const isBackSoon = rejoinedAt !== undefined && gap?.since === 'fetch' && elapsed(request.sentAt, rejoinedAt) < gap.millis / 2;
   return isBackSoon && hasLagAt(secondsOf(rejoinedAt) + POLL_TOLERANCE_MILLIS / 1000);
 }

@@ -11,7 +11,8 @@ import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { isCapturedAtServer } from '../capture-point.ts';
 import { wouldShowTraffic } from '../coverage.ts';
-import { type Expiry, expiriesOf } from './expiries.ts';
+import { expiriesOf } from './expiries.ts';
+import type { Expiry } from './possible-expiries.ts';
 import { type Rebalance, rebalancesOf } from './rebalances.ts';
 
 // Finds out what each slow rebalance waited for.
@@ -45,9 +46,9 @@ export interface RebalanceWait {
   readonly reason: WaitReason;
   readonly millis: number;
   /** The members that the rebalance waited for. */
-  readonly members: readonly Member[];
+  readonly awaitedMembers: readonly Member[];
   /** When the wait began, if that was before the rebalance. */
-  readonly since?: PacketPosition;
+  readonly membersGoneAt?: PacketPosition;
   /** The partitions of those members, which nobody reads meanwhile. */
   readonly partitions?: readonly Partition[];
 }
@@ -72,32 +73,32 @@ function waitsOf(model: Model, rebalance: Rebalance): RebalanceWait[] {
 }
 
 function waitForJoins(model: Model, rebalance: Rebalance): RebalanceWait | null {
-  const { first, joinedAt, participants, late, absent, retained } = rebalance;
-  const wait = { rebalance, millis: elapsed(first, joinedAt) };
+  const { first, joinPhaseEnd, participants, lateMembers, absentMembers, absentStatic } = rebalance;
+  const wait = { rebalance, millis: elapsed(first, joinPhaseEnd) };
 
-  if (retained.length > 0) {
-    const ids = new Set(retained.map(({ id }) => id));
+  if (absentStatic.length > 0) {
+    const ids = new Set(absentStatic.map(({ id }) => id));
     const partitions = participants.filter(({ memberId }) => ids.has(memberId)).flatMap((each) => assignedPartitions(model, each));
-    return { ...wait, reason: 'static-member-gone', members: retained, partitions };
+    return { ...wait, reason: 'static-member-gone', awaitedMembers: absentStatic, partitions };
   }
-  if (late.length > 0) return { ...wait, reason: 'rejoined-late', members: late };
+  if (lateMembers.length > 0) return { ...wait, reason: 'rejoined-late', awaitedMembers: lateMembers };
 
-  const aliveMembers = absent.filter(({ lastRequest }) => isAfter(lastRequest.sentAt, first));
-  if (aliveMembers.length > 0) return { ...wait, reason: 'alive-without-rejoin', members: aliveMembers };
-  if (absent.length > 0) return { ...wait, reason: 'gone-without-leave', members: absent };
+  const aliveMembers = absentMembers.filter(({ lastRequest }) => isAfter(lastRequest.sentAt, first));
+  if (aliveMembers.length > 0) return { ...wait, reason: 'alive-without-rejoin', awaitedMembers: aliveMembers };
+  if (absentMembers.length > 0) return { ...wait, reason: 'gone-without-leave', awaitedMembers: absentMembers };
   return waitForCoordinator(model, rebalance);
 }
 
 /** The wait for the JoinGroup responses, if no member in the capture explains it. */
 function waitForCoordinator(model: Model, rebalance: Rebalance): RebalanceWait | null {
-  const { server, first, joinedAt, participants } = rebalance;
+  const { server, first, joinPhaseEnd, participants } = rebalance;
   const joins = participants.flatMap(({ join }) => join ?? []);
-  const wouldShowResponses = joins.every((join) => wouldShowTraffic(model, join, join.sentAt, joinedAt));
+  const wouldShowResponses = joins.every((join) => wouldShowTraffic(model, join, join.sentAt, joinPhaseEnd));
   if (joins.length === 0 || !wouldShowResponses) return null;
 
   // Each member that joins an empty group extends the initial delay, so only the time after the last join counts.
   const lastJoinAt = spanOf(joins.map(({ sentAt }) => sentAt)).last;
-  const wait = { rebalance, members: [], millis: elapsed(lastJoinAt, joinedAt) };
+  const wait = { rebalance, awaitedMembers: [], millis: elapsed(lastJoinAt, joinPhaseEnd) };
   const hasOldMember = participants.some(({ isNew }) => isNew === false);
   if (!hasOldMember) return { ...wait, reason: 'only-new-members' };
 
@@ -113,22 +114,22 @@ function waitForRevocation(rebalance: Rebalance): RebalanceWait | null {
   const millis = maxOf(rebalance.participants, ({ revocationMillis }) => revocationMillis ?? 0);
   const slowestParticipants = rebalance.participants.filter(({ revocationMillis }) => revocationMillis === millis);
   const members = slowestParticipants.flatMap(({ member }) => member ?? []);
-  return members.length > 0 ? { rebalance, reason: 'revoked-late', members, millis } : null;
+  return members.length > 0 ? { rebalance, reason: 'revoked-late', awaitedMembers: members, millis } : null;
 }
 
 /** The wait for the leader's SyncGroup or for the response to it, whichever was longer. */
 function waitForSync(model: Model, rebalance: Rebalance): RebalanceWait | null {
-  const { joinedAt, syncedAt, leader, unsynced } = rebalance;
+  const { joinPhaseEnd, syncPhaseEnd, leader, unsynced } = rebalance;
   if (!leader?.member) return null;
 
   const { member, join, sync } = leader;
-  const wait = { rebalance, members: [member] };
+  const wait = { rebalance, awaitedMembers: [member] };
   if (unsynced.includes(member))
-    return { ...wait, reason: 'leader-never-synced', millis: elapsed(joinedAt, followersWaitedUntil(model, rebalance)) };
+    return { ...wait, reason: 'leader-never-synced', millis: elapsed(joinPhaseEnd, followersWaitedUntil(model, rebalance)) };
   if (join === undefined || sync === undefined) return null;
 
   const assignmentMillis = elapsed(join.answeredAt, sync.sentAt);
-  const responseMillis = elapsed(sync.sentAt, syncedAt);
+  const responseMillis = elapsed(sync.sentAt, syncPhaseEnd);
   if (responseMillis > assignmentMillis) {
     const reason = wasLeftWaiting(sync.responseState) ? 'sync-unanswered' : 'sync-answered-late';
     return { ...wait, reason, millis: responseMillis };
@@ -155,5 +156,5 @@ function waitForExpiry(model: Model, { member, rebalance, partitions }: Expiry):
 
   const since = hasDisconnected ? closedAt : member.lastRequest.answeredAt;
   const reason = hasDisconnected ? 'member-disconnected' : 'member-silent';
-  return { rebalance, reason, members: [member], millis: elapsed(since, rebalance.first), since, partitions };
+  return { rebalance, reason, awaitedMembers: [member], millis: elapsed(since, rebalance.first), membersGoneAt: since, partitions };
 }

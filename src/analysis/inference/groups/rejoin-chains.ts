@@ -15,8 +15,8 @@ const MAX_ENDED_MEMBERS = 256;
 
 /** A member that replaced an earlier one on the same host. Its client id may differ, because the Java client numbers its default ids. */
 export interface Rejoin {
-  readonly before: Member;
-  readonly after: Member;
+  readonly oldMember: Member;
+  readonly newMember: Member;
   /** The new member uses the connection of the earlier one, so the process kept running. */
   readonly isSameProcess: boolean;
 }
@@ -40,13 +40,13 @@ export function rejoinChainsOf(model: Model, members: readonly Member[]): Rejoin
     }
 
     const predecessor = takePredecessor(endedMembers, member);
-    if (predecessor === undefined || elapsed(predecessor.firstRequest.sentAt, at) > MAX_MILLIS_BETWEEN_JOINS) continue;
+    if (predecessor === undefined || elapsed(predecessor.request.sentAt, at) > MAX_MILLIS_BETWEEN_JOINS) continue;
 
     const chain = chainsByLastMember.get(predecessor) ?? [];
     chain.push({
-      before: predecessor,
-      after: member,
-      isSameProcess: finalRequestOf(predecessor).endpoint === member.firstRequest.endpoint,
+      oldMember: predecessor,
+      newMember: member,
+      isSameProcess: finalRequestOf(predecessor).endpoint === member.request.endpoint,
     });
     chainsByLastMember.delete(predecessor);
     chainsByLastMember.set(member, chain);
@@ -61,7 +61,7 @@ function eventsOf(model: Model, members: readonly Member[]): MemberEvent[] {
   const admittedMembers = members.filter(({ generation, isNew }) => generation > 0 || !isNew);
 
   for (const member of admittedMembers) {
-    if (member.isNew) events.push({ kind: 'join', member, at: member.firstRequest.sentAt });
+    if (member.isNew) events.push({ kind: 'join', member, at: member.request.sentAt });
   }
   for (const member of admittedMembers) {
     if (isCertainlyGone(model, member)) events.push({ kind: 'end', member, at: finalRequestOf(member).sentAt });
@@ -81,7 +81,7 @@ function isCertainlyGone(model: Model, member: Member): boolean {
  * for each consumer instead of one long chain.
  */
 function takePredecessor(endedMembers: Member[], newMember: Member): Member | undefined {
-  const index = endedMembers.findLastIndex(({ firstRequest }) => firstRequest.client === newMember.firstRequest.client);
+  const index = endedMembers.findLastIndex(({ request: firstRequest }) => firstRequest.client === newMember.request.client);
   return index === -1 ? endedMembers.pop() : endedMembers.splice(index, 1)[0];
 }
 

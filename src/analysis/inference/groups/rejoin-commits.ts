@@ -30,7 +30,10 @@ export function committedAllByRejoin(
   // Consumers of the same generations share the partitions, so they are judged together.
   const undecidedRejoins = rejoins.filter((rejoin) => !verdicts.has(rejoin));
   const offsets = (offsetsByGroup(model).get(group) ?? []).filter((offset) => knownSince(offset) !== null);
-  for (const simultaneousRejoins of groupByFields(undecidedRejoins, ({ before, after }) => [before.generation, after.generation])) {
+  for (const simultaneousRejoins of groupByFields(undecidedRejoins, ({ oldMember, newMember }) => [
+    oldMember.generation,
+    newMember.generation,
+  ])) {
     const verdict = offsets.length === 0 ? null : hasCommittedAllRecords(offsets, simultaneousRejoins);
     for (const rejoin of simultaneousRejoins) verdicts.set(rejoin, verdict);
   }
@@ -47,8 +50,8 @@ interface IndexedJoin {
 function indexJoins(members: readonly Member[]): IndexedJoin[] {
   const joins: IndexedJoin[] = [];
   let activeUntil: PacketPosition | null = null;
-  const membersByJoinTime = members.toSorted((one, other) => compareTimes(one.firstRequest.sentAt, other.firstRequest.sentAt));
-  for (const { firstRequest, lastRequest } of membersByJoinTime) {
+  const membersByJoinTime = members.toSorted((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
+  for (const { request: firstRequest, lastRequest } of membersByJoinTime) {
     if (activeUntil === null || !isBefore(lastRequest.answeredAt, activeUntil)) activeUntil = lastRequest.answeredAt;
     joins.push({ joinedAt: firstRequest.sentAt, activeUntil });
   }
@@ -56,15 +59,17 @@ function indexJoins(members: readonly Member[]): IndexedJoin[] {
 }
 
 /** Whether some member joined earlier than the old member of a rejoin, and was still active when the new one joined. */
-function hasStayingMember(joins: readonly IndexedJoin[], { before, after }: Rejoin): boolean {
-  const previousJoin = lastWhere(joins, ({ joinedAt }) => isBefore(joinedAt, before.firstRequest.sentAt));
-  return previousJoin !== undefined && isAfter(previousJoin.activeUntil, after.firstRequest.sentAt);
+function hasStayingMember(joins: readonly IndexedJoin[], { oldMember, newMember }: Rejoin): boolean {
+  const previousJoin = lastWhere(joins, ({ joinedAt }) => isBefore(joinedAt, oldMember.request.sentAt));
+  return previousJoin !== undefined && isAfter(previousJoin.activeUntil, newMember.request.sentAt);
 }
 
 /** Whether the consumers committed all records that existed when they joined. */
 function hasCommittedAllRecords(offsets: readonly CommittedOffset[], rejoins: readonly Rejoin[]): boolean {
   // The period includes the next member, whose OffsetFetch reveals a commit that the capture missed.
-  const period = spanOf(rejoins.map(({ before, after }) => ({ first: before.firstRequest.sentAt, last: after.lastRequest.answeredAt })));
+  const period = spanOf(
+    rejoins.map(({ oldMember, newMember }) => ({ first: oldMember.request.sentAt, last: newMember.lastRequest.answeredAt })),
+  );
 
   return offsets.every(({ log, committed }) => {
     const initialLogEnd = log?.highWatermark.at(secondsOf(period.first)) ?? 0;

@@ -37,7 +37,7 @@ export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => bo
 }
 
 function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
-  const chains = groupByFields(membership.members, ({ firstRequest }) => firstRequest.client.host)
+  const chains = groupByFields(membership.members, ({ request: firstRequest }) => firstRequest.client.host)
     .flatMap((hostMembers) => rejoinChainsOf(model, hostMembers))
     .filter((chain) => countMemberships(chain) >= MIN_MEMBERSHIPS)
     .sort((one, other) => other.length - one.length);
@@ -56,7 +56,7 @@ function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
  */
 function countMemberships(chain: readonly Rejoin[]): number {
   const [firstRejoin] = chain;
-  return firstRejoin?.before.isNew || firstRejoin?.isSameProcess ? chain.length + 1 : chain.length;
+  return firstRejoin?.oldMember.isNew || firstRejoin?.isSameProcess ? chain.length + 1 : chain.length;
 }
 
 function lastRejoinOf(chain: readonly Rejoin[]): Rejoin {
@@ -64,15 +64,15 @@ function lastRejoinOf(chain: readonly Rejoin[]): Rejoin {
 }
 
 /** Whether a consumer finished its work, and then stayed away for longer than a restart takes. */
-function isNextRunOfJob({ before, after, isSameProcess }: Rejoin, commitsAllRecords: boolean | null): boolean {
+function isNextRunOfJob({ oldMember, newMember, isSameProcess }: Rejoin, commitsAllRecords: boolean | null): boolean {
   if (isSameProcess) return false;
 
-  const endedAt = finalRequestOf(before).answeredAt;
-  const presentMillis = elapsed(before.firstRequest.sentAt, endedAt);
-  const awayMillis = elapsed(endedAt, after.firstRequest.sentAt);
+  const endedAt = finalRequestOf(oldMember).answeredAt;
+  const presentMillis = elapsed(oldMember.request.sentAt, endedAt);
+  const awayMillis = elapsed(endedAt, newMember.request.sentAt);
 
   // If the offsets are unknown, a clean leave and a long absence suggest that the work was done.
-  const seemsFinished = before.end?.how === 'left' && awayMillis > presentMillis;
+  const seemsFinished = oldMember.end?.how === 'left' && awayMillis > presentMillis;
   const hasFinished = commitsAllRecords ?? seemsFinished;
   return hasFinished && awayMillis > RESPAWN_MILLIS;
 }

@@ -6,7 +6,8 @@ import type { Failure } from '../../entities/failures.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { wouldShowTraffic } from '../coverage.ts';
-import { sessionTimeoutOf, shortestSessionMillis, successorOf, type Timeout } from './timeouts.ts';
+import { successorOf } from './successors.ts';
+import { sessionTimeoutOf, shortestSessionMillis, type Timeout } from './timeouts.ts';
 
 /** What a consumer gets for requests that it sends under a membership that has ended. */
 export const formerMemberErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH', 'STALE_MEMBER_EPOCH');
@@ -51,7 +52,7 @@ function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'request
   if (!isInGroup || hasLostCoordinator) return null;
 
   // librdkafka notices by itself that its session has timed out, and joins as a new member (`rd_kafka_cgrp_session_timeout_check`).
-  const rejoin = successorOf(model, member)?.firstRequest;
+  const rejoin = successorOf(model, member)?.request;
   return rejoin ? { first: lastRequest.answeredAt, last: rejoin.sentAt, request: rejoin } : null;
 }
 

@@ -7,9 +7,6 @@ import { type Model, memoized } from '../../model/model.ts';
 import { libraryOfClient, POLL_KEY } from './member-libraries.ts';
 import { successorOf } from './successors.ts';
 
-export { libraryOfClient, POLL_KEY, sendsPollInterval } from './member-libraries.ts';
-export { successorOf } from './successors.ts';
-
 // Finds a member's timeouts, which depend on its protocol and its library. Only a join request states their values. For a member
 // that joined before the capture, they are taken from another member whose join was captured, called the source.
 
@@ -32,7 +29,7 @@ export interface Timeout {
 const timeoutSourcesByGroup = memoized((model) => {
   const entries = Array.from(memberships(model).values(), ({ group, members }) => {
     const sources = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
-    return [group, { first: sources[0], byClient: groupBy(sources, ({ firstRequest }) => firstRequest.client) }] as const;
+    return [group, { first: sources[0], byClient: groupBy(sources, ({ request: firstRequest }) => firstRequest.client) }] as const;
   });
   return new Map(entries);
 });
@@ -94,7 +91,7 @@ export function kindOfMember(model: Model, member: Member): Member['kind'] {
 }
 
 /** The config that limits the time between a member's polls; null if it has none. An unknown library is assumed to have one. */
-export function pollLimitOf(model: Model, member: Member): typeof POLL_KEY | typeof WORKER_POLL_KEY | null {
+export function pollLimitKeyOf(model: Model, member: Member): typeof POLL_KEY | typeof WORKER_POLL_KEY | null {
   const kind = kindOfMember(model, member);
   if (kind === 'connect') return WORKER_POLL_KEY;
   if (kind === 'other' || member.protocol === 'share') return null;

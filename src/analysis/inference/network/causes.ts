@@ -6,8 +6,6 @@ import { CAUSES, type NetworkCause, type Sign } from './sign.ts';
 import type { StallCase } from './stall-cases.ts';
 import { STALL_SIGNS } from './stall-signs.ts';
 
-export { CAUSES } from './sign.ts';
-
 // Decides what caused a TCP stall (a wait of seconds for an ACK) or an episode (a series of short delays). pipeline/tcp/ only records
 // observations and names no cause.
 //

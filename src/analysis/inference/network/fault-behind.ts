@@ -58,7 +58,7 @@ function millisRemainingAt({ first, millis }: Timed, time: PacketTime | null): n
  */
 const delayingStalls = memoized((model) => {
   const faults = faultsOf(model, ...unacknowledgedKinds, 'client-window');
-  return inOrder(faults.flatMap((fault) => fault.stalls.map((stall) => ({ ...stall, millis: stall.presumedMillis, fault }))));
+  return inOrder(faults.flatMap((fault) => fault.stalls.map((stall) => ({ ...stall, millis: stall.maxPossibleMillis, fault }))));
 });
 
 const stallsByConnection = memoized((model) => groupBy(delayingStalls(model), ({ client, server }) => `${client} ${server}`));

@@ -13,8 +13,6 @@ import { type NetworkPath, paths } from './paths.ts';
 import type { NetworkCause } from './sign.ts';
 import { extent, groupSimultaneous, isExplainedByLoss, longestOf, stallCaseOf } from './stall-cases.ts';
 
-export { faultBehind } from './fault-behind.ts';
-
 // Groups the TCP stalls and episodes of each path (a client host and a server) into faults, and asks causes.ts for their causes. A stall is
 // one wait of seconds on one connection. An episode is a series of short delays, such as those of packet loss.
 //
@@ -22,7 +20,7 @@ export { faultBehind } from './fault-behind.ts';
 // that saw most of it. Bytes are counted once, by sequence number.
 
 /** The codes of the network findings that can delay a client, the most serious first. */
-export const networkCauses = ['never-acknowledged', 'zero-window', 'window-limited', 'packet-loss'] as const satisfies FindingCode[];
+export const networkFindingCodes = ['never-acknowledged', 'zero-window', 'window-limited', 'packet-loss'] as const satisfies FindingCode[];
 
 /** The kinds of faults, the most serious first. Occurrences of a kind that are at most this far apart are merged into one fault. */
 const MAX_GAP_MILLIS: Record<PathFaultKind, number> = {

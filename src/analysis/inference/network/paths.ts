@@ -11,7 +11,7 @@ import type { Counter } from '../../model/counter.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { PathMeter } from '../../model/network.ts';
 import { secondsOf } from '../../model/series.ts';
-import { lacksPureAcks } from '../coverage.ts';
+import { lacksPureAcks } from '../tcp-coverage.ts';
 
 export interface PathDirection extends Omit<DirectionFacts, 'meter'> {
   /** The sum of these counters gives the bytes sent over time. */

@@ -95,7 +95,7 @@ export function isExplainedByLoss(stall: TcpStall, episode: Episode): boolean {
   // happens if either the segment or its ACK is lost, which is about twice as likely as one loss. If 50 of 1000 segments were lost, that
   // probability is 0.1, and 1000 * 0.1 ** 4 = 0.1 such stalls are expected.
   const { lostSegments, sentSegments } = lossCountsOf(episode);
-  const timeoutsInARow = Math.log2(stall.presumedMillis / MIN_RTO_MILLIS);
+  const timeoutsInARow = Math.log2(stall.maxPossibleMillis / MIN_RTO_MILLIS);
   const timeoutProbability = (2 * lostSegments) / sentSegments;
   const expectedStalls = sentSegments * timeoutProbability ** timeoutsInARow;
   return expectedStalls >= MIN_EXPECTED_STALLS;
@@ -112,8 +112,8 @@ export function longestOf(stalls: readonly TcpStall[]): TcpStall {
 }
 
 /** The longest that a stall can have lasted: until its next retransmission was due. */
-function presumedSpan({ first, presumedMillis }: TcpStall): Timed {
-  return { first, millis: presumedMillis };
+function presumedSpan({ first, maxPossibleMillis }: TcpStall): Timed {
+  return { first, millis: maxPossibleMillis };
 }
 
 /** The period from the start of the first item to the latest end of any. */

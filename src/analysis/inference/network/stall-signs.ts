@@ -70,7 +70,8 @@ export const STALL_SIGNS = {
   equalArrived: {
     shows: 'A segment as large as the lost one arrived, behind it or on another connection.',
     rulesOut: ['mtu'],
-    isPresent: ({ lostBytes, sackedBytes, delivered }) => sackedBytes >= lostBytes || delivered === 'equal-segments',
+    isPresent: ({ lostSegmentBytes, largestSackedSegmentBytes, delivered }) =>
+      largestSackedSegmentBytes >= lostSegmentBytes || delivered === 'equal-segments',
   },
   longIdle: {
     shows: 'The connections had been idle for a minute or more, and never recovered.',
@@ -112,23 +113,23 @@ function wasDroppedBeforeCapturePoint({ failedRetransmissions }: StallCase): boo
   return failedRetransmissions === null;
 }
 
-function didRetransmissionArrive({ recoveryBytes }: StallCase): boolean {
-  return recoveryBytes > 0;
+function didRetransmissionArrive({ arrivedRetransmissionBytes }: StallCase): boolean {
+  return arrivedRetransmissionBytes > 0;
 }
 
-function didWholeSegmentArrive({ recoveryBytes, lostBytes }: StallCase): boolean {
-  return recoveryBytes >= lostBytes;
+function didWholeSegmentArrive({ arrivedRetransmissionBytes, lostSegmentBytes }: StallCase): boolean {
+  return arrivedRetransmissionBytes >= lostSegmentBytes;
 }
 
-function wasFullSizeLost({ lostBytes }: StallCase): boolean {
-  return lostBytes >= FULL_SIZE_BYTES;
+function wasFullSizeLost({ lostSegmentBytes }: StallCase): boolean {
+  return lostSegmentBytes >= FULL_SIZE_BYTES;
 }
 
-function wasOnlySmallerDataSacked({ sackedBytes, lostBytes }: StallCase): boolean {
-  const wasDataSacked = sackedBytes > FIN_BYTES;
-  return wasDataSacked && sackedBytes < lostBytes;
+function wasOnlySmallerDataSacked({ largestSackedSegmentBytes, lostSegmentBytes }: StallCase): boolean {
+  const wasDataSacked = largestSackedSegmentBytes > FIN_BYTES;
+  return wasDataSacked && largestSackedSegmentBytes < lostSegmentBytes;
 }
 
-function exceedsIcmpMtu({ icmpMtu, lostBytes, isIpv6 }: StallCase): boolean {
-  return icmpMtu !== null && lostBytes + HEADER_BYTES[isIpv6 ? 'ipv6' : 'ipv4'] > icmpMtu;
+function exceedsIcmpMtu({ icmpMtu, lostSegmentBytes, isIpv6 }: StallCase): boolean {
+  return icmpMtu !== null && lostSegmentBytes + HEADER_BYTES[isIpv6 ? 'ipv6' : 'ipv4'] > icmpMtu;
 }

@@ -5,7 +5,7 @@ import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Transaction } from '../../model/transaction.ts';
-import { abortedErrors } from '../../model/transactions.ts';
+import { abortedErrors } from '../../model/transaction-ends.ts';
 
 /** The transactions of one client that timed out in one cluster, in order of time. */
 export interface Timeouts {

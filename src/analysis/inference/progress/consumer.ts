@@ -23,10 +23,10 @@ export interface Consumer {
   /** The seconds between successive commits that changed an offset. */
   readonly intervals: readonly number[];
   /** The median of `intervals`; 0 if there are none. */
-  readonly usualSeconds: number;
+  readonly medianIntervalSeconds: number;
 }
 
-export const UNKNOWN_CONSUMER: Consumer = { member: null, fetches: 'unknown', advancedAt: null, intervals: [], usualSeconds: 0 };
+export const UNKNOWN_CONSUMER: Consumer = { member: null, fetches: 'unknown', advancedAt: null, intervals: [], medianIntervalSeconds: 0 };
 
 /** The member that is assigned the partition or, if that is unknown, the member that committed the offset. */
 export function memberOf(model: Model, offset: CommittedOffset): Member | null {
@@ -42,7 +42,7 @@ export function consumerOf(model: Model, offsets: NonEmpty<CommittedOffset>, spa
   const medianIndex = Math.floor((intervals.length - 1) / 2);
   const usualSeconds = intervals.toSorted((one, other) => one - other)[medianIndex] ?? 0;
 
-  return { member, fetches, advancedAt: lastChangeAt > 0 ? lastChangeAt : null, intervals, usualSeconds };
+  return { member, fetches, advancedAt: lastChangeAt > 0 ? lastChangeAt : null, intervals, medianIntervalSeconds: usualSeconds };
 }
 
 function intervalsBetween(times: readonly number[]): number[] {
@@ -60,6 +60,6 @@ function intervalsBetween(times: readonly number[]): number[] {
  * The time at which to measure a consumer's lag: its last commit while the next one is not yet due, and otherwise `end`. A sink that
  * commits every 60 s always has old uncommitted records 50 s after a commit, so it is judged as of that commit until 75 s have passed.
  */
-export function lagMeasuredAt({ advancedAt, usualSeconds }: Consumer, end: number): number {
-  return advancedAt !== null && end - advancedAt <= DUE_FACTOR * usualSeconds ? advancedAt : end;
+export function lagMeasuredAt({ advancedAt, medianIntervalSeconds }: Consumer, end: number): number {
+  return advancedAt !== null && end - advancedAt <= DUE_FACTOR * medianIntervalSeconds ? advancedAt : end;
 }

@@ -11,7 +11,8 @@ import { isCapturedAtCoordinator } from '../consumers/commit-coverage.ts';
 import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { commitsSeenUntil } from '../consumers/lag-coverage.ts';
 import { isUnsubscribed } from '../consumers/subscribers.ts';
-import { type Consumer, committedPartitions, type PartitionProgress, UNKNOWN_CONSUMER, uncommittedPartition } from './partitions.ts';
+import { type Consumer, UNKNOWN_CONSUMER } from './consumer.ts';
+import { committedPartitions, type PartitionProgress, uncommittedPartition } from './partitions.ts';
 
 /** What the capture shows of one group. */
 export interface GroupEvidence {
@@ -111,7 +112,7 @@ export function hasStopped(model: Model, { group, members }: GroupEvidence): boo
 }
 
 function isMemberAt(model: Model, member: Member, time: number): boolean {
-  if (secondsOf(member.firstRequest.sentAt) > time) return false;
+  if (secondsOf(member.request.sentAt) > time) return false;
   return !isGone(model, member) || secondsOf(member.lastRequest.sentAt) > time;
 }
 

@@ -5,8 +5,8 @@ import { brokerAt, brokerCount } from '../../entities/brokers.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { fetchersByClient } from '../../entities/positions.ts';
 import { flowsByClient, flowsOf } from '../../entities/topics.ts';
+import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { STORE_NAMES } from '../../model/store-names.ts';
 import { hasUnreadTraffic } from '../blind-spots.ts';
@@ -38,7 +38,7 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
   // A Fetch names no group, so it may be that of another process with this client id.
   if (clientsInSeveralGroups(model).has(client)) return 'unknown';
 
-  const activeFetchers = fetchers.filter(({ latest }) => to - secondsOf(latest.request.answeredAt) < MIN_STALL_SECONDS);
+  const activeFetchers = fetchers.filter(({ latestRound }) => to - secondsOf(latestRound.request.answeredAt) < MIN_STALL_SECONDS);
   if (activeFetchers.length === 0) return 'unknown';
 
   // A flow's `uncounted` says that some of its records could not be counted, so the client may have got records unnoticed.
@@ -50,7 +50,7 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
 export const isCapturedAtClient = memoized((model) => {
   const requests = [
     ...flowsOf(model).map(({ request }) => request),
-    ...model.fetchers.all().map(({ latest }) => latest.request),
+    ...model.fetchers.all().map(({ latestRound }) => latestRound.request),
     ...Array.from(model.groups.members(), ({ lastRequest }) => lastRequest),
   ];
   const [host, otherHost] = unique(requests, ({ client }) => client.host);

@@ -5,7 +5,7 @@ import type { Model } from '../../model/model.ts';
 import { lengthOf } from '../consumers/commit-rhythm.ts';
 import { type GroupEvidence, hasStopped } from './evidence.ts';
 import { isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
-import { type Advance, showsWrites } from './rates.ts';
+import { type Advance, areWriteBoundsClose } from './rates.ts';
 import { pollSecondsOf } from './stalls.ts';
 
 /** If a lag shows no trend in this time, a longer capture is unlikely to help. */
@@ -47,7 +47,7 @@ export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advan
   }
 
   const lacksLogEnd = partitions.some(({ status, committed }) => committed !== null && status === 'unknown');
-  const lacksWriteRate = advance !== null && !showsWrites(advance);
+  const lacksWriteRate = advance !== null && !areWriteBoundsClose(advance);
   if (lacksLogEnd || lacksWriteRate) return whyLogEndsAreMissing(model, evidence);
 
   const isMeasuredLongEnough = advance !== null && lengthOf(advance) >= STEADY_SECONDS;

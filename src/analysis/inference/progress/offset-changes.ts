@@ -1,5 +1,5 @@
 import type { Gauge } from '../../model/gauge.ts';
-import type { Point } from '../../model/thinning.ts';
+import type { Point } from '../../model/gauge-intervals.ts';
 
 // A `Gauge` is an offset over time. Times are seconds since 1970.
 

@@ -2,15 +2,12 @@ import { groupBy } from '../../../base/collections.ts';
 import { type CommittedOffset, firstUncommittedOffset } from '../../entities/offsets.ts';
 import type { Partition, PartitionLog } from '../../entities/topics.ts';
 import type { Gauge } from '../../model/gauge.ts';
+import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import type { Model } from '../../model/model.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt } from '../../model/series.ts';
 import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { type Consumer, consumerOf, lagMeasuredAt, memberOf } from './consumer.ts';
-
-export { type Consumer, UNKNOWN_CONSUMER } from './consumer.ts';
-export { changedAt, commitTimesFrom, rewindsAmong } from './offset-changes.ts';
 
 // How far a group has got in each of its partitions. Times are seconds since 1970, and `end` is the end of the examined time window.
 // A `Gauge` is an offset over time. It may interpolate, and knows how far off an interpolated value can be.

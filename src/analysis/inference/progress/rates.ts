@@ -3,7 +3,8 @@ import type { Gauge } from '../../model/gauge.ts';
 import { AUTO_COMMIT_MILLIS } from '../../model/members.ts';
 import { secondsAt } from '../../model/series.ts';
 import { lengthOf, middleOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
-import { commitTimesFrom, FEW_OFFSETS, type PartitionProgress, rewindsAmong } from './partitions.ts';
+import { commitTimesFrom, rewindsAmong } from './offset-changes.ts';
+import { FEW_OFFSETS, type PartitionProgress } from './partitions.ts';
 
 // Compares how fast a group commits with how fast records are written. Times are seconds since 1970.
 //
@@ -44,14 +45,14 @@ export function groupAdvance(partitions: readonly PartitionProgress[], span: Sec
   if (!isRepresentative) return commitsOnly;
 
   const commitsAndWrites = advanceWithWrites(withKnownLag, span);
-  if (commitsAndWrites === null || !showsWrites(commitsAndWrites)) return commitsOnly;
+  if (commitsAndWrites === null || !areWriteBoundsClose(commitsAndWrites)) return commitsOnly;
 
   const keepsHalfOfTime = lengthOf(commitsAndWrites) >= lengthOf(commitsOnly) / 2;
   return keepsHalfOfTime ? commitsAndWrites : commitsOnly;
 }
 
 /** Whether the bounds of the writes are close enough to be given as one rate. */
-export function showsWrites({ writtenAtLeast, writtenAtMost }: Advance): boolean {
+export function areWriteBoundsClose({ writtenAtLeast, writtenAtMost }: Advance): boolean {
   return writtenAtMost <= MAX_SIMILAR_RATIO * writtenAtLeast;
 }
 

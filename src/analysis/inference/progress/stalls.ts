@@ -1,11 +1,13 @@
 import { groupBy, maxOf } from '../../../base/collections.ts';
 import type { Partition } from '../../entities/topics.ts';
+import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import { type Member, POLL_INTERVAL_MILLIS } from '../../model/members.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
 import { secondsAt } from '../../model/series.ts';
 import { MIN_INTERVALS, STALL_FACTOR } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
-import { type Consumer, changedAt, hasWaitedSince, type PartitionProgress, rewindsAmong } from './partitions.ts';
+import type { Consumer } from './consumer.ts';
+import { changedAt, rewindsAmong } from './offset-changes.ts';
+import { hasWaitedSince, type PartitionProgress } from './partitions.ts';
 
 // Finds the partitions in which a group makes no progress. Times are seconds since 1970. An unchanged offset is not enough, because it also
 // occurs in these normal situations:

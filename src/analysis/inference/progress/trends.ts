@@ -1,5 +1,5 @@
 import { maxOf, sumOf, unique } from '../../../base/collections.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import { lengthOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { FEW_OFFSETS, hasWaitedSince, type PartitionProgress } from './partitions.ts';
@@ -94,7 +94,7 @@ function timingErrorOf(advance: Advance): number {
   const consumers = unique(advance.partitions, ({ consumer }) => consumer);
 
   // Several consumers don't commit at the same times, so each may be up to one interval behind at an end of the span.
-  const skewSeconds = consumers.length > 1 ? maxOf(consumers, ({ usualSeconds }) => usualSeconds) : 0;
+  const skewSeconds = consumers.length > 1 ? maxOf(consumers, ({ medianIntervalSeconds }) => medianIntervalSeconds) : 0;
   // The tolerance is capped, so that a long capture can't hide a lag that has grown by more than MIN_STALL_SECONDS.
   const toleranceSeconds = Math.min(RATE_TOLERANCE * seconds, MIN_STALL_SECONDS);
   const uncertainSeconds = Math.max(skewSeconds, toleranceSeconds);

@@ -95,5 +95,3 @@ export function showsAllAclsOn(model: Model, server: Server, resource: Access): 
     accessControlAt(model, server).acls.listings.some(({ filter }) => filterSelectsAllOn(filter, resource))
   );
 }
-
-export { type AclEffect, aclEffect } from './acl-effects.ts';

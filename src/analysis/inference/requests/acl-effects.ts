@@ -21,7 +21,7 @@ export function aclEffect(model: Model, change: AclChange, failure: Failure): Ac
   const access = affectedAccess(model, change, failure);
   if (access === null) return null;
 
-  const outcomeBefore = authorizationAt(model, change.request.server, access, { at: change.request.sentAt, isBefore: true });
+  const outcomeBefore = authorizationAt(model, change.request.server, access, { at: change.request.sentAt, isJustBefore: true });
   if (outcomeBefore === 'denied' || isAllowedAfter(model, change, failure, access)) return null;
 
   const restrictsClient = isRestriction(change) && mismatchesOf(change.acl, access).length === 0;

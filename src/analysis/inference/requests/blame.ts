@@ -108,5 +108,3 @@ function wasInEffect(model: Model, { server, at, next }: CausingChange, failure:
   const wasSuperseded = next !== undefined && elapsed(next.at, failure.first) > PROPAGATION_MILLIS;
   return isAfter(failure.first, at) && !wasSuperseded && mayBeOneCluster(model, server, failure.request.server);
 }
-
-export { fixingChanges, fixOf, remedies } from './fixes.ts';

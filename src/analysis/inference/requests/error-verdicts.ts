@@ -11,7 +11,7 @@ import { type Model, memoized } from '../../model/model.ts';
 import { isAfterSessionTimeout } from '../groups/removals.ts';
 import { causingChanges } from './blame.ts';
 import { unknownTopicErrors } from './change-effects.ts';
-import { remedies } from './fixes.ts';
+import { fixesOfUnblamedFailures } from './fixes.ts';
 
 // A `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource. A run is a series of its
 // errors without a success in between.
@@ -64,7 +64,7 @@ export function verdictOf(model: Model, failure: Failure): ErrorVerdict {
   if (sequenceErrors.has(failure.code) && isFatalToProducer(model, failure)) return 'harmful';
 
   // If somebody had to change a config to end the error, the client would not have recovered by itself. Judge it as if it had not.
-  const verdict = verdictByError(remedies(model).has(failure) ? { ...failure, recovered: null } : failure);
+  const verdict = verdictByError(fixesOfUnblamedFailures(model).has(failure) ? { ...failure, recoveredAt: null } : failure);
   // An otherwise routine error is notable if it told a member that the group had removed it after its session timeout.
   return verdict === 'minor' && isAfterSessionTimeout(model, failure) ? 'notable' : verdict;
 }
@@ -86,9 +86,9 @@ function verdictByError(failure: Failure): ErrorVerdict {
 }
 
 function verdictOnRetriableError(failure: Failure): ErrorVerdict {
-  if (hasManyFailedRetries(failure) && failure.longestMillis >= toleratedMillis(failure)) return 'harmful';
+  if (hasManyFailedRetries(failure) && failure.longestRunMillis >= toleratedMillis(failure)) return 'harmful';
 
-  const hasRecovered = failure.recovered !== null;
+  const hasRecovered = failure.recoveredAt !== null;
   const isUnusual = unhealthyClusterErrors.has(failure.effectiveCode) || isAboutConfigs(failure);
   if (isUnusual) return hasRecovered ? 'notable' : verdictOnFinalFailure(failure);
 
@@ -101,20 +101,20 @@ function isAboutConfigs({ request }: Failure): boolean {
 }
 
 function hasManyFailedRetries(failure: Failure): boolean {
-  return failure.longestCount >= MIN_FAILED_RETRIES;
+  return failure.mostErrorsInRun >= MIN_FAILED_RETRIES;
 }
 
 /**
  * A request that failed for good is harmful, except between brokers. They retry all their requests to each other until a session or an
  * election has timed out, so a few failures do no harm there, unless an ACL is missing.
  */
-function verdictOnFinalFailure({ request, longestCount, effectiveCode }: Failure): ErrorVerdict {
-  const mayPassOnRetry = isBetweenBrokers(request) && longestCount < MIN_FAILED_RETRIES && !isAuthorizationError(effectiveCode);
+function verdictOnFinalFailure({ request, mostErrorsInRun, effectiveCode }: Failure): ErrorVerdict {
+  const mayPassOnRetry = isBetweenBrokers(request) && mostErrorsInRun < MIN_FAILED_RETRIES && !isAuthorizationError(effectiveCode);
   return mayPassOnRetry ? 'notable' : 'harmful';
 }
 
-function toleratedMillis({ request, recovered }: Failure): number {
-  const blocksClient = recovered === null && dataPathApis.has(request.apiKey) && !isBetweenBrokers(request);
+function toleratedMillis({ request, recoveredAt }: Failure): number {
+  const blocksClient = recoveredAt === null && dataPathApis.has(request.apiKey) && !isBetweenBrokers(request);
   if (blocksClient) return TOLERATED_BLOCKING_MILLIS;
   return request.apiKey === PRODUCE ? TOLERATED_PRODUCE_MILLIS : TOLERATED_MILLIS;
 }
@@ -129,14 +129,14 @@ function isBetweenBrokers({ client, apiKey }: RequestInfo): boolean {
 
 /** Whether a producer can't retry a Produce that failed, or didn't although the capture went on. */
 export function isFatalToProducer(model: Model, failure: Failure): boolean {
-  const { request, code, recovered, last, topic } = failure;
-  if (request.apiKey !== PRODUCE || recovered !== null) return false;
+  const { request, code, recoveredAt, last, topic } = failure;
+  if (request.apiKey !== PRODUCE || recoveredAt !== null) return false;
   if (!sequenceErrors.has(code)) return errorFacts(PRODUCE, code).kind === 'failure';
 
   // If the producer also got another error for the topic, such as NOT_LEADER_OR_FOLLOWER, it may have retried at a new leader that isn't
   // captured.
   const hasOtherError = (produceFailures(model).get(request.client) ?? []).some(
-    (other) => other.topic === topic && !sequenceErrors.has(other.code) && other.recovered === null,
+    (other) => other.topic === topic && !sequenceErrors.has(other.code) && other.recoveredAt === null,
   );
   return !hasOtherError && elapsed(last, model.capture.end) >= TOLERATED_BLOCKING_MILLIS;
 }

@@ -40,7 +40,7 @@ export const fixingChanges = memoized((model) => {
  * Maps each failure that no captured change caused to the config change that ended it: the old value produces the error, and the request
  * first succeeded with the new one.
  */
-export const remedies = memoized((model) => {
+export const fixesOfUnblamedFailures = memoized((model) => {
   const fixByFailure = new Map<Failure, ConfigChange>();
   if (allSuspects(model).length === 0) return fixByFailure;
 
@@ -54,7 +54,7 @@ export const remedies = memoized((model) => {
 function wasEndedBy(model: Model, failure: Failure, { change, request, server, at }: CausingChange): boolean {
   if (!isConfigChange(change) || request === null || !mayBeOneCluster(model, server, failure.request.server)) return false;
 
-  const isDuringFailure = isAfter(at, failure.first) && isKnownBefore(at, failure.recovered);
+  const isDuringFailure = isAfter(at, failure.first) && isKnownBefore(at, failure.recoveredAt);
   const isNearLastError = Math.abs(elapsed(at, failure.last)) < EPISODE_GAP_MILLIS;
   if (!isDuringFailure || !isNearLastError) return false;
 

@@ -32,7 +32,7 @@ export function loweredQuota(model: Model, change: Extract<AdminOperation, { kin
   if (!affectsClient(change, client, newQuota)) return null;
 
   // After a quota is removed, the next one in order of precedence applies. If the removed value is unknown, it may have been higher.
-  const beforeChange = { at: request.sentAt, isBefore: true };
+  const beforeChange = { at: request.sentAt, isJustBefore: true };
   const isRemoval = value === null;
   const removesUnknownValue = isRemoval && quotas.entryAt(change, beforeChange) === undefined;
   if (removesUnknownValue) return newQuota;

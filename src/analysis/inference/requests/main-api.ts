@@ -1,6 +1,6 @@
 import { sumOf } from '../../../base/collections.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
-import type { RequestCounts } from '../../model/requests.ts';
+import type { RequestCounts } from '../../model/request-counts.ts';
 
 /** An API with fewer requests is ignored, because the client may have sent them all while it started up. */
 const MIN_REQUESTS = 20;

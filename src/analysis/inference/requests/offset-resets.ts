@@ -3,7 +3,7 @@ import { isMemberOf, membersOf } from '../../entities/memberships.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
 import { positionsByClient } from '../../entities/positions.ts';
 import type { Model } from '../../model/model.ts';
-import type { NonMemberClient } from '../../model/offsets.ts';
+import type { NonMemberClient } from '../../model/non-member-client.ts';
 
 type CommitWithoutMemberId = Extract<AdminOperation, { kind: 'offsets-set' | 'offsets-deleted' }>;
 
@@ -16,8 +16,8 @@ export function isOffsetReset(model: Model, commit: CommitWithoutMemberId, commi
   const assignsOwnPartitions = !isMemberOf(model, commit.request.client, commit.group) && commitsWhatItRead(model, commit, committer);
   if (assignsOwnPartitions) return false;
 
-  const hasRewound = committer.moved !== null && committer.moved.back > 0;
-  const actsLikeTool = !committer.isRegular && (committer.hasDescribed || hasRewound);
+  const hasRewound = committer.firstMove !== null && committer.firstMove.back > 0;
+  const actsLikeTool = !committer.commitsRepeatedly && (committer.hasDescribedGroup || hasRewound);
   if (actsLikeTool) return true;
 
   const groupHasMembers = membersOf(model, commit.group).length > 0;
@@ -26,19 +26,23 @@ export function isOffsetReset(model: Model, commit: CommitWithoutMemberId, commi
 
 function isSentByMember(model: Model, { group, request }: CommitWithoutMemberId, committer: NonMemberClient): boolean {
   const members = membersOf(model, group);
-  if (committer.isRegular) return members.some(({ firstRequest }) => firstRequest.client === request.client);
+  if (committer.commitsRepeatedly) return members.some(({ request: firstRequest }) => firstRequest.client === request.client);
 
   // A one-off committer may have the client id and host of a member, so it counts as that member only on the member's own connection.
   return members.some(({ lastRequest }) => lastRequest.endpoint === request.endpoint);
 }
 
-function commitsWhatItRead(model: Model, { request, topics }: CommitWithoutMemberId, { moved, isRegular }: NonMemberClient): boolean {
+function commitsWhatItRead(
+  model: Model,
+  { request, topics }: CommitWithoutMemberId,
+  { firstMove, commitsRepeatedly }: NonMemberClient,
+): boolean {
   // A position tracks a client's fetches from one partition. Its `furthestOffset` is -1 until records are delivered.
   const earlierReads = (positionsByClient(model).get(request.client) ?? [])
     .filter((position) => topics.includes(position.topic) && position.furthestOffset >= 0)
     .filter((position) => isBefore(position.request.sentAt, request.sentAt));
-  if (isRegular || moved === null) return earlierReads.length > 0;
+  if (commitsRepeatedly || firstMove === null) return earlierReads.length > 0;
 
   // A script that resets offsets may fetch too. So after a single commit, the new offset must lie in the fetched range.
-  return earlierReads.some(({ firstOffset, furthestOffset }) => firstOffset < moved.to && moved.to <= furthestOffset);
+  return earlierReads.some(({ firstOffset, furthestOffset }) => firstOffset < firstMove.to && firstMove.to <= furthestOffset);
 }

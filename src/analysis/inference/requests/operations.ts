@@ -4,7 +4,7 @@ import type { Client } from '../../../request/request-info.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type AdminOperation, operationsOf } from '../../entities/operations.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { NonMemberClient } from '../../model/offsets.ts';
+import type { NonMemberClient } from '../../model/non-member-client.ts';
 import { isOffsetReset } from './offset-resets.ts';
 import { countBefore } from './partition-increases.ts';
 
@@ -23,7 +23,7 @@ export const adminOperations = memoized((model) => {
     if (committer === undefined) return [{ ...operation, moved: null }];
 
     // How far the offsets moved is known only for a client's first commit to a group.
-    const moved = earlierCommitters.has(committer) ? null : committer.moved;
+    const moved = earlierCommitters.has(committer) ? null : committer.firstMove;
     earlierCommitters.add(committer);
     return isOffsetReset(model, operation, committer) ? [{ ...operation, moved }] : [];
   });

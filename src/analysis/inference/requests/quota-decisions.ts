@@ -59,7 +59,3 @@ export function showsAllOverridingQuotas(model: Model, request: RequestInfo, key
   const areAllKnown = overridingEntries.every((entry) => entry !== undefined);
   return model.operations.hasAllChanges && areAllKnown;
 }
-
-export { loweredQuota } from './lowered-quotas.ts';
-
-export { sentFarLessThan } from './quota-usage.ts';

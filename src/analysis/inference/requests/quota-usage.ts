@@ -35,8 +35,8 @@ export function sentFarLessThan(model: Model, { entity, key, value }: Quota, { r
     const sharesQuota = isByClientId ? produce.client.id === request.client.id : principal === request.principal;
     if (!sharesQuota || !mayBeOneCluster(model, produce.server, request.server)) continue;
 
-    const windowStart = volume.resolution.bucketOf(windowEnd - WINDOW_SECONDS);
-    const share = shareInWindow(volume.resolution.seconds);
+    const windowStart = volume.resolution.bucketStartOf(windowEnd - WINDOW_SECONDS);
+    const share = shareInWindow(volume.resolution.bucketSeconds);
     for (const { time, bytes } of volume.buckets()) {
       if (time >= windowStart && time <= windowEnd) bytesLeft -= share * bytes;
     }

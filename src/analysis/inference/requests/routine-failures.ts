@@ -48,9 +48,9 @@ function isCheckBeforeCreation(model: Model, { code, topic, request, last }: Fai
   });
 }
 
-function recoveredEasily({ code, first, recovered }: Failure): boolean {
-  if (recovered === null) return false;
+function recoveredEasily({ code, first, recoveredAt }: Failure): boolean {
+  if (recoveredAt === null) return false;
 
-  const tookLong = elapsed(first, recovered) > RECOVERY_MILLIS;
+  const tookLong = elapsed(first, recoveredAt) > RECOVERY_MILLIS;
   return !tookLong && !costlyErrors.has(code);
 }

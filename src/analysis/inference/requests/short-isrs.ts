@@ -26,10 +26,10 @@ function periodsThatMayExplain(model: Model, failure: Failure): OutOfSyncPeriod[
 function mayCoincide(period: OutOfSyncPeriod, failure: Failure): boolean {
   if (hadRejoinedBefore(period, failure.first)) return false;
 
-  const lastSeenInSyncAt = period.before?.seen ?? null;
+  const lastSeenInSyncAt = period.inSyncState?.lastSeenAt ?? null;
   const firstSeenOutOfSyncAt = period.state.since;
   const wasInSyncAfterErrors = elapsed(failure.last, lastSeenInSyncAt) > PROPAGATION_MILLIS;
-  const leftAfterRecovery = elapsed(failure.recovered, firstSeenOutOfSyncAt) > PROPAGATION_MILLIS;
+  const leftAfterRecovery = elapsed(failure.recoveredAt, firstSeenOutOfSyncAt) > PROPAGATION_MILLIS;
   return !wasInSyncAfterErrors && !leftAfterRecovery;
 }
 

@@ -45,13 +45,13 @@ export const allSuspects = memoized((model): CausingChange[] => {
 function configSuspects(model: Model): CausingChange[] {
   return model.configs
     .changes()
-    .filter((change) => canBreakRequests(change) && change.inherited.length === 0 && change.op !== 'CREATE' && mayHaveEffect(change))
+    .filter((change) => canBreakRequests(change) && change.writesToDefault.length === 0 && change.op !== 'CREATE' && mayHaveEffect(change))
     .map((change) => ({
       change,
-      request: change.by,
+      request: change.madeBy,
       server: change.server,
       // If the request isn't in the capture, use the earliest time at which the change may have happened.
-      at: change.by ? change.at : change.notBefore,
+      at: change.madeBy ? change.at : change.notBefore,
       causes: (failure) => configCauses(model, change, failure),
     }));
 }

@@ -65,7 +65,7 @@ function familyOf({ code, request: { apiKey } }: Failure): ReportableError['fami
 
 /** The broker outage that may explain a failure. */
 export function outageBehindFailure(model: Model, failure: Failure): Outage | undefined {
-  const { code, effectiveCode, request, topic, first, longestSince } = failure;
+  const { code, effectiveCode, request, topic, first, longestRunStart } = failure;
   if (!outageErrors.has(code)) return undefined;
 
   // An error about a topic's replicas needs the outage of a broker that hosts the topic. A transaction coordinator can be any broker.
@@ -75,7 +75,7 @@ export function outageBehindFailure(model: Model, failure: Failure): Outage | un
   const causeAt = (at: Instant) => outageAt(model, request.server, at, mayBeCause);
 
   // Prefer an outage at the start of the longest unbroken series of errors, then at the first error, then at the first failed request.
-  return causeAt(longestSince) ?? causeAt(first) ?? causeAt(request.sentAt);
+  return causeAt(longestRunStart) ?? causeAt(first) ?? causeAt(request.sentAt);
 }
 
 /** The reportable errors of one family, grouped by cause and cluster. */
@@ -100,5 +100,3 @@ export function errorGroups(
     return groups.length <= MAX_GROUPS ? groups : groupByFields(errors, ({ failure }) => [failure.request.apiKey, failure.effectiveCode]);
   });
 }
-
-export { routineFailures } from './routine-failures.ts';

@@ -3,7 +3,7 @@ import type { Call } from '../../../pipeline/kafka/exchange.ts';
 import { isAfter, isBefore } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { SparseTimeHistogram } from '../percentiles.ts';
-import { ResponseCounts } from '../requests.ts';
+import { ResponseCounts } from '../request-counts.ts';
 
 /** The most versions of one API that are kept for a client. Only a fuzzer uses more. */
 const MAX_VERSIONS = 8;

@@ -28,7 +28,7 @@ export class ConnectionLog {
   requests = 0;
   latest: SentRequest | null = null;
   /** The oldest request that never got a whole response. It is reset to null when a later request is answered. */
-  waiting: SentRequest | null = null;
+  oldestUnanswered: SentRequest | null = null;
   #lastActivityAt: PacketPosition | null = null;
   /** The earlier requests whose responses came only after the latest request was sent, oldest first. */
   readonly #inFlight: SentRequest[] = [];
@@ -41,8 +41,8 @@ export class ConnectionLog {
     this.latest = { call, usage, bytes, silenceMillis: elapsed(this.#lastActivityAt, first), declared: null, topics: [] };
     this.#lastActivityAt = response?.last ?? last ?? first;
 
-    if (responseState === 'answered') this.waiting = null;
-    else if (responseState === 'cut-short' || wasLeftWaiting(responseState)) this.waiting ??= this.latest;
+    if (responseState === 'answered') this.oldestUnanswered = null;
+    else if (responseState === 'cut-short' || wasLeftWaiting(responseState)) this.oldestUnanswered ??= this.latest;
   }
 
   /** Adds the previous request if it was still in flight when the next one was sent, and removes those that were answered by then. */
@@ -57,7 +57,7 @@ export class ConnectionLog {
 
   /** The oldest request that had no whole response at the close, else the last request. A broker may still respond after a FIN. */
   requestAt({ at }: Closing): SentRequest | null {
-    return this.#inFlight.find((sentRequest) => isAnsweredAfter(sentRequest, at)) ?? this.waiting ?? this.latest;
+    return this.#inFlight.find((sentRequest) => isAnsweredAfter(sentRequest, at)) ?? this.oldestUnanswered ?? this.latest;
   }
 }
 

@@ -8,7 +8,7 @@ export class MemberActivity {
    * The client's latest Fetch before this member's first request. A Fetch names no member, so this is taken as the last Fetch of the member
    * that this one succeeded.
    */
-  readonly fetchBefore: PacketPosition | null;
+  readonly predecessorFetchAt: PacketPosition | null;
   heartbeat: PacketPosition | null = null;
   commit: { readonly at: PacketPosition; readonly isRefused: boolean } | null = null;
   /** The longest time from a response of its coordinator to its next heartbeat. */
@@ -20,7 +20,7 @@ export class MemberActivity {
   #previous: RequestInfo | null = null;
 
   constructor(fetchBefore: PacketPosition | null) {
-    this.fetchBefore = fetchBefore;
+    this.predecessorFetchAt = fetchBefore;
   }
 
   recordJoin(request: RequestInfo): void {

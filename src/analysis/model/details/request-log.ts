@@ -10,9 +10,6 @@ import { StoreSize } from '../heap-budget.ts';
 import { ApiUsage } from './api-usage.ts';
 import type { SentRequest } from './connection-log.ts';
 
-export { ApiUsage, DAMAGES } from './api-usage.ts';
-export { ConnectionLog, type SentRequest } from './connection-log.ts';
-
 /** The estimated heap size of one `ApiUsage`. */
 const USAGE_BYTES = 1500;
 /** The estimated heap size of one `Close`, which keeps the state of its connection in memory. */

@@ -8,10 +8,12 @@ import type { Details } from '../../model/details/details.ts';
 import { chosenFindings } from '../../scope/chosen-findings.ts';
 import type { ConfigOptions } from '../config-members.ts';
 import { linkedFindings } from '../findings.ts';
-import { ScopeFacts, type SectionStyle } from '../shared/scope-facts.ts';
+import { ScopeFacts } from '../shared/scope-facts.ts';
+import type { SectionStyle } from '../shared/section-style.ts';
 import { TrafficQuery } from '../traffic.ts';
-import { configBlocks, type DependsOn } from './configs.ts';
+import { configBlocks } from './configs.ts';
 import { Relevance } from './relevance.ts';
+import type { DependsOn } from './resource-block.ts';
 import { topicBlocks } from './topics.ts';
 
 /** What the body needs from the command that prints it. */
@@ -27,8 +29,8 @@ export function bodyFacts(
   clock: SectionStyle['clock'],
 ): ScopeFacts {
   const maxRows = options.isFull ? Number.POSITIVE_INFINITY : SECTION_ROWS;
-  // The body uses neither the key test of `describe --key` (`hasKey`) nor the explanations of config keys (`explain`).
-  return new ScopeFacts({ ...options, hasKey: null }, { clock, explain: () => null, maxRows });
+  // The body uses neither the key test of `describe --key` (`keyFilter`) nor the explanations of config keys (`explain`).
+  return new ScopeFacts({ ...options, keyFilter: null }, { clock, explain: () => null, maxRows });
 }
 
 /** The sections on topics and configs, unless they are empty, and the APIs that the findings are about. */

@@ -15,8 +15,6 @@ import { clause, statement } from './clauses.ts';
 import { NO_FINDING, type Relevance } from './relevance.ts';
 import { type DependsOn, MAX_LISTED_KEYS, NO_OVERRIDE, type ResourceValues, resourceBlock, resourceValuesOf } from './resource-block.ts';
 
-export type { DependsOn } from './resource-block.ts';
-
 /** The overrides that DescribeConfigs responses show, as they were at the end of the time window. */
 export function configBlocks(facts: ScopeFacts, relevance: Relevance, dependsOn: DependsOn): BlocksRow {
   const resourcesByType = groupBy(describedResources(facts), ({ resource }) => resource.type);

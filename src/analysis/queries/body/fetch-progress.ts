@@ -65,7 +65,7 @@ function reachedOffsetOf({ offset, deliveredTo }: FetchPosition): number | null 
 function logEndConfirmedAtSeconds(position: FetchPosition): number {
   const lastReportedAt = position.partition.log?.highWatermark?.lastSeenAt;
   // A response in a fetch session omits only unchanged partitions, so it confirms their high watermarks too (KIP-227).
-  const lastSessionResponseAt = position.run?.last;
+  const lastSessionResponseAt = position.sessionRun?.last;
   return Math.max(secondsAt(lastReportedAt), secondsAt(lastSessionResponseAt));
 }
 

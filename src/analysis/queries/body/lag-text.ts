@@ -3,12 +3,12 @@
 import { maxOf, unique } from '../../../base/collections.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Topic } from '../../entities/topics.ts';
-import { changedAt } from '../../inference/progress/partitions.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { changedAt } from '../../inference/progress/offset-changes.ts';
+import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { hasLag, isCommitted, type Offset } from '../offset-lag.ts';
-import type { Lag } from '../shared/partition-offsets.ts';
+import type { Lag } from '../shared/group-lag.ts';
 import { quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { logsOfTopics } from './partitions.ts';

@@ -8,8 +8,9 @@ import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal, message } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
 import { symptomsOf } from '../shared/config-symptoms.ts';
-import { isOverride, overriddenText, resourceNames, restatesBrokerIdentity, settingText } from '../shared/config-text.ts';
+import { isNonDefault, overriddenText, restatesBrokerIdentity, settingText } from '../shared/config-text.ts';
 import { type LastValue, lastValuesOf } from '../shared/last-values.ts';
+import { resourceNames } from '../shared/resource-names.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clause, statement, unusualClause } from './clauses.ts';
 
@@ -74,7 +75,7 @@ function overrideClauses(facts: ScopeFacts, { configured, overrides }: ResourceV
 
 /** The other values of a broker that differ from Kafka's defaults, except those that only identify it. */
 function brokerValuesClause(facts: ScopeFacts, { configured, inheritedValues }: ResourceValues): Clause | null {
-  const nonDefaults = inheritedValues.filter((value) => !restatesBrokerIdentity(configured.resource, value) && isOverride(BROKER, value));
+  const nonDefaults = inheritedValues.filter((value) => !restatesBrokerIdentity(configured.resource, value) && isNonDefault(BROKER, value));
   if (nonDefaults.length === 0) return null;
 
   // What topics inherit matters to more readers than a broker's listeners and paths.
@@ -98,7 +99,7 @@ function inheritsClause(facts: ScopeFacts, values: ResourceValues, dependsOn: De
 
   const relatedKeys = resource.type === TOPIC ? values.overrides.flatMap(({ key }) => dependsOn(key).slice(0, MAX_RELATED_KEYS)) : [];
   const relatedValues = relatedKeys.flatMap((key) => candidates.filter((value) => value.key === key));
-  const notableValues = candidates.filter((value) => isOverride(resource.type, value) || value.conflictsWith);
+  const notableValues = candidates.filter((value) => isNonDefault(resource.type, value) || value.conflictsWith);
   const listedValues = new Set([...relatedValues, ...notableValues]);
   if (listedValues.size === 0) return null;
 

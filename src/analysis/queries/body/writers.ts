@@ -11,7 +11,7 @@ import { literal, message } from '../../../wording/message.ts';
 import { type Flow, topicAt } from '../../entities/topics.ts';
 import { sumOfFlows } from '../../entities/traffic.ts';
 import { TopicWriter } from '../../model/details/writers.ts';
-import { isOffScale } from '../../model/percentiles.ts';
+import { isOffScale } from '../../model/histogram-steps.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 import * as say from '../../wording/say.ts';
 import { type ClientService, serviceCell } from '../../wording/services.ts';

@@ -39,8 +39,8 @@ export function accessSection(facts: ScopeFacts, subjects: Subjects, server: Ser
   const currentQuotas = quotas.entriesAt({ at });
   const currentAcls = acls.entriesAt({ at });
   // These counts only measure the work that is spent on pages.
-  facts.countAsVisited(currentQuotas);
-  facts.countAsVisited(currentAcls);
+  facts.countTowardsWorkLimit(currentQuotas);
+  facts.countTowardsWorkLimit(currentAcls);
 
   const quotaRows = currentQuotas.flatMap((quota) => {
     const request = concerns.requestSubjectTo(quota);
@@ -58,7 +58,7 @@ export function accessSection(facts: ScopeFacts, subjects: Subjects, server: Ser
 const lastEvidenceTime = oncePerCapture((facts) => {
   const { operations } = facts.model;
   const evidence = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
-  const times = evidence.map(({ request }) => request.answeredAt).filter((at) => facts.hasHappened(at));
+  const times = evidence.map(({ request }) => request.answeredAt).filter((at) => facts.isBeforeWindowEnd(at));
   return times.length === 0 ? null : spanOf(times).last;
 });
 

@@ -9,7 +9,7 @@ import { brokersOnHost, type CapturedConnection } from '../../entities/connectio
 import { isExpectedToBeKafka } from '../../entities/kafka-servers.ts';
 import { closingStageText, wasIdle } from '../../findings/wording/attempts.ts';
 import { failedConnections, isHelloGivenUp } from '../../inference/connections/failed-attempts.ts';
-import { lacksOneDirection } from '../../inference/coverage.ts';
+import { lacksOneDirection } from '../../inference/tcp-coverage.ts';
 import { indexedLookup, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { lookupKeysOf, type Subjects } from '../shared/subjects.ts';

@@ -34,7 +34,7 @@ function unlistedAddressSentence({ brokers }: ScopeFacts, { broker }: CapturedCo
   if (broker.nodeId !== null) return null;
 
   // An advertised host name may stand for any address, so the addresses of all listed brokers must be known.
-  const listedBrokers = brokers.members.filter((each) => brokers.listeners.has(each));
+  const listedBrokers = brokers.clusterMembers.filter((each) => brokers.listeners.has(each));
   if (listedBrokers.length === 0 || listedBrokers.some(({ servers }) => servers.length === 0)) return null;
 
   const addresses = listedBrokers.flatMap(({ servers }) => servers.map(say.server));

@@ -7,10 +7,10 @@ import { DESCRIBE_CONFIGS, METADATA, PRODUCE } from '../../../protocol/schema/ap
 import { elapsed, type Span, spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
+import type { ApiUsage } from '../../model/details/api-usage.ts';
 import { type ClientBehaviour, RIGHT_AFTER_MILLIS } from '../../model/details/client-behaviour.ts';
-import type { ApiUsage } from '../../model/details/request-log.ts';
 import { TopicWriter } from '../../model/details/writers.ts';
-import { isOffScale } from '../../model/percentiles.ts';
+import { isOffScale } from '../../model/histogram-steps.ts';
 import * as say from '../../wording/say.ts';
 import { millisCell } from '../shared/cells.ts';
 import { type Quantity, quantityText } from '../shared/quantity.ts';

@@ -6,7 +6,7 @@ import { ALL_BROKERS } from '../../../protocol/schema/special-values.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { DescribePage, Section } from '../../../wording/description.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
-import type { ApiUsage } from '../../model/details/request-log.ts';
+import type { ApiUsage } from '../../model/details/api-usage.ts';
 import * as say from '../../wording/say.ts';
 import { chosenHeaderOnly } from '../header-facts.ts';
 import { closeSection } from '../shared/close-section.ts';
@@ -38,7 +38,7 @@ export function brokerPage(facts: ScopeFacts, broker: Broker): DescribePage {
   const usages = usagesAbout(facts, [broker]);
   const connections = connectionsAbout(facts, [broker]);
   const unreadableConnections = chosenHeaderOnly(facts.scope, connections);
-  const clusterBrokers = facts.brokers.members.filter(({ clusterId }) => clusterId === broker.clusterId);
+  const clusterBrokers = facts.brokers.clusterMembers.filter(({ clusterId }) => clusterId === broker.clusterId);
 
   const sections = [
     ...openingSections(facts, { ...NO_SUBJECTS, brokers: [broker] }, broker.clusterId),

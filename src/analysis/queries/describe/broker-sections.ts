@@ -6,7 +6,8 @@ import { literal, type Message, message, messageText } from '../../../wording/me
 import { type Broker, brokerWithId, clusterIdOf } from '../../entities/brokers.ts';
 import { outOfSyncPeriods } from '../../inference/brokers/isr.ts';
 import { brokerOf, type Outage } from '../../inference/brokers/outage.ts';
-import { newAddressOf, outages } from '../../inference/brokers/outages.ts';
+import { newAddressOf } from '../../inference/brokers/outage-ends.ts';
+import { outages } from '../../inference/brokers/outages.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { name } from '../shared/cells.ts';
@@ -23,7 +24,7 @@ export function brokerIntroduction(facts: ScopeFacts, broker: Broker): Message {
   const { rack, isListed } = facts.brokers.row(broker);
   const latestListAt = facts.brokers.latestListingOf(broker.clusterId);
   const lastListedAt = facts.brokers.lastListedAt(broker);
-  const hasPeers = facts.brokers.members.length > 1;
+  const hasPeers = facts.brokers.clusterMembers.length > 1;
   const listing = isListed ? 'listed in the latest Metadata response,' : 'last listed';
 
   return say.joined(
@@ -38,7 +39,7 @@ export function brokerIntroduction(facts: ScopeFacts, broker: Broker): Message {
 export function availabilitySection(facts: ScopeFacts, broker: Broker): Section {
   const { model, scope } = facts;
   const events = outages(model)
-    .filter((outage) => brokerOf(model, outage) === broker && scope.overlapsWindow(outage.first, outage.back))
+    .filter((outage) => brokerOf(model, outage) === broker && scope.overlapsWindow(outage.first, outage.recoveredAt))
     .map((outage) => outageEvent(model, broker, outage));
 
   const isrEvent = outOfSyncEvent(facts, broker);
@@ -49,13 +50,13 @@ export function availabilitySection(facts: ScopeFacts, broker: Broker): Section 
 function outageEvent(model: Model, broker: Broker, outage: Outage): PageEvent {
   const { first } = outage;
   const newServer = newAddressOf(model, outage)?.server;
-  const outcome = outage.back
-    ? message`was seen back ${say.duration(elapsed(first, outage.back))} later`
+  const outcome = outage.recoveredAt
+    ? message`was seen back ${say.duration(elapsed(first, outage.recoveredAt))} later`
     : message`was not seen to come back`;
 
   return {
     first,
-    last: outage.back ?? first,
+    last: outage.recoveredAt ?? first,
     weight: WEIGHTS.outage,
     text: () => [
       message`the ${broker.role} became unavailable, and ${outcome}`,
@@ -67,13 +68,15 @@ function outageEvent(model: Model, broker: Broker, outage: Outage): PageEvent {
 /** One event for all periods in which a broker was out of an ISR. */
 function outOfSyncEvent(facts: ScopeFacts, broker: Broker): PageEvent | null {
   const { model, scope } = facts;
-  const periods = outOfSyncPeriods(model).filter((each) => each.broker === broker && scope.overlapsWindow(each.state.since, each.back));
+  const periods = outOfSyncPeriods(model).filter(
+    (each) => each.broker === broker && scope.overlapsWindow(each.state.since, each.rejoinedAt),
+  );
   if (periods.length === 0) return null;
 
   const partitions = say.pluralize(unique(periods, ({ partition }) => partition).length, 'partition');
-  const openPeriods = periods.filter((period) => period.back === null || !facts.hasHappened(period.back));
+  const openPeriods = periods.filter((period) => period.rejoinedAt === null || !facts.isBeforeWindowEnd(period.rejoinedAt));
   const outcome = isrReturnSentence(openPeriods.length, periods.length);
-  const span = spanOf(periods.map((period) => ({ first: period.state.since, last: period.back ?? period.lastSeen })));
+  const span = spanOf(periods.map((period) => ({ first: period.state.since, last: period.rejoinedAt ?? period.lastSeen })));
   return { ...span, weight: WEIGHTS.outOfSync, text: () => [message`it was out of the ISR of ${partitions}`, outcome] };
 }
 

@@ -14,8 +14,8 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { type Subjects, soleClient } from '../shared/subjects.ts';
 import { type Actor, CHANGE_WEIGHTS, configChangeEvents, configWriteEvents } from './config-events.ts';
 import { eventSection, type PageEvent } from './events.ts';
+import { movedKeySentences } from './key-section.ts';
 import { operationEvents, operationsAbout } from './operation-events.ts';
-import { movedKeySentences } from './record-sections.ts';
 import { configChangesAbout, otherWritesAbout } from './relevant-config-changes.ts';
 
 /** The config changes and admin operations that concern the subjects, or that they made. Refused config changes are included. */

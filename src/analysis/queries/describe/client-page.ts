@@ -9,8 +9,8 @@ import { type Message, message } from '../../../wording/message.ts';
 import { serviceKey, serviceName } from '../../../wording/service-name.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import { capturedBroker } from '../../inference/capture-point.ts';
-import type { ApiUsage } from '../../model/details/request-log.ts';
+import { capturedBroker } from '../../inference/captured-broker.ts';
+import type { ApiUsage } from '../../model/details/api-usage.ts';
 import * as say from '../../wording/say.ts';
 import { byService, type ClientService, knownIds, shouldGroupByService } from '../../wording/services.ts';
 import { profileRow } from '../profiles/profiles.ts';
@@ -76,7 +76,7 @@ function dividedByService({ model }: ScopeFacts, clients: readonly Client[]): Cl
 function profilesOf({ model, options }: ScopeFacts, clients: readonly Client[]): Profiled[] {
   return clients.flatMap((client) => {
     const profile = model.profiles.of(client);
-    return profile ? { client, row: profileRow(model, profile, options.packets) } : [];
+    return profile ? { client, profile: profileRow(model, profile, options.packets) } : [];
   });
 }
 

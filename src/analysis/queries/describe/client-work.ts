@@ -10,7 +10,7 @@ import type { Group } from '../../entities/groups.ts';
 import { groupOfMember } from '../../entities/memberships.ts';
 import type { Flow, Topic } from '../../entities/topics.ts';
 import { blindSpotOf } from '../../inference/blind-spots.ts';
-import type { ApiUsage } from '../../model/details/request-log.ts';
+import type { ApiUsage } from '../../model/details/api-usage.ts';
 import { failuresOfClients, flowsAbout, indexedLookup, offsetsAbout, usagesAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { emptySection } from './empty-sections.ts';
@@ -38,7 +38,7 @@ interface ClientActivity {
 
 const membersOfClients = indexedLookup(
   ({ model }) => [...model.groups.members()],
-  ({ firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client],
+  ({ request: firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client],
 );
 
 export function activityOf(facts: ScopeFacts, clients: readonly Client[]): ClientActivity {

@@ -11,14 +11,8 @@ import { spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import {
-  caveatSentences,
-  configsMessage,
-  conflictSentence,
-  overriddenSentence,
-  resourcesMessage,
-  unconfirmedSentence,
-} from '../../findings/wording/config-changes.ts';
+import { caveatSentences, conflictSentence, overriddenSentence, unconfirmedSentence } from '../../findings/wording/config-changes.ts';
+import { configsMessage, resourcesMessage } from '../../findings/wording/config-names.ts';
 import { overridesOf } from '../../inference/configs/overrides.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -41,39 +35,39 @@ export function configChangeEvents({ model }: ScopeFacts, changes: readonly Conf
 }
 
 /** Changes that agree in these fields share an event. */
-function identityOfChange({ by, resource, key, from, to, effect, op, edit, conflictingRead }: ConfigChange): unknown[] {
-  const action = [by?.client.serial, resource.type, effect, op, conflictingRead?.state];
+function identityOfChange({ madeBy, resource, key, from, to, effect, op, edit, conflictingRead }: ConfigChange): unknown[] {
+  const action = [madeBy?.client.serial, resource.type, effect, op, conflictingRead?.state];
 
   // A request that deletes keys which may never have been set often names dozens of them, so all its keys share one event.
   const mayDeleteNothing = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
   if (mayDeleteNothing) return action;
 
   // Changing a logger's level also changes its descendants, without a request for them. They share one event, so the key is ignored.
-  const isDescendantLogger = resource.type === BROKER_LOGGER && by === null;
+  const isDescendantLogger = resource.type === BROKER_LOGGER && madeBy === null;
   return [...action, isDescendantLogger ? null : key, from.value, to, edit?.value];
 }
 
-function weightOfChange({ effect, by }: ConfigChange): number {
+function weightOfChange({ effect, madeBy }: ConfigChange): number {
   if (effect === 'none') return CHANGE_WEIGHTS.withoutEffect;
-  return by === null ? CHANGE_WEIGHTS.minor : CHANGE_WEIGHTS.major;
+  return madeBy === null ? CHANGE_WEIGHTS.minor : CHANGE_WEIGHTS.major;
 }
 
 function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: Actor): Sentences {
   const [change] = changes;
-  const { by, op, effect, inherited } = change;
+  const { madeBy, op, effect, writesToDefault } = change;
   const config = configsMessage(changes);
   const configCount = groupByFields(changes, ({ resource, key }) => [resource.name, key]).length;
   const times = repeatsText(changes.length, configCount);
   const conflict = conflictSentence(change, 'the change', say.configKey(change.key));
 
-  if (by === null) {
-    const reason = inherited.length > 0 ? ', because it is inherited' : '';
+  if (madeBy === null) {
+    const reason = writesToDefault.length > 0 ? ', because it is inherited' : '';
     return [message`${config} changed${valuesMessage(change)}${reason}${times}`, conflict];
   }
 
   const lastChangePerKey = groupByFields(changes.toReversed(), ({ key }) => key).map(([last]) => last);
   return [
-    message`${actor(by)} ${actionMessage(change, config)}${times}`,
+    message`${actor(madeBy)} ${actionMessage(change, config)}${times}`,
     op === 'RESET' && literal('its AlterConfigs request left that key out, and such a request replaces all overrides'),
     effectMessage(change),
     effect === 'unknown' && literal('what was set before was not seen'),
@@ -124,7 +118,7 @@ function verbOfWrite(write: ConfigWrite) {
 /** ` (3 partitions, retention.ms=1000)`; empty if the write asked for nothing in particular. */
 function requestedText(facts: ScopeFacts, { resource, edits, layout }: ConfigWrite): Message {
   const settings = edits.map((edit) => editText(facts, resource.type, edit));
-  const partitions = layout?.givenPartitions ?? layout?.partitions ?? 0;
+  const partitions = layout?.reportedPartitions ?? layout?.partitions ?? 0;
   const details = say.joined(', ', partitions > 0 && say.pluralize(partitions, 'partition'), ...settings);
   return details.length > 0 ? message` (${details})` : [];
 }

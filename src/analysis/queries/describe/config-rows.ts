@@ -11,10 +11,10 @@ import { sourceText } from '../../../wording/config-source.ts';
 import { literal, type Message } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
 import { type NotedValue, withCaveats } from '../config-notes.ts';
-import { doubtOf, isOverride, restatesBrokerIdentity, valueText } from '../shared/config-text.ts';
+import { doubtOf, isNonDefault, restatesBrokerIdentity, valueText } from '../shared/config-text.ts';
 import { type LastValue, lastValuesOf } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Column, prefixedWith } from '../shared/table.ts';
+import { type Column, prefixedWith } from '../shared/table-column.ts';
 
 export interface PageConfigRow {
   /** The last value that the capture shows of one key. */
@@ -27,16 +27,16 @@ export function valuesOf({ model, options }: ScopeFacts, configured: Configured)
 
 /** The values of a resource that a page lists: its overrides and those that `isListedAnyway` selects, or with `--key` those keys. */
 export function listedValues(
-  { options: { hasKey }, isFull }: ScopeFacts,
+  { options: { keyFilter }, isFull }: ScopeFacts,
   { resource }: Configured,
   values: readonly NotedValue[],
   isListedAnyway = (_: LastValue) => false,
 ): NotedValue[] {
-  if (hasKey) return values.filter(({ key }) => hasKey(key));
+  if (keyFilter) return values.filter(({ key }) => keyFilter(key));
 
   return values.filter((config) => {
     if (isListedAnyway(config)) return true;
-    if (!isOverride(resource.type, config) || mayBeMisplacedStaticValue(resource, config)) return false;
+    if (!isNonDefault(resource.type, config) || mayBeMisplacedStaticValue(resource, config)) return false;
     return isFull || !restatesBrokerIdentity(resource, config);
   });
 }

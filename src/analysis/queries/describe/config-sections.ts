@@ -10,7 +10,7 @@ import type { Section, SectionRow } from '../../../wording/description.ts';
 import { literal, type Message, message, messageText } from '../../../wording/message.ts';
 import * as say from '../../wording/say.ts';
 import { symptomsOf } from '../shared/config-symptoms.ts';
-import { isBuiltIn, isOverride, overriddenText } from '../shared/config-text.ts';
+import { isBuiltIn, isNonDefault, overriddenText } from '../shared/config-text.ts';
 import type { LastValue } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
@@ -82,7 +82,7 @@ function noteOf({ options }: ScopeFacts, rows: readonly PageConfigRow[], describ
     '; ',
     describedAt && message`described at ${describedAt}`,
     rows.some(({ config }) => config.defaultOf === 'controller') && literal("the defaults are the controller's"),
-    omittedDefaults > 0 && !options.hasKey && message`${say.pluralize(omittedDefaults, 'other key')} not overridden`,
+    omittedDefaults > 0 && !options.keyFilter && message`${say.pluralize(omittedDefaults, 'other key')} not overridden`,
   );
 }
 
@@ -95,7 +95,7 @@ function overrideSentence(facts: ScopeFacts, configured: Configured, config: Las
 
 function toneOf({ type }: Resource, { config, rank }: RankedRow): SectionRow['tone'] {
   if (config.caveat !== null || rank === Rank.explaining) return 'notable';
-  return isOverride(type, config) ? undefined : 'muted';
+  return isNonDefault(type, config) ? undefined : 'muted';
 }
 
 /** On a terminal, many static configs get a table of their own. It needs no column for the source, so that long values fit. */

@@ -7,7 +7,7 @@ import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { NotedValue } from '../config-notes.ts';
 import type { ConfigSymptom } from '../shared/config-symptoms.ts';
-import { isOverride } from '../shared/config-text.ts';
+import { isNonDefault } from '../shared/config-text.ts';
 import type { LastValue } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { listedValues, type PageConfigRow } from './config-rows.ts';
@@ -52,7 +52,7 @@ export function selectConfigs(
 ): ConfigSelection {
   const { resource } = configured;
   const keys = notableKeysOf(resource, values, symptoms);
-  const isDefault = (config: LastValue) => !isOverride(resource.type, config);
+  const isDefault = (config: LastValue) => !isNonDefault(resource.type, config);
   const isListedAnyway = (config: LastValue) => keys.pinned.includes(config.key) || (facts.isFull && isDefault(config));
 
   const configs = listedValues(facts, configured, values, isListedAnyway);
@@ -82,7 +82,7 @@ function rankOf(resource: Resource, config: LastValue, { explaining, pinned }: N
   if (config.source === ownSource(resource)) return Rank.own;
   if (config.origin === 'dynamic') return Rank.inherited;
   if (pinned.includes(config.key)) return Rank.pinned;
-  return isOverride(resource.type, config) ? Rank.static : Rank.default;
+  return isNonDefault(resource.type, config) ? Rank.static : Rank.default;
 }
 
 /** The highest rank comes first. Within a rank, the pinned keys come last, in the order of `pinnedKeys`. */

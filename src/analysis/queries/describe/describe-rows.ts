@@ -8,7 +8,8 @@ import { hostText } from '../host-text.ts';
 import { profileRow } from '../profiles/profiles.ts';
 import { involves } from '../replicas.ts';
 import { lastValueRow, lastValuesOf } from '../shared/last-values.ts';
-import { type DescribeOptions, NO_STYLE, ScopeFacts } from '../shared/scope-facts.ts';
+import { type DescribeOptions, ScopeFacts } from '../shared/scope-facts.ts';
+import { NO_STYLE } from '../shared/section-style.ts';
 import { chosenSubjects, hasAnySubject, type Subjects } from '../shared/subjects.ts';
 import { historyRows } from '../timeline.ts';
 import { TrafficQuery } from '../traffic.ts';
@@ -22,7 +23,7 @@ export function* describeRows(options: DescribeOptions, choice: SubjectChoice): 
   const isUnfiltered = choice.filter === null;
 
   // With --key, the question is about configs alone.
-  if (options.hasKey) {
+  if (options.keyFilter) {
     yield* configRows(facts, choice, subjects);
     return;
   }
@@ -40,7 +41,7 @@ export function* describeRows(options: DescribeOptions, choice: SubjectChoice): 
 /** The last values and the history of the chosen resources, and the changes that the chosen clients made. */
 function* configRows(facts: ScopeFacts, choice: SubjectChoice, { clients }: Subjects): Generator<DescribeRow> {
   const { model, options } = facts;
-  const isChosenKey = options.hasKey ?? (() => true);
+  const isChosenKey = options.keyFilter ?? (() => true);
 
   for (const configured of chosenResources(facts, choice)) {
     for (const last of lastValuesOf(configured, options)) {

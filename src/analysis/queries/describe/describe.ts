@@ -5,22 +5,14 @@ import type { DescribePage } from '../../../wording/description.ts';
 import { literal, message } from '../../../wording/message.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import * as say from '../../wording/say.ts';
-import { type DescribeOptions, ScopeFacts, type SectionStyle } from '../shared/scope-facts.ts';
-import {
-  brokerOption,
-  chosenSubjects,
-  hasAnySubject,
-  NO_SUBJECTS,
-  type Subjects,
-  subjectsOfPages,
-  unidentifiedBrokers,
-} from '../shared/subjects.ts';
+import { unidentifiedBrokers } from '../shared/all-subjects.ts';
+import { type DescribeOptions, ScopeFacts } from '../shared/scope-facts.ts';
+import type { SectionStyle } from '../shared/section-style.ts';
+import { brokerOption, chosenSubjects, hasAnySubject, NO_SUBJECTS, type Subjects, subjectsOfPages } from '../shared/subjects.ts';
 import { chosenResources } from './chosen-resources.ts';
 import { matchesPage, overviewPage } from './overview.ts';
 import { pageOf } from './pages.ts';
 import { firstOfEachKind, pagesWithTrouble } from './related-pages.ts';
-
-export { describeRows } from './describe-rows.ts';
 
 /** The pages for a choice: one for each cluster that has its subject, or an overview. None if nothing matches. */
 export function describePages(options: DescribeOptions, choice: SubjectChoice, style: SectionStyle): DescribePage[] {

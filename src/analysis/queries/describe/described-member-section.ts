@@ -6,7 +6,8 @@ import * as say from '../../wording/say.ts';
 import { clientIdCell, name } from '../shared/cells.ts';
 import { describedMembersOf } from '../shared/member-states.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { prefixedWith } from '../shared/table-column.ts';
 import { assignmentOf, subscriptionOf } from './member-cells.ts';
 
 /**
@@ -41,7 +42,7 @@ export function describedMemberSection(facts: ScopeFacts, title: string, group: 
 
 function descriptionText(facts: ScopeFacts, { request, confirmedAt, state }: GroupDescription): Message {
   // `confirmedAt` is the latest response that repeated the description. If that is after the time window, the original response is cited.
-  const at = facts.timeText(facts.hasHappened(confirmedAt) ? confirmedAt : request.answeredAt);
+  const at = facts.timeText(facts.isBeforeWindowEnd(confirmedAt) ? confirmedAt : request.answeredAt);
   // Kafka's states are single words, which are safe to print. Anything else is marked as captured text, so that `--redact` can replace it.
   const stateName = /^[A-Za-z]+$/.test(state) ? literal(state) : name('text', state);
   return message`${say.api(request.apiKey)} at ${at}, when the group's state was ${stateName}`;

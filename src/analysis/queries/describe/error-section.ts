@@ -4,10 +4,12 @@ import type { Client } from '../../../request/request-info.ts';
 import { OTHER_FAILURES, type Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { countResponses, type FailurePart } from '../../entities/failures.ts';
-import { onlyCapturedSide } from '../../inference/coverage.ts';
-import { reportedErrors, routineFailures } from '../../inference/requests/triage.ts';
+import { routineFailures } from '../../inference/requests/routine-failures.ts';
+import { reportedErrors } from '../../inference/requests/triage.ts';
+import { onlyCapturedSide } from '../../inference/tcp-coverage.ts';
 import * as say from '../../wording/say.ts';
-import { leaderChangeCoverage, otherFailures } from '../other-failures.ts';
+import { causedByLeaderChangeTest } from '../explained-failures.ts';
+import { otherFailures } from '../other-failures.ts';
 import { indexedLookup, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { lookupKeysOf, type Subjects } from '../shared/subjects.ts';
@@ -81,7 +83,7 @@ const reportsByEpisode = oncePerCapture(({ model }) => new Map(reportedErrors(mo
  * note if it is routine (a retry soon succeeded), or if it just told the client of a leader change.
  */
 function listingTest(facts: ScopeFacts, subjects: Subjects): (failure: FailurePart) => boolean {
-  const isOfLeaderChange = leaderChangeCoverage(facts.model, findingsAbout(facts, subjects));
+  const isOfLeaderChange = causedByLeaderChangeTest(facts.model, findingsAbout(facts, subjects));
   return ({ episode }) => {
     const isReported = reportsByEpisode(facts).has(episode);
     if (isReported) return true;

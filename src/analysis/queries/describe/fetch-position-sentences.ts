@@ -23,7 +23,7 @@ export function fetchPositionSentences(facts: ScopeFacts, positions: readonly Fe
 
 /** The offset that was fetched most often. A position keeps two candidates: its latest reread, and the most repeated one before that. */
 function rereadSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
-  const rereads = eventsIn(positions, ({ reread, longestReread }) => [reread, longestReread]).filter(
+  const rereads = eventsIn(positions, ({ latestReread, mostRepeatedReread }) => [latestReread, mostRepeatedReread]).filter(
     ({ count, first, last }) => count >= MIN_REREADS && facts.scope.overlapsWindow(first, last),
   );
   const reread = largestPositive(rereads, ({ count }) => count);
@@ -48,7 +48,7 @@ function resetSentence({ scope }: ScopeFacts, positions: readonly FetchPosition[
 
 /** The consumer that waits at the last stable offset with the most records beyond it. */
 function stableOffsetSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
-  const waits = eventsIn(positions, ({ wait }) => [wait]).filter(({ first }) => facts.hasHappened(first));
+  const waits = eventsIn(positions, ({ transactionWait }) => [transactionWait]).filter(({ first }) => facts.isBeforeWindowEnd(first));
   const wait = largestPositive(waits, ({ highWatermark, offset }) => highWatermark - offset);
   if (wait === undefined) return null;
 

@@ -10,7 +10,7 @@ import { flowsByService } from '../service-flows.ts';
 import { clientIdCell, clientNames, hostsCell, namesOnOwnPage } from '../shared/cells.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Column, prefixedWith, topicColumn } from '../shared/table.ts';
+import { type Column, prefixedWith, topicColumn } from '../shared/table-column.ts';
 import { emptySection } from './empty-sections.ts';
 
 // What the tables of writes and reads have in common. A "flow" is what one client wrote to one topic, or read from it. A "service" is one

@@ -31,7 +31,7 @@ import { writeSection } from './write-section.ts';
 
 export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
   const members = facts.membersOf(group);
-  const clients = [...new Set(members.flatMap(({ firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client]))];
+  const clients = [...new Set(members.flatMap(({ request: firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client]))];
   const flows = flowsAbout(facts, [group]);
   const offsets = offsetsAbout(facts, [group]);
   const topics = topicsOfGroup(facts, group, flows, offsets);
@@ -102,7 +102,7 @@ function onlyConfigsNote(facts: ScopeFacts, { id }: Group): Message {
     ...Array.from(model.configs.resources(GROUP), (resource) => resource.name),
     ...Array.from(model.groups.members(), ({ groupId }) => groupId),
   ];
-  facts.countAsVisited(groupIds);
+  facts.countTowardsWorkLimit(groupIds);
   const otherIds = groupIds.filter((other) => other !== id);
   const similarId = nearest(id, otherIds);
 

@@ -32,7 +32,7 @@ const successionOf = memoized((model) => {
 function overlapInTime(members: readonly Member[]): boolean {
   return members.some((member, index) => {
     const previous = members[index - 1];
-    return previous !== undefined && isBefore(member.firstRequest.sentAt, previous.lastRequest.sentAt);
+    return previous !== undefined && isBefore(member.request.sentAt, previous.lastRequest.sentAt);
   });
 }
 
@@ -44,10 +44,10 @@ export function lastFetchOf({ model, details }: ScopeFacts, member: Member): Las
   const { successors, consecutiveMembers } = successionOf(model);
   const successor = successors.get(member);
   const successorActivity = successor && details.activities.get(successor);
-  const at = successorActivity ? successorActivity.fetchBefore : details.lastFetches.get(member.lastRequest.client);
+  const at = successorActivity ? successorActivity.predecessorFetchAt : details.lastFetches.get(member.lastRequest.client);
   if (!at) return null;
 
-  const isBeforeJoin = member.isNew && isBefore(at, member.firstRequest.sentAt);
+  const isBeforeJoin = member.isNew && isBefore(at, member.request.sentAt);
   const hasSimultaneousMembers = !consecutiveMembers.has(member);
   return isBeforeJoin ? null : { at, isShared: hasSimultaneousMembers };
 }

@@ -9,7 +9,9 @@ import { name, numberList, type ShortenableList, sizeCell, topicName } from '../
 import { indexedLookup } from '../shared/lookups.ts';
 import { countOrLowerBound, quantityColumn, quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { ABNORMAL_WEIGHT, type Column, prefixedWith, table, topRowsOf } from '../shared/table.ts';
+import { table, topRowsOf } from '../shared/table.ts';
+import { type Column, prefixedWith } from '../shared/table-column.ts';
+import { ABNORMAL_WEIGHT } from '../shared/table-rows.ts';
 import { omittedSection } from './empty-sections.ts';
 
 // The traffic that a broker carries, and the data that it stores. A "log" (`PartitionLog`) has the traffic counters of one partition.
@@ -20,7 +22,7 @@ import { omittedSection } from './empty-sections.ts';
 export function brokerTopicSection(facts: ScopeFacts, broker: Broker): Section {
   const logs = facts.brokers.logs.get(broker) ?? [];
   // Other brokers exist if responses list them, if they have traffic of their own, or if they replicate from this broker.
-  const hasPeers = facts.brokers.members.length > 1 || facts.brokers.logs.size > 1 || volumeAt(logs, 'bytesReplicated') !== null;
+  const hasPeers = facts.brokers.clusterMembers.length > 1 || facts.brokers.logs.size > 1 || volumeAt(logs, 'bytesReplicated') !== null;
   if (!hasPeers && !facts.isFull) return omittedSection('Topics');
 
   const ledByTopic = groupBy(facts.brokers.ledPartitions.get(broker) ?? [], ({ topic }) => topic);

@@ -48,7 +48,7 @@ export function loggerSection(facts: ScopeFacts, configured: Configured, title =
 }
 
 function rowsOf(facts: ScopeFacts, loggers: readonly LastValue[], byName: LoggersByName): LoggerRow[] {
-  const matchesKeyOption = facts.options.hasKey;
+  const matchesKeyOption = facts.options.keyFilter;
   if (matchesKeyOption) return loggers.filter(({ key }) => matchesKeyOption(key)).map((logger) => ({ logger, descendants: null }));
 
   const subtrees = groupBy(loggers, (logger) => topmostWithSameLevel(logger, byName));

@@ -10,7 +10,8 @@ import { clientNames } from '../shared/cells.ts';
 import { indexedLookup } from '../shared/lookups.ts';
 import { countOrLowerBound, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { prefixedWith, table, topicColumn } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { prefixedWith, topicColumn } from '../shared/table-column.ts';
 import type { FlowView } from './flow-rows.ts';
 
 const lossesInFlows = indexedLookup(
@@ -20,15 +21,15 @@ const lossesInFlows = indexedLookup(
 
 /**
  * The acknowledged records of the page's producers that are no longer in the log. Losses share a row if they have the same connection and
- * partition, and are missing on the same broker (`missingAt`).
+ * partition, and are missing on the same broker (`laterLeader`).
  */
 export function lossSection(facts: ScopeFacts, { flows, about }: FlowView): Section {
   const losses = lossesInFlows(facts, flows.filter(({ role }) => role === 'producer').map(flowKey));
-  const rows = groupByFields(losses, ({ request, partition, missingAt }) => [
+  const rows = groupByFields(losses, ({ request, partition, laterLeader }) => [
     request.client.serial,
     request.endpoint,
     partition,
-    say.broker(missingAt),
+    say.broker(laterLeader),
   ]);
   const nameOf = clientNames(losses.map(({ request }) => request.client));
   const offsetsOf = (row: readonly RecordLoss[]) => row.flatMap(({ firstOffset, lastOffset }) => [firstOffset, lastOffset]);
@@ -47,7 +48,7 @@ export function lossSection(facts: ScopeFacts, { flows, about }: FlowView): Sect
       quantityColumn(facts, 'lost', (row: readonly RecordLoss[]) => countOrLowerBound(recordsOf(row), isLowerBound)),
       { heading: 'within offsets', of: (row) => rangeMessage(offsetsOf(row), (offset) => message`${offset}`) },
       { heading: 'acknowledged by', of: ([{ acknowledgedBy }]) => say.broker(acknowledgedBy) },
-      { heading: 'missing on', of: ([{ missingAt }]) => say.broker(missingAt) },
+      { heading: 'missing on', of: ([{ laterLeader }]) => say.broker(laterLeader) },
     ],
     {
       note: rows.length > 0 ? literal('acknowledged, but the later leader truncated or reused their offsets') : undefined,

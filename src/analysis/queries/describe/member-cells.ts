@@ -16,7 +16,7 @@ export function memberNames(facts: ScopeFacts, members: readonly Member[]): (mem
   const byId = groupBy(members, ({ lastRequest }) => lastRequest.client.id);
   const hasOneEndpoint = (namesakes: readonly Member[]) => unique(namesakes, ({ lastRequest }) => lastRequest.endpoint).length === 1;
   const idsWithOneEndpoint = new Set([...byId].filter(([, namesakes]) => hasOneEndpoint(namesakes)).map(([id]) => id));
-  const nameOf = clientNames(members.flatMap(({ firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client]));
+  const nameOf = clientNames(members.flatMap(({ request: firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client]));
 
   return (member) => {
     const { client, endpoint } = facts.requestOf(member);
@@ -26,7 +26,7 @@ export function memberNames(facts: ScopeFacts, members: readonly Member[]): (mem
 }
 
 /** When a member joined. `isNew` means that its first request in the capture was its join. */
-export function joinedText(facts: ScopeFacts, { isNew, generation, firstRequest, assumedSessionTimeoutMillis }: Member): Message {
+export function joinedText(facts: ScopeFacts, { isNew, generation, request: firstRequest, assumedSessionTimeoutMillis }: Member): Message {
   const hasCompletedJoin = generation > 0;
   if (isNew) return message`${hasCompletedJoin ? '' : 'tried at '}${facts.timeText(firstRequest.sentAt)}`;
 

@@ -14,7 +14,8 @@ import { type CellValue, name } from '../shared/cells.ts';
 import { indexedLookup, usagesAbout } from '../shared/lookups.ts';
 import { absenceOf } from '../shared/member-states.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Column, prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { type Column, prefixedWith } from '../shared/table-column.ts';
 import { describedMemberSection } from './described-member-section.ts';
 import { emptySection } from './empty-sections.ts';
 import { assignmentOf, joinedText, memberNames, readsAllItsTopics, subscriptionOf } from './member-cells.ts';
@@ -59,7 +60,7 @@ const outsideCommitsToGroups = indexedLookup(
 function committersOutside(facts: ScopeFacts, groups: readonly Group[]): Client[] {
   const committedInWindow = (client: Client) => usagesAbout(facts, [client]).some(({ request }) => request.apiKey === OFFSET_COMMIT);
   return outsideCommitsToGroups(facts, groups)
-    .filter(({ request }) => facts.hasHappened(request.sentAt) && committedInWindow(request.client))
+    .filter(({ request }) => facts.isBeforeWindowEnd(request.sentAt) && committedInWindow(request.client))
     .filter(({ request, group }) => !isMemberOf(facts.model, request.client, group))
     .map(({ request }) => request.client);
 }
@@ -106,14 +107,14 @@ function weightOf({ end, fencedAt }: Member): number {
 }
 
 /** For a static member (`group.instance.id`) whose last request came from another client than its first request. */
-function takeoverSentence(facts: ScopeFacts, { firstRequest, lastRequest, instanceId }: Member): Message | null {
-  if (instanceId === null || firstRequest.client === lastRequest.client || !facts.hasHappened(lastRequest.sentAt)) return null;
+function takeoverSentence(facts: ScopeFacts, { request: firstRequest, lastRequest, instanceId }: Member): Message | null {
+  if (instanceId === null || firstRequest.client === lastRequest.client || !facts.isBeforeWindowEnd(lastRequest.sentAt)) return null;
   return message`${say.clientOnHost(lastRequest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(firstRequest.client)}`;
 }
 
 function leaveReasonSentences(facts: ScopeFacts, members: readonly Member[]): Message[] {
   const leavesWithReason = members.flatMap(({ end }) => {
-    if (!end?.reason || !facts.hasHappened(end.request.sentAt)) return [];
+    if (!end?.reason || !facts.isBeforeWindowEnd(end.request.sentAt)) return [];
     return [{ client: end.request.client, reason: end.reason }];
   });
 
@@ -124,7 +125,7 @@ function leaveReasonSentences(facts: ScopeFacts, members: readonly Member[]): Me
 }
 
 function streamsStatusSentences(facts: ScopeFacts, member: Member): Message[] {
-  const statuses = lastingStatuses(member).filter(({ since }) => facts.hasHappened(since.sentAt));
+  const statuses = lastingStatuses(member).filter(({ since }) => facts.isBeforeWindowEnd(since.sentAt));
   return statuses.map(
     (status) =>
       message`the heartbeats of ${say.client(member.lastRequest.client)} returned the status ${literal(status.name)}: ${say.quoted(status.detail)}`,

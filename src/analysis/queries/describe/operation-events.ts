@@ -5,7 +5,7 @@ import { spanOf } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import { operationMessage } from '../../findings/wording/operations.ts';
+import { operationMessage } from '../../findings/wording/operation-phrases.ts';
 import { adminOperations } from '../../inference/requests/operations.ts';
 import { ANY_SUBJECT, failuresOfClients, indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -13,7 +13,7 @@ import { concerning, lookupKeysOf, type Mentioned, type Subjects } from '../shar
 import { AccessConcerns } from './access-concerns.ts';
 import { type Actor, CHANGE_WEIGHTS, repeatsText } from './config-events.ts';
 import type { PageEvent } from './events.ts';
-import { movedKeySentences } from './record-sections.ts';
+import { movedKeySentences } from './key-section.ts';
 
 /**
  * Looks up the operations that may concern some subjects. One on a topic or a group is found by its sender, topic or group. One on ACLs,

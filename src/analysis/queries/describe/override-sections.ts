@@ -13,9 +13,9 @@ import { inReadPart } from '../../../wording/unread.ts';
 import { hasUnreadTraffic } from '../../inference/blind-spots.ts';
 import * as say from '../../wording/say.ts';
 import type { NotedValue } from '../config-notes.ts';
-import { resourceNames } from '../shared/config-text.ts';
 import { describedResources, MAX_LISTED_RESOURCES } from '../shared/described-resources.ts';
 import type { LastValue } from '../shared/last-values.ts';
+import { resourceNames } from '../shared/resource-names.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { listedValues, valueColumns, valuesOf } from './config-rows.ts';
 import { loggerSection } from './logger-section.ts';
@@ -32,7 +32,7 @@ export function overrideSections(facts: ScopeFacts, resources: readonly Configur
   const noteFor = (tableEntries: readonly ResourceValues[]) =>
     entries.length === 0 ? noConfigsNote(facts) : rowlessResourcesNote(facts, tableEntries);
 
-  if (facts.options.hasKey) {
+  if (facts.options.keyFilter) {
     return [sectionByResource(facts, 'Configs', entries, noteFor(entries)), ...limitBrokerSections(facts, loggerTables)];
   }
 
@@ -85,7 +85,7 @@ function rowlessResourcesNote({ options }: ScopeFacts, entries: readonly Resourc
   if (resources.length === 0) return undefined;
 
   const share = message`${say.number(resources.length)} of ${say.pluralize(entries.length, 'resource')}`;
-  const note = options.hasKey ? message`no matching key was seen for ${share}` : message`no current override is known for ${share}`;
+  const note = options.keyFilter ? message`no matching key was seen for ${share}` : message`no current override is known for ${share}`;
 
   const partialCount = resources.filter((resource) => allDescriptions(resource).every(askedForCertainKeys)).length;
   if (partialCount === 0) return note;

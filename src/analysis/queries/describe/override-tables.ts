@@ -6,9 +6,10 @@ import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, messageText } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { NotedValue } from '../config-notes.ts';
-import { MORE_NAMES, resourceList, resourceNames } from '../shared/config-text.ts';
+import { MORE_NAMES, resourceList, resourceNames } from '../shared/resource-names.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Column, type TableOptions, table } from '../shared/table.ts';
+import { type TableOptions, table } from '../shared/table.ts';
+import type { Column } from '../shared/table-column.ts';
 import { type PageConfigRow, remarksBelow, sourceOf, valueColumns } from './config-rows.ts';
 
 /** Without `--full`, these tables have this many times the rows of other sections. */

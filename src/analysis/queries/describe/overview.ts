@@ -7,7 +7,7 @@ import type { DescribePage, Section } from '../../../wording/description.ts';
 import { literal, type Message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import { capturePoint } from '../../inference/capture-point.ts';
+import { capturePoint } from '../../inference/captured-broker-roles.ts';
 import * as say from '../../wording/say.ts';
 import { openConnectionsSection } from '../shared/open-connections-section.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -37,7 +37,7 @@ export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: r
   const overrides = overrideSections(facts, resources);
 
   // With --key, the question is about configs alone.
-  if (facts.options.hasKey) return pageOfConfigs(facts, heading, overrides);
+  if (facts.options.keyFilter) return pageOfConfigs(facts, heading, overrides);
 
   return pageWithTraffic(facts, heading, [
     findingSection(facts, NO_SUBJECT_FILTER),
@@ -55,7 +55,7 @@ export function matchesPage(facts: ScopeFacts, subjects: Subjects, resources: re
   const hasSubjects = counts.length > 0;
   const heading = { title: matchesTitle(resources, hasSubjects), introduction: say.joined(', ', ...counts) };
   const overrides = resources.length > 0 ? overrideSections(facts, resources) : [];
-  if (facts.options.hasKey || !hasSubjects) return pageOfConfigs(facts, heading, overrides);
+  if (facts.options.keyFilter || !hasSubjects) return pageOfConfigs(facts, heading, overrides);
 
   const findings = findingSection(facts, subjects);
   return pageWithTraffic(facts, heading, [

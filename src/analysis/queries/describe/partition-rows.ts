@@ -88,7 +88,7 @@ function firstLogEndOf(facts: ScopeFacts, partition: Partition, writes: ScopeFac
 /** When a partition's leader and replicas were first seen, if that was only after the time window; otherwise null. */
 function stateTimeAfterWindow(facts: ScopeFacts, partition: Partition): string | null {
   const since = facts.leaders.stateOf(partition)?.since;
-  return since && !facts.hasHappened(since) ? isoTime(since) : null;
+  return since && !facts.isBeforeWindowEnd(since) ? isoTime(since) : null;
 }
 
 function blockingStableOffset(facts: ScopeFacts, partition: Partition, hasTransactions: boolean): number | null {
@@ -97,7 +97,7 @@ function blockingStableOffset(facts: ScopeFacts, partition: Partition, hasTransa
 
   // The stored high watermark may just be more recent than the stored last stable offset, since Produce responses update only the former.
   // So a difference counts only if the topic has transactions, or a consumer was seen to wait at the last stable offset.
-  const hasWaitingConsumer = facts.positions.get(partition)?.some(({ wait }) => wait !== null);
+  const hasWaitingConsumer = facts.positions.get(partition)?.some(({ transactionWait }) => transactionWait !== null);
   return hasTransactions || hasWaitingConsumer ? log.lastStableOffset : null;
 }
 

@@ -11,7 +11,9 @@ import { indexedLookup } from '../shared/lookups.ts';
 import { partitionsOf } from '../shared/partition-counts.ts';
 import { quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { type Column, prefixedWith } from '../shared/table-column.ts';
+import { ABNORMAL_WEIGHT } from '../shared/table-rows.ts';
 import { largestReplicaBytes, type PartitionTableRow, partitionRowsOf, type ReplicaSizes } from './partition-rows.ts';
 
 const diskSizesOfTopics = indexedLookup(
@@ -130,7 +132,9 @@ function preferredLeaderSentence({ leaders }: ScopeFacts, partitions: readonly P
 }
 
 function deletionSentence(facts: ScopeFacts, topic: Topic): Message | null {
-  const deletion = operationsOnTopic(facts.model, topic, 'topic-deleted').findLast(({ request }) => facts.hasHappened(request.sentAt));
+  const deletion = operationsOnTopic(facts.model, topic, 'topic-deleted').findLast(({ request }) =>
+    facts.isBeforeWindowEnd(request.sentAt),
+  );
   if (deletion === undefined) return null;
   return message`the topic was deleted at ${facts.timeText(deletion.request.sentAt)}; offsets that were seen before that are of the deleted topic`;
 }

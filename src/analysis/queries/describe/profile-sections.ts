@@ -7,7 +7,7 @@ import type { Client } from '../../../request/request-info.ts';
 import { clientCountText, countClients } from '../../../wording/client-count.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message, messageOf } from '../../../wording/message.ts';
-import { resourcesMessage } from '../../findings/wording/config-changes.ts';
+import { resourcesMessage } from '../../findings/wording/config-names.ts';
 import * as say from '../../wording/say.ts';
 import { name, namesOnOwnPage } from '../shared/cells.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -19,7 +19,7 @@ import { table } from '../shared/table.ts';
  */
 export interface Profiled {
   readonly client: Client;
-  readonly row: ProfileRow;
+  readonly profile: ProfileRow;
 }
 
 /** The clients' software, principals and SASL mechanisms. */
@@ -27,7 +27,7 @@ export function identityOf({ model }: ScopeFacts, clients: readonly Client[], pr
   const storedProfiles = clients.flatMap((client) => model.profiles.of(client) ?? []);
   const software = storedProfiles.flatMap((profile) => profile.software).map((each) => literal(`${each.name} ${each.version}`));
   const principals = storedProfiles.flatMap((profile) => profile.principals).map(loginOf);
-  const mechanisms = profiles.map(({ row }) => messageOf(row.configs, 'sasl.mechanism')).filter((each) => each !== null);
+  const mechanisms = profiles.map(({ profile }) => messageOf(profile.configs, 'sasl.mechanism')).filter((each) => each !== null);
   const logins = principals.length === 0 && profiles.length > 0 ? [literal('principal not seen')] : principals;
 
   return [software, logins, mechanisms].filter(({ length }) => length > 0).map((each) => say.list(each));
@@ -64,7 +64,7 @@ export function activitySection(
 ): Section {
   const sample = sampleNote(profiles, clients);
   const isSample = sample !== null;
-  const bySentences = ({ row }: Profiled) => row.lines.map((line) => textOf(facts, line));
+  const bySentences = ({ profile }: Profiled) => profile.lines.map((line) => textOf(facts, line));
   const byClient = ({ client }: Profiled) => client.serial;
   // In a sample, the names matter less, so clients with the same sentences are listed together.
   const profileGroups = groupByFields(profiles, isSample ? bySentences : byClient);
@@ -102,7 +102,7 @@ function textOf({ scope }: ScopeFacts, line: ProfileSentence): Message | null {
 }
 
 function rowsOf(facts: ScopeFacts, profiles: NonEmpty<Profiled>, isOnlyUnusual: boolean): ActivityRow[] {
-  const linesWithText = profiles[0].row.lines.filter((line) => textOf(facts, line)?.length);
+  const linesWithText = profiles[0].profile.lines.filter((line) => textOf(facts, line)?.length);
   const listedLines = isOnlyUnusual ? linesWithText.filter(({ isUnusual }) => isUnusual) : linesWithText;
 
   // Each unusual sentence has a row, and the others share one.
@@ -123,7 +123,9 @@ function describedConfigsSentence(facts: ScopeFacts, clients: readonly Client[])
   // The model has only the ids of the clients that described a resource, not their hosts.
   const isByPageClient = ({ clientId, otherClients }: ResourceDescription) =>
     clients.some(({ id }) => id === clientId || otherClients?.has(id));
-  const resources = facts.countAsVisited([...model.configs.resources()]).filter(({ descriptions }) => descriptions.some(isByPageClient));
+  const resources = facts
+    .countTowardsWorkLimit([...model.configs.resources()])
+    .filter(({ descriptions }) => descriptions.some(isByPageClient));
   if (resources.length === 0) return null;
   return message`described the configs of ${resourcesMessage(resources.map((resource) => ({ resource })))}`;
 }

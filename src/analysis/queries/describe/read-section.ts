@@ -11,7 +11,8 @@ import { rereadCounter, volumeOf } from '../shared/flow-counts.ts';
 import { deliveriesByFlow } from '../shared/lookups.ts';
 import { quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Column, prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { type Column, prefixedWith } from '../shared/table-column.ts';
 import {
   commonHostNote,
   compressionColumn,

@@ -9,7 +9,8 @@ import * as say from '../../wording/say.ts';
 import { name, nodeIdsCell } from '../shared/cells.ts';
 import { configsOf, type LastValue, lastValuesOf } from '../shared/last-values.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { prefixedWith } from '../shared/table-column.ts';
 import { replicatedPartitions } from './replica-sections.ts';
 
 /** The reassignments that were not seen to end, and the replication throttles that apply to them. */
@@ -17,7 +18,7 @@ export function reassignmentSection(facts: ScopeFacts, topic: Topic): Section {
   const reassignments = replicatedPartitions(facts, [topic]).flatMap((partition) => facts.replicas.reassignmentOf(partition) ?? []);
   const throttles = new Throttles(facts, topic);
   const leaderThrottleOf = (partition: number) => {
-    const leaderId = facts.leaders.leaderOf(topic.partition(partition));
+    const leaderId = facts.leaders.leaderIdOf(topic.partition(partition));
     return leaderId === null || leaderId < 0 ? null : throttles.describe('leader', partition, [leaderId]);
   };
 

@@ -9,7 +9,8 @@ import { listOf } from '../shared/cells.ts';
 import { indexedLookup } from '../shared/lookups.ts';
 import { type Quantity, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { prefixedWith } from '../shared/table-column.ts';
 import { memberNames } from './member-cells.ts';
 
 const rebalancesOfGroups = indexedLookup(
@@ -31,12 +32,12 @@ export function rebalanceSection(facts: ScopeFacts, group: Group): Section {
       { heading: 'generation', of: ({ generation }) => generation ?? literal('unfinished'), isNumber: true },
       quantityColumn(facts, 'took', durationOf, say.duration),
       { heading: 'members seen', of: ({ participants }) => participants.length },
-      { heading: 'waited for', of: ({ late }) => names(late) },
-      { heading: 'did not rejoin', of: ({ absent }) => names(absent) },
+      { heading: 'waited for', of: ({ lateMembers }) => names(lateMembers) },
+      { heading: 'did not rejoin', of: ({ absentMembers }) => names(absentMembers) },
       {
         heading: 'session timeout',
         // The timeout of the first member that did not rejoin.
-        of: ({ absent: [member] }) => (member ? say.duration(member.assumedSessionTimeoutMillis) : null),
+        of: ({ absentMembers: [member] }) => (member ? say.duration(member.assumedSessionTimeoutMillis) : null),
         isNumber: true,
         noteIfSame: prefixedWith('session timeout'),
       },

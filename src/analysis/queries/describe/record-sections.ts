@@ -10,8 +10,6 @@ import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
 import { omittedSection } from './empty-sections.ts';
 
-export { keySection, movedKeySentences } from './key-section.ts';
-
 /** One row with the totals of a topic's records, if there are several producers or consumers to add up. */
 export function recordSection(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Section {
   const producers = flows.filter(({ role }) => role === 'producer');

@@ -41,8 +41,8 @@ interface Target {
   readonly clients: readonly Client[];
 }
 
-function targetOfChange({ resource, key, server, by }: ConfigChange): Target {
-  return { resource, configKeys: [key], server, clients: by ? [by.client] : [] };
+function targetOfChange({ resource, key, server, madeBy }: ConfigChange): Target {
+  return { resource, configKeys: [key], server, clients: madeBy ? [madeBy.client] : [] };
 }
 
 function targetOfWrite({ resource, edits, server, client }: ConfigWrite): Target {
@@ -57,7 +57,7 @@ const candidateChanges = indexedLookup(
 const candidateWrites = indexedLookup(otherWrites, (write, facts) => indexKeysOf(facts, targetOfWrite(write)));
 
 function otherWrites({ model: { configs }, scope }: ScopeFacts): ConfigWrite[] {
-  const appliedWrites = new Set(configs.changes().map(({ by }) => by));
+  const appliedWrites = new Set(configs.changes().map(({ madeBy }) => madeBy));
   const isListedAsChange = (write: ConfigWrite) => {
     if (isCreation(write)) return false;
     const isUnanswered = write.errorCode === null;

@@ -7,11 +7,13 @@ import type { Broker } from '../../entities/brokers.ts';
 import type { Partition, Topic } from '../../entities/topics.ts';
 import { SLOW_FOLLOWER_MILLIS } from '../../model/confirmations.ts';
 import * as say from '../../wording/say.ts';
-import { delayOf, involves, type Replica } from '../replicas.ts';
+import { involves, type Replica, summarizeReplicationTimes } from '../replicas.ts';
 import { offsetCell } from '../shared/cells.ts';
 import { indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { type Column, prefixedWith } from '../shared/table-column.ts';
+import { ABNORMAL_WEIGHT } from '../shared/table-rows.ts';
 import { followerDelayOf, type ReplicaGroup, replicationTimeOf, timeColumns, timesNote } from './replica-times.ts';
 
 const BEYOND_LOG_END = literal(`the ${LOG_END} is the high watermark, and followers also fetch the records beyond it`);
@@ -86,7 +88,7 @@ export function brokerFollowerSection(facts: ScopeFacts, broker: Broker): Sectio
         heading: 'lag known for',
         of: (replicas) => message`${say.number(knownLags(replicas).length)} of ${say.pluralize(replicas.length, 'partition')}`,
       },
-      ...timeColumns(facts, (replicas) => delayOf(replicas.flatMap(({ delays }) => delays))),
+      ...timeColumns(facts, (replicas) => summarizeReplicationTimes(replicas.flatMap(({ replicationTimes }) => replicationTimes))),
       !hasPartialLag && { heading: 'partitions', of: (replicas) => replicas.length, isExtra: true },
     ],
     { note: timesNote(facts, rows), weightOf: (group) => weightOf(facts, group) },
@@ -99,7 +101,7 @@ function replicasInvolving(facts: ScopeFacts, broker: Broker): Replica[] {
 
   // Listing the replicas of a large cluster is slow, and a capture without replication traffic usually gives no row.
   const mayHaveRows = partitions.some((partition) => facts.replicas.mayShowReplication(partition) && replicasOf(partition).length > 0);
-  return mayHaveRows ? facts.countAsVisited(partitions).flatMap(replicasOf) : [];
+  return mayHaveRows ? facts.countTowardsWorkLimit(partitions).flatMap(replicasOf) : [];
 }
 
 function groupByLeaderAndFollower(replicas: readonly Replica[]): ReplicaGroup[] {

@@ -8,7 +8,7 @@ import * as say from '../../wording/say.ts';
 import type { Replica } from '../replicas.ts';
 import { millisCell } from '../shared/cells.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Column, prefixedWith } from '../shared/table.ts';
+import { type Column, prefixedWith } from '../shared/table-column.ts';
 
 const DELAY_NOTE = literal(`"delay" runs from a Fetch response to the follower's next Fetch`);
 

@@ -6,15 +6,17 @@ import { literal, message } from '../../../wording/message.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
 import { requestsOverdue } from '../../inference/brokers/waits.ts';
 import type { ApiCounts } from '../../inference/requests/main-api.ts';
+import type { ApiUsage } from '../../model/details/api-usage.ts';
 import { RequestIntervals } from '../../model/details/request-intervals.ts';
-import type { ApiUsage } from '../../model/details/request-log.ts';
 import { memoized } from '../../model/model.ts';
 import { SparseTimeHistogram } from '../../model/percentiles.ts';
-import { missingResponses } from '../../model/requests.ts';
+import { missingResponses } from '../../model/request-counts.ts';
 import * as say from '../../wording/say.ts';
 import { millisCell, name, sizeCell } from '../shared/cells.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { type Column, prefixedWith } from '../shared/table-column.ts';
+import { ABNORMAL_WEIGHT } from '../shared/table-rows.ts';
 import { behaviourSentences } from './behaviour-sentences.ts';
 
 /** Every client sends these when it connects, so their interval says nothing. */
@@ -121,7 +123,7 @@ interface Destination {
 export function destinationSection(facts: ScopeFacts, usages: readonly ApiUsage[]): Section {
   const byBroker = groupBy(usages, ({ request }) => brokerAt(facts.model, request.server));
   const rows = Array.from(byBroker, ([broker, usages]): Destination => ({ broker, usages, rack: facts.brokers.rackOf(broker) }));
-  const isRackRelevant = facts.brokers.members.length > 1 && rows.some(({ rack }) => rack !== null);
+  const isRackRelevant = facts.brokers.clusterMembers.length > 1 && rows.some(({ rack }) => rack !== null);
   const isShown = rows.length > 1 || isRackRelevant;
 
   return table(

@@ -32,7 +32,7 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
   const { listedKeys, omittedDefaults } = selectKeys(facts, settings);
   const rows = listedKeys.toSorted((one, other) => rankOf(other) - rankOf(one)).flatMap(groupByValue);
 
-  const libraries = unique(settings, ({ row }) => libraryOf(row)?.name);
+  const libraries = unique(settings, ({ profile }) => libraryOf(profile)?.name);
   const nameOf = namesOnOwnPage(clients);
   const clientsCell = (equalSettings: NonEmpty<Setting>) =>
     equalSettings.length === profiles.length ? literal('all') : listOf(equalSettings.map(({ client }) => nameOf(client)));
@@ -43,8 +43,8 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
     'Settings',
     rows,
     [
-      { heading: 'key', of: ([{ row, key }]) => literal(keyInLibrary(row, key)) },
-      { heading: 'value', of: ([{ row, key, value }]) => withMeaning(key, value, messageOf(row.configs, key) ?? []) },
+      { heading: 'key', of: ([{ profile, key }]) => literal(keyInLibrary(profile, key)) },
+      { heading: 'value', of: ([{ profile, key, value }]) => withMeaning(key, value, messageOf(profile.configs, key) ?? []) },
       {
         // An unknown library has no name, but no known defaults either, and the table leaves out an empty column.
         heading: libraries.length > 1 ? "its library's default" : `${libraries[0]}'s default`,
@@ -65,8 +65,8 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
   );
 }
 
-function settingsOf({ client, row }: Profiled): Setting[] {
-  return Object.entries(row.configs).map(([key, value]) => ({ client, row, key, value, defaultValue: defaultOf(row, key) }));
+function settingsOf({ client, profile }: Profiled): Setting[] {
+  return Object.entries(profile.configs).map(([key, value]) => ({ client, profile, key, value, defaultValue: defaultOf(profile, key) }));
 }
 
 /** The settings of one key, one for each client. */
@@ -88,7 +88,7 @@ function areAllAtSameDefault(settings: NonEmpty<Setting>): boolean {
 
 /** Clients share a row if they have the same value, and their libraries agree on what the key is called and on its default. */
 function groupByValue(settings: readonly Setting[]): NonEmpty<Setting>[] {
-  return groupByFields(settings, ({ row, key, value, defaultValue }) => [keyInLibrary(row, key), value, defaultValue]);
+  return groupByFields(settings, ({ profile, key, value, defaultValue }) => [keyInLibrary(profile, key), value, defaultValue]);
 }
 
 /** Changed settings rank highest, then those with an unknown default, and then the defaults. */

@@ -13,12 +13,13 @@ import * as say from '../../wording/say.ts';
 import type { Offset } from '../offset-lag.ts';
 import { listOf, name, sizeCell, topicName } from '../shared/cells.ts';
 import { volumeOf } from '../shared/flow-counts.ts';
+import { type Lag, lagColumns, lagOver } from '../shared/group-lag.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
 import { absenceOf, isOutOfSight } from '../shared/member-states.ts';
-import { type Lag, lagColumns, lagOver } from '../shared/partition-offsets.ts';
 import { countOrLowerBound, type Quantity, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { type Column, prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { type Column, prefixedWith } from '../shared/table-column.ts';
 import { volumeColumns } from './request-sections.ts';
 
 /** Topics without traffic are only counted, unless there are no others or the page is printed in full. */

@@ -8,7 +8,9 @@ import * as say from '../../wording/say.ts';
 import { flowKey } from '../flow-totals.ts';
 import { offsetsByFlow, sentByFlow } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { ABNORMAL_WEIGHT, prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { prefixedWith } from '../shared/table-column.ts';
+import { ABNORMAL_WEIGHT } from '../shared/table-rows.ts';
 import { omittedSection } from './empty-sections.ts';
 import { type FlowView, nameColumns } from './flow-rows.ts';
 

@@ -5,7 +5,8 @@ import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import { capturedBroker, onlyClientHost } from '../../inference/capture-point.ts';
+import { onlyClientHost } from '../../inference/capture-point.ts';
+import { capturedBroker } from '../../inference/captured-broker.ts';
 import * as say from '../../wording/say.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -44,7 +45,7 @@ const brokersWithData = oncePerCapture(
  */
 function isSeenOnlyFromPeers(facts: ScopeFacts, broker: Broker): boolean {
   const ownHosts = new Set(broker.servers.map(({ host }) => host));
-  const brokerHosts = new Set(facts.brokers.members.flatMap(({ servers }) => servers.map(({ host }) => host)));
+  const brokerHosts = new Set(facts.brokers.clusterMembers.flatMap(({ servers }) => servers.map(({ host }) => host)));
   const isOnOtherBrokerHost = (client: Client) => !ownHosts.has(client.host) && (isFollower(client) || brokerHosts.has(client.host));
 
   const clients = facts.clientsByBroker.get(broker) ?? [];

@@ -1,6 +1,7 @@
 import { sumOf } from '../../../base/collections.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { duplicatesOf, topicsWrittenBy } from '../../entities/producers.ts';
+import { duplicatesOf } from '../../entities/duplicates.ts';
+import { topicsWrittenBy } from '../../entities/producers.ts';
 import type { Flow } from '../../entities/topics.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
@@ -26,11 +27,11 @@ const duplicatesInFlows = indexedLookup(
   ({ retry }) => [flowKey(retry)],
 );
 
-function duplicateSentence({ records, distinctRecords, isProven, original, retry }: ReturnType<typeof duplicatesOf>[number]): Message {
+function duplicateSentence({ extraCopies, distinctRecords, isProven, original, retry }: ReturnType<typeof duplicatesOf>[number]): Message {
   const outcome = isProven
     ? message`the first such batch was acknowledged at offsets ${original.baseOffset} and ${retry.baseOffset}`
     : literal('one of the copies got no acknowledgement');
-  return message`${say.client(retry.request.client)} sent ${say.pluralize(distinctRecords, 'record')} ${distinctRecords < records ? 'more than once' : 'twice'}; ${outcome}`;
+  return message`${say.client(retry.request.client)} sent ${say.pluralize(distinctRecords, 'record')} ${distinctRecords < extraCopies ? 'more than once' : 'twice'}; ${outcome}`;
 }
 
 /** A broker takes a batch with a known sequence number for a retry, and acknowledges it without appending it. */
@@ -52,7 +53,7 @@ function deduplicationSentences(facts: ScopeFacts, flow: Flow): Sentences {
 
 function transactionSentence(facts: ScopeFacts, { request, topic, transactionsCommitted, transactionsAborted }: Flow): Message | null {
   const { model } = facts;
-  const openTransactions = model.transactions.openOf(request.client).filter((each) => facts.hasHappened(each.request.sentAt));
+  const openTransactions = model.transactions.openOf(request.client).filter((each) => facts.isBeforeWindowEnd(each.request.sentAt));
   const hasOpen = openTransactions.some((each) => topicsWrittenBy(model, each).includes(topic));
   if (transactionsCommitted + transactionsAborted === 0 && !hasOpen) return null;
 

@@ -10,7 +10,9 @@ import { sizeCell } from '../shared/cells.ts';
 import { sentByFlow } from '../shared/lookups.ts';
 import { countOrLowerBound, type Quantity, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { ABNORMAL_WEIGHT, type Column, prefixedWith, table } from '../shared/table.ts';
+import { table } from '../shared/table.ts';
+import { type Column, prefixedWith } from '../shared/table-column.ts';
+import { ABNORMAL_WEIGHT } from '../shared/table-rows.ts';
 import {
   commonHostNote,
   compressionColumn,

@@ -2,7 +2,7 @@ import type { ProfileRow } from '../../../contract/profile-row.ts';
 import { literal, type Message, messageText, typed, withMessages } from '../../../wording/message.ts';
 import { isJavaClient, profileSettings } from '../../../wording/profile-settings.ts';
 import { codecsText } from '../../entities/traffic.ts';
-import { LISTED_VALUES } from '../../model/profiles.ts';
+import { MAX_LISTED_VALUES } from '../../model/profiles.ts';
 import * as say from '../../wording/say.ts';
 import type { ClientFacts } from './client-facts.ts';
 
@@ -37,7 +37,7 @@ function configuredCodecs({ writes, profile }: ClientFacts): string[] {
 function valuesText(key: string, values: readonly (string | number)[]): Message {
   // A profile keeps only a few values of a setting, but always the least and the greatest number.
   const numbers = values.filter((value) => typeof value === 'number');
-  const mayLackValues = numbers.length === LISTED_VALUES;
+  const mayLackValues = numbers.length === MAX_LISTED_VALUES;
   if (mayLackValues) return literal(`${Math.min(...numbers)} to ${Math.max(...numbers)}`);
   if (numbers.length > 0) return literal(numbers.join(' or '));
 

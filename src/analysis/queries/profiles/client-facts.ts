@@ -8,7 +8,7 @@ import { type Departure, departuresWithoutLeaving } from '../../inference/connec
 import { THROTTLED } from '../../model/errors.ts';
 import { type Member, NO_GENERATION } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { Profile } from '../../model/profiles.ts';
+import type { Profile } from '../../model/profile.ts';
 import { readsOf, type TopicRead, type TopicUse, usesInRole } from './topic-uses.ts';
 
 /** A client's profile, joined with the client's traffic, group memberships and errors from the other parts of the model. */
@@ -55,7 +55,7 @@ export function factsOf(model: Model, profile: Profile): ClientFacts {
 
 function stagesOf(profile: Profile, members: readonly Member[], writes: readonly TopicUse[], reads: readonly TopicRead[]): Stage[] {
   // An API counts as served if it got a response without an error.
-  const servedApis = new Set([...(profile.served?.values() ?? [])].flatMap((versions) => versions.keys()));
+  const servedApis = new Set([...(profile.servedVersions?.values() ?? [])].flatMap((versions) => versions.keys()));
   const reached: Record<Stage, boolean> = {
     connect: true,
     login: profile.hasLoggedIn,

@@ -26,10 +26,10 @@ export function timingOf(apiKey: number, breakdown: RequestTimeBreakdown): Reque
   return {
     apiName: codeName(apiNames, apiKey),
     brokerMs: mean(breakdown.brokerMillis, breakdown.responses),
-    askedWaitMs: mean(breakdown.askedMillis, breakdown.responses),
+    askedWaitMs: mean(breakdown.askedWaitMillis, breakdown.responses),
     transitMs: mean(breakdown.transitMillis, breakdown.responses),
-    pauseMs: mean(breakdown.pauseMillis, breakdown.successors),
-    throttledMs: mean(breakdown.throttledMillis, breakdown.successors),
+    pauseMs: mean(breakdown.pauseMillis, breakdown.requestsAfterFirst),
+    throttledMs: mean(breakdown.throttledMillis, breakdown.requestsAfterFirst),
   };
 }
 

@@ -7,7 +7,7 @@ import type { Flow, Topic } from '../../entities/topics.ts';
 import { hasDroppedAtLimit, wouldShowCommitsOf } from '../../inference/blind-spots.ts';
 import type { Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { Commits, Profile } from '../../model/profiles.ts';
+import type { Commits, Profile } from '../../model/profile.ts';
 import type { DeliveryCounts } from '../../model/shares.ts';
 import { countRereadRecords } from './reread-records.ts';
 

@@ -82,9 +82,9 @@ function writeLine({ writes, profile }: ClientFacts): ProfileSentence {
   return line(message`${volume}; ${caveats}`, hasNoAcks && 'no-acks');
 }
 
-function recordFormatLines({ profile: { magic } }: ClientFacts): ProfileSentence[] {
-  if (magic === 0) return [line(message`Wrote the old record format v0, which has no timestamps or headers`, 'old-record-format')];
-  if (magic === 1) return [line(message`Wrote the old record format v1, which has no headers`, 'old-record-format')];
+function recordFormatLines({ profile: { oldestMagic } }: ClientFacts): ProfileSentence[] {
+  if (oldestMagic === 0) return [line(message`Wrote the old record format v0, which has no timestamps or headers`, 'old-record-format')];
+  if (oldestMagic === 1) return [line(message`Wrote the old record format v1, which has no headers`, 'old-record-format')];
   return [];
 }
 

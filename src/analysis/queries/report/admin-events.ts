@@ -6,8 +6,9 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { ReportFinding } from '../../../wording/report.ts';
 import { packetKey } from '../../../wording/report.ts';
-import { configsMessage, conflictSuffix, keysMessage, repeatsAction, resourcesMessage } from '../../findings/wording/config-changes.ts';
-import { operationMessage } from '../../findings/wording/operations.ts';
+import { conflictSuffix, repeatsAction } from '../../findings/wording/config-changes.ts';
+import { configsMessage, keysMessage, resourcesMessage } from '../../findings/wording/config-names.ts';
+import { operationMessage } from '../../findings/wording/operation-phrases.ts';
 import { groupIncreasesByCounts, increaseMessage } from '../../findings/wording/partition-increases.ts';
 import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { isHarmful } from '../../inference/configs/config-harm.ts';
@@ -42,7 +43,7 @@ export function configEvents({ scope, model }: ReportContext, drawnChanges: Read
 
   const eventOf = (changes: Changes, describe: (changes: Changes) => Message): AdminEvent => ({
     at: changes[0].at,
-    request: changes[0].by,
+    request: changes[0].madeBy,
     isHarmful: harmfulChanges.has(changes[0]),
     isInLane: changes.every((change) => drawnChanges.has(change)),
     text: () => describe(changes),

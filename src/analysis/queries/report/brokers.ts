@@ -46,15 +46,17 @@ export function brokerLanes(context: ReportContext, activity: ChartActivity): La
 /** If the broker did not recover, its band lasts to the end of the axis. */
 function outageBands(context: ReportContext, { start, end }: TimeSpan): BrokerBands[] {
   return outages(context.model).map((outage) => ({
-    ...context.broker(outage.observedServer, outage.nodeId),
-    bands: [band('down', outageTexts[outage.kind], millisOf(outage.first) ?? start, millisOf(outage.back) ?? end)],
+    ...context.brokerLabelAt(outage.observedServer, outage.nodeId),
+    bands: [band('down', outageTexts[outage.kind], millisOf(outage.first) ?? start, millisOf(outage.recoveredAt) ?? end)],
   }));
 }
 
 function offlineLogDirBands(context: ReportContext, { start, end }: TimeSpan): BrokerBands[] {
   return Array.from(offlineLogDirsOf(context.model), ([broker, dirs]) => ({
     ...context.brokerLabel(broker),
-    bands: dirs.map((dir) => band('down', 'log directory offline', millisOf(dir.request.answeredAt) ?? start, millisOf(dir.back) ?? end)),
+    bands: dirs.map((dir) =>
+      band('down', 'log directory offline', millisOf(dir.request.answeredAt) ?? start, millisOf(dir.recoveredAt) ?? end),
+    ),
   }));
 }
 
@@ -106,7 +108,7 @@ function brokersOf(context: ReportContext, { servers }: ChartActivity) {
   const labelOf = (server: Server | typeof OTHERS) => {
     if (server === OTHERS) return OTHERS_LABEL;
     const outage = outageByServer.get(server);
-    return outage ? context.broker(outage.observedServer, outage.nodeId) : context.broker(server);
+    return outage ? context.brokerLabelAt(outage.observedServer, outage.nodeId) : context.brokerLabelAt(server);
   };
 
   const allListeners = Array.from(servers, ([server, series]) => ({ ...series, label: labelOf(server) }));

@@ -46,9 +46,9 @@ export function bandsOf(context: ReportContext, history: Changes): Band[] {
 }
 
 /** When a change took effect: at its request (which may have changed an inherited default), or else when the new value was first seen. */
-export function startMillisOf({ at, by, inherited }: ConfigChange): number | null {
-  const changeOfDefault = inherited.at(-1);
-  if (by === null && changeOfDefault !== undefined) return millisOf(changeOfDefault.write.sentAt);
+export function startMillisOf({ at, madeBy, writesToDefault }: ConfigChange): number | null {
+  const changeOfDefault = writesToDefault.at(-1);
+  if (madeBy === null && changeOfDefault !== undefined) return millisOf(changeOfDefault.write.sentAt);
   return millisOf(at);
 }
 

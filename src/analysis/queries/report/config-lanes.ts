@@ -9,11 +9,11 @@ import type { Lane } from '../../../wording/report.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { topicAt } from '../../entities/topics.ts';
 import type { Finding } from '../../findings/rule.ts';
-import { resourcesMessage } from '../../findings/wording/config-changes.ts';
+import { resourcesMessage } from '../../findings/wording/config-names.ts';
 import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { isHarmful } from '../../inference/configs/config-harm.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
-import type { RenderedFinding } from '../findings.ts';
+import type { RenderedFinding } from '../finding-rows.ts';
 import { bandsOf, MAX_CHANGES_PER_LANE, startMillisOf } from './config-bands.ts';
 import type { ReportContext } from './context.ts';
 
@@ -76,8 +76,8 @@ function isBetween(time: PacketTime, start: PacketTime | null, end: PacketTime |
  * Whether a change is shown by itself. A topic's creation is shown as an admin operation instead, and a change of a default is shown once,
  * not for each resource that inherits it.
  */
-export function isShownSeparately({ op, by, inherited }: ConfigChange): boolean {
-  const onlyFollowsDefault = by === null && inherited.length > 0;
+export function isShownSeparately({ op, madeBy, writesToDefault }: ConfigChange): boolean {
+  const onlyFollowsDefault = madeBy === null && writesToDefault.length > 0;
   return op !== 'CREATE' && !onlyFollowsDefault;
 }
 
@@ -116,12 +116,12 @@ function candidateOf(context: ReportContext, histories: NonEmpty<Changes>): Lane
   return { histories, weight: weightOf(context, firstChange), subject: `config ${context.text(literal(firstChange.key))}` };
 }
 
-function weightOf(context: ReportContext, { resource, by, server }: ConfigChange): number {
+function weightOf(context: ReportContext, { resource, madeBy, server }: ConfigChange): number {
   if (resource.type === TOPIC) {
     const { subject } = context.topicLabel(topicAt(context.model, resource.name, server));
     if (context.isFeatured(subject)) return Weight.topicWithProblem;
   }
-  return by === null ? Weight.other : Weight.knownAuthor;
+  return madeBy === null ? Weight.other : Weight.knownAuthor;
 }
 
 function laneOf(context: ReportContext, { histories, subject }: LaneCandidate): Lane {
@@ -130,7 +130,8 @@ function laneOf(context: ReportContext, { histories, subject }: LaneCandidate): 
   const { key, broker, server } = firstChange;
 
   // A change has a `broker` only if it applies to that broker alone.
-  const location = broker === null ? context.ofCluster(clusterIdOf(context.model, server)) : `, on ${context.broker(server).name}`;
+  const location =
+    broker === null ? context.clusterSuffix(clusterIdOf(context.model, server)) : `, on ${context.brokerLabelAt(server).name}`;
   const firstResource = context.text(resourcesMessage([firstChange]));
   const otherResources = histories.length > 1 ? ` and ${histories.length - 1} more` : '';
   return {

@@ -31,7 +31,7 @@ export class ReportContext extends Labels {
   readonly traffic: TrafficQuery['chosen'];
   readonly axis: Axis;
   /** For each interval of the axis, why the capture may lack its traffic; null if it was captured. */
-  readonly unseen: readonly (string | null)[];
+  readonly unseenReasons: readonly (string | null)[];
   /** How many items {@link takeAndCountOmitted} has left out, by their noun. */
   readonly omitted: Record<string, number> = {};
   /**
@@ -45,11 +45,11 @@ export class ReportContext extends Labels {
     this.traffic = new TrafficQuery(scope).chosen;
     this.scope = scope;
     this.axis = axis;
-    this.unseen = unseenReasons(this, axis);
+    this.unseenReasons = unseenReasons(this, axis);
   }
 
   #mayLackTraffic(intervalIndex: number): boolean {
-    return this.unseen[intervalIndex] !== null;
+    return this.unseenReasons[intervalIndex] !== null;
   }
 
   /** The sum of the counters in each interval. Where the capture may lack traffic, a sum of zero is unknown. */
@@ -60,7 +60,7 @@ export class ReportContext extends Labels {
   /**
    * Takes a gauge, such as a lag, for each interval. Where the capture may lack traffic, an unchanged value may be stale and becomes null.
    */
-  levels(values: Values): Values {
+  withoutStaleValues(values: Values): Values {
     return values.map((value, index) => (value === values[index - 1] && this.#mayLackTraffic(index) ? null : value));
   }
 

@@ -9,7 +9,7 @@ import type { ReportFinding, SubjectKey } from '../../../wording/report.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
 import type { About, Finding } from '../../findings/rule.ts';
 import * as say from '../../wording/say.ts';
-import type { RenderedFinding } from '../findings.ts';
+import type { RenderedFinding } from '../finding-rows.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';
 
@@ -66,7 +66,7 @@ function subjectsOf(context: ReportContext, about: About): SubjectKey[] {
   const { brokers = [], servers = [], topics = [], groups = [], clients = [], hosts = [], errors = [], configKeys = [] } = about;
   const labels = [
     ...brokers.map((broker) => context.brokerLabel(broker)),
-    ...servers.map((server) => context.broker(server)),
+    ...servers.map((server) => context.brokerLabelAt(server)),
     ...topics.map((topic) => context.topicLabel(topic)),
     ...groups.map((group) => context.groupLabel(group)),
     ...clients.map(({ id }) => context.label('client', id)),

@@ -74,7 +74,7 @@ export class Labels {
 
   label(kind: 'topic' | 'group' | 'client' | 'host', value: string | null, clusterId: string | null = null): SubjectLabel {
     const baseName = value ? this.text(typed(kind, value, value)) : `(no ${kind} id)`;
-    const name = baseName + this.ofCluster(clusterId);
+    const name = baseName + this.clusterSuffix(clusterId);
     return { name, subject: `${kind} ${name}` };
   }
 
@@ -88,12 +88,12 @@ export class Labels {
   }
 
   /** The suffix ` of "<cluster id>"` for a name. `clusterId` is null, and the suffix empty, unless the capture has several clusters. */
-  ofCluster(clusterId: string | null): string {
+  clusterSuffix(clusterId: string | null): string {
     return clusterId === null ? '' : ` of ${this.text(typed('cluster', clusterId))}`;
   }
 
   /** The label of the broker at `server`. If `nodeId` is given, it identifies the broker, and `server` only selects the cluster. */
-  broker(server: Server, nodeId: number | null = null): SubjectLabel {
+  brokerLabelAt(server: Server, nodeId: number | null = null): SubjectLabel {
     return this.brokerLabel(nodeId === null ? brokerAt(this.model, server) : brokerWithId(this.model, nodeId, server));
   }
 
@@ -104,7 +104,7 @@ export class Labels {
       return { name: addresses, subject: `broker ${addresses}` };
     }
 
-    const id = `${nodeId}${this.ofCluster(clusterId)}`;
+    const id = `${nodeId}${this.clusterSuffix(clusterId)}`;
     return { name: `${broker.role} ${id}`, subject: `broker ${id}` };
   }
 }

@@ -45,7 +45,7 @@ function markOf(context: ReportContext, event: AdminEvent): Mark {
 
 function senderName(context: ReportContext, request: RequestInfo): LinkedText {
   const { id, host, nodeId } = request.client;
-  if (nodeId !== null) return linkTo(context.broker(request.server, nodeId));
+  if (nodeId !== null) return linkTo(context.brokerLabelAt(request.server, nodeId));
 
   // Between brokers and controllers, the client id is the node id. Any client may use such an id, so the host must also be that node's.
   if (id !== null && /^\d+$/.test(id)) {

@@ -7,7 +7,7 @@ import { faultNames } from '../../../wording/path-faults.ts';
 import type { TimeSpan } from '../../../wording/report.ts';
 import type { LinkSubject } from '../../findings/rule.ts';
 import { serverSilences } from '../../inference/brokers/silent-servers.ts';
-import { hasSlowNetwork, type SlowFollower, slowFollowers } from '../../inference/brokers/slow-followers.ts';
+import { hasSlowNetwork, type SlowFollowerPeriod, slowFollowers } from '../../inference/brokers/slow-followers.ts';
 import { faultKinds, type PathFault, pathFaults } from '../../inference/network/path-faults.ts';
 import { type NetworkPath, pathKey, paths } from '../../inference/network/paths.ts';
 import type { Model } from '../../model/model.ts';
@@ -75,7 +75,7 @@ function followerIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubjec
 }
 
 /** Describes the slow follower, and one other follower for comparison. */
-function followerText(slow: SlowFollower): string {
+function followerText(slow: SlowFollowerPeriod): string {
   const followerTexts = [slow, ...slow.others.slice(0, 1)].map(({ broker, delayMillis, path }) => {
     const roundTrip = typeof path?.rttMillis === 'number' ? `round trip ${durationText(path.rttMillis)}, ` : '';
     return `follower ${broker.nodeId}: ${roundTrip}confirms after ${durationText(delayMillis)}`;

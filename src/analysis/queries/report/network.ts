@@ -38,7 +38,7 @@ export function networkLanes(context: ReportContext, harmfulSubjects: ReadonlySe
 
   const layersPerHost = groupByFields(layers, ({ path }) => path.host);
   return context.takeAndCountOmitted(layersPerHost, NETWORK_LANES, 'network lane').map((hostLayers) => {
-    const serverNames = unique(hostLayers, ({ path }) => context.broker(path.server).name);
+    const serverNames = unique(hostLayers, ({ path }) => context.brokerLabelAt(path.server).name);
     // Where red bands overlap, `flattened` shows the last one.
     const mostSevereLast = hostLayers.map(({ layer }) => layer).reverse();
     return {

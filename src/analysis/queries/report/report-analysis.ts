@@ -11,7 +11,7 @@ import { SECTION_ROWS } from '../../../wording/description.ts';
 import { withoutNormalEnd } from '../../../wording/normal-end.ts';
 import { sharedTraitTexts, unusualFirst } from '../../../wording/profiles.ts';
 import type { ClientTraits, ReportAnalysis, ReportFailure } from '../../../wording/report.ts';
-import { capturePoint } from '../../inference/capture-point.ts';
+import { capturePoint } from '../../inference/captured-broker-roles.ts';
 import type { ChartActivity } from '../../model/activity.ts';
 import type { Model } from '../../model/model.ts';
 import { findingsIn, foldedFindings } from '../findings.ts';
@@ -71,7 +71,7 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
     groups: groupLanes(context),
     network: networkLanes(context, harmfulSubjects),
     measuredAt: measuredAt(context),
-    unseen: unseenBands(context.unseen, context.axis),
+    unseen: unseenBands(context.unseenReasons, context.axis),
     charts: overviewCharts(context, activity),
     load: linkedSection(loadShareSection(scope), context),
     openConnections: linkedSection(openConnectionsSection(scope), context),

@@ -97,7 +97,7 @@ function recordSeries(context: ReportContext, { name, subject, items }: TrafficL
 function lagValues(context: ReportContext, items: readonly TrafficItem[]): Values {
   const offsets = offsetsWithLag(items);
   if (offsets.length === 0) return [];
-  return context.levels(knownLagSums(context.model, offsets, context.axis.edges.slice(1)));
+  return context.withoutStaleValues(knownLagSums(context.model, offsets, context.axis.edges.slice(1)));
 }
 
 function volumesOf(items: readonly TrafficItem[], role: Flow['role']): Flow['volume'][] {

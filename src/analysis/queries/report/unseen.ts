@@ -7,9 +7,10 @@ import { flowsOf } from '../../entities/topics.ts';
 import { brokerOf } from '../../inference/brokers/outage.ts';
 import { outages } from '../../inference/brokers/outages.ts';
 import { capturedPartOfCluster, onlyClientHost } from '../../inference/capture-point.ts';
-import { capturedSince, capturedUntil, uncapturedPeriods } from '../../inference/coverage.ts';
+import { capturedSince, capturedUntil } from '../../inference/captured-spans.ts';
 import { interruptionsOfCapture } from '../../inference/interruptions.ts';
 import { type EpochInterval, IntervalIndex, interval, middleOf } from '../../inference/intervals.ts';
+import { uncapturedPeriods } from '../../inference/uncaptured-periods.ts';
 import type { Axis } from './axis.ts';
 import { band } from './bands.ts';
 import type { Labels } from './labels.ts';
@@ -64,7 +65,7 @@ function uncapturedServerPeriods(labels: Labels): UnseenPeriod[] {
     const since = capturedSince(model, server);
     const until = capturedUntil(model, server);
     const gaps = uncapturedPeriods(model).get(server)?.overlapping(interval(since, until)) ?? [];
-    const reason = `${labels.broker(server).name} ${NOT_CAPTURED}`;
+    const reason = `${labels.brokerLabelAt(server).name} ${NOT_CAPTURED}`;
     const beforeCapture = interval(null, since);
     const afterCapture = interval(until, null);
     return [beforeCapture, ...gaps, afterCapture].map((period) => ({ period, reason }));
@@ -76,7 +77,7 @@ function failoverPeriods({ model }: Labels): UnseenPeriod[] {
   const capturedBrokers = capturedPartOfCluster(model);
   return outages(model)
     .filter((outage) => capturedBrokers.includes(brokerOf(model, outage)))
-    .map(({ first, back }) => ({ period: interval(first, back), reason: `broker down, and the others ${NOT_CAPTURED}` }));
+    .map(({ first, recoveredAt }) => ({ period: interval(first, recoveredAt), reason: `broker down, and the others ${NOT_CAPTURED}` }));
 }
 
 /** One band for each run of intervals that have the same reason. */

@@ -51,7 +51,7 @@ export function allBrokers({ model, brokers, serverUsages, connections }: ScopeF
   const brokerConfigs = [...model.configs.inEachCluster(BROKER)].filter(({ resource }) => /^\d+$/.test(resource.name));
   const namedBrokers = [
     ...[...unique(serverUsages, ({ request }) => request.server), ...contactedServers].map((server) => brokerAt(model, server)),
-    ...brokers.members,
+    ...brokers.clusterMembers,
     ...brokerConfigs.map(({ resource, server }) => brokerWithId(model, Number(resource.name), server)),
   ];
   return namedBrokers.sort((one, other) => (one.nodeId ?? Number.MAX_SAFE_INTEGER) - (other.nodeId ?? Number.MAX_SAFE_INTEGER));

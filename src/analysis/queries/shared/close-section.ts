@@ -5,14 +5,14 @@ import { wereSimilarConnectionsDropped } from '../../entities/connection-counts.
 import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
 import type { About, Rule } from '../../findings/rule.ts';
 import { rangeMessage } from '../../findings/wording/range.ts';
-import { outageConnections } from '../../inference/brokers/outages.ts';
+import { outageConnections } from '../../inference/brokers/outage-connections.ts';
 import { failedConnections } from '../../inference/connections/failed-attempts.ts';
 import { recurringCloses, type TimedClose } from '../../inference/connections/recurring-closes.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import * as say from '../../wording/say.ts';
+import { isDuring } from '../explained-failures.ts';
 import { linkedFindings } from '../findings.ts';
-import { isDuring } from '../other-failures.ts';
 import { hostsCell } from './cells.ts';
 import { table } from './table.ts';
 

@@ -12,12 +12,10 @@ import { literal, type Message, message, typed } from '../../../wording/message.
 import type { LastValue } from './last-values.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
-export { MORE_NAMES, resourceList, resourceNames } from './resource-names.ts';
-
 const UNKNOWN_BROKER = null;
 
 /** Whether a value replaces Kafka's default. If its origin is unknown, any non-empty value that differs from that default counts. */
-export function isOverride(type: number, { origin, key, value }: LastValue): boolean {
+export function isNonDefault(type: number, { origin, key, value }: LastValue): boolean {
   if (origin !== 'unknown') return origin !== 'default';
   return value !== null && value !== '' && !isBuiltIn(type, key, value);
 }

@@ -5,7 +5,7 @@ import type { Topic } from '../../entities/topics.ts';
 import { hasLag, type Offset } from '../offset-lag.ts';
 import { countOrLowerBound, type Quantity, quantityColumn } from './quantity.ts';
 import type { ScopeFacts } from './scope-facts.ts';
-import type { Column } from './table.ts';
+import type { Column } from './table-column.ts';
 
 const MIN_TIME_LAG_SECONDS = 1;
 

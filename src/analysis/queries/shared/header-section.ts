@@ -11,7 +11,7 @@ import type { Scope } from '../../scope/scope.ts';
 import * as say from '../../wording/say.ts';
 import { chosenHeaderOnly, headerMembers } from '../header-facts.ts';
 import { hostsCell, sizeCell } from './cells.ts';
-import type { SectionStyle } from './scope-facts.ts';
+import type { SectionStyle } from './section-style.ts';
 import { table } from './table.ts';
 
 const REPLY_LEGEND = literal("a low median doesn't show that a broker is fast: pipelined requests take longer than shown");

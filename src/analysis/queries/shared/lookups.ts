@@ -36,7 +36,7 @@ export function indexedLookup<Item>(
     const { items, positions } = indexOf(facts);
     const matches = new Set([ANY_SUBJECT, ...keys].flatMap((key) => positions.get(key) ?? []));
     const sortedMatches = [...matches].sort((one, other) => one - other);
-    facts.countAsVisited(sortedMatches);
+    facts.countTowardsWorkLimit(sortedMatches);
     return sortedMatches.map((position) => items[position] as Item);
   };
 }

@@ -28,11 +28,11 @@ export function describedMembersOf(facts: ScopeFacts, group: Group): (DescribedM
  * broker outside the capture, so its silence doesn't show that it is gone.
  */
 export function isOutOfSight(facts: ScopeFacts, { lastRequest, hasLostCoordinator }: Member): boolean {
-  if (hasLostCoordinator) return facts.hasHappened(lastRequest.sentAt);
+  if (hasLostCoordinator) return facts.isBeforeWindowEnd(lastRequest.sentAt);
 
   const connection = connectionOf(facts.model, lastRequest);
   if (!connection?.ended) return false;
-  return connection.endedBy === 'server' && facts.hasHappened(connection.ended);
+  return connection.endedBy === 'server' && facts.isBeforeWindowEnd(connection.ended);
 }
 
 const disconnectTimes = memoized((model) => new Map(departuresWithoutLeaving(model).map(({ member, at }) => [member, at])));
@@ -40,21 +40,21 @@ const disconnectTimes = memoized((model) => new Map(departuresWithoutLeaving(mod
 /** What had become of a member by the end of the time window; null if it was still there. */
 export function absenceOf(facts: ScopeFacts, member: Member): Message | null {
   const { end, fencedAt, lastRequest, assumedSessionTimeoutMillis } = member;
-  if (fencedAt && facts.hasHappened(fencedAt)) return message`fenced at ${facts.timeText(fencedAt)}`;
+  if (fencedAt && facts.isBeforeWindowEnd(fencedAt)) return message`fenced at ${facts.timeText(fencedAt)}`;
 
-  if (end && facts.hasHappened(end.request.sentAt)) {
+  if (end && facts.isBeforeWindowEnd(end.request.sentAt)) {
     const time = facts.timeText(end.request.sentAt);
     // The capture shows only when a member learned of its removal.
     return end.how === 'removed' ? message`removed before ${time}` : message`${literal(end.how)} at ${time}`;
   }
 
   const disconnectedAt = disconnectTimes(facts.model).get(member);
-  if (disconnectedAt && facts.hasHappened(disconnectedAt))
+  if (disconnectedAt && facts.isBeforeWindowEnd(disconnectedAt))
     return message`disconnected at ${facts.timeText(disconnectedAt)} without leaving`;
 
   const lastSeenAt = lastRequest.answeredAt;
   const rebalanceWithoutMember = removalsOf(facts.model).get(member);
-  if (rebalanceWithoutMember && facts.hasHappened(rebalanceWithoutMember.first))
+  if (rebalanceWithoutMember && facts.isBeforeWindowEnd(rebalanceWithoutMember.first))
     return message`gone, last seen at ${facts.timeText(lastSeenAt)}`;
   if (isOutOfSight(facts, member)) return message`last group request at ${facts.timeText(lastSeenAt)}`;
 

@@ -8,7 +8,7 @@ const MAX_PARTITIONS = 100_000;
 
 export function partitionsOf(facts: ScopeFacts, topic: Topic): Partition[] {
   const length = Math.min(facts.partitionCountOf(topic)?.value ?? 0, MAX_PARTITIONS);
-  return facts.countAsVisited(Array.from({ length }, (_, index) => topic.partition(index)));
+  return facts.countTowardsWorkLimit(Array.from({ length }, (_, index) => topic.partition(index)));
 }
 
 /** By how many offsets a log grew in the time window, at least. */

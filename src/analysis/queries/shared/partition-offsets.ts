@@ -2,14 +2,12 @@ import { isoTime } from '../../../contract/time.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Partition } from '../../entities/topics.ts';
-import { isLogEndOld } from '../../inference/consumers/lag-coverage.ts';
+import { isLogEndOld } from '../../inference/consumers/log-end-age.ts';
 import type { Gauge } from '../../model/gauge.ts';
 import { secondsAt } from '../../model/series.ts';
 import { offsetCell } from './cells.ts';
 import { type Quantity, quantityText } from './quantity.ts';
 import type { ScopeFacts } from './scope-facts.ts';
-
-export { type Lag, lagColumns, lagLegend, lagOver, mayPredateCapture } from './group-lag.ts';
 
 // The offsets of a partition at the start and the end of a time window, each with its certainty.
 // A `Gauge` is the history of one offset: a series of points, each with a time in seconds and a value.

@@ -5,8 +5,8 @@ import { lengthOf } from '../../inference/consumers/commit-rhythm.ts';
 import type { Obstacle } from '../../inference/progress/obstacles.ts';
 import type { PartitionProgress } from '../../inference/progress/partitions.ts';
 import type { ProgressResult } from '../../inference/progress/progress.ts';
-import { type Advance, showsWrites } from '../../inference/progress/rates.ts';
-import { MIN_STALL_SECONDS } from '../../model/offsets.ts';
+import { type Advance, areWriteBoundsClose } from '../../inference/progress/rates.ts';
+import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
 import { partitionsText, roughly } from './figures.ts';
@@ -79,7 +79,7 @@ function rateText(offsets: number, advance: Advance): Message {
  */
 function writesText({ state }: ProgressResult, advance: Advance): Message | null {
   const { writtenAtLeast, writtenAtMost } = advance;
-  if (showsWrites(advance)) return message`${rateText((writtenAtLeast + writtenAtMost) / 2, advance)} written`;
+  if (areWriteBoundsClose(advance)) return message`${rateText((writtenAtLeast + writtenAtMost) / 2, advance)} written`;
   if (state === 'falls-behind') return message`at least ${rateText(writtenAtLeast, advance)} written`;
   if (state === 'catches-up') return message`at most ${rateText(writtenAtMost, advance)} written`;
   return null;

@@ -27,16 +27,17 @@ import {
 } from '../../entities/topics.ts';
 import { hasDroppedAtLimit } from '../../inference/blind-spots.ts';
 import { groupsOfFlow } from '../../inference/consumers/consumer-groups.ts';
+import type { ApiUsage } from '../../model/details/api-usage.ts';
 import type { Details, ListedTopic } from '../../model/details/details.ts';
 import type { ClientOffsets, Sent } from '../../model/details/partitions.ts';
-import type { ApiUsage } from '../../model/details/request-log.ts';
 import type { GroupDescription } from '../../model/group-descriptions.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { BrokerQuery } from '../brokers.ts';
 import type { ConfigOptions } from '../config-members.ts';
-import { findingsIn, type RenderedFinding } from '../findings.ts';
+import type { RenderedFinding } from '../finding-rows.ts';
+import { findingsIn } from '../findings.ts';
 import { LagQuery } from '../lag.ts';
 import { LeaderQuery } from '../leaders.ts';
 import type { Offset } from '../offset-lag.ts';
@@ -45,14 +46,12 @@ import { memberTopicsAtWindowEnd } from './member-topics.ts';
 import type { Quantity } from './quantity.ts';
 import type { SectionStyle } from './section-style.ts';
 
-export { NO_STYLE, type SectionStyle } from './section-style.ts';
-
 export type SeenOffsets = InPartition<ClientOffsets>;
 
 export interface DescribeOptions extends ConfigOptions {
   readonly details: Details;
   /** The test of `--key`; null without that option. */
-  readonly hasKey: ((key: string) => boolean) | null;
+  readonly keyFilter: ((key: string) => boolean) | null;
 }
 
 /**
@@ -139,7 +138,7 @@ export class ScopeFacts {
       ({ partition }) => partition,
     );
     this.positions = groupBy(
-      positionsOf(model).filter(({ request }) => this.hasHappened(request.sentAt)),
+      positionsOf(model).filter(({ request }) => this.isBeforeWindowEnd(request.sentAt)),
       ({ partition }) => partition,
     );
     this.listedTopics = groupBy(details.topics.values(), ({ name, server }) => topicAt(model, name, server));
@@ -172,13 +171,13 @@ export class ScopeFacts {
   }
 
   /** Counts items towards {@link visitedItems}, and returns them. */
-  countAsVisited<Items extends readonly unknown[]>(items: Items): Items {
+  countTowardsWorkLimit<Items extends readonly unknown[]>(items: Items): Items {
     this.visitedItems += items.length;
     return items;
   }
 
   /** Whether something had happened by the end of the time window. */
-  hasHappened(at: PacketTime): boolean {
+  isBeforeWindowEnd(at: PacketTime): boolean {
     return this.scope.isBeforeWindowEnd(at);
   }
 
@@ -193,7 +192,7 @@ export class ScopeFacts {
     const count = listing?.count ?? topic.partitionCount;
     if (count === null) return null;
 
-    const isListedAfterWindow = listing && !this.hasHappened(listing.at);
+    const isListedAfterWindow = listing && !this.isBeforeWindowEnd(listing.at);
     return { value: count, asOf: isListedAfterWindow ? isoTime(listing.at) : null };
   }
 
@@ -214,12 +213,12 @@ export class ScopeFacts {
   /** How its coordinator last described a group; undefined if that is out of date, or later than the time window. */
   descriptionOf(group: Group): GroupDescription | undefined {
     const description = currentDescription(this.model, group);
-    return description && this.hasHappened(description.request.sentAt) ? description : undefined;
+    return description && this.isBeforeWindowEnd(description.request.sentAt) ? description : undefined;
   }
 
   /** Whether a member had left its group, been removed, or let its session expire by the end of the time window. */
   isGone(member: Member): boolean {
-    if (member.end !== null) return this.hasHappened(member.end.request.sentAt);
+    if (member.end !== null) return this.isBeforeWindowEnd(member.end.request.sentAt);
 
     const isGoneByEndOfCapture = isGone(this.model, member);
     const silentMillisAtEndOfWindow = elapsed(member.lastRequest.answeredAt, this.end);
@@ -228,16 +227,18 @@ export class ScopeFacts {
 
   /** The members that a group had during the time window. */
   membersOf(group: Group): Member[] {
-    const members = this.countAsVisited(membersOf(this.model, group));
-    return members.filter(({ firstRequest, end }) => this.scope.overlapsWindow(firstRequest.sentAt, end?.request.answeredAt ?? null));
+    const members = this.countTowardsWorkLimit(membersOf(this.model, group));
+    return members.filter(({ request: firstRequest, end }) =>
+      this.scope.overlapsWindow(firstRequest.sentAt, end?.request.answeredAt ?? null),
+    );
   }
 
   /**
    * A request that shows a member's client and coordinator. Both can change over time, so the member's last request is used only if it was
    * sent by the end of the time window.
    */
-  requestOf({ firstRequest, lastRequest }: Member): RequestInfo {
-    return this.hasHappened(lastRequest.sentAt) ? lastRequest : firstRequest;
+  requestOf({ request: firstRequest, lastRequest }: Member): RequestInfo {
+    return this.isBeforeWindowEnd(lastRequest.sentAt) ? lastRequest : firstRequest;
   }
 
   /** The client that sent the first request on a connection; null if it carried none. */

@@ -10,8 +10,6 @@ import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { allBrokers, allClients, allGroups, allTopics } from './all-subjects.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
-export { unidentifiedBrokers } from './all-subjects.ts';
-
 // A subject is a topic, group, client or broker that `describe` can show a page about. A `SubjectChoice` holds the options by which the
 // user chose subjects, such as `--topic`.
 

@@ -1,8 +1,8 @@
 import { maxOf, type NonEmpty } from '../../../base/collections.ts';
 import type { Section, SectionColumn, SectionRow } from '../../../wording/description.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import { sentence } from '../../findings/render.ts';
 import type { Sentences } from '../../findings/rule.ts';
+import { sentence } from '../../findings/sentences.ts';
 import * as say from '../../wording/say.ts';
 import { type CellValue, cellText } from './cells.ts';
 import { fitColumns } from './column-widths.ts';
@@ -10,9 +10,6 @@ import type { SectionStyle } from './section-style.ts';
 import type { Column } from './table-column.ts';
 import { notesReplacingColumns, unseenNote } from './table-notes.ts';
 import { ABNORMAL_WEIGHT, cellOf, groupIntoRows, mostImportant } from './table-rows.ts';
-
-export { type Column, prefixedWith, topicColumn } from './table-column.ts';
-export { ABNORMAL_WEIGHT } from './table-rows.ts';
 
 const TOP_ROWS = 8;
 /** The widths to which lists are shortened in a report, and in a pipe. */

@@ -8,9 +8,9 @@ import { countResponses, type FailurePart, failurePartsOf } from '../../entities
 import { requestsOverdue } from '../../inference/brokers/waits.ts';
 import { bothWays, type NetworkPath } from '../../inference/network/paths.ts';
 import { pathsWithUnknownTransit } from '../../inference/network/transit.ts';
-import { routineFailures } from '../../inference/requests/triage.ts';
+import { routineFailures } from '../../inference/requests/routine-failures.ts';
 import { THROTTLED } from '../../model/errors.ts';
-import { missingResponses } from '../../model/requests.ts';
+import { missingResponses } from '../../model/request-counts.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { chosenPaths } from '../paths.ts';
 

@@ -1,9 +1,9 @@
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/coverage.ts';
-import { networkCauses } from '../../inference/network/path-faults.ts';
+import { networkFindingCodes } from '../../inference/network/path-faults.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/tcp-coverage.ts';
 import * as say from '../../wording/say.ts';
-import { unansweredWaits } from './shared/wait-finding.ts';
+import { unansweredWaits } from './shared/unanswered-waits.ts';
 
 export const answerOverdue: Rule = {
   code: 'answer-overdue',
@@ -18,7 +18,7 @@ export const answerOverdue: Rule = {
     routineWhen: 'The capture of that connection ended earlier than the rest.',
     action: 'Check whether the server is frozen or overloaded. Capture for longer to see whether the response arrives.',
   },
-  causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses, 'answers-slow'],
+  causedBy: ['broker-stopped', 'broker-unresponsive', ...networkFindingCodes, 'answers-slow'],
   *find(model) {
     for (const { cause, server, words, fields } of unansweredWaits(model, 'overdue')) {
       // The cause is an outage, a server or a network fault. Only a network fault has `paths`.

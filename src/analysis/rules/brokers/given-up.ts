@@ -1,7 +1,7 @@
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { networkCauses } from '../../inference/network/path-faults.ts';
-import { unansweredWaits } from './shared/wait-finding.ts';
+import { networkFindingCodes } from '../../inference/network/path-faults.ts';
+import { unansweredWaits } from './shared/unanswered-waits.ts';
 
 export const givenUp: Rule = {
   code: 'given-up',
@@ -17,7 +17,7 @@ export const givenUp: Rule = {
     action:
       "Check the server's load and its followers. The server may have carried out the request even though the client saw no response.",
   },
-  causedBy: ['broker-stopped', 'broker-unresponsive', ...networkCauses],
+  causedBy: ['broker-stopped', 'broker-unresponsive', ...networkFindingCodes],
   *find(model) {
     for (const { words, fields } of unansweredWaits(model, 'given-up')) {
       yield {

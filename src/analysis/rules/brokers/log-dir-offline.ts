@@ -8,7 +8,7 @@ import { failuresOf } from '../../entities/failures.ts';
 import { partitionHistories } from '../../entities/replicas.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { outOfSyncPeriods } from '../../inference/brokers/isr.ts';
-import { outageBehind } from '../../inference/brokers/outages.ts';
+import { outageAtStateChange } from '../../inference/brokers/outages.ts';
 import type { Model } from '../../model/model.ts';
 import type { OfflineLogDir } from '../../model/servers.ts';
 import * as say from '../../wording/say.ts';
@@ -34,8 +34,8 @@ export const logDirOffline: Rule = {
 
 function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): Finding {
   const [{ request }] = dirs;
-  const isRepaired = dirs.every((dir) => dir.back !== null);
-  const repairedAt = isRepaired ? spanOf(dirs.flatMap((dir) => dir.back ?? [])).last : null;
+  const isRepaired = dirs.every((dir) => dir.recoveredAt !== null);
+  const repairedAt = isRepaired ? spanOf(dirs.flatMap((dir) => dir.recoveredAt ?? [])).last : null;
 
   const states = statesWithOfflineReplica(model, broker).filter(({ state }) => repairedAt === null || isBefore(state.since, repairedAt));
   const partitions = new Set(states.map(({ partition }) => partition));
@@ -70,7 +70,7 @@ function statesWithOfflineReplica(model: Model, { nodeId, clusterId }: Broker) {
   return partitionHistories(model)
     .filter(({ partition }) => partition.topic.clusterId === clusterId)
     .flatMap(({ partition, states }) => states.map((state) => ({ partition, state })))
-    .filter(({ state }) => state.offlineReplicas?.includes(nodeId) && outageBehind(model, nodeId, state) === undefined);
+    .filter(({ state }) => state.offlineReplicas?.includes(nodeId) && outageAtStateChange(model, nodeId, state) === undefined);
 }
 
 function outcomeSentence(dirCount: number, isRepaired: boolean): Message {

@@ -1,8 +1,9 @@
 import { isReload, readBackMessage } from '../../../configs/wording.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { authorMessage, configsInShort, repeatsAction } from '../../findings/wording/config-changes.ts';
-import { valueWithSourceMessage } from '../../findings/wording/config-values.ts';
+import { valueWithSourceMessage } from '../../findings/wording/config-at-incident.ts';
+import { authorMessage, repeatsAction } from '../../findings/wording/config-changes.ts';
+import { configsInShort } from '../../findings/wording/config-names.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
 import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
 import { changeFinding } from './shared/change-finding.ts';

@@ -4,7 +4,8 @@ import { valuesMessage } from '../../../configs/wording.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { authorMessage, changedOrSet, configsInShort, configsMessage, unconfirmedSentence } from '../../findings/wording/config-changes.ts';
+import { authorMessage, changedOrSet, unconfirmedSentence } from '../../findings/wording/config-changes.ts';
+import { configsInShort, configsMessage } from '../../findings/wording/config-names.ts';
 import { finalValueSentences } from '../../findings/wording/config-outcomes.ts';
 import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
 import { conflictingWrites } from '../../inference/configs/conflicting-writes.ts';
@@ -25,7 +26,7 @@ export const changeUndone: Rule = {
     // A conflict is a series of changes in which two clients take turns, so its first two changes identify both clients.
     const byClientPair = groupByFields(conflictingWrites(model), ([first, second]) => [
       senderKeyOf(model, first),
-      second?.by?.client.serial,
+      second?.madeBy?.client.serial,
     ]);
     return byClientPair.map((conflicts) => describe(model, conflicts));
   },
@@ -40,7 +41,7 @@ function describe(model: Model, conflicts: NonEmpty<Changes>): Finding {
   const overwriteCount = maxOf(conflicts, (series) => overwritesIn(series).length);
 
   const lastChanges = conflicts.map((series) => series.at(-1) ?? series[0]);
-  const lastAuthors = unique(lastChanges, ({ by }) => by?.client);
+  const lastAuthors = unique(lastChanges, ({ madeBy }) => madeBy?.client);
   const soleLastAuthor = lastAuthors.length === 1 ? lastAuthors[0] : null;
 
   const values = conflicts.length === 1 ? valuesMessage(original) : '';

@@ -2,7 +2,7 @@ import { groupByFields } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { senderKeyOf } from '../../inference/configs/batches.ts';
-import { isMissing } from '../../inference/configs/outcomes.ts';
+import { isKeyMissing } from '../../inference/configs/missing-keys.ts';
 import type { Model } from '../../model/model.ts';
 import { changeFinding } from './shared/change-finding.ts';
 import { describeContradicted, mayBeUndoneUnseen } from './shared/contradicted-changes.ts';
@@ -55,7 +55,7 @@ function* notAppliedFindings(model: Model, notApplied: readonly ConfigChange[]):
     const [first] = changes;
     const wasOldValueSeenLater = first.contradictedAt !== null;
     // A change without a request is an old entry in the metadata log, and nobody is waiting for it to take effect.
-    const isFailedRequest = first.by !== null && !mayBeUndoneUnseen(model, first);
+    const isFailedRequest = first.madeBy !== null && !mayBeUndoneUnseen(model, first);
     yield {
       ...changeFinding(model, changes),
       ...(wasOldValueSeenLater ? describeContradicted(changes, model) : describeIgnored(changes)),
@@ -68,7 +68,7 @@ function* notAppliedFindings(model: Model, notApplied: readonly ConfigChange[]):
 function missingKeyFindings(model: Model): Finding[] {
   // Redpanda's `replication.factor` shows its effect only as a new replica count in Metadata.
   const isConfirmedByMetadata = (change: ConfigChange) => replicasAfter(change, model) !== null;
-  const missing = model.configs.changes().filter((change) => isMissing(change, model) && !isConfirmedByMetadata(change));
+  const missing = model.configs.changes().filter((change) => isKeyMissing(change, model) && !isConfirmedByMetadata(change));
   const groups = groupByFields(missing, (change) => [senderKeyOf(model, change), change.op === 'CREATE', misplacementOf(change)]);
   return groups.map((changes) => ({ ...changeFinding(model, changes), ...describeMissing(changes) }));
 }

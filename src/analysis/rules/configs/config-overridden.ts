@@ -8,13 +8,8 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
-import {
-  authorMessage,
-  configsMessage,
-  overriddenSentence,
-  resourcesInShort,
-  unconfirmedSentence,
-} from '../../findings/wording/config-changes.ts';
+import { authorMessage, overriddenSentence, unconfirmedSentence } from '../../findings/wording/config-changes.ts';
+import { configsMessage, resourcesInShort } from '../../findings/wording/config-names.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
 import { type Override, overridesOf } from '../../inference/configs/overrides.ts';
@@ -45,7 +40,7 @@ export const configOverridden: Rule = {
 
     for (const [first, ...others] of changesPerDefault) {
       // A client may set the same value on one broker after the other.
-      const repeats = others.filter(({ to, by }) => to.value === first.to.value && by?.client === first.by?.client);
+      const repeats = others.filter(({ to, madeBy }) => to.value === first.to.value && madeBy?.client === first.madeBy?.client);
       for (const overrides of overridesOf(first, model)) yield describe(model, [first, ...repeats], overrides);
     }
   },

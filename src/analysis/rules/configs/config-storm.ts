@@ -3,8 +3,8 @@ import { elapsed } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { hasSeveralClusters } from '../../entities/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
+import type { ConfigClient } from '../../model/config-client.ts';
 import type { Model } from '../../model/model.ts';
-import type { ConfigClient } from '../../model/requests.ts';
 import * as say from '../../wording/say.ts';
 
 /** Hosts that share a client id and ask about once each are starting up, as in a deployment. They are not polling. */

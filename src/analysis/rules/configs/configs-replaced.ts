@@ -5,7 +5,8 @@ import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { evidenceOfRequests } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { replacementAction, resourcesInShort } from '../../findings/wording/config-changes.ts';
+import { replacementAction } from '../../findings/wording/config-changes.ts';
+import { resourcesInShort } from '../../findings/wording/config-names.ts';
 import { senderKeyOf } from '../../inference/configs/batches.ts';
 import { hasKnownOverrides } from '../../inference/configs/redundant-writes.ts';
 import type { Model } from '../../model/model.ts';
@@ -22,7 +23,7 @@ export const configsReplaced: Rule = {
   },
   *find(model) {
     const bySenderAndKeys = groupByFields(replacementsOfUnknownOverrides(model), (write) => [
-      senderKeyOf(model, { server: write.server, resource: write.resource, by: write }),
+      senderKeyOf(model, { server: write.server, resource: write.resource, madeBy: write }),
       write.principal,
       keysOf(write),
     ]);
@@ -46,7 +47,7 @@ export const configsReplaced: Rule = {
 function replacementsOfUnknownOverrides(model: Model): ConfigWrite[] {
   // The writes that are known to have removed an override belong to configs-reset.
   const resets = model.configs.changes().filter(({ op }) => op === 'RESET');
-  const resettingWrites = new Set(resets.map(({ by }) => by));
+  const resettingWrites = new Set(resets.map(({ madeBy }) => madeBy));
 
   const replacements = model.configs.writes().filter((write) => write.apiKey === ALTER_CONFIGS && isAccepted(write));
   return replacements.filter((write) => !resettingWrites.has(write) && !hasKnownOverrides(write, model));

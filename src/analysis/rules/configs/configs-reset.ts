@@ -4,17 +4,13 @@ import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { mayDeleteRecords, undoMessage } from '../../findings/wording/config-advice.ts';
-import {
-  authorMessage,
-  configsInShort,
-  keysMessage,
-  replacementAction,
-  unconfirmedSentence,
-} from '../../findings/wording/config-changes.ts';
+import { authorMessage, replacementAction, unconfirmedSentence } from '../../findings/wording/config-changes.ts';
+import { configsInShort, keysMessage } from '../../findings/wording/config-names.ts';
 import { joinSentences } from '../../findings/wording/sentences.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
-import { cutsRetention, riskOf } from '../../inference/configs/config-harm.ts';
+import { riskOf } from '../../inference/configs/config-harm.ts';
+import { cutsRetention } from '../../inference/configs/retention-cuts.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { findingWithOutcome } from './shared/outcome-finding.ts';
@@ -67,7 +63,7 @@ function describe(model: Model, { changes, changesOfOneRequest }: Batch): Findin
 function requestedEdits(changes: Changes): ConfigWrite['edits'] {
   // All requests of a batch reset the same keys.
   const oneChangePerRequest = changes.filter(({ key }) => key === changes[0].key);
-  return oneChangePerRequest.flatMap(({ by }) => by?.edits ?? []);
+  return oneChangePerRequest.flatMap(({ madeBy }) => madeBy?.edits ?? []);
 }
 
 function undoAdvice(changes: Changes, reset: { readonly endangersRecords: boolean }): Message {
@@ -78,8 +74,8 @@ function undoAdvice(changes: Changes, reset: { readonly endangersRecords: boolea
 }
 
 /** With AlterConfigs, leaving a key out is the only way to remove an override, so a reset may be intended. */
-function isDeliberateUndo({ isUndo, by, previous }: ConfigChange, edits: ConfigWrite['edits']): boolean {
-  const wasSetBySameClientAndApi = by?.apiKey === previous?.by?.apiKey && by?.client === previous?.by?.client;
+function isDeliberateUndo({ isUndo, madeBy, previous }: ConfigChange, edits: ConfigWrite['edits']): boolean {
+  const wasSetBySameClientAndApi = madeBy?.apiKey === previous?.madeBy?.apiKey && madeBy?.client === previous?.madeBy?.client;
   const onlyRemovesOverrides = edits.length === 0;
   return isUndo && (wasSetBySameClientAndApi || onlyRemovesOverrides);
 }

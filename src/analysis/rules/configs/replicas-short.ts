@@ -10,8 +10,9 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { logsOf, type Topic } from '../../entities/topics.ts';
 import { type Finding, type Rule, resourceFields } from '../../findings/rule.ts';
-import { configsMessage, conflictSentence, resourcesInShort } from '../../findings/wording/config-changes.ts';
-import { valueWithSourceMessage } from '../../findings/wording/config-values.ts';
+import { valueWithSourceMessage } from '../../findings/wording/config-at-incident.ts';
+import { conflictSentence } from '../../findings/wording/config-changes.ts';
+import { configsMessage, resourcesInShort } from '../../findings/wording/config-names.ts';
 import type { Model } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic.ts';
 import * as say from '../../wording/say.ts';
@@ -91,7 +92,7 @@ function disputedChangeOf({ configs }: Model, shortfalls: readonly Shortfall[]):
 
 /** Whether the latest write that partition 0 accepted had acks=all, and came after `since`. */
 function acceptedAcksAll(model: Model, topic: Topic, since: PacketPosition): boolean {
-  const write = logsOf(model).get(topic.partition(0))?.producer;
+  const write = logsOf(model).get(topic.partition(0))?.lastProduce;
   if (!write || !isAfter(write.sentAt, since)) return false;
   // The request doesn't record its acks. They are taken from the flow, which sums up that client's writes to the topic.
   return topic.flows.some(({ request, acks }) => request.client === write.client && acks === ACKS_ALL);

@@ -4,13 +4,15 @@ import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { mayDeleteRecords, undoMessage } from '../../findings/wording/config-advice.ts';
-import { batchSentences, resourcesInShort } from '../../findings/wording/config-changes.ts';
+import { batchSentences } from '../../findings/wording/config-batches.ts';
+import { resourcesInShort } from '../../findings/wording/config-names.ts';
 import { joinSentences } from '../../findings/wording/sentences.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { riskOf } from '../../inference/configs/config-harm.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
-import { blamedChanges, remedies } from '../../inference/requests/blame.ts';
+import { blamedChanges } from '../../inference/requests/blame.ts';
+import { fixesOfUnblamedFailures } from '../../inference/requests/fixes.ts';
 import type { Model } from '../../model/model.ts';
 import { findingWithOutcome } from './shared/outcome-finding.ts';
 import { staticUndoMessage, stopDeletionAdvice } from './shared/static-advice.ts';
@@ -39,7 +41,7 @@ export const safetyLowered: Rule = {
 
 function* dynamicFindings(model: Model): Generator<Finding> {
   // A change that made requests fail, or ended such failures, is shown under the finding about those failures.
-  const changesLinkedToFailures = new Set([...blamedChanges(model), ...remedies(model).values()]);
+  const changesLinkedToFailures = new Set([...blamedChanges(model), ...fixesOfUnblamedFailures(model).values()]);
   // A key that AlterConfigs resets by leaving it out belongs to configs-reset.
   const explicitChanges = alterations(model).filter(({ op }) => op !== 'RESET');
 

@@ -9,7 +9,7 @@ import { clusterIdOf } from '../../entities/brokers.ts';
 import { evidenceOfRequests } from '../../findings/evidence.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
-import { resourcesInShort, resourcesMessage } from '../../findings/wording/config-changes.ts';
+import { resourcesInShort, resourcesMessage } from '../../findings/wording/config-names.ts';
 import { joinSentences } from '../../findings/wording/sentences.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';

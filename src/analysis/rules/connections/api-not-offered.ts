@@ -15,7 +15,7 @@ import { literal, message } from '../../../wording/message.ts';
 import { aboutServers, type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
 import type { Model } from '../../model/model.ts';
-import type { Profile } from '../../model/profiles.ts';
+import type { Profile } from '../../model/profile.ts';
 import type { ServerState } from '../../model/servers.ts';
 import * as say from '../../wording/say.ts';
 

@@ -64,7 +64,7 @@ function closedBySilentServer(model: Model): Finding[] {
 
 function closedAfterIdling(model: Model): Finding[] {
   return closedFor(model, 'idle', (group, clients) => {
-    const idleMillis = group.map(({ answeredAt, request }) => elapsed(answeredAt, request.sentAt));
+    const idleMillis = group.map(({ lastResponseAt, request }) => elapsed(lastResponseAt, request.sentAt));
     const idleTime = say.atLeast(idleMillis, say.duration);
     return {
       occasion: message`that had been idle for ${idleTime}`,

@@ -50,9 +50,9 @@ function skipsRecords(model: Model, start: GroupStart): boolean {
   return beganAtLogEnd && !laterPositions.some((position) => hasReadBelow(position, logEnd));
 }
 
-function hasReadBelow({ firstOffset, offset, furthestOffset, reread, longestReread }: FetchPosition, logEnd: number): boolean {
+function hasReadBelow({ firstOffset, offset, furthestOffset, latestReread, mostRepeatedReread }: FetchPosition, logEnd: number): boolean {
   const lastDeliveredOffset = furthestOffset - 1;
-  const readOffsets = [firstOffset, offset, lastDeliveredOffset, reread?.offset, longestReread?.offset];
+  const readOffsets = [firstOffset, offset, lastDeliveredOffset, latestReread?.offset, mostRepeatedReread?.offset];
   // Offsets that the capture doesn't show are negative.
   return readOffsets.some((each) => each !== undefined && each >= 0 && each < logEnd);
 }

@@ -107,7 +107,7 @@ function endsOneShort(groupOffset: CommittedOffset): boolean {
 function hasFetchedLastRecord(model: Model, groupOffset: CommittedOffset): boolean {
   const nextOffset = (groupOffset.committed.value ?? 0) + 1;
   const positions = positionsOfGroup(model, groupOffset);
-  return positions.some(({ deliveredTo }) => deliveredTo >= nextOffset) && positions.every(({ reread }) => reread === null);
+  return positions.some(({ deliveredTo }) => deliveredTo >= nextOffset) && positions.every(({ latestReread }) => latestReread === null);
 }
 
 function wouldShowAllCommits(model: Model, { committed, lastCommit }: CommittedOffset): boolean {

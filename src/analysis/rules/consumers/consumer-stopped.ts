@@ -1,7 +1,8 @@
 import { groupByFields } from '../../../base/collections.ts';
 import type { Rule } from '../../findings/rule.ts';
+import type { CommitStall } from '../../inference/consumers/combined-stalls.ts';
 import { lengthOf } from '../../inference/consumers/commit-rhythm.ts';
-import { type CommitStall, stallsOf } from '../../inference/consumers/commit-stalls.ts';
+import { stallsOf } from '../../inference/consumers/commit-stalls.ts';
 import { fetchObstacles } from './shared/causes.ts';
 import { doubtOf, isCommitIntervalKnown } from './shared/stall-doubts.ts';
 import { describeStalls } from './shared/stall-finding.ts';

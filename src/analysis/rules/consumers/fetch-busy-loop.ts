@@ -6,7 +6,7 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
-import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound } from '../../model/fetchers.ts';
+import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound } from '../../model/fetcher.ts';
 import type { Model } from '../../model/model.ts';
 import type { OccurrenceCount } from '../../model/occurrences.ts';
 import * as say from '../../wording/say.ts';
@@ -38,11 +38,11 @@ export const fetchBusyLoop: Rule = {
   },
 };
 
-function loopOf({ busyLoopResponses, rounds: fetchCount, latest, isLibrdkafka }: Fetcher): Loop | null {
+function loopOf({ busyLoopResponses, rounds: fetchCount, latestRound, isLibrdkafka }: Fetcher): Loop | null {
   if (!busyLoopResponses || busyLoopResponses.mostInWindow < MIN_EMPTY_RESPONSES) return null;
 
   const isMostlyEmpty = busyLoopResponses.count >= fetchCount / 2;
-  return isMostlyEmpty ? { ...busyLoopResponses, ...latest, isLibrdkafka } : null;
+  return isMostlyEmpty ? { ...busyLoopResponses, ...latestRound, isLibrdkafka } : null;
 }
 
 /** The setting that keeps the broker from waiting for records, if there is one. */

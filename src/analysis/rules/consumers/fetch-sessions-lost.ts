@@ -8,7 +8,7 @@ import type { Broker } from '../../entities/brokers.ts';
 import { fetchersByBroker } from '../../entities/positions.ts';
 import { type Finding, findingFromRequests, type PartialFinding, type Rule } from '../../findings/rule.ts';
 import { ROLLING_RESTART } from '../../findings/wording/connection-advice.ts';
-import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH } from '../../model/fetchers.ts';
+import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH } from '../../model/fetcher.ts';
 import type { Model } from '../../model/model.ts';
 import type { OccurrenceCount } from '../../model/occurrences.ts';
 import * as say from '../../wording/say.ts';
@@ -50,7 +50,7 @@ function frequentLosses(fetchers: readonly Fetcher[], lossesOf: (fetcher: Fetche
   return fetchers.flatMap((fetcher) => {
     const losses = lossesOf(fetcher);
     if (losses === null || losses.mostInWindow < MIN_LOSSES) return [];
-    return [{ ...losses, request: fetcher.latest.request }];
+    return [{ ...losses, request: fetcher.latestRound.request }];
   });
 }
 
@@ -92,7 +92,7 @@ function commonFields(model: Model, broker: Broker, losses: NonEmpty<SessionLoss
 }
 
 const requestsOf = (losses: readonly SessionLosses[]) => losses.map(({ request }) => request);
-const clientOf = ({ latest }: Fetcher) => latest.request.client;
+const clientOf = ({ latestRound }: Fetcher) => latestRound.request.client;
 const countOpened = (fetchers: readonly Fetcher[]) => sumOf(fetchers, ({ sessionsAdded }) => sessionsAdded);
 
 /** The connections of clients that leak sessions. Only the creation of a session evicts another (`FetchSessionCacheShard.tryEvict`). */

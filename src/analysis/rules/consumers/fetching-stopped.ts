@@ -3,8 +3,8 @@ import { message } from '../../../wording/message.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import { flowsByClient } from '../../entities/topics.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { MIN_RECORDS } from '../../inference/consumers/commit-stalls.ts';
-import { networkCauses } from '../../inference/network/path-faults.ts';
+import { MIN_RECORDS } from '../../inference/consumers/combined-stalls.ts';
+import { networkFindingCodes } from '../../inference/network/path-faults.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
@@ -26,7 +26,7 @@ export const fetchingStopped: Rule = {
       'The consumer paused the partition on purpose, has read all that it wanted, or lost the partition to a consumer outside the capture.',
     action: 'Take a thread dump of the application. If the consumer still fetches other partitions, look for a pause() without a resume().',
   },
-  causedBy: ['change-broke-requests', 'throttled', 'right-missing', 'broker-unresponsive', ...networkCauses],
+  causedBy: ['change-broke-requests', 'throttled', 'right-missing', 'broker-unresponsive', ...networkFindingCodes],
   *find(model) {
     const stops = positionsOf(model).flatMap((position) => fetchStopOf(model, position) ?? []);
     for (const topicStops of groupByFields(stops, ({ position }) => [position.request.client.serial, position.topic])) {

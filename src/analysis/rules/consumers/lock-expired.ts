@@ -6,7 +6,8 @@ import type { Group } from '../../entities/groups.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
-import { type ExpiredLocks, INVALID_RECORD_STATE } from '../../model/share-partitions.ts';
+import type { ExpiredLocks } from '../../model/share-locks.ts';
+import { INVALID_RECORD_STATE } from '../../model/share-partitions.ts';
 import * as say from '../../wording/say.ts';
 import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
 

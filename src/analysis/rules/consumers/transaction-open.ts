@@ -1,6 +1,6 @@
 import { groupByFields } from '../../../base/collections.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { waitMillis } from '../../model/fetch-position.ts';
+import { waitMillis } from '../../model/stable-offset-waits.ts';
 import { type BlockedConsumer, blockedConsumers } from './shared/blocked-consumers.ts';
 import { describeOpenTransaction } from './shared/open-transaction-finding.ts';
 

@@ -53,7 +53,7 @@ function idleMembersFinding(model: Model, membership: Membership): Finding | nul
     count: members.length,
     first: member.assignment?.since ?? null,
     last: member.lastRequest.answeredAt,
-    ...senderFields(member.firstRequest),
+    ...senderFields(member.request),
     ...groupFields(membership),
     // The JoinGroup has the subscription that led to the assignment.
     evidence: { view: 'trace', resource: group, since: model.groups.participants.of(member)?.join?.sentAt, page: group },

@@ -38,7 +38,7 @@ export const groupStartedOver: Rule = {
 
 function describe(model: Model, membership: Membership, rebalances: CountedSpan): Finding {
   const { group, members } = membership;
-  const clients = members.map(({ firstRequest }) => firstRequest.client);
+  const clients = members.map(({ request: firstRequest }) => firstRequest.client);
   const changes = changesDuring(model, members, rebalances);
   const { events, ...diagnosis } = isRollingDeployment(changes, rebalances) ? deploymentWording(group, changes) : otherWording(changes);
   const title = rebalanced(group, rebalances);

@@ -31,7 +31,7 @@ export const clockOffset: Rule = {
     // There is no evidence to suggest, because no command prints both copies of a packet.
     const commonFields = { about: {}, count: 1, first: capture.start, last: capture.end, evidence: null };
 
-    for (const change of capture.offsetChanges) yield { ...commonFields, ...describeChange(change) };
+    for (const change of capture.clockOffsetChanges) yield { ...commonFields, ...describeChange(change) };
 
     const offsets = connections.watched.clockOffsets();
     for (const offset of offsets) {
@@ -47,22 +47,23 @@ export const clockOffset: Rule = {
 };
 
 /** Whether the offset between the same two clocks changed, which has a finding of its own. */
-function isReportedAsChanging({ capture }: Model, { ahead, behind }: ClockOffset): boolean {
-  const isOneOfTheseClocks = (captureIndexes: readonly number[]) => captureIndexes.includes(ahead) || captureIndexes.includes(behind);
-  return capture.offsetChanges.some(({ captures }) => captures.every(isOneOfTheseClocks));
+function isReportedAsChanging({ capture }: Model, { aheadCapture, behindCapture }: ClockOffset): boolean {
+  const isOneOfTheseClocks = (captureIndexes: readonly number[]) =>
+    captureIndexes.includes(aheadCapture) || captureIndexes.includes(behindCapture);
+  return capture.clockOffsetChanges.some(({ capturesByClock }) => capturesByClock.every(isOneOfTheseClocks));
 }
 
-function describeOffset({ capture }: Model, { ahead, behind, millis, errorMillis }: ClockOffset): PartialFinding {
+function describeOffset({ capture }: Model, { aheadCapture, behindCapture, millis, errorMillis }: ClockOffset): PartialFinding {
   // A shift is subtracted from the times of its capture, so a correction gives the larger shift to the clock that is ahead.
-  const isCorrected = (capture.shiftsNanos[ahead] ?? 0) > (capture.shiftsNanos[behind] ?? 0);
+  const isCorrected = (capture.shiftsNanos[aheadCapture] ?? 0) > (capture.shiftsNanos[behindCapture] ?? 0);
   const consequence = isCorrected ? CORRECTED : NOT_CORRECTED;
   const offset = say.duration(millis);
   const offsetWithError = errorMillis >= 1 ? message`${offset} (± ${say.duration(errorMillis)})` : offset;
 
   // The files of an archive count as one capture, so two different clocks can have the same index.
-  if (ahead === behind) {
+  if (aheadCapture === behindCapture) {
     return {
-      title: message`the clocks of two capture points in capture ${ahead + 1} are ${offset} apart`,
+      title: message`the clocks of two capture points in capture ${aheadCapture + 1} are ${offset} apart`,
       text: [
         message`one clock is ${offsetWithError} ahead of the other`,
         message`packets that both points recorded show this`,
@@ -71,19 +72,19 @@ function describeOffset({ capture }: Model, { ahead, behind, millis, errorMillis
     };
   }
   return {
-    title: message`the clocks of captures ${Math.min(ahead, behind) + 1} and ${Math.max(ahead, behind) + 1} are ${offset} apart`,
+    title: message`the clocks of captures ${Math.min(aheadCapture, behindCapture) + 1} and ${Math.max(aheadCapture, behindCapture) + 1} are ${offset} apart`,
     text: [
-      message`the clock of capture ${ahead + 1} is ${offsetWithError} ahead of the clock of capture ${behind + 1}`,
+      message`the clock of capture ${aheadCapture + 1} is ${offsetWithError} ahead of the clock of capture ${behindCapture + 1}`,
       message`packets that are in both captures show this`,
       consequence,
     ],
   };
 }
 
-function describeChange({ captures, lowMillis, highMillis }: OffsetChange): PartialFinding {
+function describeChange({ capturesByClock, lowMillis, highMillis }: OffsetChange): PartialFinding {
   // Several captures may share a clock. The text names the first.
-  const referenceIndex = captures[0][0] ?? 0;
-  const otherIndex = captures[1][0] ?? 0;
+  const referenceIndex = capturesByClock[0][0] ?? 0;
+  const otherIndex = capturesByClock[1][0] ?? 0;
   const change = say.duration(highMillis - lowMillis);
 
   return {

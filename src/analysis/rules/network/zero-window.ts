@@ -59,7 +59,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
   const seemsIntended = pauseCount >= MIN_INTENDED_PAUSES;
   // Intended pauses may last up to the default request timeout. Others are harmful from the shortest timeout in common use on.
   const harmfulMillis = seemsIntended ? REQUEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
-  const isHarmful = longestStall.presumedMillis >= harmfulMillis;
+  const isHarmful = longestStall.maxPossibleMillis >= harmfulMillis;
 
   const [writer, reader] = fromAndTo(parties, longestStall.sender);
   const howLong = durationPhrase(longestStall, pauseCount);

@@ -4,10 +4,10 @@ import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Finding, findingFromRequests, type PartialFinding, type Rule } from '../../findings/rule.ts';
-import { networkCauses } from '../../inference/network/path-faults.ts';
+import { networkFindingCodes } from '../../inference/network/path-faults.ts';
+import type { Point } from '../../model/gauge-intervals.ts';
 import type { Model } from '../../model/model.ts';
 import { instantAt } from '../../model/series.ts';
-import type { Point } from '../../model/thinning.ts';
 import * as say from '../../wording/say.ts';
 import { byService } from '../../wording/services.ts';
 import { type Backlog, backlogOf, hasCleared } from './shared/backlogs.ts';
@@ -30,10 +30,10 @@ export const producerBacklog: Rule = {
       "delivery.timeout.ms. Keep batch.size below the topic's max.message.bytes. The Java producer will not start if its " +
       'delivery.timeout.ms is set lower than linger.ms plus request.timeout.ms.',
   },
-  causedBy: ['change-broke-requests', 'throttled', 'broker-unresponsive', 'broker-stopped', ...networkCauses, 'answers-slow'],
+  causedBy: ['change-broke-requests', 'throttled', 'broker-unresponsive', 'broker-stopped', ...networkFindingCodes, 'answers-slow'],
   isUnspecific: true,
   *find(model) {
-    const backlogs = [...model.producers.senders.values()]
+    const backlogs = [...model.producers.connections.values()]
       .flatMap((connection) => backlogOf(connection) ?? [])
       .sort((one, other) => other.growthMillis - one.growthMillis);
     for (const backlogsOfClientId of groupByFields(backlogs, ({ request }) => [clusterIdOf(model, request.server), request.client.id]))

@@ -2,10 +2,10 @@ import { groupByFields, type NonEmpty, sumOf, unique } from '../../../base/colle
 import { elapsed } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import { duplicatesOf } from '../../entities/producers.ts';
+import { duplicatesOf } from '../../entities/duplicates.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { clientSetting, lacksSetting } from '../../findings/wording/client-settings.ts';
-import { networkCauses } from '../../inference/network/path-faults.ts';
+import { networkFindingCodes } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 
@@ -20,7 +20,7 @@ export const recordsDuplicated: Rule = {
       'enable.idempotence=true in the producer. The producer will not start with retries=0, or with ' +
       'max.in.flight.requests.per.connection above 5. With acks=all, writes fail while the ISR is smaller than min.insync.replicas.',
   },
-  causedBy: ['broker-unresponsive', 'broker-stopped', ...networkCauses],
+  causedBy: ['broker-unresponsive', 'broker-stopped', ...networkFindingCodes],
   find(model) {
     const identityOf = ({ retry, isProven }: Duplicate) => [retry.topic.clusterId, retry.request.client.id, isProven];
     return groupByFields(duplicatesOf(model), identityOf).map((duplicates) => describe(model, duplicates));
@@ -39,7 +39,7 @@ function describe(model: Model, duplicates: NonEmpty<Duplicate>): Finding {
   const topics = unique(duplicates, (duplicate) => duplicate.retry.topic);
   const requests = duplicates.flatMap((duplicate) => [duplicate.original.request, duplicate.lastRequest]);
   const clients = requests.map(({ client }) => client);
-  const extraCopies = sumOf(duplicates, (duplicate) => duplicate.records);
+  const extraCopies = sumOf(duplicates, (duplicate) => duplicate.extraCopies);
   const distinctRecords = sumOf(duplicates, (duplicate) => duplicate.distinctRecords);
   const batchCount = sumOf(duplicates, ({ batches }) => batches);
 

@@ -36,7 +36,7 @@ function describe(model: Model, timeouts: Timeouts): Finding {
   const example = transactions.find(({ refusals }) => refusals !== null) ?? transactions[0];
   const { request, refusals } = example;
   // Without an abort marker, a producer outside the capture may have taken over the transactional id first.
-  const isAbortSeen = transactions.every(({ hasMarker }) => hasMarker);
+  const isAbortSeen = transactions.every(({ isEndFirstSeenInMarker }) => isEndFirstSeenInMarker);
 
   const subject = count === 1 ? 'a transaction' : say.pluralize(count, 'transaction');
   const abort = abortSentence(count, records, topics);

@@ -7,7 +7,9 @@ import { explainThrottle, namesInQuotas } from '../../findings/wording/quota-sen
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { type ErrorSummary, effectSentence, errorFinding, summarize } from './shared/error-findings.ts';
+import { errorFinding } from './shared/error-findings.ts';
+import { effectSentence } from './shared/error-impact.ts';
+import { type ErrorSummary, summarize } from './shared/error-summary.ts';
 
 /** All hosts with the same client id and principal share a quota (`ClientQuotaManager`). */
 const senderOf = ({ request }: Failure) => [request.client.id, request.principal];

@@ -10,7 +10,7 @@ import { connectionOf } from '../../entities/connections.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { millisCapturedBefore } from '../../inference/coverage.ts';
+import { millisCapturedBefore } from '../../inference/captured-spans.ts';
 import { creations } from '../../inference/requests/operations.ts';
 import { type Replacement, replacementAt } from '../../inference/requests/replacements.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -70,13 +70,13 @@ function appearedTopics(model: Model): AppearedTopic[] {
 }
 
 function appearanceAfter(model: Model, failure: Failure): AppearedTopic | null {
-  const { request, code, details, first, recovered, topic } = failure;
+  const { request, code, details, first, recoveredAt, topic } = failure;
   if (code !== UNKNOWN_TOPIC || !details.mayCreate || topic === null) return null;
   // A captured request created the topic explicitly.
   if (creations(model).has(topic)) return null;
 
   // The topic existed once the failed request succeeded, or else once the capture showed partition 0, which every topic has.
-  const existedAt = recovered ?? topic.stateOf(0)?.since ?? null;
+  const existedAt = recoveredAt ?? topic.stateOf(0)?.since ?? null;
   const delayMillis = elapsed(first, existedAt);
   const appearedSoon = delayMillis >= 0 && delayMillis < CREATION_MILLIS;
   if (!appearedSoon) return null;

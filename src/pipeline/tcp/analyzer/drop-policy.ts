@@ -27,7 +27,7 @@ const Rank = { repeated: 0, showsRate: 1, uncounted: 2, showsStart: 5 } as const
 class Series implements ConnectionSeries {
   kept = 0;
   dropped = 0;
-  droppedAttempts = 0;
+  droppedSyns = 0;
   longestMillis = 0;
   readonly key: string;
   readonly #first: PacketPosition;
@@ -107,7 +107,7 @@ export class DropPolicy {
     if (series === undefined) return;
     this.#series.delete(analysis);
     series.dropped++;
-    series.droppedAttempts += facts.synCount;
+    series.droppedSyns += facts.synCount;
     series.longestMillis = Math.max(series.longestMillis, nanosBetween(facts.first, facts.ended ?? facts.last) / 1e6);
     if (--series.kept === 0 && this.#current.get(series.key) === series) this.#current.delete(series.key);
   }

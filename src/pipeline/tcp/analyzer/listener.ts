@@ -1,4 +1,4 @@
-import { SHORTEST_SILENCE_MILLIS, type Silence } from '../connection-facts.ts';
+import { SHORTEST_SILENCE_MILLIS, type WaitInSilence } from '../connection-facts.ts';
 
 /** A wait rarely spans more than one silence. */
 const RECENT_SILENCES = 4;
@@ -22,7 +22,7 @@ export class Listener {
   }
 
   /** The longest part of a wait in which the server sent no data to any client. */
-  longestSilence(since: number, now: number): Pick<Silence, 'id' | 'millis'> {
+  longestSilence(since: number, now: number): Pick<WaitInSilence, 'id' | 'millis'> {
     let longest = { id: this.#lastSent, millis: now - Math.max(this.#lastSent, since) };
     for (const [from, until] of this.#silences) {
       const millis = until - Math.max(from, since);

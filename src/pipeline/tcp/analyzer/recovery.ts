@@ -148,7 +148,7 @@ export class Recovery implements Watcher {
       first,
       last: copyPosition(reachesEnd ? end : this.#last),
       millis: reachesEnd ? millisUntilEnd : provenMillis,
-      presumedMillis,
+      maxPossibleMillis: presumedMillis,
       outcome,
       retransmissions,
       // If later bytes arrived, no firewall had dropped the connection for being idle, so the idle time is irrelevant.
@@ -174,9 +174,9 @@ export class Recovery implements Watcher {
     const hasIcmpDuringWait = icmpReport !== null && nanosBetween(this.first, icmpReport.last) >= 0;
     const isLostBeforeCapturePoint = failures === 0 && this.#start.segmentBytes === 0;
     return {
-      lostBytes,
-      sackedBytes: this.#sackedBytes,
-      recoveryBytes: isRecovered ? this.#latest.bytes : 0,
+      lostSegmentBytes: lostBytes,
+      largestSackedSegmentBytes: this.#sackedBytes,
+      arrivedRetransmissionBytes: isRecovered ? this.#latest.bytes : 0,
       failedRetransmissions: isLostBeforeCapturePoint ? null : failures,
       delivered: this.#deliveredDuringFault(faultUntil, lostBytes),
       isReceiverHeard: this.#receiverHeardAt <= faultUntil,

@@ -1,4 +1,4 @@
-import { type Replies, SHORTEST_SILENCE_MILLIS, type Silence } from '../connection-facts.ts';
+import { type Replies, SHORTEST_SILENCE_MILLIS, type WaitInSilence } from '../connection-facts.ts';
 
 const SAMPLE_SIZE = 32;
 /** Beyond this, a connection keeps its longest silences. */
@@ -15,7 +15,7 @@ export class ReplyTimes {
   #count = 0;
   #backToBack = 0;
   readonly #sample: number[] = [];
-  #silences: readonly Silence[] = NONE;
+  #silences: readonly WaitInSilence[] = NONE;
   /** The previous wait if it was long, and otherwise 0. */
   #previous = 0;
   #longPoll = 0;
@@ -33,13 +33,13 @@ export class ReplyTimes {
     }
   }
 
-  addSilence(silence: Silence): void {
+  addSilence(silence: WaitInSilence): void {
     const others = this.#silences.filter(({ id }) => id !== silence.id);
     this.#silences = [...others, silence].sort((one, other) => other.millis - one.millis).slice(0, KEPT_SILENCES);
   }
 
   /** `current` is a silence that has not ended. */
-  facts(current: Silence | null): Replies {
+  facts(current: WaitInSilence | null): Replies {
     const silences = this.#silences.concat(current ?? NONE).filter(({ millis }) => millis >= 1.1 * this.#longPoll);
     return { count: this.#count, isBackToBack: this.#backToBack > this.#count / 2, sampleMillis: this.#sample, silences };
   }

@@ -136,7 +136,7 @@ export class Sender {
     if (!(presumedMillis >= STALL_MILLIS)) return null;
     const reachesEnd = end !== null && presumedMillis === untilEnd;
     const millis = reachesEnd ? untilEnd : lastAt - since;
-    return { kind: 'zero-window', first, last: copyPosition(reachesEnd ? end : last), millis, presumedMillis, outcome };
+    return { kind: 'zero-window', first, last: copyPosition(reachesEnd ? end : last), millis, maxPossibleMillis: presumedMillis, outcome };
   }
 
   #silentMillis(): number {

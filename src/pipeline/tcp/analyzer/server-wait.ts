@@ -1,5 +1,12 @@
 import { assignPosition, copyPosition, noPosition, type PacketPosition } from '../../capture/packet.ts';
-import { type Replies, SHORTEST_SILENCE_MILLIS, type Silence, STALL_MILLIS, type Stall, type StallCore } from '../connection-facts.ts';
+import {
+  type Replies,
+  SHORTEST_SILENCE_MILLIS,
+  STALL_MILLIS,
+  type Stall,
+  type StallCore,
+  type WaitInSilence,
+} from '../connection-facts.ts';
 import { seqLt } from '../seq.ts';
 import type { Listener } from './listener.ts';
 import { isSameWait, ReplyTimes } from './reply-times.ts';
@@ -107,13 +114,13 @@ export class ServerWait {
     return this.#prompt >= Math.max(MIN_PROMPT, MIN_PROMPT_SHARE * this.responses) || this.#held >= MIN_HELD;
   }
 
-  #silence(listener: Listener, now: number): Silence | null {
+  #silence(listener: Listener, now: number): WaitInSilence | null {
     if (this.#state !== 'received' || this.#first === null || !(now - this.#since >= SHORTEST_SILENCE_MILLIS)) return null;
     const silence = listener.longestSilence(this.#since, now);
     return silence.millis >= SHORTEST_SILENCE_MILLIS ? { ...silence, first: copyPosition(this.#first) } : null;
   }
 
-  #unendedSilence(listener: Listener, now: number): Silence | null {
+  #unendedSilence(listener: Listener, now: number): WaitInSilence | null {
     return this.#expectsResponse(now, false) ? this.#silence(listener, now) : null;
   }
 

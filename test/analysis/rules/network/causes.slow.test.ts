@@ -1,6 +1,7 @@
 import test from 'ava';
-import { CAUSES, SIGNS, type SignName } from '../../../../src/analysis/inference/network/causes.ts';
+import { SIGNS, type SignName } from '../../../../src/analysis/inference/network/causes.ts';
 import { pathFaults } from '../../../../src/analysis/inference/network/path-faults.ts';
+import { CAUSES } from '../../../../src/analysis/inference/network/sign.ts';
 import { type FindingRow, summary, trace } from '../../../../src/index.ts';
 import { repeated, type ScriptOptions, scripted } from '../../../helpers/tcp-script.ts';
 import { exchange, exchanges, handshake, lostSegment, on, spuriousProbe, timeouts } from '../../../helpers/tcp-situations.ts';

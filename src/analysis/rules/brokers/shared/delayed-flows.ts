@@ -2,12 +2,12 @@
 
 import { groupBy, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { type Flow, flowsOf } from '../../../entities/topics.ts';
-import { isLeader, type SlowFollower } from '../../../inference/brokers/slow-followers.ts';
+import { isLeader, type SlowFollowerPeriod } from '../../../inference/brokers/slow-followers.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { ACKS_ALL } from '../../../model/traffic.ts';
 
 /** The producers' flows that one follower may have delayed in its slow periods, the busiest first. */
-export function delayedFlows(model: Model, periods: NonEmpty<SlowFollower>): Flow[] {
+export function delayedFlows(model: Model, periods: NonEmpty<SlowFollowerPeriod>): Flow[] {
   const followerFlows = followerFlowsByNodeId(model).get(periods[0].link.nodeId) ?? [];
   const followedTopics = unique(followerFlows, ({ topic }) => topic);
 

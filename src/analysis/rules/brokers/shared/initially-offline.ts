@@ -4,7 +4,7 @@ import { type Message, message } from '../../../../wording/message.ts';
 import { type Broker, isNeverListed } from '../../../entities/brokers.ts';
 import { type Finding, resourceFields, type Slots } from '../../../findings/rule.ts';
 import { lastSeenOffline, type offlineFromTheStart } from '../../../inference/brokers/leader-moves.ts';
-import { outageBehind } from '../../../inference/brokers/outages.ts';
+import { outageAtStateChange } from '../../../inference/brokers/outages.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { withMissingCoordinators } from './offline-coordinators.ts';
@@ -17,7 +17,7 @@ export function findingOfInitiallyOffline(model: Model, periods: NonEmpty<Initia
   const replicas = [...new Set(periods.flatMap((period) => period.replicas))];
   const partitions = unique(periods, ({ partition }) => partition);
   const states = periods.map(({ state }) => state);
-  const replicaOutages = states.flatMap((state) => state.replicas.flatMap((nodeId) => outageBehind(model, nodeId, state) ?? []));
+  const replicaOutages = states.flatMap((state) => state.replicas.flatMap((nodeId) => outageAtStateChange(model, nodeId, state) ?? []));
   const tense = tenseOf(model, periods);
 
   const finding: Finding = {
@@ -25,7 +25,7 @@ export function findingOfInitiallyOffline(model: Model, periods: NonEmpty<Initia
     ...describeReplicas(model, partitions.length, replicas),
     ...describeOffline(model, periods, replicas, states),
     count: periods.length,
-    ...spanOf(periods.map((period) => ({ first: period.first, last: period.back ?? lastSeenOffline(period) }))),
+    ...spanOf(periods.map((period) => ({ first: period.first, last: period.recoveredAt ?? lastSeenOffline(period) }))),
     ...resourceFields(periods[0].partition.topic),
     evidence: { view: 'lines', apis: listingApis },
     explainedBy: [...replicaOutages, ...states],

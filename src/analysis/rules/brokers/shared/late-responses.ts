@@ -79,6 +79,6 @@ export function breakdownOf({ slow, slowAndQueued, simultaneous }: CountedRespon
 /** Whether the longest delay includes a notable wait behind earlier requests. */
 function includesQueueTime(waits: readonly ResponseWait[]): boolean {
   const millisWithQueue = maxOf(waits, (wait) => wait.delayMillis);
-  const millisWithoutQueue = maxOf(waits, (wait) => wait.millis);
+  const millisWithoutQueue = maxOf(waits, (wait) => wait.overdueMillis);
   return millisWithQueue >= millisWithoutQueue + MIN_QUEUED_MILLIS;
 }

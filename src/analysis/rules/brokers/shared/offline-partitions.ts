@@ -35,9 +35,9 @@ export function describeOffline(
   states: readonly ReplicationState[],
 ): Slots & Pick<Finding, 'about' | 'harm' | 'action' | 'subjects'> {
   const partitions = unique(periods, ({ partition }) => partition);
-  const millis = maxOf(periods, ({ first, back }) => elapsed(first, back ?? model.capture.end));
+  const millis = maxOf(periods, ({ first, recoveredAt }) => elapsed(first, recoveredAt ?? model.capture.end));
   const partitionNames = say.partitions(partitions);
-  const isOver = periods.every(({ back }) => back !== undefined);
+  const isOver = periods.every(({ recoveredAt }) => recoveredAt !== undefined);
 
   return {
     more: [message`${partitionNames} had no leader`],
@@ -56,12 +56,12 @@ export function describeOffline(
 /** The present tense is only for partitions that were all still offline near the end of the capture. */
 export function tenseOf({ capture }: Model, periods: readonly OfflinePeriod[]): say.Tense {
   const mayBeOver = (period: OfflinePeriod) =>
-    period.back !== undefined || elapsed(lastSeenOffline(period), capture.end) > ASSUMED_OFFLINE_MILLIS;
+    period.recoveredAt !== undefined || elapsed(lastSeenOffline(period), capture.end) > ASSUMED_OFFLINE_MILLIS;
   return periods.some(mayBeOver) ? 'past' : 'present';
 }
 
 function stillOfflineSentence(model: Model, periods: readonly OfflinePeriod[]): Message {
-  const unendedPeriods = periods.filter(({ back }) => back === undefined);
+  const unendedPeriods = periods.filter(({ recoveredAt }) => recoveredAt === undefined);
   const { last } = spanOf(unendedPeriods.map(lastSeenOffline));
   const when = message`${say.duration(Math.max(0, elapsed(last, model.capture.end)))} before the capture ended`;
   const partitionNames = say.partitions(unendedPeriods.map(({ partition }) => partition));
@@ -82,7 +82,7 @@ function errorsDuring(model: Model, period: OfflinePeriod): Failure[] {
   const failures = leaderErrorsByTopic(model).get(period.partition.topic) ?? [];
   return failures.filter((failure) => {
     const endedBeforePeriod = isBefore(failure.last, period.first);
-    const beganBeforeRecovery = period.back === undefined || isBefore(failure.first, period.back);
+    const beganBeforeRecovery = period.recoveredAt === undefined || isBefore(failure.first, period.recoveredAt);
     return !endedBeforePeriod && beganBeforeRecovery;
   });
 }

@@ -9,10 +9,12 @@ import { countClients } from '../../../findings/harm.ts';
 import { lastRequestAt } from '../../../findings/rule.ts';
 import { successorOf } from '../../../inference/brokers/controllers.ts';
 import { brokerOf, type Outage } from '../../../inference/brokers/outage.ts';
-import { ISR_MILLIS } from '../../../inference/brokers/outage-delays.ts';
-import { cutOffOnlyOneFetch, mayHost, newAddressOf, waitsByCause } from '../../../inference/brokers/outages.ts';
+import { ISR_REMOVAL_MILLIS } from '../../../inference/brokers/outage-delays.ts';
+import { newAddressOf } from '../../../inference/brokers/outage-ends.ts';
+import { cutOffOnlyOneFetch, waitsByCause } from '../../../inference/brokers/outage-waits.ts';
+import { mayHost } from '../../../inference/brokers/outages.ts';
 import { type ResponseWait, withQueued } from '../../../inference/brokers/waits.ts';
-import { capturedUntil } from '../../../inference/coverage.ts';
+import { capturedUntil } from '../../../inference/captured-spans.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { SILENCE_MILLIS } from '../../../model/servers.ts';
 import * as say from '../../../wording/say.ts';
@@ -22,7 +24,7 @@ export type OutageDescription = ReturnType<typeof describeOutage>;
 
 /** Returns the phrases for an outage, its impact on clients, and the fields that all findings about outages share. */
 export function describeOutage(model: Model, outage: Outage) {
-  const { first, back } = outage;
+  const { first, recoveredAt } = outage;
   const broker = brokerOf(model, outage);
   const server = outage.servers[0] ?? broker.servers[0];
 
@@ -41,14 +43,14 @@ export function describeOutage(model: Model, outage: Outage) {
     newAddressSentence: newAddressSentence(model, outage),
     clientCount: countClients([...waits.map(({ request }) => request), ...cutOffRequests]),
     /** How long the outage lasted within the capture. */
-    millis: elapsed(first, back ?? capturedUntil(model, outage.observedServer)),
+    millis: elapsed(first, recoveredAt ?? capturedUntil(model, outage.observedServer)),
     /** Null unless clients had to wait for so long that they may have timed out. */
     delayHarm,
     fields: {
       first,
-      last: back ?? first,
+      last: recoveredAt ?? first,
       // A broker that stays down can cause other findings until it has been removed from the ISR.
-      until: back ?? { ...first, seconds: first.seconds + ISR_MILLIS / 1000 },
+      until: recoveredAt ?? { ...first, seconds: first.seconds + ISR_REMOVAL_MILLIS / 1000 },
       proof: provingPacket(outage, waits),
       ...(server && { server }),
       about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: delayHarm ? waitingClients : [] },
@@ -72,8 +74,8 @@ function preferProduce(waits: readonly ResponseWait[]): readonly ResponseWait[] 
   return produceWaits.length > 0 ? produceWaits : waits;
 }
 
-function isLong({ millis }: ResponseWait): boolean {
-  return millis >= SILENCE_MILLIS;
+function isLong({ overdueMillis }: ResponseWait): boolean {
+  return overdueMillis >= SILENCE_MILLIS;
 }
 
 function successorSentence(model: Model, outage: Outage): Message | null {

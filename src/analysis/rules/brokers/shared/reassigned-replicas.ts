@@ -19,15 +19,15 @@ export function isBeingReassigned(model: Model, period: OutOfSyncPeriod): boolea
 }
 
 /** Whether a reassignment that was requested at this time may have added the replica or removed it. */
-function isPartOfReassignment({ state, before }: OutOfSyncPeriod, requestedAt: PacketPosition): boolean {
+function isPartOfReassignment({ state, inSyncState }: OutOfSyncPeriod, requestedAt: PacketPosition): boolean {
   const beganAfterRequest = isAfter(state.since, requestedAt);
   if (!beganAfterRequest) return false;
 
   // A replica that was never seen in the ISR may be a new one, which can take hours to catch up.
-  if (before === null) return true;
+  if (inSyncState === null) return true;
 
   // Once a new replica has caught up, it replaces the old one in the ISR.
-  const isReplaced = state.isr.some((nodeId) => !before.isr.includes(nodeId));
+  const isReplaced = state.isr.some((nodeId) => !inSyncState.isr.includes(nodeId));
   // A reassignment that only removes replicas has no catching up to wait for.
   const leftRightAfterRequest = elapsed(requestedAt, state.since) < PROPAGATION_MILLIS;
   return isReplaced || leftRightAfterRequest;

@@ -20,7 +20,7 @@ export function describeRollingRestart(findings: NonEmpty<Finding>, model: Model
   const subjects = new Set(findings.flatMap((finding) => finding.subjects ?? []));
   const stops = outages(model).filter((outage) => subjects.has(outage));
   // Even if the time of recovery is unknown, a later response or registration may show that the broker runs again.
-  const stopsWithoutReturn = stops.filter((outage) => outage.back === null && !isSeenAgain(model, outage));
+  const stopsWithoutReturn = stops.filter((outage) => outage.recoveredAt === null && !isSeenAgain(model, outage));
   const longestWait = longestWaitDuring(model, stops);
 
   const restart = message`rolling restart of ${brokerNames(model, stops)}`;
@@ -68,8 +68,8 @@ function impactOf(model: Model, stops: readonly Outage[], wait: DelayedResponse 
 }
 
 function downtimeSentence(model: Model, stops: readonly Outage[]): Message {
-  const endedStops = stops.filter(({ back }) => back !== null);
-  const downtime = say.duration(maxOf(endedStops, ({ first, back }) => elapsed(first, back)));
+  const endedStops = stops.filter(({ recoveredAt }) => recoveredAt !== null);
+  const downtime = say.duration(maxOf(endedStops, ({ first, recoveredAt }) => elapsed(first, recoveredAt)));
   return message`${brokerNames(model, endedStops)} ${endedStops.length > 1 ? 'each ' : ''}came back within ${downtime} of stopping`;
 }
 

@@ -5,7 +5,7 @@ import type { PartialFinding } from '../../../findings/rule.ts';
 import { brokerOf, type Outage } from '../../../inference/brokers/outage.ts';
 import { keptResponding } from '../../../inference/brokers/outages.ts';
 import { mayHaveMissedHandover } from '../../../inference/brokers/stop-impact.ts';
-import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../../inference/coverage.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../../inference/tcp-coverage.ts';
 import type { Model } from '../../../model/model.ts';
 import type { OutageDescription } from './outage-finding.ts';
 
@@ -28,7 +28,7 @@ function describeShutdown(outage: Outage, { broker, listener }: OutageDescriptio
   const { stops, announced } = outage;
   const andCameBack = returnClause(outage);
 
-  const hasRedirectedClients = stops.some(({ handover }) => handover);
+  const hasRedirectedClients = stops.some(({ handoverAt }) => handoverAt);
   const hasHandedOver = announced === 'handed-over' || hasRedirectedClients;
   if (announced && hasHandedOver) {
     return {
@@ -66,7 +66,7 @@ function describeStoppedFollower(model: Model, outage: Outage, { broker, listene
     seen: [message`${listener} stopped fetching as a follower and closed its connection`],
     probableCause: !keptResponding(model, outage) && message`the broker went down`,
     advice:
-      outage.back === null
+      outage.recoveredAt === null
         ? message`start ${broker} if it is down. If it runs, look for replica fetcher errors in its log`
         : message`look for a restart or replica fetcher errors in the log of ${broker} at that time`,
   };
@@ -74,7 +74,7 @@ function describeStoppedFollower(model: Model, outage: Outage, { broker, listene
 
 function describeClosedListeners(model: Model, outage: Outage, { broker, listener }: OutageDescription): StopFields {
   const { stops, observedServer: server } = outage;
-  const wereAllReset = stops.every(({ closed }) => closed.every(({ isReset }) => isReset));
+  const wereAllReset = stops.every(({ closedConnections }) => closedConnections.every(({ isReset }) => isReset));
   // A firewall or proxy can send resets too, so resets alone don't prove that the broker stopped.
   if (wereAllReset && lacksTcpEvidence(model, server)) {
     return {
@@ -111,6 +111,6 @@ function describeClosedListeners(model: Model, outage: Outage, { broker, listene
   };
 }
 
-function returnClause({ back }: Outage) {
-  return back === null ? '' : ', and later came back';
+function returnClause({ recoveredAt }: Outage) {
+  return recoveredAt === null ? '' : ', and later came back';
 }

@@ -6,7 +6,8 @@ import { isAfter } from '../../../../request/instants.ts';
 import { Server } from '../../../../request/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import type { LinkSubject } from '../../../findings/rule.ts';
-import { cutOffOnlyOneFetch, outageAt, waitsByCause } from '../../../inference/brokers/outages.ts';
+import { cutOffOnlyOneFetch, waitsByCause } from '../../../inference/brokers/outage-waits.ts';
+import { outageAt } from '../../../inference/brokers/outages.ts';
 import { shutdownBehind } from '../../../inference/brokers/slow-episodes.ts';
 import { type ResponseWait, waitsByFault } from '../../../inference/brokers/waits.ts';
 import type { Model } from '../../../model/model.ts';
@@ -16,7 +17,7 @@ import { describeWaits, waitAdvice } from './wait-finding.ts';
 /** Describes the waits that got no response within TIMEOUT_MILLIS, grouped by cause: an outage, a network fault, or else their server. */
 export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') {
   for (const [cause, waitsOfCause] of [...waitsByCause(model), ...waitsByFault(model)]) {
-    const waits = waitsOfCause.filter((wait) => wait.millis >= TIMEOUT_MILLIS && wait.outcome === outcome);
+    const waits = waitsOfCause.filter((wait) => wait.overdueMillis >= TIMEOUT_MILLIS && wait.outcome === outcome);
     if (!isNonEmpty(waits)) continue;
     // A Fetch that is still pending at the end proves nothing by itself: the capture of its server may simply have ended.
     if (outcome === 'overdue' && waits.every(({ request }) => request.apiKey === FETCH)) continue;
@@ -35,13 +36,13 @@ function linksAtServer(model: Model, waits: NonEmpty<ResponseWait>, allWaitsAtSe
   if (shutdown !== null) return { explainedBy: [shutdown] };
 
   // The cause may be any finding that has one of these subjects, and began by the end of the waits.
-  const endOfWaits = instantAt(maxOf(waits, ({ request, millis }) => secondsOf(request.sentAt) + millis / 1000));
+  const endOfWaits = instantAt(maxOf(waits, ({ request, overdueMillis }) => secondsOf(request.sentAt) + overdueMillis / 1000));
   return { subjects: subjectsOf(model, waits[0]), beganBy: endOfWaits };
 }
 
 function subjectsOf(model: Model, { request: { server, sentAt }, broker }: ResponseWait): LinkSubject[] {
   const recentOutage = outageAt(model, server, sentAt, ({ servers }) => servers.includes(server), RECOVERY_MILLIS);
-  const recoveredAt = recentOutage?.back;
+  const recoveredAt = recentOutage?.recoveredAt;
   const wasSentAfterRecovery = recoveredAt && isAfter(sentAt, recoveredAt);
   // With the server as a subject, the wait would be blamed on an outage that was already over.
   return wasSentAfterRecovery ? [broker] : [server, broker];

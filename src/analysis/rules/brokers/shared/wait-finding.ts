@@ -8,11 +8,9 @@ import { type Message, message } from '../../../../wording/message.ts';
 import { senderFields } from '../../../findings/rule.ts';
 import { hasFollowers } from '../../../inference/brokers/replica-counts.ts';
 import type { DelayedResponse, ResponseWait } from '../../../inference/brokers/waits.ts';
-import { lacksTcpEvidence } from '../../../inference/coverage.ts';
+import { lacksTcpEvidence } from '../../../inference/tcp-coverage.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
-
-export { unansweredWaits } from './unanswered-waits.ts';
 
 /** Up to this many client ids are named with their hosts. With more, the hosts would make a sentence too long. */
 const MAX_CLIENT_IDS_WITH_HOSTS = 2;
@@ -34,7 +32,7 @@ const controllerApis = apiKeysOf(
 export function describeWaits(model: Model, waits: NonEmpty<ResponseWait>, allResponses: readonly DelayedResponse[] = waits) {
   const about = partiesOf(waits);
   const words = wordsFor(model, waits, allResponses);
-  const millis = maxOf(waits, (wait) => wait.millis);
+  const millis = maxOf(waits, (wait) => wait.overdueMillis);
 
   const fields = {
     count: waits.length,

@@ -2,7 +2,7 @@
 
 import type { ConfigResource } from '../../../../configs/facts.ts';
 import { type ResponseRun, runsOf, varyingKeys } from '../../../../configs/series.ts';
-import { isOfFile } from '../../../../configs/values.ts';
+import { isStaticOrDefault } from '../../../../configs/values.ts';
 import { isSecretConfig } from '../../../../protocol/decode/secret-keys.ts';
 import { isSameValue } from '../../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
@@ -44,5 +44,5 @@ export function runsOfVaryingKeys(model: Model, resource: ConfigResource): Broke
 
 /** Whether this is the broker's last value, and comes from its properties file or from Kafka's default. */
 export function isFinalStaticValue({ entry, isLastValue }: BrokerRun): boolean {
-  return isLastValue && isOfFile(entry);
+  return isLastValue && isStaticOrDefault(entry);
 }

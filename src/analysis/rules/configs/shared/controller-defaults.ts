@@ -8,8 +8,8 @@ import { literal, message } from '../../../../wording/message.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
 import { evidenceOfRequests } from '../../../findings/evidence.ts';
 import type { Finding } from '../../../findings/rule.ts';
-import { resourcesInShort, resourcesMessage } from '../../../findings/wording/config-changes.ts';
-import { valueWithSourceMessage } from '../../../findings/wording/config-values.ts';
+import { valueWithSourceMessage } from '../../../findings/wording/config-at-incident.ts';
+import { resourcesInShort, resourcesMessage } from '../../../findings/wording/config-names.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { writeFinding } from './change-finding.ts';
@@ -22,12 +22,12 @@ interface Setting {
   readonly unit: string;
   /** The members of a write's `layout` that hold the count in the request and in the response. */
   readonly inRequest: 'partitions' | 'replicas';
-  readonly inResponse: 'givenPartitions' | 'givenReplicas';
+  readonly inResponse: 'reportedPartitions' | 'reportedReplicas';
 }
 
 const SETTINGS: readonly Setting[] = [
-  { key: 'num.partitions', name: 'partition count', unit: 'partition', inRequest: 'partitions', inResponse: 'givenPartitions' },
-  { key: 'default.replication.factor', name: 'replication factor', unit: 'replica', inRequest: 'replicas', inResponse: 'givenReplicas' },
+  { key: 'num.partitions', name: 'partition count', unit: 'partition', inRequest: 'partitions', inResponse: 'reportedPartitions' },
+  { key: 'default.replication.factor', name: 'replication factor', unit: 'replica', inRequest: 'replicas', inResponse: 'reportedReplicas' },
 ];
 
 interface BrokerValue {

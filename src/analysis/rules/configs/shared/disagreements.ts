@@ -1,7 +1,7 @@
 // A "run" is a period in which one broker kept reporting one value for a config key, from its first such response to its last.
 
 import { groupBy } from '../../../../base/collections.ts';
-import { type ConfigResource, LOOK_BACK } from '../../../../configs/facts.ts';
+import { type ConfigResource, MAX_SEARCHED_ITEMS } from '../../../../configs/facts.ts';
 import { isSameValue } from '../../../../protocol/schema/config-verdicts.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
@@ -13,7 +13,7 @@ import { type BrokerRun, isFinalStaticValue, runsOfVaryingKeys } from './broker-
 import { areConcurrent } from './concurrent-runs.ts';
 
 /** Each run of a key is compared with every other, so this limit bounds the quadratic work. Its size is a heuristic. */
-const MAX_COMPARED_RUNS = 4 * LOOK_BACK;
+const MAX_COMPARED_RUNS = 4 * MAX_SEARCHED_ITEMS;
 
 /** Two brokers reported different values for one config of one topic. */
 export interface Disagreement {

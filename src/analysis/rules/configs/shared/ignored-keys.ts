@@ -3,16 +3,15 @@ import { configKey, configKeys, isClientKey, misplacedText } from '../../../../p
 import { BROKER, TOPIC } from '../../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { PartialFinding } from '../../../findings/rule.ts';
+import { authorMessage, unconfirmedSentence } from '../../../findings/wording/config-changes.ts';
 import {
-  authorMessage,
   configsInShort,
   configsMessage,
   keysInShort,
   keysMessage,
   resourcesInShort,
   resourcesMessage,
-  unconfirmedSentence,
-} from '../../../findings/wording/config-changes.ts';
+} from '../../../findings/wording/config-names.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { Changes } from '../../../inference/configs/batches.ts';
 import * as say from '../../../wording/say.ts';

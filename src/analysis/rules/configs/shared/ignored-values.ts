@@ -5,7 +5,7 @@ import { BROKER, STATIC_BROKER_CONFIG } from '../../../../protocol/schema/enums.
 import { literal, message } from '../../../../wording/message.ts';
 import { clusterIdOf } from '../../../entities/brokers.ts';
 import type { Finding } from '../../../findings/rule.ts';
-import { keysInShort, keysMessage, resourcesInShort, resourcesMessage } from '../../../findings/wording/config-changes.ts';
+import { keysInShort, keysMessage, resourcesInShort, resourcesMessage } from '../../../findings/wording/config-names.ts';
 import type { Model } from '../../../model/model.ts';
 import { changeFinding } from './change-finding.ts';
 
@@ -36,7 +36,7 @@ function* ignoredValuesOf(resource: ConfigResource) {
   const { configs, server, first: at } = description;
   for (const entry of configs.entries) {
     const reason = whyIgnored(resource, entry, (key) => configs.get(key));
-    if (reason !== null) yield { resource, key: entry.key, source: entry.source, reason, server, at, by: null };
+    if (reason !== null) yield { resource, key: entry.key, source: entry.source, reason, server, at, madeBy: null };
   }
 }
 

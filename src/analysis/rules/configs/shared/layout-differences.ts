@@ -17,7 +17,7 @@ export function* layoutDifferences(write: ConfigWrite, model: Model): Generator<
   if (layout === null) return;
 
   const actualLayout = isAccepted(write)
-    ? { partitions: layout.givenPartitions, replicas: layout.givenReplicas }
+    ? { partitions: layout.reportedPartitions, replicas: layout.reportedReplicas }
     : existingLayout(write, model);
   if (actualLayout === null) return;
 

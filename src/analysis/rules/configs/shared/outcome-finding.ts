@@ -54,8 +54,8 @@ function mayBeSwapped({ capture }: Model, earlier: ConfigChange | null, later: C
   const filesWithChanges = [earlier.notAfter.capture, later.notAfter.capture];
   const sawEitherChange = (filesOfPoint: readonly number[]) => filesWithChanges.some((file) => filesOfPoint.includes(file));
 
-  return capture.offsetChanges.some((drift) => {
-    const isBetweenTheirCapturePoints = drift.captures.every(sawEitherChange);
+  return capture.clockOffsetChanges.some((drift) => {
+    const isBetweenTheirCapturePoints = drift.capturesByClock.every(sawEitherChange);
     const driftMillis = drift.highMillis - drift.lowMillis;
     return isBetweenTheirCapturePoints && gapMillis < driftMillis;
   });

@@ -3,7 +3,7 @@ import { valuesMessage } from '../../../../configs/wording.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { entitiesOfConfigs } from '../../../entities/resources.ts';
 import type { Finding } from '../../../findings/rule.ts';
-import { keysMessage, resourcesMessage } from '../../../findings/wording/config-changes.ts';
+import { keysMessage, resourcesMessage } from '../../../findings/wording/config-names.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { StaticChange } from '../../../inference/configs/static-changes.ts';
 import type { Model } from '../../../model/model.ts';

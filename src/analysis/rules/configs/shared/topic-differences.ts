@@ -11,7 +11,7 @@ import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { elapsed, isAfter } from '../../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { valueWithSourceMessage } from '../../../findings/wording/config-values.ts';
+import { valueWithSourceMessage } from '../../../findings/wording/config-at-incident.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
@@ -43,7 +43,7 @@ function configDifference(write: ConfigWrite, { key, value: requested }: ConfigE
 
   const lastChange = model.configs.history.changesOf(resource, key, server).at(-1);
   // A reconciler first tries to create its topic and then alters it, so the difference is only temporary.
-  const wasAlteredByRequester = lastChange?.by?.client === client && isAfter(lastChange.at, sentAt);
+  const wasAlteredByRequester = lastChange?.madeBy?.client === client && isAfter(lastChange.at, sentAt);
   if (wasAlteredByRequester) return null;
 
   let remark: Message | null = null;
@@ -68,7 +68,7 @@ function configDifference(write: ConfigWrite, { key, value: requested }: ConfigE
 
 /** Whether the CreateTopics response doesn't list the key of the new topic, but later responses contradict the requested value. */
 function isContradictedOnlyLater(write: ConfigWrite, key: string, model: Model): boolean {
-  if (!isAccepted(write) || write.created?.get(key)) return false;
+  if (!isAccepted(write) || write.createdConfigs?.get(key)) return false;
 
   const contradictedChanges = contradictedChangesByWrite(model).get(write) ?? [];
   return contradictedChanges.some((change) => change.key === key);
@@ -81,12 +81,12 @@ function firstDescriptionAfter(write: ConfigWrite, key: string, model: Model): R
 
 const contradictedChangesByWrite = memoized(({ configs }) => {
   const contradictedChanges = configs.changes().filter(({ contradictedAt }) => contradictedAt !== null);
-  return groupBy(contradictedChanges, ({ by }) => by);
+  return groupBy(contradictedChanges, ({ madeBy }) => madeBy);
 });
 
 /** The value that the response lists for a new topic, or the one that an existing topic had at that time. */
 function valueAtResponse(write: ConfigWrite, key: string, { configs }: Model) {
-  return isAccepted(write) ? write.created?.get(key) : configs.valueAt(write.resource, key, write.answeredAt, write.server);
+  return isAccepted(write) ? write.createdConfigs?.get(key) : configs.valueAt(write.resource, key, write.answeredAt, write.server);
 }
 
 /** Whether the topic's configs were first seen so long after the request that they may have changed in between. */

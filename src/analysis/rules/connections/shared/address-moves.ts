@@ -5,7 +5,7 @@ import { type Broker, latestAdvertisedAddress } from '../../../entities/brokers.
 import type { CapturedConnection } from '../../../entities/connections.ts';
 import { laterServersOf } from '../../../inference/brokers/new-addresses.ts';
 import { brokerOf } from '../../../inference/brokers/outage.ts';
-import { attemptsAfterReturn } from '../../../inference/brokers/outages.ts';
+import { attemptsAfterReturn } from '../../../inference/brokers/outage-connections.ts';
 import type { Model } from '../../../model/model.ts';
 
 /**

@@ -7,8 +7,6 @@ import type { Model } from '../../../model/model.ts';
 import { clientOf, hasOneProduce, isLeftOpen, isShortLived } from './connection-use.ts';
 import { isOfClientConnectingPerWrite, MINUTE_MILLIS } from './per-write-clients.ts';
 
-export { writesOf } from './per-write-clients.ts';
-
 // Finds clients that churn, which means that they open far more connections than they need. Cron jobs and probes (periodic health checks)
 // also connect often, and must not be reported. There are two ways to qualify:
 // - A host opens barely used connections to one server at a rate that no job or probe reaches.

@@ -36,7 +36,7 @@ export const NOT_CAUSED_BY_REQUEST: readonly CloseReason[] = ['unknown', 'idle',
 
 /** The first reason that fits. Those with stronger evidence are tried first. */
 export function whyClosed(model: Model, unanswered: Unanswered, connection: CapturedConnection): CloseReason {
-  const { request, apiVersion, bytes, isSentWhole, answeredAt } = unanswered;
+  const { request, apiVersion, bytes, isSentWhole, lastResponseAt } = unanswered;
   const server = model.servers.of(request.server);
   const isLarge = bytes > LARGE_REQUEST_BYTES;
 
@@ -51,18 +51,18 @@ export function whyClosed(model: Model, unanswered: Unanswered, connection: Capt
 
   const areServerVersionsUnknown = server.offer === null;
   if (unanswered.isUnnegotiated && areServerVersionsUnknown && request.apiKey !== API_VERSIONS) return 'unnegotiated';
-  if (unanswered.login === 'missing' && !server.servesWithoutLogin) return 'login-missing';
+  if (unanswered.loginProblem === 'missing' && !server.servesWithoutLogin) return 'login-missing';
 
-  const isOldestPendingRequest = unanswered.behind === null;
-  const workedUntilThisRequest = answeredAt !== null && isOldestPendingRequest;
+  const isOldestPendingRequest = unanswered.queuedBehind === null;
+  const workedUntilThisRequest = lastResponseAt !== null && isOldestPendingRequest;
   if (isLarge && workedUntilThisRequest) return 'too-large';
 
   const beganBeforeCapture = connection.synCount === 0;
-  if (beganBeforeCapture && answeredAt === null) return 'stale';
+  if (beganBeforeCapture && lastResponseAt === null) return 'stale';
 
   const hasAnsweredAnyApi = server.apis.size > 0;
   if (connection.serverBytes === 0 && !hasAnsweredAnyApi) return 'not-kafka';
-  return elapsed(answeredAt, request.sentAt) >= IDLE_MILLIS ? 'idle' : 'unknown';
+  return elapsed(lastResponseAt, request.sentAt) >= IDLE_MILLIS ? 'idle' : 'unknown';
 }
 
 export const requestsEndedByClose = memoized(({ connections }) =>
@@ -70,7 +70,7 @@ export const requestsEndedByClose = memoized(({ connections }) =>
 );
 
 const endpointsWithExpiredLogin = memoized((model) => {
-  const lateRequests = requestsEndedByClose(model).filter(({ login }) => login === 'expired');
+  const lateRequests = requestsEndedByClose(model).filter(({ loginProblem }) => loginProblem === 'expired');
   return new Set(lateRequests.map(({ request }) => request.endpoint));
 });
 
@@ -83,8 +83,8 @@ export function isVersionUnsupported(model: Model, { request, apiVersion, isUnsu
 const answeredVersions = memoized(({ requests, profiles }) => {
   const refused = [...requests.unsupported.values()].filter(({ outcome }) => outcome === 'error-35');
   const keys = new Set(refused.map(({ request, apiVersion }) => serverVersionKey(request, apiVersion)));
-  for (const { served } of profiles.all())
-    for (const [server, versions] of served ?? [])
+  for (const { servedVersions } of profiles.all())
+    for (const [server, versions] of servedVersions ?? [])
       for (const [apiKey, version] of versions) keys.add(serverVersionKey({ server, apiKey }, version));
   return keys;
 });

@@ -5,8 +5,8 @@ import { type Message, message } from '../../../../wording/message.ts';
 import { connectionOf, mayLackCloses } from '../../../entities/connections.ts';
 import { blockedDuring } from '../../../findings/harm.ts';
 import { aboutServers, type Finding, findingFromRequests, type Sentences } from '../../../findings/rule.ts';
-import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../../inference/coverage.ts';
 import { isFrequent } from '../../../inference/episodes.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../../inference/tcp-coverage.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { type CloseReason, NOT_CAUSED_BY_REQUEST } from './close-reasons.ts';
@@ -44,7 +44,7 @@ export function closedFor(model: Model, why: CloseReason, explain: Explain): Fin
 }
 
 function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Explain): Finding {
-  const [{ why, request, answeredAt, afterMillis }] = group;
+  const [{ why, request, lastResponseAt, closedAfterMillis }] = group;
   const { server } = request;
   const requests = group.map((each) => each.request);
   const clients = unique(requests, ({ client }) => client);
@@ -54,7 +54,7 @@ function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Expla
     about: aboutServers(model, [server]),
     variant: why,
     count: connectionCount,
-    evidence: { view: 'trace', server, clients, since: why === 'idle' ? answeredAt : null },
+    evidence: { view: 'trace', server, clients, since: why === 'idle' ? lastResponseAt : null },
     harm: isHarmless(group) ? null : blockedDuring(requests),
   };
 
@@ -62,7 +62,7 @@ function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Expla
   const briefListener = say.listener(model, server, 'short');
   const connections = say.atLeastIf(mayLackCloses(model, requests), say.pluralize(connectionCount, 'connection'));
   const noResponse = message`${say.clients(clients)} got no response to ${requestsPhrase(requests, connectionCount)}`;
-  const delay = delaySentence(afterMillis, connectionCount);
+  const delay = delaySentence(closedAfterMillis, connectionCount);
 
   if (mayBeResetByNetwork(model, group)) {
     return findingFromRequests(requests, {
@@ -90,7 +90,7 @@ function isHarmless(group: NonEmpty<UnansweredClose>): boolean {
 
   // A consumer or follower nearly always has a Fetch pending, so any broker shutdown cuts one off. That may be all that the capture shows
   // of the shutdown.
-  const areFetchesOnWorkingConnections = group.every(({ request, answeredAt }) => request.apiKey === FETCH && answeredAt !== null);
+  const areFetchesOnWorkingConnections = group.every(({ request, lastResponseAt }) => request.apiKey === FETCH && lastResponseAt !== null);
   const requests = group.map(({ request }) => request);
   const isRepeated = isFrequent(requests, MIN_REPEATED_CLOSES);
   return areFetchesOnWorkingConnections && !isRepeated;

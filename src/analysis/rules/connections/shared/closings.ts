@@ -5,12 +5,12 @@ import type { RequestInfo } from '../../../../request/request-info.ts';
 import { EARLY_MILLIS } from '../../../../request/timings.ts';
 import { type CapturedConnection, connectionOf, peerHost, serverClosedAfter } from '../../../entities/connections.ts';
 import { isProxyHeader, isTls } from '../../../entities/first-bytes.ts';
-import { outageConnections } from '../../../inference/brokers/outages.ts';
-import { mayBeEndedByStop } from '../../../inference/brokers/stops.ts';
+import { outageConnections } from '../../../inference/brokers/outage-connections.ts';
+import { mayBeEndedByStop } from '../../../inference/brokers/stop-silences.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
 import { shortConnections } from '../../../inference/connections/short-connections.ts';
 import { wouldShowResponse } from '../../../inference/coverage.ts';
-import { faultBehind } from '../../../inference/network/path-faults.ts';
+import { faultBehind } from '../../../inference/network/fault-behind.ts';
 import { pathKey } from '../../../inference/network/paths.ts';
 import type { Unanswered } from '../../../model/connections.ts';
 import { type Model, memoized } from '../../../model/model.ts';
@@ -20,7 +20,7 @@ import { type CloseReason, isVersionUnsupported, NOT_CAUSED_BY_REQUEST, requests
 export interface UnansweredClose extends Unanswered {
   readonly why: CloseReason;
   /** The time from the request to the close. */
-  readonly afterMillis: number;
+  readonly closedAfterMillis: number;
 }
 
 /** The closings that are not explained by an outage, a local proxy, a network fault, a connection limit or a protocol mismatch. */
@@ -29,7 +29,7 @@ export const closings = memoized((model): UnansweredClose[] =>
     const connection = connectionOf(model, unanswered.request);
     const why = reportableReason(model, unanswered, connection);
     if (why === null) return [];
-    return { ...unanswered, why, afterMillis: elapsed(unanswered.request.sentAt, connection?.ended ?? null) };
+    return { ...unanswered, why, closedAfterMillis: elapsed(unanswered.request.sentAt, connection?.ended ?? null) };
   }),
 );
 
@@ -50,10 +50,10 @@ function reportableReason(model: Model, unanswered: Unanswered, connection: Capt
 }
 
 /** Whether an earlier pending request of the connection already explains the close. */
-function isQueuedBehindCause(model: Model, { behind }: Unanswered, connection: CapturedConnection): boolean {
-  if (!behind?.isEndedByClose) return false;
+function isQueuedBehindCause(model: Model, { queuedBehind }: Unanswered, connection: CapturedConnection): boolean {
+  if (!queuedBehind?.isEndedByClose) return false;
 
-  const earlierReason = reportableReason(model, behind, connection);
+  const earlierReason = reportableReason(model, queuedBehind, connection);
   return earlierReason !== null && earlierReason !== 'unknown';
 }
 

@@ -7,8 +7,9 @@ import { hasSeveralClusters, isOneCluster } from '../../../entities/brokers.ts';
 import { type CapturedConnection, tcpConnections } from '../../../entities/connections.ts';
 import { isTls } from '../../../entities/first-bytes.ts';
 import { carriesKafka } from '../../../entities/kafka-servers.ts';
-import { attemptOf, type ClientAttempt, comparedWithPeer, comparedWithSuccessfulClient } from '../../../findings/peers.ts';
+import { attemptOf, comparedWithPeer, comparedWithSuccessfulClient } from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
+import type { ClientAttempt } from '../../../findings/similar-peer.ts';
 import type { Unanswered } from '../../../model/connections.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
@@ -84,7 +85,7 @@ const workingConnections = memoized((model) => {
 /** Whether the server accepted the client. */
 function isWorking(model: Model, { stream, server, responses, clientFirstBytes, synCount }: CapturedConnection): boolean {
   const client = model.network.byStream.get(stream)?.client;
-  if (client !== undefined) return responses > 0 && model.profiles.of(client)?.served?.has(server) === true;
+  if (client !== undefined) return responses > 0 && model.profiles.of(client)?.servedVersions?.has(server) === true;
 
   // No request was decoded, as with TLS without keys. Then the only evidence is that the server sent more responses than a login needs. A
   // connection without a SYN began before the capture, so its TLS handshake would not be visible.

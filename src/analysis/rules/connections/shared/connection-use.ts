@@ -1,7 +1,7 @@
 import type { Client } from '../../../../request/request-info.ts';
 import type { CapturedConnection } from '../../../entities/connections.ts';
 import { shortConnections } from '../../../inference/connections/short-connections.ts';
-import { wouldShowClosing } from '../../../inference/coverage.ts';
+import { wouldShowClosing } from '../../../inference/tcp-coverage.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 
 export function clientOf({ network }: Model, { stream }: CapturedConnection): Client | null {

@@ -33,7 +33,7 @@ export function diagnoseSilentServer(model: Model, group: NonEmpty<UnansweredClo
     };
 
   // A TLS listener closes a connection as soon as it reads plaintext.
-  const mayRequireTls = group.every(({ afterMillis }) => afterMillis < PROMPT_MILLIS) && isUnidentified(model, server);
+  const mayRequireTls = group.every(({ closedAfterMillis }) => closedAfterMillis < PROMPT_MILLIS) && isUnidentified(model, server);
   if (!mayRequireTls) return { cause, action: checkAddress };
   return {
     cause: [...cause, message`the client sent plaintext: the listener may require TLS, or be a proxy that cannot reach a broker`],

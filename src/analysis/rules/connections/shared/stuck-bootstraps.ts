@@ -51,8 +51,8 @@ function isStuckOnHostNames(model: Model, bootstrap: Bootstrap): boolean {
   return keepsAskingForMetadata(bootstrap) && !doNamesResolve;
 }
 
-function keepsAskingForMetadata({ request, requests, last }: Bootstrap): boolean {
-  return requests >= MIN_REQUESTS && elapsed(request.answeredAt, last) < requests * RETRY_MILLIS;
+function keepsAskingForMetadata({ request, metadataRequestCount, last }: Bootstrap): boolean {
+  return metadataRequestCount >= MIN_REQUESTS && elapsed(request.answeredAt, last) < metadataRequestCount * RETRY_MILLIS;
 }
 
 /**

@@ -33,7 +33,7 @@ const NO_DIAGNOSIS: Diagnosis = { cause: [] };
 export function closedForUnknownReason(model: Model): Finding[] {
   return closedFor(model, 'unknown', (group, clients) => {
     // Only the oldest unanswered request of a connection can have caused the close.
-    const oldestRequests = group.filter(({ behind }) => behind === null);
+    const oldestRequests = group.filter(({ queuedBehind }) => queuedBehind === null);
     const diagnosis =
       diagnoseLargeRequests(model, oldestRequests, clients) ??
       diagnoseExpiredSessions(model, oldestRequests, clients) ??
@@ -60,7 +60,7 @@ function diagnoseLargeRequests(model: Model, closings: readonly UnansweredClose[
  * was of a version that is too old to be told the session's lifetime (`lifetime-unknown`).
  */
 function diagnoseExpiredSessions(model: Model, closings: readonly UnansweredClose[], clients: readonly Client[]): Diagnosis | null {
-  if (closings.length === 0 || closings.some(({ login }) => login !== 'lifetime-unknown')) return null;
+  if (closings.length === 0 || closings.some(({ loginProblem }) => loginProblem !== 'lifetime-unknown')) return null;
   if (!recursAfterReconnect(model, closings)) return null;
 
   const closedAgesMillis = closings.map((each) => elapsed(openedAt(model, each), each.request.sentAt));
@@ -80,7 +80,7 @@ function diagnoseExpiredSessions(model: Model, closings: readonly UnansweredClos
 
 /** All sessions have the same lifetime. If one connection still got a response at an age of 60 s, that lifetime is about 60 s or more. */
 function minSessionLifetimeMillis(model: Model, closings: readonly UnansweredClose[]): number {
-  const oldestServedAgeMillis = maxOf(closings, (each) => elapsed(openedAt(model, each), each.answeredAt));
+  const oldestServedAgeMillis = maxOf(closings, (each) => elapsed(openedAt(model, each), each.lastResponseAt));
   return Math.max(MIN_SESSION_MILLIS, oldestServedAgeMillis - LOGIN_VARIATION_MILLIS);
 }
 
@@ -97,13 +97,13 @@ function diagnoseVersion(model: Model, closings: readonly UnansweredClose[]): Di
   if (!isOneVersion || hasAnsweredApiVersions(model, server)) return NO_DIAGNOSIS;
 
   // A server that served this version or a newer one to any client is not too old for the request.
-  const successfulVersions = [...model.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey) ?? []);
+  const successfulVersions = [...model.profiles.all()].flatMap((profile) => profile.servedVersions?.get(server)?.get(apiKey) ?? []);
   if (successfulVersions.some((version) => version >= first.apiVersion)) return NO_DIAGNOSIS;
 
   // The versions of requests that got an error are not recorded, so they may include this one.
   const hasAnsweredOnlyWithErrors = model.servers.of(server).apis.has(apiKey) && successfulVersions.length === 0;
   const closedWorkingConnectionsAtOnce = closings.every(
-    ({ answeredAt, afterMillis }) => answeredAt !== null && afterMillis < PROMPT_MILLIS,
+    ({ lastResponseAt, closedAfterMillis }) => lastResponseAt !== null && closedAfterMillis < PROMPT_MILLIS,
   );
   const isVersionSuspect = recursAfterReconnect(model, closings) && closedWorkingConnectionsAtOnce && !hasAnsweredOnlyWithErrors;
 

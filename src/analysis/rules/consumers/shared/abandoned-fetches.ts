@@ -3,7 +3,7 @@ import { FETCH } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
 import { connectionOf } from '../../../entities/connections.ts';
-import type { CommitStall } from '../../../inference/consumers/commit-stalls.ts';
+import type { CommitStall } from '../../../inference/consumers/combined-stalls.ts';
 import { wouldShowResponse } from '../../../inference/coverage.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/series.ts';

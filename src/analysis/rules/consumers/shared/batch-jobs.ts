@@ -1,7 +1,7 @@
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import { groupOfMember, membersOf } from '../../../entities/memberships.ts';
 import { type CommittedOffset, knownSince } from '../../../entities/offsets.ts';
-import type { CommitStall } from '../../../inference/consumers/commit-stalls.ts';
+import type { CommitStall } from '../../../inference/consumers/combined-stalls.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import type { Member } from '../../../model/members.ts';
 import type { Model } from '../../../model/model.ts';
@@ -31,7 +31,7 @@ export function mayBeJob(model: Model, stall: CommitStall, owner: Member | null,
   const hasGroupStartedInCapture = owner !== null && membersOf(model, groupOfMember(model, owner))[0]?.isNew === true;
   if (hasGroupStartedInCapture) return true;
 
-  const observedFrom = Math.max(knownSince(stall.committedOffset) ?? 0, secondsAt(owner?.firstRequest.sentAt));
+  const observedFrom = Math.max(knownSince(stall.committedOffset) ?? 0, secondsAt(owner?.request.sentAt));
   const caughtUpAt = backlogCommittedAt(stall.committedOffset, observedFrom);
   const backlogSeconds = caughtUpAt - observedFrom;
   const secondsAfterBacklog = exitedAt - caughtUpAt;

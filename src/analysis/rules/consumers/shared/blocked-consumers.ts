@@ -5,8 +5,8 @@ import { type PartitionWriter, writersOf } from '../../../entities/producers.ts'
 import { guessByTopic } from '../../../entities/topics.ts';
 import { STALL_FACTOR } from '../../../inference/consumers/commit-rhythm.ts';
 import { wouldShowTraffic } from '../../../inference/coverage.ts';
-import { type StableOffsetWait, waitMillis } from '../../../model/fetch-position.ts';
 import { type Model, memoized } from '../../../model/model.ts';
+import { type StableOffsetWait, waitMillis } from '../../../model/stable-offset-waits.ts';
 
 // In a wait, a read_committed consumer stands at the last stable offset of a partition that has further records. That offset is where the
 // oldest open transaction began, which identifies the transaction's producer: its owner.
@@ -53,19 +53,19 @@ export function* blockedConsumers(model: Model): Generator<BlockedConsumer> {
   }
 }
 
-function longWaitsOf({ wait, longestWait }: FetchPosition): StableOffsetWait[] {
+function longWaitsOf({ transactionWait, longestPastWait }: FetchPosition): StableOffsetWait[] {
   const isLong = (each: StableOffsetWait | null): each is StableOffsetWait => waitMillis(each) >= LONG_MILLIS;
-  if (!isLong(wait)) return isLong(longestWait) ? [longestWait] : [];
+  if (!isLong(transactionWait)) return isLong(longestPastWait) ? [longestPastWait] : [];
 
   // Beside a long current wait, a past one is worth reporting only if it was much longer.
-  const wasPastWaitMuchLonger = longestWait !== null && waitMillis(longestWait) > STALL_FACTOR * waitMillis(wait);
-  return wasPastWaitMuchLonger ? [wait, longestWait] : [wait];
+  const wasPastWaitMuchLonger = longestPastWait !== null && waitMillis(longestPastWait) > STALL_FACTOR * waitMillis(transactionWait);
+  return wasPastWaitMuchLonger ? [transactionWait, longestPastWait] : [transactionWait];
 }
 
 /** The producer that began a transaction at an offset of a consumer's partition. */
 function writerAt(model: Model, { partition, request }: FetchPosition, offset: number): PartitionWriter | undefined {
   // The list of start offsets is limited, so the start of the longest transaction is kept separately.
-  const beganThere = ({ starts, longestStart }: PartitionWriter) => longestStart === offset || starts.includes(offset);
+  const beganThere = ({ startOffsets, longestStart }: PartitionWriter) => longestStart === offset || startOffsets.includes(offset);
   const writer = writersByPartition(model).get(partition)?.find(beganThere);
   if (writer !== undefined) return writer;
 

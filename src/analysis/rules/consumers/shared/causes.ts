@@ -1,4 +1,4 @@
-import { networkCauses } from '../../../inference/network/path-faults.ts';
+import { networkFindingCodes } from '../../../inference/network/path-faults.ts';
 
 /** The findings that can explain why a consumer gets no records from a broker, the best explanation first. */
 export const fetchObstacles = [
@@ -7,5 +7,5 @@ export const fetchObstacles = [
   'right-missing',
   'broker-stopped',
   'broker-unresponsive',
-  ...networkCauses,
+  ...networkFindingCodes,
 ] as const;

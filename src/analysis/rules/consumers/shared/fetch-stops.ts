@@ -11,8 +11,8 @@ import { waitingSince } from '../../../inference/consumers/waiting-records.ts';
 import { wouldShowTraffic } from '../../../inference/coverage.ts';
 import { usualSilenceSeconds } from '../../../inference/rare-pauses.ts';
 import type { Gauge } from '../../../model/gauge.ts';
+import { MIN_STALL_SECONDS } from '../../../model/group-offset.ts';
 import { type Model, memoized } from '../../../model/model.ts';
-import { MIN_STALL_SECONDS } from '../../../model/offsets.ts';
 import { secondsAt } from '../../../model/series.ts';
 
 // Finds out from a `FetchPosition`, which describes how one connection read one partition, whether the consumer stopped fetching.
@@ -29,7 +29,7 @@ export function fetchStopOf(model: Model, position: FetchPosition): FetchStop | 
   const logEnd = partition.log?.highWatermark;
   if (!lastRecordsAt || logEnd === undefined) return null;
 
-  const waitsForTransaction = position.wait !== null;
+  const waitsForTransaction = position.transactionWait !== null;
   if (waitsForTransaction || position.errorCode !== 0) return null;
 
   const span = longUnreadSpan(model, position, logEnd);

@@ -2,7 +2,8 @@ import { groupBy, maxOf } from '../../../../base/collections.ts';
 import { type SharePartition, shareDeliveriesIn } from '../../../entities/shares.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/series.ts';
-import { type Acquisition, hasExpired, MIN_DELIVERY_LIMIT } from '../../../model/share-partitions.ts';
+import { type Acquisition, hasExpired } from '../../../model/share-locks.ts';
+import { MIN_DELIVERY_LIMIT } from '../../../model/share-partitions.ts';
 import { groupConfigAt } from './share-groups.ts';
 
 // An acquisition is one delivery of a range of records to a member of a share group. The broker archives records that it will not deliver

@@ -33,12 +33,12 @@ export interface ShareStart extends Pick<SharePartition, 'request' | 'group' | '
 }
 
 export function startAtLogEnd(model: Model, share: SharePartition): ShareStart | null {
-  const { group, topic, partition, firstFetch, lowest, isNew } = share;
+  const { group, topic, partition, firstFetch, lowestAcquired, hadNoStartOffset } = share;
   if (firstFetch === null) return null;
 
   // The fetches of an old group that has caught up would look the same.
   const { request, session } = firstFetch;
-  const isGroupNew = isNew || followsCreation(model, group, request);
+  const isGroupNew = hadNoStartOffset || followsCreation(model, group, request);
   if (!isGroupNew) return null;
 
   const resetPolicy = groupConfigAt(model, share, RESET_KEY, request.sentAt);
@@ -47,17 +47,17 @@ export function startAtLogEnd(model: Model, share: SharePartition): ShareStart |
 
   const fetchedAt = secondsOf(request.sentAt);
   const logEnd = partition.log?.highWatermark.at(fetchedAt);
-  const offset = lowest?.offset ?? logEnd ?? 0;
+  const offset = lowestAcquired?.offset ?? logEnd ?? 0;
   if (!isEndOfNonEmptyLog(partition, offset, fetchedAt)) return null;
 
-  const confirmingFetch = lowest?.request ?? session.lastRequest;
+  const confirmingFetch = lowestAcquired?.request ?? session.lastRequest;
   const hadEarlierRecords = hadRecordsBelow(partition, offset);
   const waitedInVain = elapsed(request.answeredAt, confirmingFetch.sentAt) >= FIRST_DELIVERY_MILLIS;
-  const gotOnlyLaterRecords = hadEarlierRecords && lowest !== null;
+  const gotOnlyLaterRecords = hadEarlierRecords && lowestAcquired !== null;
   const isSkipEvident = isPolicyLatest || waitedInVain || gotOnlyLaterRecords;
   if (!isSkipEvident) return null;
 
-  const isOffsetExact = lowest !== null && (isNew || offset === logEnd);
+  const isOffsetExact = lowestAcquired !== null && (hadNoStartOffset || offset === logEnd);
   return {
     request,
     group,
@@ -68,7 +68,7 @@ export function startAtLogEnd(model: Model, share: SharePartition): ShareStart |
     isOffsetExact,
     hadEarlierRecords,
     isPolicyLatest,
-    hadNoStartOffset: isNew,
+    hadNoStartOffset,
   };
 }
 

@@ -1,6 +1,6 @@
 import { type Message, message } from '../../../../wording/message.ts';
 import { clientSetting } from '../../../findings/wording/client-settings.ts';
-import type { CommitStall } from '../../../inference/consumers/commit-stalls.ts';
+import type { CommitStall } from '../../../inference/consumers/combined-stalls.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { abandonedFetchOf, clientOfStall } from './abandoned-fetches.ts';

@@ -1,8 +1,8 @@
 import { message } from '../../../../wording/message.ts';
 import type { DoubtFields } from '../../../findings/rule.ts';
 import { tooShortToTell } from '../../../findings/wording/doubts.ts';
+import type { CommitStall } from '../../../inference/consumers/combined-stalls.ts';
 import { fixedDelay, lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
-import type { CommitStall } from '../../../inference/consumers/commit-stalls.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { pollSecondsOf } from '../../../inference/progress/stalls.ts';
 import { POLL_INTERVAL_MILLIS } from '../../../model/members.ts';

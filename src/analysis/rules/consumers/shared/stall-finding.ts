@@ -4,14 +4,14 @@ import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Harm } from '../../../findings/harm.ts';
 import { type Finding, lastRequestAt, resourceFields } from '../../../findings/rule.ts';
+import type { CommitStall } from '../../../inference/consumers/combined-stalls.ts';
 import { lengthOf, movedAt } from '../../../inference/consumers/commit-rhythm.ts';
-import type { CommitStall } from '../../../inference/consumers/commit-stalls.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { positionsOfGroup } from '../../../inference/consumers/partition-consumers.ts';
-import type { StableOffsetWait } from '../../../model/fetch-position.ts';
+import { MIN_STALL_SECONDS } from '../../../model/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
-import { MIN_STALL_SECONDS } from '../../../model/offsets.ts';
 import { instantAt, secondsAt } from '../../../model/series.ts';
+import type { StableOffsetWait } from '../../../model/stable-offset-waits.ts';
 import * as say from '../../../wording/say.ts';
 import { abandonedFetchOf } from './abandoned-fetches.ts';
 import { stallAdvice } from './stall-advice.ts';
@@ -107,6 +107,6 @@ function waitedForTransaction(model: Model, stall: CommitStall): boolean {
   const overlapSeconds = ({ first, until }: StableOffsetWait) =>
     Math.min(stall.to, secondsAt(until.last)) - Math.max(stall.from, secondsAt(first));
   return positionsOfGroup(model, stall.committedOffset)
-    .flatMap(({ wait, longestWait }) => [wait, longestWait])
+    .flatMap(({ transactionWait, longestPastWait }) => [transactionWait, longestPastWait])
     .some((wait) => wait !== null && overlapSeconds(wait) > lengthOf(stall) / 2);
 }

@@ -3,7 +3,7 @@ import type { Group } from '../../../entities/groups.ts';
 import { membersOf } from '../../../entities/memberships.ts';
 import { offsetsByGroup } from '../../../entities/offsets.ts';
 import { hasDroppedAtLimit } from '../../../inference/blind-spots.ts';
-import type { CommitStall } from '../../../inference/consumers/commit-stalls.ts';
+import type { CommitStall } from '../../../inference/consumers/combined-stalls.ts';
 import { wouldShowTraffic } from '../../../inference/coverage.ts';
 import type { Member } from '../../../model/members.ts';
 import type { Model } from '../../../model/model.ts';
@@ -25,7 +25,6 @@ function membersWithoutCommits(model: Model, group: Group): Member[] {
       .get(group)
       ?.map(({ member }) => member),
   );
-  const wouldShowCommit = (member: Member) =>
-    wouldShowTraffic(model, member.lastRequest, member.firstRequest.answeredAt, model.capture.end);
+  const wouldShowCommit = (member: Member) => wouldShowTraffic(model, member.lastRequest, member.request.answeredAt, model.capture.end);
   return membersOf(model, group).filter((member) => member.assignment === null && !committers.has(member) && wouldShowCommit(member));
 }

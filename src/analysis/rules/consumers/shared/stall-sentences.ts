@@ -4,8 +4,8 @@ import { type Message, message } from '../../../../wording/message.ts';
 import { membersOf } from '../../../entities/memberships.ts';
 import type { Partition } from '../../../entities/topics.ts';
 import { memberName } from '../../../findings/wording/member-name.ts';
+import type { CommitStall } from '../../../inference/consumers/combined-stalls.ts';
 import { isMuchShorter, lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
-import type { CommitStall } from '../../../inference/consumers/commit-stalls.ts';
 import type { Member } from '../../../model/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/series.ts';
@@ -119,7 +119,7 @@ function memberNames(model: Model, members: readonly Member[]): Message {
   return say.list(members.map((member) => memberName(model, member)));
 }
 
-function hasJoinedAfter({ isNew, firstRequest }: Member, time: number): boolean {
+function hasJoinedAfter({ isNew, request: firstRequest }: Member, time: number): boolean {
   return isNew && secondsAt(firstRequest.sentAt) > time;
 }
 

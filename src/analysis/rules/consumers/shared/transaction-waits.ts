@@ -1,7 +1,7 @@
 import { STALL_FACTOR } from '../../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
-import { RARE_SHARE } from '../../../inference/consumers/usual-wait.ts';
-import { type StableOffsetWait, waitMillis } from '../../../model/fetch-position.ts';
+import { RARE_SHARE } from '../../../inference/consumers/rare-stalls.ts';
+import { type StableOffsetWait, waitMillis } from '../../../model/stable-offset-waits.ts';
 import type { BlockedConsumer } from './blocked-consumers.ts';
 
 // Judges how long a read_committed consumer waited for an open transaction. The owner is the producer of that transaction.
@@ -21,9 +21,9 @@ export function isHarmfulWait(consumer: BlockedConsumer): boolean {
 }
 
 /** Whether waits of this length are normal for the consumer. If they repeat but dwarf its mean wait, they are a recurring fault instead. */
-export function isUsualWait({ wait, position: { waitedMillis, pastWaits, catchUps } }: BlockedConsumer): boolean {
+export function isUsualWait({ wait, position: { waitedMillis, pastWaitCount, catchUps } }: BlockedConsumer): boolean {
   // Each time that the consumer caught up with the log end counts as a wait of 0 ms.
-  const meanWaitMillis = waitedMillis / (pastWaits + catchUps);
+  const meanWaitMillis = waitedMillis / (pastWaitCount + catchUps);
   const isMeanSignificant = meanWaitMillis >= RARE_SHARE * waitMillis(wait);
   return hasComparableWait(wait) && isMeanSignificant;
 }

@@ -56,7 +56,7 @@ function hasEmptyAssignment(model: Model, { assignment, lastRequest }: Member): 
 function surplusAt(time: PacketPosition, members: readonly Member[], topics: readonly Topic[]): IdleMembers['surplus'] {
   if (topics.some((topic) => topic.partitionCount === null)) return null;
 
-  const isPresent = ({ firstRequest, lastRequest }: Member) => {
+  const isPresent = ({ request: firstRequest, lastRequest }: Member) => {
     const joinedLater = isAfter(firstRequest.sentAt, time);
     return !joinedLater && isAfter(lastRequest.answeredAt, time);
   };

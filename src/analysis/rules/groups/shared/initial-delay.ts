@@ -1,6 +1,6 @@
 import { decidingConfigs } from '../../../../protocol/schema/deciding-configs.ts';
+import { FIRST_GENERATION } from '../../../inference/groups/join-phase.ts';
 import type { RebalanceWait } from '../../../inference/groups/rebalance-waits.ts';
-import { FIRST_GENERATION } from '../../../inference/groups/rebalances.ts';
 import type { Model } from '../../../model/model.ts';
 
 /** `group.initial.rebalance.delay.ms` */

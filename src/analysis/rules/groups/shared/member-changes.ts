@@ -31,7 +31,7 @@ export function changesDuring(model: Model, members: readonly Member[], rebalanc
 
   // A JoinGroup waits for the other members for at most the rebalance timeout, which is their `max.poll.interval.ms`.
   const joined = members.filter(
-    ({ isNew, generation, firstRequest }) => isNew && generation > NO_GENERATION && mayBeCause(firstRequest, POLL_INTERVAL_MILLIS),
+    ({ isNew, generation, request: firstRequest }) => isNew && generation > NO_GENERATION && mayBeCause(firstRequest, POLL_INTERVAL_MILLIS),
   );
   // The coordinator notices that a member is gone at the latest one session timeout after the member's final request.
   const gone = members.filter((member) => isGone(model, member) && mayBeCause(finalRequestOf(member), member.assumedSessionTimeoutMillis));
@@ -50,16 +50,16 @@ export function isRollingDeployment({ joined, gone, joinedAndStayed }: MemberCha
   const explainedRebalances = REBALANCES_PER_CHANGE * (joined.length + gone.length);
   if (rebalances.count > explainedRebalances) return false;
 
-  const joins = spanOf(joinedAndStayed.map(({ firstRequest }) => firstRequest.sentAt));
+  const joins = spanOf(joinedAndStayed.map(({ request: firstRequest }) => firstRequest.sentAt));
   const leaves = spanOf(gone.map((member) => finalRequestOf(member).sentAt));
   const areInterleaved = isBefore(joins.first, leaves.last) && isBefore(leaves.first, joins.last);
   // A member that joined after the first leave is a replacement. In a deployment, the replacements stay.
-  const hasReplacementLeft = gone.some(({ isNew, firstRequest }) => isNew && isAfter(firstRequest.sentAt, leaves.first));
+  const hasReplacementLeft = gone.some(({ isNew, request: firstRequest }) => isNew && isAfter(firstRequest.sentAt, leaves.first));
   if (!areInterleaved || hasReplacementLeft) return false;
 
   // A new process has a new connection. A consumer that polls too late leaves and joins again on the one that it already has.
   const oldEndpoints = new Set(gone.map((member) => finalRequestOf(member).endpoint));
-  return joinedAndStayed.every(({ firstRequest }) => !oldEndpoints.has(firstRequest.endpoint));
+  return joinedAndStayed.every(({ request: firstRequest }) => !oldEndpoints.has(firstRequest.endpoint));
 }
 
 export function hasLeftCleanly({ end }: Member): boolean {

@@ -12,8 +12,8 @@ import { INITIAL_DELAY_KEY, mayBeInitialDelay } from './initial-delay.ts';
 // What to do about a slow rebalance.
 
 export function waitAdvice(model: Model, wait: RebalanceWait): Message {
-  const { reason, members, rebalance } = wait;
-  const clients = members.map(({ lastRequest }) => lastRequest.client);
+  const { reason, awaitedMembers, rebalance } = wait;
+  const clients = awaitedMembers.map(({ lastRequest }) => lastRequest.client);
   const coordinator = say.listener(model, rebalance.server, 'short');
   const readLog = message`look for ${say.group(rebalance.group)} in the log of its coordinator, ${coordinator}, to see what it waited for`;
 
@@ -39,13 +39,13 @@ export function waitAdvice(model: Model, wait: RebalanceWait): Message {
   }
 }
 
-function goneMemberAdvice(model: Model, { members, rebalance }: RebalanceWait, clients: readonly Client[]): Message {
+function goneMemberAdvice(model: Model, { awaitedMembers, rebalance }: RebalanceWait, clients: readonly Client[]): Message {
   const who = say.clientsInBrief(clients);
   const timeout = rebalance.isClassic ? clientSetting(model, clients, 'session.timeout.ms') : 'session timeout of the group';
   const tradeOff = message`A lower ${timeout} shortens such a wait, but also removes members that only pause`;
 
   // A static member stays in its group when it is closed (KIP-345).
-  if (members.some(({ instanceId }) => instanceId))
+  if (awaitedMembers.some(({ instanceId }) => instanceId))
     return message`after a stop, restart ${who} promptly with the same group.instance.id. ${tradeOff}`;
 
   if (clients.some(isStreamsClient)) {

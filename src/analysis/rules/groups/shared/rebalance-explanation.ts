@@ -2,8 +2,8 @@ import { groupByFields } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import { memberName } from '../../../findings/wording/member-name.ts';
+import { FIRST_GENERATION } from '../../../inference/groups/join-phase.ts';
 import type { RebalanceWait } from '../../../inference/groups/rebalance-waits.ts';
-import { FIRST_GENERATION } from '../../../inference/groups/rebalances.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { INITIAL_DELAY_KEY, mayBeInitialDelay } from './initial-delay.ts';
@@ -15,9 +15,9 @@ import { INITIAL_DELAY_KEY, mayBeInitialDelay } from './initial-delay.ts';
  * complete: `group "a" waited 20 s in a rebalance for its leader`.
  */
 export function explainWait(model: Model, wait: RebalanceWait, waited: Message): Pick<Finding, 'title' | 'text' | 'probableCause'> {
-  const { rebalance, reason, members, millis, partitions = [] } = wait;
-  const who = say.list(members.map((member) => memberName(model, member)));
-  const they = members.length === 1 ? 'that member' : 'those members';
+  const { rebalance, reason, awaitedMembers, millis, partitions = [] } = wait;
+  const who = say.list(awaitedMembers.map((member) => memberName(model, member)));
+  const they = awaitedMembers.length === 1 ? 'that member' : 'those members';
   const forLeader = message`${waited} for its leader`;
   const forCoordinator = message`${waited} for its coordinator`;
 
@@ -56,7 +56,7 @@ export function explainWait(model: Model, wait: RebalanceWait, waited: Message):
       return { title: message`${waited} for a session timeout`, text };
     }
     case 'static-member-gone': {
-      const instanceIds = say.list(members.map(({ instanceId }) => say.quoted(instanceId ?? '')));
+      const instanceIds = say.list(awaitedMembers.map(({ instanceId }) => say.quoted(instanceId ?? '')));
       const text = [
         message`${waited} for ${who}, which did not rejoin`,
         message`a static member (group.instance.id ${instanceIds}) stays in the group until its session timeout`,

@@ -16,12 +16,12 @@ import type { LoopRebalances } from './timeout-findings.ts';
 export function describeLoops(membership: Membership, loops: NonEmpty<RejoinLoop>, { span: rebalances, outcome }: LoopRebalances): Finding {
   const { group } = membership;
   const rejoins = loops.flatMap((loop) => loop.rejoins);
-  const clients = rejoins.map(({ after }) => after.firstRequest.client);
+  const clients = rejoins.map(({ newMember }) => newMember.request.client);
   const kind = kindOf(loops[0]);
   const millis = elapsed(rebalances.first, rebalances.last);
   const effect = rebalanced(group, rebalances);
 
-  const firstEventAt = spanOf([rebalances.first, ...rejoins.map(({ before }) => finalRequestOf(before).sentAt)]).first;
+  const firstEventAt = spanOf([rebalances.first, ...rejoins.map(({ oldMember }) => finalRequestOf(oldMember).sentAt)]).first;
   const beganWithDeparture = firstEventAt !== rebalances.first;
   const evidenceStart = beganWithDeparture ? firstEventAt : null;
 
@@ -45,31 +45,31 @@ type LoopKind = 'same-process' | 'removed-or-fenced' | 'restarts';
 
 function kindOf({ rejoins }: RejoinLoop): LoopKind {
   if (mostly(rejoins, ({ isSameProcess }) => isSameProcess)) return 'same-process';
-  if (mostly(rejoins, ({ before }) => before.end !== null && before.end.how !== 'left')) return 'removed-or-fenced';
+  if (mostly(rejoins, ({ oldMember }) => oldMember.end !== null && oldMember.end.how !== 'left')) return 'removed-or-fenced';
   return 'restarts';
 }
 
 function whoRejoins(loops: NonEmpty<RejoinLoop>): Message {
-  const latestClientOf = ({ rejoins }: RejoinLoop) => (rejoins.at(-1) as Rejoin).after.firstRequest.client;
+  const latestClientOf = ({ rejoins }: RejoinLoop) => (rejoins.at(-1) as Rejoin).newMember.request.client;
   if (loops.length > 1) return message`${say.pluralize(loops.length, 'consumer')} (${say.clients(loops.map(latestClientOf))})`;
 
   const [loop] = loops;
   const { id, host } = latestClientOf(loop);
-  const hasIdChanged = loop.rejoins.some(({ before }) => before.firstRequest.client.id !== id);
+  const hasIdChanged = loop.rejoins.some(({ oldMember }) => oldMember.request.client.id !== id);
   if (hasIdChanged) return message`a consumer on ${say.host(host)}, last seen as client ${say.clientId(id)},`;
   return say.clientOnHost({ id, host });
 }
 
 /** `left`, `was removed` or `was fenced` if all the old members ended in that way, and otherwise `dropped out`. */
 function departureVerb(rejoins: readonly Rejoin[], consumerCount: number): Message {
-  const [ending, ...otherEndings] = unique(rejoins, ({ before }) => before.end?.how);
+  const [ending, ...otherEndings] = unique(rejoins, ({ oldMember }) => oldMember.end?.how);
   if (otherEndings.length > 0 || ending === undefined) return literal('dropped out');
   if (ending === 'left') return literal('left');
   return message`${say.be(consumerCount, 'past')} ${literal(ending)}`;
 }
 
 function leaveReasonSentence({ rejoins }: RejoinLoop): Message | null {
-  const reason = rejoins.map(({ before }) => before.end?.reason).find(Boolean);
+  const reason = rejoins.map(({ oldMember }) => oldMember.end?.reason).find(Boolean);
   return reason ? message`the consumer left with the reason ${say.quoted(reason)}` : null;
 }
 

@@ -22,7 +22,10 @@ export function rewindsAfter(model: Model, group: Group, clients: readonly Clien
   return clients
     .flatMap((client) => positionsByClient(model).get(client) ?? [])
     .filter((position) => position.group === null || position.group === group)
-    .filter(({ reread, redeliveredOffsets }) => reread !== null && redeliveredOffsets > 0 && isAfter(reread.last, request.sentAt))
+    .filter(
+      ({ latestReread, redeliveredOffsets }) =>
+        latestReread !== null && redeliveredOffsets > 0 && isAfter(latestReread.last, request.sentAt),
+    )
     .map(({ partition, firstRedeliveredOffset, redeliveredOffsets }) => ({
       partition,
       offset: firstRedeliveredOffset,

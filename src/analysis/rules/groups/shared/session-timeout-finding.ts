@@ -8,7 +8,7 @@ import type { Finding, PartialFinding } from '../../../findings/rule.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { pollIntervalCausingRemoval } from '../../../inference/groups/poll-intervals.ts';
 import type { Removal } from '../../../inference/groups/removals.ts';
-import { successorOf } from '../../../inference/groups/timeouts.ts';
+import { successorOf } from '../../../inference/groups/successors.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { sessionAdvice } from './session-advice.ts';
@@ -120,7 +120,7 @@ function describeLatePoll(gaps: HeartbeatGaps, pollMillis: number): PartialFindi
 }
 
 function removalSentences({ clients, errors, longest: { member } }: HeartbeatGaps): Message {
-  const wasFirstRequestRefused = member.end?.request === member.firstRequest;
+  const wasFirstRequestRefused = member.end?.request === member.request;
   return joinSentences(
     errors.length > 0
       ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.list(errors.map(say.error))}`

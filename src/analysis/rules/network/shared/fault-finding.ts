@@ -52,7 +52,7 @@ function maxPossibleDurationMillis(fault: PathFault): number {
   const lacksTimestamps = Number.isNaN(fault.millis);
   if (lacksTimestamps) return 0;
 
-  const latestStallEndMillis = maxOf(fault.stalls, (stall) => elapsed(fault.first, stall.first) + stall.presumedMillis);
+  const latestStallEndMillis = maxOf(fault.stalls, (stall) => elapsed(fault.first, stall.first) + stall.maxPossibleMillis);
   return Math.max(fault.millis, latestStallEndMillis);
 }
 

@@ -50,7 +50,7 @@ export function otherHosts(others: readonly NetworkPath[]): Message {
  * a stall last up to twice as long as its cause. With retransmissions after 1, 3 and 7 s, a cut of 3.5 s stalls data for 7 s.
  */
 export function othersServed(model: Model, fault: PathFault): Message | null {
-  const firstStallMillis = fault.stalls[0]?.presumedMillis ?? 0;
+  const firstStallMillis = fault.stalls[0]?.maxPossibleMillis ?? 0;
   const others = servedMeanwhile(model, fault, firstStallMillis / 2);
   return others.length === 0 ? null : message`meanwhile ${otherHosts(others)} got responses`;
 }

@@ -72,7 +72,7 @@ function evidenceSentence(model: Model, fault: PathFault, parties: Parties): Mes
 
 function segmentSizeSentence({ signs, stalls }: PathFault): Message {
   const didSmallerArrive = signs.includes('onlySmallerDelivered') || signs.includes('onlySmallerSacked');
-  const fallbackBytes = maxOf(stalls, ({ evidence }) => evidence?.recoveryBytes ?? 0);
+  const fallbackBytes = maxOf(stalls, ({ evidence }) => evidence?.arrivedRetransmissionBytes ?? 0);
   return say.joined(
     ', ',
     message`the network dropped full-size segments`,

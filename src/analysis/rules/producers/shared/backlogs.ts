@@ -2,9 +2,9 @@ import { maxOf } from '../../../../base/collections.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import { isStreamsClient } from '../../../inference/groups/streams.ts';
 import { exceedsInterpolationError, heightOf, MIN_RISE_SECONDS, type Rise, riseOf, risesIn } from '../../../inference/trend.ts';
+import type { Point } from '../../../model/gauge-intervals.ts';
 import type { ProducingConnection } from '../../../model/producers.ts';
 import { secondsAt } from '../../../model/series.ts';
-import type { Point } from '../../../model/thinning.ts';
 
 // The age of a record is the time from its timestamp to its Produce request. In a point of the series of ages, `time` is in seconds and
 // `value` in milliseconds.
@@ -84,11 +84,11 @@ function waitedForBroker(connection: ProducingConnection, rise: Rise): boolean {
 }
 
 /** How long the producer had waited for the broker in total, up to a time in seconds. */
-function totalWaitMillisAt({ waited, waitedMillis, lastRequest }: ProducingConnection, time: number): number {
+function totalWaitMillisAt({ waitedOverTime, waitedMillis, lastRequest }: ProducingConnection, time: number): number {
   // The history of the total is coarse, while its final value is exact.
   const isAfterLastResponse = time >= secondsAt(lastRequest?.answeredAt);
   if (isAfterLastResponse) return waitedMillis;
-  return waited?.at(time) ?? 0;
+  return waitedOverTime?.at(time) ?? 0;
 }
 
 /** Whether the age fell back, and was still below half the height of the rise when it was last measured. */

@@ -49,7 +49,7 @@ export function* hotPartitions(model: Model): Generator<HotPartition> {
 /** `logs` has the captured traffic of each partition of one topic, and is sorted in place. */
 function hotPartitionAmong(logs: NonEmpty<PartitionLog>, capturedBrokers: ReadonlySet<Broker>): HotPartition | null {
   const [busiest, ...others] = logs.sort((one, other) => recordsWritten(other) - recordsWritten(one));
-  const { producer: lastProduce, topic } = busiest;
+  const { lastProduce, topic } = busiest;
   const flows = topic.flows.filter(({ role, records }) => role === 'producer' && records > 0);
   if (lastProduce === null || flows.length === 0 || !isHot(busiest, others)) return null;
 

@@ -16,7 +16,7 @@ export function factsOf(losses: NonEmpty<RecordLoss>) {
   const [{ acks, acknowledgedBy }] = losses;
   const topics = unique(losses, ({ partition }) => partition.topic);
   const count = sumOf(losses, ({ records }) => records);
-  const newLeaders = unique(losses, ({ missingAt }) => missingAt).filter((broker) => broker !== acknowledgedBy);
+  const newLeaders = unique(losses, ({ laterLeader }) => laterLeader).filter((broker) => broker !== acknowledgedBy);
   const acksSetting = message`acks=${acks === -1 ? 'all' : acks}`;
   const clients = say.clients(losses.map(({ request }) => request.client));
 

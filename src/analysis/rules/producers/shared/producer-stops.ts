@@ -8,8 +8,8 @@ import { wouldShowTraffic } from '../../../inference/coverage.ts';
 import { usualSilenceSeconds } from '../../../inference/rare-pauses.ts';
 import { isFatalToProducer } from '../../../inference/requests/error-verdicts.ts';
 import { reportedErrors } from '../../../inference/requests/triage.ts';
+import { MIN_PAUSE_SECONDS } from '../../../model/gauge-intervals.ts';
 import type { Model } from '../../../model/model.ts';
-import { MIN_PAUSE_SECONDS } from '../../../model/thinning.ts';
 
 /** A producer that wrote for a shorter time may be a job that has finished. */
 const MIN_STEADY_MILLIS = 10_000;

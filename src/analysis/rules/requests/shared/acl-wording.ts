@@ -3,7 +3,7 @@ import { ANONYMOUS } from '../../../../pipeline/kafka/exchange.ts';
 import { aclResourceMessage } from '../../../../wording/access.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Slots } from '../../../findings/rule.ts';
-import { aclMessage, furtherAclSentence } from '../../../findings/wording/acl-sentences.ts';
+import { aclMessage, furtherAclSentence } from '../../../findings/wording/needed-acls.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { MissingAcl } from '../../../inference/requests/acl-decisions.ts';
 import type { Model } from '../../../model/model.ts';

@@ -4,7 +4,7 @@ import { quotaMessage } from '../../../../wording/access.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { CHANGED_AGAIN, undoMessage } from '../../../findings/wording/config-advice.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
-import { aclEffect } from '../../../inference/requests/acl-decisions.ts';
+import { aclEffect } from '../../../inference/requests/acl-effects.ts';
 import { type CausingChange, isConfigChange } from '../../../inference/requests/suspects.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';

@@ -3,12 +3,12 @@ import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import type { OptionalSentence, Sentences } from '../../../findings/rule.ts';
+import { accessOutcomeSentence } from '../../../findings/wording/access-outcome.ts';
 import { finalValueSentences, laterAuthors, outcomeSentences } from '../../../findings/wording/config-outcomes.ts';
-import { accessOutcomeSentence } from '../../../findings/wording/operations.ts';
 import { successSentence } from '../../../findings/wording/recoveries.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { areRestored } from '../../../inference/configs/outcomes.ts';
-import { fixOf } from '../../../inference/requests/blame.ts';
+import { fixOf } from '../../../inference/requests/fixes.ts';
 import { type CausingChange, isConfigChange } from '../../../inference/requests/suspects.ts';
 import { EPISODE_GAP_MILLIS } from '../../../model/errors.ts';
 import type { Model } from '../../../model/model.ts';
@@ -45,7 +45,7 @@ function effectiveFix(cause: CausingChange, { failures, last }: ErrorSummary): C
   const fix = fixOf(cause, failures);
   if (fix === undefined) return undefined;
 
-  const recoveredBeforeFix = failures.every(({ recovered }) => recovered !== null && isBefore(recovered, fix.at));
+  const recoveredBeforeFix = failures.every(({ recoveredAt }) => recoveredAt !== null && isBefore(recoveredAt, fix.at));
   const gaveUpBeforeFix = elapsed(last, fix.at) > EPISODE_GAP_MILLIS;
   return recoveredBeforeFix || gaveUpBeforeFix ? undefined : fix;
 }

@@ -9,7 +9,7 @@ import { blockedDuring } from '../../../findings/harm.ts';
 import { aboutServers, type Finding, findingFromRequests } from '../../../findings/rule.ts';
 import { clientSetting } from '../../../findings/wording/client-settings.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
-import { outageConnections } from '../../../inference/brokers/outages.ts';
+import { outageConnections } from '../../../inference/brokers/outage-connections.ts';
 import { type OversizedProduces, oversizedProduces } from '../../../inference/connections/oversized-produces.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';

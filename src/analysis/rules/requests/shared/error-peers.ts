@@ -5,14 +5,9 @@ import { message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import type { Group } from '../../../entities/groups.ts';
 import { membersOf } from '../../../entities/memberships.ts';
-import {
-  attemptOf,
-  type ClientAttempt,
-  comparedWithPeer,
-  comparedWithSuccessfulClient,
-  lastSuccessfulApiVersion,
-} from '../../../findings/peers.ts';
+import { attemptOf, comparedWithPeer, comparedWithSuccessfulClient, lastSuccessfulApiVersion } from '../../../findings/peers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
+import type { ClientAttempt } from '../../../findings/similar-peer.ts';
 import { dataPathApis } from '../../../inference/requests/error-verdicts.ts';
 import { type Member, NO_GENERATION } from '../../../model/members.ts';
 import type { Model } from '../../../model/model.ts';
@@ -83,7 +78,7 @@ function comparedInGroup(
 ): Sentences {
   const { apiKey } = failure.request;
   const failingClients = new Set(clients);
-  const toPeer = ({ firstRequest, lastRequest, generation }: Member) => {
+  const toPeer = ({ request: firstRequest, lastRequest, generation }: Member) => {
     const api = lastSuccessfulApiVersion(model, lastRequest, apiKey);
     const hasJoined = generation !== NO_GENERATION;
     if (api === null || !hasJoined || failingClients.has(lastRequest.client)) return null;

@@ -42,7 +42,7 @@ export function summarize(errors: NonEmpty<ReportableError>) {
     longestThrottleMillis: maxOf(failures, (each) => each.longestThrottleMillis),
     /** Producers split all the refused batches, and sent their records again. */
     isResent: refusals.length > 0 && refusals.every(({ isResent }) => isResent),
-    hasRecovered: failures.every(({ recovered }) => recovered !== null),
+    hasRecovered: failures.every(({ recoveredAt }) => recoveredAt !== null),
   };
 }
 

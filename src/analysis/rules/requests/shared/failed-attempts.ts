@@ -1,6 +1,7 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
 import type { Failure } from '../../../entities/failures.ts';
-import { attemptOf, type ClientAttempt } from '../../../findings/peers.ts';
+import { attemptOf } from '../../../findings/peers.ts';
+import type { ClientAttempt } from '../../../findings/similar-peer.ts';
 import type { Model } from '../../../model/model.ts';
 import type { ErrorSummary } from './error-summary.ts';
 

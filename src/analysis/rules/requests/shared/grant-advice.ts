@@ -1,7 +1,7 @@
 import { ANONYMOUS } from '../../../../pipeline/kafka/exchange.ts';
 import { METADATA } from '../../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { impliedAclSentence, neededAclMessage } from '../../../findings/wording/acl-sentences.ts';
+import { impliedAclSentence, neededAclMessage } from '../../../findings/wording/needed-acls.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { missingAcl } from '../../../inference/requests/acl-decisions.ts';
 import type { Model } from '../../../model/model.ts';

@@ -32,7 +32,7 @@ export function changedConfigs(model: Model, { topic, creation }: Replacement): 
 
   const changes = changesAtCreationByTopic(model).get(topic.name) ?? [];
   // A topic may have been created several times. The time of the request identifies the changes of this creation.
-  return changes.filter((change) => change.by !== null && compareTimes(change.by.sentAt, creation.request.sentAt) === 0);
+  return changes.filter((change) => change.madeBy !== null && compareTimes(change.madeBy.sentAt, creation.request.sentAt) === 0);
 }
 
 const unknownTopicFailures = memoized((model) =>
