@@ -11,7 +11,8 @@ import { configsMessage, keysInShort, keysMessage, resourcesMessage } from './co
 type Verb = 'changed' | 'set' | 'cut';
 
 /**
- * Who did what to which configs, with the old and the new values. A batch is a set of changes that are reported together.
+ * Who did what to which configs, with the old and the new values. A batch has all `changes` that one client made to the same keys of one or
+ * more resources. If its requests had the same values, `changesOfOneRequest` stands for them all; otherwise that is null.
  */
 export function batchSentences({ changes, changesOfOneRequest }: Batch, verb: Verb = changedOrSet(changes)): Sentences {
   const caveat = unconfirmedSentence(changes[0]);

@@ -12,6 +12,7 @@ import { HANDOVER_MILLIS, type Stop } from './stops.ts';
 
 // In a controlled shutdown, a broker hands its partitions over to other brokers before it stops. An outage's `stops` say how each listener
 // closed its connections: `wasBusy` if it served Produce or Fetch until then, and `isAbrupt` if there evidently was no handover.
+// An outage begins at `first`, which may be the start of the handover. `stoppedAt` is when the connections closed, and so may be later.
 
 const lossesByServer = memoized((model) => groupBy(lossesOf(model), ({ request }) => request.server));
 
@@ -20,9 +21,10 @@ export function recordsLostIn(model: Model, outage: Outage): number {
   const losses = listenersOf(model, outage).flatMap((server) => lossesByServer(model).get(server) ?? []);
   const lossesAtStop = losses.filter(({ request, proof }) => {
     const wasSentBeforeStop = elapsed(request.sentAt, stoppedAt(outage)) >= 0;
-    // An in-sync follower lags by at most ISR_MILLIS, so older records would have been replicated.
+    // A follower that lags by ISR_REMOVAL_MILLIS has left the ISR, so older records had reached all in-sync followers.
     const ageAtOutageMillis = elapsed(request.answeredAt, outage.first);
     const mayBeUnreplicated = ageAtOutageMillis < ISR_REMOVAL_MILLIS;
+    // A symptom may precede the first sign of its cause by up to EARLY_MILLIS. For a loss noticed after that sign, `elapsed` is negative.
     const lossNoticedAt = proof.answeredAt;
     const wasNoticedNearOrAfterOutage = elapsed(lossNoticedAt, outage.first) < EARLY_MILLIS;
     return wasSentBeforeStop && mayBeUnreplicated && wasNoticedNearOrAfterOutage;

@@ -78,11 +78,13 @@ export function waitingSince(logEnd: Gauge, offset: number, reachedAt: number, i
 
   // The time of the write was dropped, and `estimatedTime` assumes evenly spaced writes. Only a deadline for each write is certain: if
   // writes were at most 20 s apart, the first came within 20 s and the third within 60 s. All had come by the end of the interval.
-  const idleFrom = Math.max(reachedAt, from.time);
-  const deadlineOfWrites = (count: number) => Math.min(to.time, idleFrom + count * dropped.longestSeconds);
-  const possiblyIdleUntil = deadlineOfWrites(1);
+  const countWritesFrom = Math.max(reachedAt, from.time);
+  const deadlineOfWrites = (count: number) => Math.min(to.time, countWritesFrom + count * dropped.longestSeconds);
+  const firstWriteDeadline = deadlineOfWrites(1);
   const certainlyWaitingFrom = deadlineOfWrites(ignoredRecords + 1);
 
-  const clampedEstimate = Math.max(possiblyIdleUntil, Math.min(estimatedTime, certainlyWaitingFrom));
+  // Until the first deadline, the consumer may have had nothing to read. So an earlier estimate is moved there, which shortens the wait.
+  const clampedEstimate = Math.max(firstWriteDeadline, Math.min(estimatedTime, certainlyWaitingFrom));
+  // The deadlines are capped at the end of the interval, which may be before `reachedAt`.
   return Math.max(reachedAt, clampedEstimate);
 }

@@ -84,6 +84,7 @@ export class EvidenceIndex {
     const committedTopics = unique(offsets, ({ topic }) => topic);
     const partitionsWithOffset = new Set(offsets.map(({ partition }) => partition));
     const logs = committedTopics.flatMap(growingLogsOf).filter(({ partition }) => !partitionsWithOffset.has(partition));
+    // The offset serves only to identify the group and its coordinator.
     if (isCapturedAtCoordinator(this.#model, anyOffset)) return logs;
 
     // Away from the coordinator, the capture may lack other members and their commits. So keep only the logs that this group was seen to

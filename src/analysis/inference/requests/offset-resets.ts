@@ -16,10 +16,13 @@ export function isOffsetReset(model: Model, commit: CommitWithoutMemberId, commi
   const assignsOwnPartitions = !isMemberOf(model, commit.request.client, commit.group) && commitsWhatItRead(model, commit, committer);
   if (assignsOwnPartitions) return false;
 
+  // `firstMove` is how the client's first commit moved the offsets; null if no earlier offset is known. `back` is the distance rewound.
   const hasRewound = committer.firstMove !== null && committer.firstMove.back > 0;
   const actsLikeTool = !committer.commitsRepeatedly && (committer.hasDescribedGroup || hasRewound);
   if (actsLikeTool) return true;
 
+  // The client acts neither like a self-assigning consumer nor like a tool. Its commit counts as a reset only if the group has members, and
+  // the commit came from none of their clients.
   const groupHasMembers = membersOf(model, commit.group).length > 0;
   return groupHasMembers && !isSentByMember(model, commit, committer);
 }

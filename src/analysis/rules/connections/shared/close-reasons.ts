@@ -34,7 +34,7 @@ export type CloseReason =
 /** The reasons in which nothing about the request itself made the server close. */
 export const NOT_CAUSED_BY_REQUEST: readonly CloseReason[] = ['unknown', 'idle', 'stale'];
 
-/** The first reason that fits. Those with stronger evidence are tried first. */
+/** The first reason that fits, strongest evidence first. Never 'version': closings.ts tests that with {@link isVersionUnsupported}. */
 export function whyClosed(model: Model, unanswered: Unanswered, connection: CapturedConnection): CloseReason {
   const { request, apiVersion, bytes, isSentWhole, lastResponseAt } = unanswered;
   const server = model.servers.of(request.server);

@@ -40,7 +40,10 @@ export function changeOutcome(model: Model, cause: CausingChange, summary: Error
   };
 }
 
-/** The next change to the same config, ACL, quota or topic, if it is what ended the failures. */
+/**
+ * The change that ended the failures. `fixOf` returns the next change to the same config, ACL, quota or topic, if the failures didn't go on
+ * after it. To be effective, that change must also have come before the clients recovered or gave up.
+ */
 function effectiveFix(cause: CausingChange, { failures, last }: ErrorSummary): CausingChange | undefined {
   const fix = fixOf(cause, failures);
   if (fix === undefined) return undefined;
@@ -51,6 +54,7 @@ function effectiveFix(cause: CausingChange, { failures, last }: ErrorSummary): C
 }
 
 function fixSentence(fix: CausingChange, cause: CausingChange): Message {
+  // Only a change of kind 'quota' has an `entity`, to which the quota applies.
   const isQuotaChange = 'entity' in cause.change;
   const actor = fix.request ? say.actor(fix.request) : 'somebody';
   const sentence = message`the ${isQuotaChange ? 'throttling' : 'failures'} lasted until ${actor} ${literal(fixText(fix.change, cause.change))}`;
@@ -88,8 +92,8 @@ function historySentences(model: Model, { change }: CausingChange, fix: CausingC
 function isUndone(model: Model, cause: CausingChange, failures: readonly Failure[]): boolean {
   if (isConfigChange(cause.change) && areRestored(model, [cause.change])) return true;
 
-  // The capture may not show the old value. So a later change also counts as an undo if the failures stopped after it, and no further
-  // change (`next`) followed.
+  // The capture may not show the old value. So a later change also counts as an undo if the failures didn't go on after it, and no further
+  // change (`next`) followed. Unlike in `effectiveFix`, the failures may have ended before it.
   const fix = fixOf(cause, failures);
   return fix !== undefined && fix.next === undefined;
 }
