@@ -9,8 +9,11 @@ import { isLater } from './truncation-evidence.ts';
 import type { TruncatedLeadership } from './truncations.ts';
 
 /**
- * The ranges that may repeat records of a leadership. A retry keeps the timestamps of its records, so newer ranges are left out. A Fetch
- * doesn't show when a batch was written, so fetched ranges count only if their whole leadership is a later one.
+ * The ranges that may repeat records of a truncated leadership. A retry is written later than its original, but keeps the timestamps of its
+ * records. So a range whose timestamps are all newer than the leadership's can't be one.
+ *
+ * A Fetch doesn't show when a batch was written, so fetched ranges count only if their whole leadership came after the truncated one. For
+ * produced ranges, {@link mayBeRetry} checks the order.
  */
 export function possibleRetriesOf({ leadership, nearbyLeaderships }: TruncatedLeadership): BatchRange[] {
   const newestTimestamp = maxOf(leadership.ranges, ({ maxTimestamp }) => maxTimestamp);

@@ -31,7 +31,7 @@ export interface StableOffsetWait {
 
 /** The waits of one consumer in one partition. */
 interface Waits {
-  /** The current wait at the last stable offset, and the longest one that is over. */
+  /** The current wait; null if the consumer is not waiting. */
   transactionWait: StableOffsetWait | null;
   longestPastWait: StableOffsetWait | null;
   /** The number and the total length of the waits that are over. */
@@ -58,6 +58,7 @@ export function trackWait(waits: Waits, fetchOffset: number, event: Fetched, run
     isOver: false,
     longestOtherMillis: waitMillis(waits.longestPastWait),
   };
+  // An existing wait may have been frozen, as when its partition left the fetch session. Its end now advances again.
   waits.transactionWait.until = run;
   waits.transactionWait.highWatermark = highWatermark;
 }
@@ -77,7 +78,7 @@ function endWait(waits: Waits, wait: StableOffsetWait, run: SessionRun): void {
   else longestPastWait.longestOtherMillis = Math.max(longestPastWait.longestOtherMillis, millis);
 }
 
-/** Stops the end of a wait from advancing with `run`, and fixes it at the run's previous response. */
+/** If the end of a wait still advances with `run`, fixes it at the run's previous response. An end that is already fixed stays. */
 export function freezeWaitEnd(wait: StableOffsetWait | null, run: SessionRun): void {
   if (wait?.until === run) wait.until = { last: run.previous };
 }

@@ -35,7 +35,8 @@ export interface TopicEntry {
  * The name of a topic id has three sources, in order of precedence:
  *
  * 1. It is "stated": a message has both the id and the name.
- * 2. The same record batch appeared under the id and under the name (batch-names.ts).
+ * 2. The same record batch appeared under the id and under the name (batch-names.ts). If such a name is passed to `recordInferredName`, it
+ *    counts as stated from then on.
  * 3. It is "inferred" from consumers' commits and subscriptions (offset-names.ts). Such a name may be withdrawn later.
  *
  * A topic is "in use" while a connected client writes or reads it. Full maps evict such topics last.
@@ -105,6 +106,7 @@ export abstract class TopicCatalog extends PerClusterStore {
 
     const clusterId = this.brokers.clusterOf(sighting.server);
     const change = { topic, from: lastSightingOfId, to: sighting, clusterId, hasOldIdReturned: isChangeBack };
+    // A change back is not reported, but `isFormerId` still looks it up.
     if (!isChangeBack) this.idChanges.push(change);
     this.#changesByFormerId.set(formerId, change);
   }
@@ -233,6 +235,7 @@ export abstract class TopicCatalog extends PerClusterStore {
   /**
    * Whether `topic` is the id of a deleted topic whose name now has another id. Several captures are merged by their timestamps. So if one
    * host's clock is ahead of another's, its messages about the old topic may be read after those about the new topic.
+   * Unlike {@link isFormerId}, this holds however long ago the id changed.
    */
   protected isIdOfDeletedTopic(topic: string, server: Server): boolean {
     const name = this.name(topic);

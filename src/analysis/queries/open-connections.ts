@@ -35,7 +35,7 @@ export function openConnectionRows(
       open: connectionCount(serviceConnections),
       newlyOpened: connectionCount(serviceConnections.filter(({ synCount, first }) => synCount > 0 && scope.isInWindow(first))),
       hostCount: byHost.size,
-      topHost: topHostMembers(model, byHost),
+      topHost: topHostOf(model, byHost),
       total,
       showsCloses: wouldShowClosing(model),
       ...(isLowerBound && { isLowerBound }),
@@ -45,7 +45,7 @@ export function openConnectionRows(
 }
 
 /** The host with the most connections. */
-function topHostMembers(model: Model, byHost: ReadonlyMap<string, NonEmpty<CapturedConnection>>): OpenConnectionsRow['topHost'] {
+function topHostOf(model: Model, byHost: ReadonlyMap<string, NonEmpty<CapturedConnection>>): OpenConnectionsRow['topHost'] {
   const hosts = Array.from(byHost.values(), (connections) => ({ sample: connections[0], open: connectionCount(connections) }));
   const { sample, open } = hosts.reduce((top, host) => (host.open > top.open ? host : top));
   return { client: hostText(sample.host), clientId: clientOf(model, sample)?.id ?? null, open };

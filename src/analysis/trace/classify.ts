@@ -32,7 +32,8 @@ export function entryOf(decoded: DecodedExchange, describer: Describer, clientKe
   const isLate = isComplete && isUneventful(ruleByContent) && serverDelayMillis(decoded) >= LATE_MILLIS;
   const mergeRule = isLate ? mergeRules.anomaly : ruleByContent;
 
-  // Routine transfers merge if they have the same consumer group and settings, such as `acks=all`. Other exchanges must agree in more.
+  // Routine transfers, whose rule is `run`, merge if they have the same consumer group and settings, such as `acks=all`. Other exchanges
+  // must agree in more. `contentKey` gets `ruleByContent`, so exchanges that are only late need not have equal texts.
   const isRoutineTransfer = isSuccessfulTransfer && mergeRule === mergeRules.run;
   const key = isRoutineTransfer
     ? transfer.group + transfer.settings
@@ -83,6 +84,7 @@ function outcomeKey({ exchange, reason }: DecodedExchange): number | string | nu
 /** The part of the key for what the messages say. Uneventful exchanges of one API merge whatever they say; others need equal texts. */
 function contentKey(mergeRule: MergeRule, transfer: Transfer | null, description: ExchangePhrases | null): string {
   if (transfer !== null) {
+    // `mark` is a remark such as "batch sent again". `overlap` says whether all or some of the records had been fetched before.
     const { group, settings, mark, overlap, isRefetch, throttleMillis, errors } = transfer;
     return `${group} ${settings} ${mark} ${overlap} ${isRefetch} ${throttleMillis > 0} ${errors?.text}`;
   }

@@ -28,6 +28,7 @@ export class TopicWriter {
   request: RequestInfo;
   /** A name or an id, as the messages have it. */
   readonly topic: string;
+  /** Between consecutive requests, whichever connections they used. */
   readonly intervals = new RequestIntervals();
   /**
    * The client alternates between connections to one server, as several processes with one client id do. `intervals` then mixes the
@@ -71,6 +72,7 @@ export class TopicWriter {
       if (previousOnConnection !== undefined) {
         this.#connectionIntervals++;
         this.#connectionMillis += elapsed(previousOnConnection, request.sentAt);
+        // `this.request` is still the writer's previous request, on any connection.
         this.hasParallelConnections ||= usedParallelConnection(this.request, previousOnConnection, request);
       }
       this.intervals.add(request.sentAt);
@@ -88,7 +90,7 @@ export class TopicWriter {
   }
 }
 
-/** Whether a request went to the same server between two consecutive requests of one connection, and so must have used another. */
+/** Whether the first argument went to the same server between two consecutive requests of one connection, and so must have used another. */
 function usedParallelConnection(
   { server, sentAt }: RequestInfo,
   previousOnConnection: PacketPosition,

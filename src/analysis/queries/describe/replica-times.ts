@@ -1,4 +1,5 @@
-// The times in the tables of followers.
+// The tables of followers show two times, which both end at a follower's Fetch. The column "delay" begins at the previous Fetch response.
+// The column "replicated in" begins at a Produce. Despite its name, `ReplicaRow.delayMs` is the second of these.
 
 import type { NonEmpty } from '../../../base/collections.ts';
 import type { ReplicaRow } from '../../../contract/broker-rows.ts';

@@ -24,7 +24,7 @@ export interface TopicUse {
 
 export interface TopicRead extends TopicUse {
   readonly group: string | null;
-  /** How many records the client received more than once. */
+  /** How many records the client received more than once. It is counted only for listed topics, and is 0 for the others. */
   readonly recordsAgain: number;
   readonly recordsAborted: number;
   /** Null unless the client reads the topic in a share group. */

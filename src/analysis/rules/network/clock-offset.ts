@@ -39,7 +39,7 @@ export const clockOffset: Rule = {
       if (isSignificant && !isReportedAsChanging(model, offset)) yield { ...commonFields, ...describeOffset(model, offset) };
     }
 
-    // The clocks of pipes and archives are never shifted into alignment, even if their offset could be measured.
+    // The clocks of pipes and archives stay unaligned even if their offset was measured. "Could not be compared" would then be untrue.
     const areClocksShifted = capture.shiftsNanos.length > 0;
     const isOffsetOnlyMeasured = offsets.length > 0 && !areClocksShifted;
     if (capture.hasUnalignedClocks && !isOffsetOnlyMeasured) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
@@ -48,6 +48,7 @@ export const clockOffset: Rule = {
 
 /** Whether the offset between the same two clocks changed, which has a finding of its own. */
 function isReportedAsChanging({ capture }: Model, { aheadCapture, behindCapture }: ClockOffset): boolean {
+  // `capturesByClock` is a pair: the captures of one clock, and those of the other. Each must include one of this offset's two captures.
   const isOneOfTheseClocks = (captureIndexes: readonly number[]) =>
     captureIndexes.includes(aheadCapture) || captureIndexes.includes(behindCapture);
   return capture.clockOffsetChanges.some(({ capturesByClock }) => capturesByClock.every(isOneOfTheseClocks));

@@ -17,7 +17,7 @@ export interface AddressMove {
   readonly oldServer: Server;
   /** Where the broker responds now. */
   readonly newServer: Server | null;
-  /** What it advertises in place of the old address. */
+  /** What it advertises in place of the old address. Null if it still advertises the old one, or never did. */
   readonly newAdvertisedAddress: string | null;
   /** The old address was not advertised itself, so clients got it from DNS. */
   readonly isOldAddressFromDns: boolean;
@@ -39,6 +39,7 @@ export function addressMoveOf(model: Model, attempts: NonEmpty<CapturedConnectio
   const beganBeforeLastFailure = ({ first }: Pick<CapturedConnection, 'first'>) => isBefore(first, failureSpan.last);
   const newServer = laterServersOf(model, oldServer, broker).findLast(beganBeforeLastFailure)?.server ?? null;
 
+  // This finds the broker that once advertised `oldServer`, and gives its latest address. So null means that none advertised `oldServer`.
   const advertisedAddress = latestAdvertisedAddress(model, oldServer);
   const wasOldAddressAdvertised = advertisedAddress !== null;
   const isOldAddressStillAdvertised = advertisedAddress === oldServer.address;
@@ -49,6 +50,7 @@ export function addressMoveOf(model: Model, attempts: NonEmpty<CapturedConnectio
     newAdvertisedAddress: isOldAddressStillAdvertised ? null : advertisedAddress,
     isOldAddressFromDns: !wasOldAddressAdvertised,
   };
+  // A newly advertised address is enough evidence by itself.
   if (move.newAdvertisedAddress !== null) return move;
 
   const isBackFromOutage = endedOutage !== undefined;
