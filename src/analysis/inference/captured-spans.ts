@@ -13,12 +13,12 @@ import { type EpochInterval, epochSeconds } from './intervals.ts';
 
 /** When the capture of this server began. That is after the overall start if the captures of other hosts began earlier. */
 export function capturedSince(model: Model, server: Server): Instant | null {
-  return capturedSpans(model).get(server)?.first ?? model.capture.start;
+  return boundsByServer(model).get(server)?.first ?? model.capture.start;
 }
 
 /** When the capture of this server ended. That is before the overall end if the captures of other hosts continue. */
 export function capturedUntil(model: Model, server: Server): Instant | null {
-  return capturedSpans(model).get(server)?.last ?? model.capture.end;
+  return boundsByServer(model).get(server)?.last ?? model.capture.end;
 }
 
 /**
@@ -42,9 +42,11 @@ export function isDuringAnotherCapture({ connections }: Model, at: PacketPositio
 /**
  * The open-ended periods before and after the capture of a server. A capture may have run for a moment before its first packet and after
  * its last, so a margin of SILENCE_MILLIS (4 s) is allowed: packets from 100 to 200 s give "until 96 s" and "from 204 s".
+ *
+ * A period is returned only if another capture was running when this server's began or ended. So a single capture gives none.
  */
 export function periodsOutsideCapture(model: Model, server: Server): EpochInterval[] {
-  const span = capturedSpans(model).get(server);
+  const span = boundsByServer(model).get(server);
   const periods: EpochInterval[] = [];
   const marginSeconds = SILENCE_MILLIS / 1000;
   if (span?.first) periods.push([Number.NEGATIVE_INFINITY, epochSeconds(span.first) - marginSeconds]);
@@ -57,7 +59,7 @@ export function periodsOutsideCapture(model: Model, server: Server): EpochInterv
  * then. Otherwise it is null, and the start or end of the whole input applies: a rotated file without the server's traffic still covers
  * that server.
  */
-const capturedSpans = memoized((model) => {
+const boundsByServer = memoized((model) => {
   const { captureSpans } = model.connections;
   const spans = new Map<Server, Record<'first' | 'last', PacketPosition | null>>();
   for (const [server, connections] of groupBy(tcpConnections(model), (each) => each.server)) {

@@ -57,7 +57,10 @@ export class Leadership {
   topicId: string | null;
   /** -1 if it isn't known: a Produce response has no epoch. It may be too low, because the epoch can rise while the leader stays. */
   epoch: number;
-  /** The epoch that Metadata last listed for the partition when the leadership began, even with another leader; -1 if none was listed. */
+  /**
+   * The epoch that Metadata last listed for the partition when the leadership began; -1 if none was listed. Unlike `epoch`, it may be
+   * another leader's, so it only shows how far the partition's epochs had got. If `isKnownFromFetches`, it is the batches' epoch.
+   */
   readonly listedEpoch: number;
   /** The offset after the fetched batches from which `epoch` was taken. All offsets below it are of `epoch` or an earlier one. */
   fetchedTo = 0;
@@ -132,12 +135,13 @@ export class Leadership {
   }
 
   /**
-   * The latest stored range that certainly shares an offset with `range`, or that has a batch of which `range` may be an idempotent retry.
-   * An overlap of `[from, to)` isn't enough, because a merged range may have other producers' offsets between its batches.
+   * The latest stored range that matches `range`: either the two certainly share an offset, or `range` may be an idempotent retry of one of
+   * its batches. An overlap of `[from, to)` isn't enough, because a merged range may have other producers' offsets between its batches.
    */
   rangeAt(range: BatchRange): BatchRange | undefined {
     for (let i = this.ranges.length - 1; i >= 0; i--) {
       const candidate = this.ranges[i] as BatchRange;
+      // The ranges are nearly in offset order, so the search ends at the first one that is wholly below `range`.
       if (candidate.to <= range.from) return undefined;
       if (mustShareOffset(candidate, range)) return candidate;
       if (candidate.from <= range.from && isResentWithin(range, candidate)) return candidate;

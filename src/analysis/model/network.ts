@@ -93,6 +93,7 @@ export class Network extends Store {
   readonly alerted = this.map<number, true>(UNREPORTED, MAX_STREAMS);
   /** Streams on which a proxy forwards the requests of another stream. */
   readonly forwarded = this.map<number, true>(UNREPORTED, MAX_STREAMS);
+  /** Clients with a connection that the TCP analysis has dropped, so that their lists of connections are incomplete. */
   readonly withDroppedConnections = new WeakSet<Client>();
   readonly #paths = this.map<string, PathUse>(UNREPORTED, MAX_PATHS);
   /** Limits the total length of the client ids in the `clients` of all paths. */

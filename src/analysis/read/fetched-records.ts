@@ -1,5 +1,8 @@
 // A "flow" counts what one client read from one topic. An "outline" has the topics, partitions and offsets of a message, without its
 // records.
+//
+// The first pass over an exchange builds the model. If the user gave a filter, a second pass counts the exchange again in separate stores.
+// So whatever changes the model itself is guarded by `isFirstPass`.
 
 import type { PartitionOutline } from '../../protocol/decode/outline.ts';
 import { headersAt } from '../../protocol/decode/records/batch-headers.ts';
@@ -60,6 +63,7 @@ function readTruncationEvidence(
 /** The name of a topic id can be inferred from batches that were also produced by name, or from offsets that were committed by name. */
 function sampleForTopicNames({ topics, fetchedRanges }: Model, flow: StoredFlow, event: FetchedPartition): void {
   const { checksum, firstOffset, bytes } = event.batches;
+  // `flow.batches` is the number of batches so far. A flow's first batches are all sampled, and later ones depending on their checksum.
   if (isSampled(flow.batches, checksum)) topics.batchNames.recordBatch(event, event.isId, firstOffset, checksum);
 
   // The flow still goes by the topic id if no name is known for that id.

@@ -3,6 +3,9 @@
 // supplies the words. Who a client is, when it restarted and whether it left its group come from the model. An entry is one exchange or
 // event before merging, and a transfer is the records or offsets of a Produce, Fetch or commit.
 //
+// A "break reason" tells the merger why an entry should begin a new step: the client paused, the response differs from the previous one
+// (`changed`), or the offsets jumped or the connection is new (both `jump`).
+//
 // For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `NameFormatter`
 // (`phrases/words.ts`), and a test over all APIs checks that `--redact` covers it.
 
@@ -96,6 +99,8 @@ export class Tracer {
 
     let entry = entryOf(selectedPart ?? decoded, this.#describer, client.key);
     if (aborted !== null) entry = { ...entry, aborts: abortsOf(aborted) };
+
+    // The correlation id of a later request that was answered before this one, if any.
     const overtakerId = traced.overtakerOf(exchange);
     if (overtakerId !== null) entry = asOutOfOrder(entry, exchange.correlationId, overtakerId);
 
@@ -108,9 +113,11 @@ export class Tracer {
     traced.hasSelectedExchange = true;
     if (entry.transfer !== null) client.lastTransferAt = entry.first;
 
-    // A changed response, such as a new coordinator, is more than setup.
+    // A changed response, such as a new coordinator, is merged as housekeeping (`background`), not into the client's preparation (`setup`).
     if (breakReason === 'changed' && entry.mergeRule === mergeRules.setup) entry = { ...entry, mergeRule: mergeRules.background };
     this.#add(client, entry, breakReason);
+
+    // If this exchange is the oldest that the close left unanswered, keep its step, which `recordClose` may mark as abandoned.
     if (traced.isLastOldestUnanswered) traced.unansweredStep = client.merger.latestStepFor(entry);
   }
 
@@ -151,8 +158,9 @@ export class Tracer {
   /** Whether the model should track a client's life cycle for the trace. */
   needsLifeCycleOf(client: Client): boolean {
     const { filter, model } = this.scope;
-    // After the memory limit no client is added, but what a known one does can still change its earlier steps.
+    // After the memory limit, only clients that already have a profile are tracked: what they do can still change their earlier steps.
     if (this.stoppedAt !== null) return model.profiles.of(client) !== undefined;
+    // Until then, a client is tracked unless the filter rejects its client id.
     return filter?.head.clientId?.(client.id) ?? true;
   }
 

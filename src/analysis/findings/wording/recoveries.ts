@@ -1,8 +1,8 @@
 // The only place that says what became of errors. A success is a recovery only if the errors had stopped, and a comparable request to the
 // same broker succeeded.
 //
-// A `Failure` is one episode of an error. Any later success is recorded, but it is comparable only if the request could have failed too:
-// for a size error, that takes a batch that is large enough.
+// A `Failure` is one episode of an error. Its `recoveredAt` is set by any later success. Its `comparableSuccess` is set only if that
+// request could have failed too: for a size error, that takes a batch that is large enough.
 
 import { type NonEmpty, unique } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
@@ -35,9 +35,9 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
   const lastEpisodes = episodesPerError.map(latestOf);
   if (lastEpisodes.some(({ recoveredAt, isResent }) => recoveredAt === null || isResent)) return null;
 
-  const successes = lastEpisodes.flatMap(({ comparableSuccess }) => comparableSuccess ?? []);
-  if (successes.length < lastEpisodes.length) {
-    // Only after a size error can a success fail to be comparable.
+  const comparableSuccesses = lastEpisodes.flatMap(({ comparableSuccess }) => comparableSuccess ?? []);
+  if (comparableSuccesses.length < lastEpisodes.length) {
+    // Some error was followed by a success, but not by a comparable one. That happens only with size errors.
     const areRefusedSizesKnown = lastEpisodes.every(({ smallestBatchBytes }) => smallestBatchBytes > 0);
     const which = areRefusedSizesKnown ? 'smaller' : 'other';
     return message`${which} batches were accepted, but that does not show that the limit was raised`;
@@ -53,7 +53,7 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
   const elsewhereSentence = successElsewhereSentence(model, failures, lastEpisodes);
   if (elsewhereSentence !== null) return elsewhereSentence;
 
-  const millis = Math.max(0, elapsed(last, spanOf(successes).last));
+  const millis = Math.max(0, elapsed(last, spanOf(comparableSuccesses).last));
   const delay = Number.isNaN(millis) ? message`later` : message`${say.duration(millis)} later`;
   return message`the errors stopped, and a comparable request succeeded ${delay}`;
 }
@@ -67,7 +67,8 @@ function successElsewhereSentence(model: Model, failures: readonly Failure[], la
     .filter((broker) => !refusingBrokers.includes(broker));
   if (otherBrokers.length === 0) return null;
 
-  // After a size error, only the first accepted large batch is recorded, so the broker that refused may have accepted later ones.
+  // `otherBrokers` has an item for each error whose success was elsewhere, so equal lengths mean that all were. That proves less for a size
+  // error: only the first accepted large batch is recorded, so the broker that refused may have accepted later ones.
   const isOnlyElsewhere = otherBrokers.length === lastEpisodes.length && !lastEpisodes.some(({ code }) => sizeErrors.has(code));
   const clients = say.plural(unique(failures, ({ request }) => request.client).length, 'client');
   return isOnlyElsewhere

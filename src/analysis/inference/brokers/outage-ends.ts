@@ -27,11 +27,15 @@ export function endWhenSeenRunning(outage: Outage, runningAt: PacketPosition | n
   if (isAfterFailures && isBefore(runningAt, outage.recoveredAt)) outage.recoveredAt = runningAt;
 }
 
-/** A restarted broker fetches as a follower long before it leads a partition and clients connect to it. */
+/**
+ * When a broker that stopped fetching at the start of its outage fetched again; null if that wasn't seen. A restarted broker fetches as a
+ * follower long before it leads a partition and clients connect to it.
+ */
 export function resumedFetchingAt(model: Model, outage: Outage): PacketPosition | null {
   return followerSilencesAtStart(model, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null;
 }
 
+/** Ends an outage no later than the broker's first connection at a new address, even if connections to the old one failed after that. */
 export function endAtNewAddress(model: Model, outage: Outage): void {
   const connection = newAddressOf(model, outage);
   if (connection === undefined) return;
@@ -55,7 +59,7 @@ export function newAddressOf(model: Model, outage: Outage): CapturedConnection |
  * When a broker that had stopped was first seen in an ISR again. A listing within EARLY_MILLIS of the stop is too early to show a restart.
  */
 export function rejoinedIsrAt(model: Model, outage: Outage): PacketPosition | null {
-  // The broker may have left the ISR before its outage was noticed, so search from ISR_MILLIS earlier to the end of the capture.
+  // The broker may have left the ISR before its outage was noticed, so search from ISR_REMOVAL_MILLIS earlier, with no end (null).
   const searchInterval = interval(outage.first, null, ISR_REMOVAL_MILLIS);
   const rejoinTimes = outOfSyncPeriodsWithin(model, outage.observedServer, searchInterval)
     .filter(({ nodeId }) => nodeId === outage.nodeId)

@@ -24,6 +24,7 @@ export function signsOfStops(model: Model): Sign[] {
   });
 }
 
+/** A freeze's silence lasts `from` the listener's last response. The outage begins at `first`, once a request was waiting too. */
 export function signsOfFreezes(model: Model): Sign[] {
   return Array.from(freezes(model), ({ server, first, from, to, isProven }) => {
     return { ...placeOf(model, server), kind: 'unresponsive', first, recoveredAt: to, stops: [], isProven, lastResponse: from };

@@ -1,6 +1,9 @@
 // A client's page of `describe`. A service is the set of clients that are instances of one application. A flow holds the counts of what one
 // client wrote to one topic, or read from it. A usage (`ApiUsage`) holds the counts of the requests of one API that one client sent to one
 // server.
+//
+// `serviceKey` looks only at the client id. Several services can have the same key, such as a library's default id. `byService` tells them
+// apart by their work, and their common page may then be "divided" by service.
 
 import { unique } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
@@ -66,8 +69,8 @@ export function clientPage(facts: ScopeFacts, subjects: Subjects): DescribePage 
 
 /** The applications behind a client id that many clients share, such as a library's default. Null if the page is not divided. */
 function dividedByService({ model }: ScopeFacts, clients: readonly Client[]): ClientService<Client>[] | null {
-  const haveOneName = unique(clients, (client) => serviceKey(client.id)).length === 1;
-  if (!haveOneName) return null;
+  const haveSimilarIds = unique(clients, (client) => serviceKey(client.id)).length === 1;
+  if (!haveSimilarIds) return null;
 
   const services = byService(model, clients, (client) => client);
   return services.length > 1 && shouldGroupByService(model, clients.length, MAX_UNDIVIDED_CLIENTS) ? services : null;
