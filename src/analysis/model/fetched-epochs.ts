@@ -11,6 +11,8 @@ const BATCHES_PER_EPOCH = 128;
 /**
  * Keeps the first batches of each leader epoch in Fetch responses, as a {@link Leadership} with the offsets `[from, to)`. They show what a
  * new leader has at the offsets that a former leader acknowledged, and so whether records were lost.
+ *
+ * A log's history thus has two kinds of leaderships: those added here (`isKnownFromFetches`), and those of acknowledged Produce requests.
  */
 export class FetchedEpochs {
   readonly #lookup: PartitionLookup;
@@ -47,8 +49,8 @@ export class FetchedEpochs {
       const { leaderEpoch: epoch, baseOffset, lastOffset } = header;
       // A batch of epoch 0 can't have replaced lost records: it is from a topic's first leader, or from a server that has no leaders.
       if (epoch <= 0) continue;
-      // Batches beyond the high watermark aren't committed, and a former leader may yet discard them. They count only from the listed
-      // leader.
+      // Batches beyond the high watermark aren't committed, and a former leader may yet discard them. They count only if they come from the
+      // server that Metadata lists as the leader.
       const isUncommitted = lastOffset >= event.highWatermark;
       if (isUncommitted && !this.#lookup.isFromListedLeader(event)) return;
 
@@ -56,6 +58,7 @@ export class FetchedEpochs {
         .slice(-NEARBY_LEADERSHIPS)
         .find((each) => each.isKnownFromFetches && each.epoch === epoch && mayBeSameTopic(each.topicId, topicId));
       if (leadership === undefined) {
+        // The batch's own epoch also stands in for the epoch that Metadata listed when the leadership began.
         const listedEpoch = epoch;
         this.#store.insert(history, new Leadership(fetchedRange(event, header), topicId, epoch, listedEpoch));
         continue;

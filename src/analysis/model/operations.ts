@@ -54,6 +54,7 @@ export class Operations extends PerClusterStore {
     const isRepetition = this.#trackRepetition(request, action);
     if (isRepetition) return;
 
+    // Actions are recorded in the order of their responses. A forwarded copy is answered before its original, so `previous` may be a copy.
     const key = JSON.stringify([request.client.id, action]);
     const previous = this.#latestByAction.get(request.server, key);
     if (previous !== undefined && isForwardedCopy(previous.request, request)) {

@@ -65,6 +65,7 @@ function changeRow(view: ConfigView, previousRun: ResponseRun, run: CausedRun, h
 function valueRow(view: ConfigView, selectedRun: SelectedRun, history: ConfigHistory, options: ConfigOptions): ValueRow {
   const run = selectedRun.selectedPart;
   const first = beginsWithLogRecord(view, selectedRun) ? endOfMillisecond(run.first) : run.first;
+  // A run of one instant moves as a whole, or it would end before it begins.
   const isSingleInstant = run.last === run.first;
   const last = isSingleInstant ? first : run.last;
   const firstCapture = options.packets.captureOf(first);
@@ -113,9 +114,10 @@ function valueMembers(resource: ConfigResource, { entry }: ResponseRun, { showSe
 /**
  * How many responses of a run each client got.
  *
- * Equal responses are stored as one description, which has up to two observations: its first and its last response. They fall into
- * different runs if another listener of the broker reported a different value in between. So the last observation counts as one response,
- * and the first as all the others.
+ * Equal responses are stored as one description. Its `count` covers only the first client (`clientId`), and `otherClients` has the rest.
+ *
+ * Runs hold only the first and the last response of a description, as "observations". The two fall into different runs if another listener
+ * of the broker reported a different value in between. So the last observation counts as one response, and the first as all the others.
  */
 function countResponsesByClient({ observations }: ResponseRun): [clientId: string, count: number][] {
   const counts = new Map<string, number>();
@@ -130,8 +132,8 @@ function countResponsesByClient({ observations }: ResponseRun): [clientId: strin
       add(clientId, 1);
       continue;
     }
-    const hasLastObservation = first !== last;
-    add(clientId, hasLastObservation ? count - 1 : count);
+    const isLastCountedSeparately = first !== last;
+    add(clientId, isLastCountedSeparately ? count - 1 : count);
     for (const [otherId, otherCount] of otherClients ?? []) add(otherId, otherCount);
   }
   return [...counts].filter(([, count]) => count > 0);

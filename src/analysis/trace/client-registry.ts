@@ -54,7 +54,10 @@ export class ClientRegistry {
     return this.#ownersByStream[stream];
   }
 
-  /** Makes the sender of a request the owner of its connection, and returns it. */
+  /**
+   * Makes the sender of a request the owner of its connection, and returns it. A sender that the filter excludes is returned too, although
+   * `ownerOf` says `filtered-out`. `previousOwner` is what the last call returned for this connection; null at its first request.
+   */
   updateOwner(connection: KafkaConnection, request: RequestInfo, previousOwner: TracedClient | null): TracedClient {
     if (previousOwner === null) {
       this.#memory.spend(STREAM_BYTES, request.sentAt);
@@ -71,6 +74,7 @@ export class ClientRegistry {
   #needsOtherCluster(owner: TracedClient, connection: KafkaConnection, { server }: RequestInfo): boolean {
     if (!hasSeveralClusters(this.#model)) return false;
 
+    // A client has one `TracedClient` for each cluster, and `get` looks in the cluster of `server`.
     const isInClusterOfServer = this.#byClient.get(server, owner.client) === owner;
     return !isInClusterOfServer && this.#filter.selectsClient(connection, owner.client.id);
   }

@@ -22,7 +22,8 @@ export function listenerOutages(model: Model): Outage[] {
   const unprovenSigns = signs.filter(({ isProven }) => !isProven);
   const provenByTime = new IntervalIndex(provenSigns, timeOfSign);
 
-  // Each sign joins an outage that was already found. If none fits, a proven sign becomes a new outage.
+  // Each sign joins an outage that was already found. If none fits, a proven sign itself becomes an outage (`Sign` extends `Outage`), and
+  // later signs are merged into it. So the outages found so far are those entries of `provenByTime` that are in this set.
   const outages = new Set<Outage>();
   for (const sign of [...provenSigns, ...unprovenSigns]) {
     // Weaker evidence must be closer in time.
@@ -60,6 +61,7 @@ function belongsTo(model: Model, sign: Sign, outage: Outage): boolean {
 
   if (isFreeze(sign) && !isFreeze(outage)) {
     // If the capture lacks a connection's FIN, that connection seems to keep waiting, and the stopped broker looks frozen too.
+    // `elapsed` is negative if the freeze began after the stop.
     const frozeOnlyNearOrAfterStop = elapsed(sign.first, stoppedAt(outage)) < SILENCE_MILLIS;
     return frozeOnlyNearOrAfterStop;
   }
@@ -80,7 +82,8 @@ function isSameBroker({ nodeId, observedServer: server, stops }: Sign, outage: O
   const hasOtherName = server.isShared && server.name !== null && server.name !== outage.observedServer.name;
   if (!hasOtherName) return true;
 
-  // If other names have node ids, a name without one is taken for a bootstrap name, which can lead to any broker.
+  // What is left is two names at one host, and the sign's has no node id. If the outage's has one, the sign's is taken for a bootstrap
+  // name, which can lead to any broker.
   const isSignAtBootstrapName = outage.nodeId !== null;
   if (isSignAtBootstrapName) return true;
 

@@ -24,18 +24,21 @@ export function quotasFor(model: Model, request: RequestInfo, key: string): Quot
   return quotasInOrder(quotaClientOf(model, request), key, (target) => quotas.entryAt(target, { at: request.answeredAt }));
 }
 
-/** If the sender's login is not in the capture: for each user with quotas of its own, those that would apply if the sender were that user. */
+/**
+ * The quotas of named users that may apply to a sender whose user is unknown; empty if it is known. Each user that has quotas is tried as
+ * the sender. The quota that would then apply is kept only if it names that user, so not if it is a default or only for a client id.
+ */
 export function quotasOfPossibleUsers(model: Model, request: RequestInfo): Quota[] {
   const { user, clientId } = quotaClientOf(model, request);
   if (user !== null) return [];
 
   const { quotas } = accessControlAt(model, request.server);
   const users = unique(quotas.targets, userOfQuota).filter((name) => name !== null);
-  const quotaOfUser = (name: string, key: string) =>
+  const quotaIfSentBy = (name: string, key: string) =>
     quotasInOrder({ user: name, clientId }, key, (target) => quotas.entryAt(target, { at: request.answeredAt }))[0];
 
   return quotaKeysOf(request.apiKey)
-    .flatMap((key) => users.flatMap((name) => quotaOfUser(name, key) ?? []))
+    .flatMap((key) => users.flatMap((name) => quotaIfSentBy(name, key) ?? []))
     .filter((quota) => userOfQuota(quota) !== null);
 }
 
@@ -46,7 +49,7 @@ export function userOfQuota({ entity }: Pick<Quota, 'entity'>): string | null {
 
 /**
  * Whether the capture proves that no entity with higher precedence than `quota` had a quota of this key. Without `quota`, it checks all
- * entities that match the client. If its user is unknown, the capture must list the quotas of all users.
+ * entities that match the client. An unknown user is looked up as `UNKNOWN_USER`, whose lack of a quota only a listing of all users shows.
  */
 export function showsAllOverridingQuotas(model: Model, request: RequestInfo, key: string, quota: Quota | undefined): boolean {
   const { quotas } = accessControlAt(model, request.server);

@@ -69,6 +69,7 @@ export function outageBehindFailure(model: Model, failure: Failure): Outage | un
   if (!outageErrors.has(code)) return undefined;
 
   // An error about a topic's replicas needs the outage of a broker that hosts the topic. A transaction coordinator can be any broker.
+  // `effectiveCode` differs from `code` where Kafka sends one error in place of another.
   const isPassedOnFromCoordinator = effectiveCode !== code;
   const isAboutReplicas = topic !== null && recordApis.has(request.apiKey) && !isPassedOnFromCoordinator;
   const mayBeCause = (outage: Outage) => !isAboutReplicas || mayHost(outage, topic);

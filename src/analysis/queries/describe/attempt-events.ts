@@ -84,6 +84,7 @@ function isWorthListing(facts: ScopeFacts, subjects: Subjects, attempt: Captured
   return !lacksOneDirection(facts.model, attempt);
 }
 
+/** By server, the findings about health checks that were judged to be routine. */
 const healthChecksAt = indexedLookup(
   ({ findings }) => findings.filter(({ row, wording }) => row.code === 'health-checks' && wording.routine !== null),
   ({ linked }) => linked.finding.about.servers ?? [],

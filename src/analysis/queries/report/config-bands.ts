@@ -45,7 +45,10 @@ export function bandsOf(context: ReportContext, history: Changes): Band[] {
   return bandStarts.map((band, index) => ({ ...band, end: bandStarts[index + 1]?.start ?? span.end }));
 }
 
-/** When a change took effect: at its request (which may have changed an inherited default), or else when the new value was first seen. */
+/**
+ * When a change took effect. If it has no request of its own (`madeBy`) and follows a changed default, that is the last request to change
+ * the default. Otherwise it is `at`: its own request, or else the first packet with the new value.
+ */
 export function startMillisOf({ at, madeBy, writesToDefault }: ConfigChange): number | null {
   const changeOfDefault = writesToDefault.at(-1);
   if (madeBy === null && changeOfDefault !== undefined) return millisOf(changeOfDefault.write.sentAt);
@@ -80,6 +83,8 @@ function lookOf(
   const source = overrideOf(state) === 'absent' ? inheritedSourceText(resource.type, key, state) : null;
   if (state.value !== null && !isSecret) return { text: context.text(valueMessage(key, state.value, source ?? '')), tone };
   if (source) return { text: source, tone };
+
+  // Neither a value nor a source can be shown. "not seen" is for an original state of which even the presence of an override is unknown.
   if (overrideOf(state) === 'unknown' && tone === 'original') return { text: 'not seen', tone: 'unknown' };
   return { text: isSecret ? 'secret' : 'value not seen', tone };
 }

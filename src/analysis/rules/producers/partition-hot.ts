@@ -59,6 +59,8 @@ function producersOf({ log, lastProduce, flows, topicRecords }: HotPartition) {
   const largeFlows = flows.filter((flow) => flow.records > recordsElsewhere);
   if (!isNonEmpty(largeFlows)) return { clients: [lastProduce.client], exampleRequest: lastProduce };
 
+  // A flow covers the whole topic, so its request may be to another partition, unlike `lastProduce`. The first client is in `clients`
+  // twice, but `say.clients` names it once.
   const [{ request }] = largeFlows;
   return {
     clients: [request.client, ...largeFlows.map((flow) => flow.request.client)],

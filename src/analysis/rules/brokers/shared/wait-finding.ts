@@ -59,16 +59,18 @@ function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, allResponses: rea
   const senders = clientIdCount > MAX_CLIENT_IDS_WITH_HOSTS ? say.clientIds(clients) : say.clients(clients);
 
   const apiNames = unique(waits, ({ request }) => request.apiKey).map(say.api);
-  const apis = say.list(apiNames);
-  const isOne = allResponses.length === 1;
+  const apiList = say.list(apiNames);
+
+  // `requests` counts only the waits. `effect` and `duration` also cover the other delayed responses, so they can be plural for one wait.
+  const isSole = allResponses.length === 1;
   const longestDelay = say.duration(maxOf(allResponses, ({ delayMillis }) => delayMillis));
-  const duration = isOne ? longestDelay : message`up to ${longestDelay}`;
+  const duration = isSole ? longestDelay : message`up to ${longestDelay}`;
 
   return {
     /** `3 Produce requests of client "shop"` */
-    requests: message`${isOne ? 'one' : say.number(waits.length)} ${apis} ${say.plural(waits.length, 'request')} of ${senders}`,
+    requests: message`${isSole ? 'one' : say.number(waits.length)} ${apiList} ${say.plural(waits.length, 'request')} of ${senders}`,
     /** `Produce requests of client "shop" waited up to 10 s` */
-    effect: message`${isOne ? 'one ' : ''}${apis} ${say.plural(allResponses.length, 'request')} of ${senders} waited ${duration}`,
+    effect: message`${isSole ? 'one ' : ''}${apiList} ${say.plural(allResponses.length, 'request')} of ${senders} waited ${duration}`,
     apis: say.list(apiNames, /* maxListed: the default */ undefined, 'other APIs'),
     clients: senders,
     /** The brokers with their addresses. */

@@ -34,6 +34,7 @@ export function limitReached(model: Model): Defect | null {
   return {
     title: message`the capture exceeds a limit of the analysis`,
     seen: [message`the analysis dropped ${say.list([...countedDrops, ...uncountedDrops])}`],
+    // MAY_BE_MISSING reads "findings may be missing".
     impact: countedDrops.length > 0 ? message`${MAY_BE_MISSING} or have begun earlier, and totals may be too low` : MAY_BE_MISSING,
     action: model.limits.heap.isUsedUp
       ? message`${RUN_WITH_LARGER_HEAP}. Otherwise split the capture into shorter files (editcap -i SECONDS)`

@@ -11,7 +11,8 @@ import * as say from '../../../wording/say.ts';
 import type { AclDiagnosis } from './acl-diagnosis.ts';
 import { peerSentences } from './error-peers.ts';
 
-// The title and text of a finding about authorization errors. A grant is useless where a DENY may match, or an ALLOW already exists.
+// The title and text of a finding about authorization errors. `isGrantUseless` means that another ALLOW would not help, because a DENY may
+// match or an ALLOW already exists. The finding then says "was denied", and doesn't present a missing ACL as the cause.
 
 /** For example, `client "a" is not allowed WRITE on topic "b" (ACL)`. */
 export function aclTitle(diagnosis: AclDiagnosis): Message {
@@ -53,8 +54,12 @@ function furtherNeedSentence({ summary, neededAcls }: AclDiagnosis): Message | n
   return acl !== undefined && otherAcls.length === 0 ? furtherAclSentence(summary.failure.request.apiKey, acl) : null;
 }
 
+/**
+ * If a grant may help, the cause is the refusal: who lacks which access. If a DENY is proven, the cause is the explanation of that refusal.
+ * Otherwise no cause is named, and both are only observations (`seen`).
+ */
 export function causeAndObservations(model: Model, diagnosis: AclDiagnosis): Slots {
-  const explanation = explanationMessage(diagnosis);
+  const explanationText = explanationMessage(diagnosis);
   const peers = joinSentences(...peerSentences(model, diagnosis.summary));
 
   // A captured ACL that almost matches is the better lead, so the hint about CREATE then moves to the details.
@@ -62,10 +67,10 @@ export function causeAndObservations(model: Model, diagnosis: AclDiagnosis): Slo
   const namesCapturedAcl = Boolean(diagnosis.explanation?.acl);
   const refusal = joinSentences(refusalSentence(diagnosis), !namesCapturedAcl && autoCreationHint);
   if (!diagnosis.isGrantUseless)
-    return { cause: refusal, seen: [explanation, peers], more: [furtherNeedSentence(diagnosis), namesCapturedAcl && autoCreationHint] };
+    return { cause: refusal, seen: [explanationText, peers], more: [furtherNeedSentence(diagnosis), namesCapturedAcl && autoCreationHint] };
 
-  if (diagnosis.isDenyProven) return { cause: explanation, seen: [refusal, peers] };
-  return { seen: [joinSentences(refusal, explanation), peers] };
+  if (diagnosis.isDenyProven) return { cause: explanationText, seen: [refusal, peers] };
+  return { seen: [joinSentences(refusal, explanationText), peers] };
 }
 
 /** The explanation covers only one refusal. If the finding has several, it begins by naming the access: `for WRITE on topic "b", ...`. */
