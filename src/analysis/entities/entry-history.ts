@@ -34,7 +34,7 @@ export interface Period<Target, Entry> extends EntryChange<Target, Entry> {
   last: PacketPosition;
 }
 
-/** A point in time. Changes at that very time count as made unless `isBefore`. */
+/** A point in time. Changes at that very time count as made unless `isJustBefore`. */
 export interface EntryMoment {
   readonly at: PacketPosition;
   readonly isJustBefore?: boolean;

@@ -13,11 +13,15 @@ import { historiesOf } from './replicas.ts';
 import type { Partition } from './topics.ts';
 import type { TruncatedLeadership, Truncation } from './truncations.ts';
 
-/** Whether a stopped broker or a leader change explains why the successor's log is shorter. */
+/**
+ * Whether a stopped broker or a leader change explains why the successor's log is shorter. `truncated.leadership` wrote the records in
+ * question. It is the same as `lastTruncated`, unless the successor also truncated a later leadership.
+ */
 export function isExplainedByFailover(model: Model, truncated: TruncatedLeadership, truncation: Truncation): boolean {
   const { offset, proof, lastTruncated, successor } = truncation;
   if (successor === null) return false;
 
+  // `listedEpoch` is the epoch that Metadata had last listed when the successor began. With a known topic id, a rise of it is enough.
   const isTopicIdKnown = truncated.leadership.topicId !== null;
   if (isTopicIdKnown && continuesEpochsOf(lastTruncated, successor.listedEpoch)) return true;
   if (hasBrokerStopped(lastTruncated, proof)) return true;
@@ -31,8 +35,9 @@ export function isExplainedByFailover(model: Model, truncated: TruncatedLeadersh
   if (wasUncleanElection) return true;
   if (hasAcksAllFrom(lastTruncated, offset) || hasAcksAllFrom(truncated.leadership, offset)) return false;
 
-  // A new topic would begin again at epoch 0 and offset 0. Half is a heuristic: after a log that ended at 1,000, going on at 990 looks like
-  // a failover, and going on at 3 like a new topic.
+  // What is left is a leader change that lost no acks=all records. A new topic would begin again at epoch 0 and offset 0, so check the
+  // successor's own epoch and its offset. Half is a heuristic: after a log that ended at 1,000, going on at 990 looks like a failover, and
+  // going on at 3 like a new topic.
   const hasLaterEpoch = successor.epoch > 0 && successor.epoch > highestEpochOf(lastTruncated);
   const keptHalfOfLog = offset >= lastTruncated.to / 2;
   return hasLaterEpoch || keptHalfOfLog;

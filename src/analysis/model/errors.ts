@@ -101,7 +101,7 @@ export class Errors extends PerClusterStore {
     }
   }
 
-  /** Records that the producer resent, in a smaller batch, some records of a batch that was too large. */
+  /** Records that the producer resent, in a smaller batch, some records of a batch that was too large. They no longer count as refused. */
   recordResentRecords(request: RequestInfo, name: string, records: number): void {
     const current = this.#current.get(request.server, keyOf(request, { typeName: 'TOPIC', name }));
     const failure = current?.find(({ code }) => code === MESSAGE_TOO_LARGE);

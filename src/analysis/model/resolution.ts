@@ -11,9 +11,9 @@ import { MAX_SERIES_POINTS } from '../../limits.ts';
 const FINEST_SECONDS = 1 / 256;
 /** The precision to which the rules that diagnose problems need times. */
 export const PRECISION_SECONDS = 1;
-/** A series with more points than this widens its buckets. */
+/** Stage 1: a series with more points than this widens its buckets. A gauge in stage 2 is limited by its capacity, which may be higher. */
 const MAX_POINTS_BEFORE_WIDENING = 512;
-/** A series starts to share the budget when it reaches this many points, and may have to widen its buckets once it has more. */
+/** A series never widens while it has at most this many points. Smaller series don't count towards the shared budget, MAX_SERIES_POINTS. */
 const SMALL_SERIES_POINTS = 4;
 /** The range of {@link Resolution.capacity}. Six points are a gauge's first and last point, both ends of one pause, and two new points. */
 const MIN_CAPACITY = 6;

@@ -12,9 +12,12 @@ import { largestFirst } from './largest-first.ts';
 import { hasLag, isCommitted, lagOf, lagSum, type Offset } from './offset-lag.ts';
 import { partitionMembers, topicMembers } from './topic-members.ts';
 
+// An `Offset` belongs to a consumer group if `isCommitted` is true, and otherwise to a share group. The functions named `…Members` return
+// fields of a row, not members of a group.
+
 /** Rows are sorted by a weight, which is normally their lag. This weight puts an unknown lag after a lag of 0. */
 const UNKNOWN_LAG_WEIGHT = -1;
-/** Puts a group that resumed at the log end (see {@link resumedAfter}) between the groups with a lag of 1 and those with a lag of 0. */
+/** Puts a group that resumed at the log end between the groups with a lag of 1 and those with a lag of 0. */
 const RESUMED_WEIGHT = 0.5;
 
 /** The `group` rows of `traffic`: one for each group and topic, the largest lag first. */
@@ -30,7 +33,7 @@ export function* groupRows({ model, span }: Scope, lag: LagQuery, allOffsets: re
       ...topicMembers(topic),
       assignor: latestAssignor(model, group, span.end),
       isUnsubscribed: isUnsubscribed(model, offsets.filter(isCommitted), span.end),
-      resumedAfter: resumedAfter(model, offsets),
+      resumedAfter: offsetCountBeforeResumption(model, offsets),
       partitions: Math.max(offsets.length, topic.partitionCount ?? 0),
       partitionsKnown: offsets.filter(hasLag).length,
       ...lag.rowMembers(offsets),
@@ -44,7 +47,7 @@ export function* groupRows({ model, span }: Scope, lag: LagQuery, allOffsets: re
 function weightOf(model: Model, offsets: NonEmpty<Offset>): number {
   const lag = lagSum(offsets);
   if (lag === null) return UNKNOWN_LAG_WEIGHT;
-  if (lag === 0 && resumedAfter(model, offsets) !== null) return RESUMED_WEIGHT;
+  if (lag === 0 && offsetCountBeforeResumption(model, offsets) !== null) return RESUMED_WEIGHT;
   return lag;
 }
 
@@ -52,7 +55,7 @@ function weightOf(model: Model, offsets: NonEmpty<Offset>): number {
  * Explains why a group reads nothing from a topic that has records. If its consumers started from earlier commits that equal the log end in
  * every partition, this returns how many offsets the logs have before those commits. Otherwise it returns null.
  */
-function resumedAfter(model: Model, offsets: NonEmpty<Offset>): number | null {
+function offsetCountBeforeResumption(model: Model, offsets: NonEmpty<Offset>): number | null {
   const hasAllPartitions = offsets.length >= (offsets[0].topic.partitionCount ?? 0);
   return hasAllPartitions && offsets.every(isCommitted) ? offsetsBeforeResumption(model, offsets) : null;
 }
@@ -65,7 +68,7 @@ export function* lagRows({ model, filteredCounts }: Scope, lag: LagQuery, offset
       type: 'lag',
       group: offset.group.id,
       ...partitionMembers(offset.partition),
-      ...committedMembers(offset),
+      ...committedFields(offset),
       highWatermark: log?.highWatermark.value ?? null,
       highWatermarkTime: log?.highWatermark.lastSeenAt ? isoTime(log.highWatermark.lastSeenAt) : null,
       ...lag.rowMembers([offset]),
@@ -74,7 +77,7 @@ export function* lagRows({ model, filteredCounts }: Scope, lag: LagQuery, offset
 }
 
 /** A share group commits no offset, so its row has the start offset that the broker last reported. */
-function committedMembers(offset: Offset): Pick<LagRow, 'committed' | 'committedTime'> {
+function committedFields(offset: Offset): Pick<LagRow, 'committed' | 'committedTime'> {
   if (!isCommitted(offset)) return { committed: offset.latest.startOffset, committedTime: isoTime(offset.latest.request.answeredAt) };
 
   const { value, lastSeenAt } = offset.committed;

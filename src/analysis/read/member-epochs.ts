@@ -1,4 +1,8 @@
-// The model keeps a "participant" for each member in each of its epochs, with its subscription and assignment in that epoch.
+// Consumer groups of KIP-848, share groups and Streams groups rebalance through heartbeats. The model keeps a "participant" for each member
+// in each of its epochs, with its subscription and assignment in that epoch.
+//
+// A heartbeat's `sentEpoch` is the epoch in its request. A join is "deferred" if the coordinator accepts a new member before it has
+// computed the member's assignment. The member's next epoch completes such a join.
 
 import { elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
@@ -76,7 +80,6 @@ function recordNewEpoch(groups: Groups, member: Member, { request, sentEpoch, ch
  * rebalance to the response that gave it the new epoch.
  */
 function syntheticJoin(member: Member, finalHeartbeat: RequestInfo, completesDeferredJoin: boolean): RequestInfo {
-  // A join is deferred if the coordinator accepts a new member before it has computed the member's assignment.
   if (completesDeferredJoin) return { ...finalHeartbeat, sentAt: member.request.sentAt };
 
   const firstHeartbeat = member.revokingHeartbeat ?? finalHeartbeat;

@@ -31,6 +31,7 @@ export function valueAtStart(resource: Resource, key: string, incident: Incident
   const state = model.configs.valueAt(resource, key, lookupTime(resource, key, incident), server);
   if (state === null) return null;
 
+  // If a change set this value but the responses after it have another, mention both: the broker may lag, or the change was undone.
   const change = state.contradictedChange;
   if (change?.conflictingRead) {
     const conflict = conflictMessage(change, change.conflictingRead.state);
@@ -60,6 +61,7 @@ export function valueWithSourceMessage(
 function lookupTime(resource: Resource, key: string, { model, start, server }: Incident): PacketPosition | undefined {
   if (start === undefined) return undefined;
 
+  // A change happened between its `notBefore` and its `notAfter`. `madeBy` is its request, or null if that was not captured.
   const nextChange = model.configs.history.changesOf(resource, key, server).find(({ notAfter }) => isAfter(notAfter, start));
   const mayPrecedeIncident = nextChange !== undefined && nextChange.madeBy === null && isBefore(nextChange.notBefore, start);
   return mayPrecedeIncident ? nextChange.notAfter : start;

@@ -31,7 +31,7 @@ export function* closuresOf(model: Model, server: Server, connections: readonly 
   const closedByServer = connections
     .filter((connection) => connection.endedBy === 'server' && isServed(connection))
     .sort((one, other) => compareTimes(endOf(one), endOf(other)));
-  const listener = new ListenerState(connections, connectionsEndedAtLateResponse(model));
+  const listener = new ListenerState(connections, connectionsWithPossiblyDelayedFin(model));
 
   // Each round examines one burst: the connections that were closed within STOP_MILLIS of the first.
   let endIndex = 0;
@@ -42,6 +42,7 @@ export function* closuresOf(model: Model, server: Server, connections: readonly 
     const lastCloseAt = endOf(closedByServer[endIndex - 1] as CapturedConnection);
 
     listener.advanceTo(lastCloseAt);
+    // After a closure, skip all bursts until a new connection proves that the listener is running again.
     if (listener.isStopped) continue;
 
     // A connection may only seem to survive a stop, because its FIN came late or is missing from the capture.
@@ -65,7 +66,7 @@ export function* closuresOf(model: Model, server: Server, connections: readonly 
  * The connections that ended at about the time at which a late response arrived. The server may have closed these even if the client's FIN
  * was captured first: a network outage that held up the response also holds up the server's FIN.
  */
-const connectionsEndedAtLateResponse = memoized((model) => {
+const connectionsWithPossiblyDelayedFin = memoized((model) => {
   const connections = new Set<CapturedConnection>();
   for (const { request, responseEnd } of model.connections.late.all()) {
     const connection = connectionOf(model, request);
@@ -83,7 +84,8 @@ function closureAt(at: PacketPosition, closed: readonly CapturedConnection[], li
   const wasUnreachable = attempts.some(isNotAccepted) || attempts.filter(isDroppedByProxy).length >= MIN_DROPPED_ATTEMPTS;
   if (wasUnreachable) return { at, closedConnections: closed, backlog, failedAttempts: attempts, recoveredAt: listener.nextSeenRunningAt };
 
-  // The listener may have stayed reachable, so a connection that began after the closure was closed for a reason of its own.
+  // The listener may have stayed reachable. So no attempt counts as failed, and connections that began after the closure are left out:
+  // they were closed for reasons of their own.
   const openedEarlier = closed.filter(({ first }) => isBefore(first, at));
   return { at, closedConnections: openedEarlier, backlog, failedAttempts: [], recoveredAt: listener.nextSeenRunningAt };
 }

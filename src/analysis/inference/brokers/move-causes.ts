@@ -10,6 +10,8 @@ import { type LeaderMove, leaderMoves } from './leader-moves.ts';
 import type { Outage } from './outage.ts';
 import { outageAt, outageAtStateChange } from './outages.ts';
 
+// A move's `from` and `to` are the partition's states (leader and replicas) before and after it. `first` is the time of the move.
+
 /**
  * How long after a restart a broker may get its partitions back. Preferred leaders are elected every 300 s
  * (`leader.imbalance.check.interval.seconds`), and a broker that is still catching up may miss one election.
@@ -39,6 +41,7 @@ export function causesOfMoves(model: Model): Map<LeaderMove, MoveCause> {
   }
 
   // A move is no failback if its old leader lost other partitions for no known reason at the same time. That broker has a fault of its own.
+  // "At the same time" means up to PROPAGATION_MILLIS earlier or later.
   const unexplainedByTime = new IntervalIndex(unexplainedMoves, ({ first }) =>
     interval(first, first, PROPAGATION_MILLIS, PROPAGATION_MILLIS),
   );
@@ -63,6 +66,8 @@ function directCauseOf(model: Model, { partition, from, to, first: movedAt }: Le
   const requestedAt = operations.findLast(({ request }) => isBefore(request.sentAt, movedAt))?.request.sentAt;
   if (outage === undefined || requestedAt === undefined) return outage ?? requestedAt;
 
+  // Both could explain the move. Outages are matched with some tolerance, so this one may have begun only after the move. In that case a
+  // recent request takes precedence.
   const outageBeganAfterMove = isAfter(outage.first, movedAt);
   const wasJustRequested = elapsed(requestedAt, movedAt) < PROPAGATION_MILLIS;
   return outageBeganAfterMove && wasJustRequested ? requestedAt : outage;

@@ -9,11 +9,14 @@ import type { ResponseSilence } from '../../model/servers.ts';
 import { lacksPackets } from '../coverage.ts';
 import { RESTART_MILLIS, STOP_MILLIS } from './stop-timings.ts';
 
+// A "silence" is a period in which a server sent no response. Its `from` is null if no response precedes it, and its `to` is null if none
+// follows.
+
 const silencesByServer = memoized((model) => groupBy(model.servers.silences(), ({ server }) => server));
 
 /**
- * The server's latest period without responses that began before `at`, or within the STOP_MILLIS in which a stopping broker may still
- * respond. The period may have ended before `at`. Its `from` is null if it precedes the server's first response.
+ * The server's latest silence that began before `at` + STOP_MILLIS, even if it was over by `at`. The margin is there because a stopping
+ * broker may still respond for that long.
  */
 export function silenceAt(model: Model, server: Server, at: PacketPosition): ResponseSilence | undefined {
   return lastWhere(silencesByServer(model).get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
@@ -42,9 +45,9 @@ export function mayBeEndedByStop(model: Model, { server, first, ended, last }: C
   return openedBeforeStopEnded;
 }
 
-/** Whether a server sent no response from shortly after one time until shortly before another; a null `to` is the end of the capture. */
-export function isSilent(model: Model, server: Server, from: PacketPosition, to: PacketPosition | null): boolean {
-  const silence = silenceAt(model, server, from);
+/** Whether a server sent no response between `start` + STOP_MILLIS and `end` - EARLY_MILLIS. A null `end` is the end of the capture. */
+export function isSilent(model: Model, server: Server, start: PacketPosition, end: PacketPosition | null): boolean {
+  const silence = silenceAt(model, server, start);
   if (silence === undefined) return model.servers.of(server).lastResponse === null;
-  return silence.to === null || elapsed(silence.to, to ?? model.capture.end) < EARLY_MILLIS;
+  return silence.to === null || elapsed(silence.to, end ?? model.capture.end) < EARLY_MILLIS;
 }

@@ -23,8 +23,9 @@ export function confirmedUntil(model: Model, offset: CommittedOffset, owner: Mem
   const lastSeenAt = offset.committed.lastSeenAt;
   if (owner === null || lastSeenAt === null || !hasOwnedSince(model, offset, owner, lastSeenAt)) return secondsAt(lastSeenAt);
 
+  // The connections on which a new commit could have been sent. Each is identified by one of its requests.
   const connections: ServerOrConnection[] = [owner.lastRequest];
-  // With transactions, the producer commits the offsets, on a connection of its own.
+  // The owner's commits may use a second connection: with transactions, its producer sends them in the owner's name.
   const isLastCommitter = offset.member === owner;
   if (isLastCommitter && offset.lastCommit !== null) connections.push(offset.lastCommit);
   return completeUntil(model, connections, lastSeenAt, owner.lastRequest.answeredAt);

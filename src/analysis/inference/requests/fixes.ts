@@ -11,6 +11,7 @@ import { configCauses } from './change-effects.ts';
 import { allSuspects, type CausingChange, isConfigChange, suspectsForTopicOf } from './suspects.ts';
 
 // Finds the changes that ended failures. A `Failure` is one episode of an error, and a suspect is any change that can make requests fail.
+// Every suspect has the type `CausingChange`, even one that caused no failure or that ended one.
 
 /** The next change to the same target as a causing change, if that next change ended the failures. */
 export function fixOf({ next }: CausingChange, failures: readonly Failure[]): CausingChange | undefined {
@@ -24,12 +25,12 @@ export function fixOf({ next }: CausingChange, failures: readonly Failure[]): Ca
 /** The changes that ended failures caused by a config change whose old value is unknown. They may have restored that value. */
 export const fixingChanges = memoized((model) => {
   const fixes = new Set<CausingChange['change']>();
-  for (const [causingChange, entries] of groupBy(causingChanges(model), ([, causingChange]) => causingChange)) {
-    // If the old value is known, no guess is needed: `ConfigChange.isUndo` says whether a later change restored it.
+  for (const [causingChange, failureCausePairs] of groupBy(causingChanges(model), ([, cause]) => cause)) {
+    // `from` is a config's old value. If it is known, no guess is needed: `ConfigChange.isUndo` says whether a later change restored it.
     const isOldValueUnknown = 'from' in causingChange.change && causingChange.change.from.value === null;
     if (!isOldValueUnknown) continue;
 
-    const failures = entries.map(([failure]) => failure);
+    const failures = failureCausePairs.map(([failure]) => failure);
     const fix = fixOf(causingChange, failures);
     if (fix !== undefined) fixes.add(fix.change);
   }
