@@ -1,5 +1,6 @@
 // In Apache Kafka, only a partition's leader accepts records and serves followers. So the partitions that a server serves show its node id,
 // provided that their known leaders are up to date. A "check" is one such comparison of a served partition with its known leader.
+// A server's `leaderLookups` counts its checks over the whole capture.
 
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Outline } from '../../protocol/decode/outline.ts';
@@ -31,8 +32,9 @@ export function inferNodeId(request: RequestInfo, response: Outline | null, mode
 
   // The node id is "stated" if a message gives it directly, as Metadata does when it lists the server's address.
   const hasStatedNodeId = brokers.statedIdentityOf(server).nodeId !== null;
-  const isInFirstChecks = serverState.leaderLookups < MAX_CHECKS;
-  if (isInFirstChecks && !mayLeadersHaveMoved(model)) {
+  // All known leaders are trusted only in a server's first round of checks, and not in the further rounds that a silence allows.
+  const isFirstRound = serverState.leaderLookups < MAX_CHECKS;
+  if (isFirstRound && !mayLeadersHaveMoved(model)) {
     serverState.leaderLookups += checkPartitions(request, response, 'all', model);
   } else if (!hasStatedNodeId) {
     // Known leaders may be out of date, so only those that this client has just been told are trusted.
@@ -40,7 +42,7 @@ export function inferNodeId(request: RequestInfo, response: Outline | null, mode
     if (toldAt !== null) serverState.leaderLookups += checkPartitions(request, response, toldAt, model);
   }
 
-  // A stated node id needs no further evidence, so it uses up the server's checks.
+  // A server with a stated node id is checked in one response at most. Using up its checks skips the following ones.
   if (hasStatedNodeId) serverState.leaderLookups += MAX_CHECKS;
 }
 

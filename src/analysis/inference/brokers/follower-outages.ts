@@ -53,6 +53,7 @@ function isrExitNearStop(model: Model, suspect: Outage): PacketPosition | null {
     return fitsShutdown ? exit : null;
   }
 
+  // Without an exit, `elapsed` is NaN and the comparison is false.
   const fitsCrash = elapsed(stoppedAt, exit) < ISR_REMOVAL_MILLIS;
   return fitsCrash ? exit : null;
 }
@@ -72,14 +73,14 @@ function unexplainedIsrWaits(model: Model, knownOutages: IntervalIndex<Outage>):
     .filter((wait) => isProvenByCapture(model, wait) && !outageDelaying(model, knownOutages, wait));
 }
 
-/** Whether a suspect delayed the last of the waits that began while it could still hold up writes. */
+/** Whether a suspect delayed a request. Only one wait is tested: the last that began before the suspect stopped blocking writes. */
 function causedWait(model: Model, suspect: Outage, isrWaits: readonly ResponseWait[]): boolean {
   const blockingMillis = millisSilentInIsr(model, suspect);
   const wait = lastWhere(isrWaits, ({ request }) => elapsed(suspect.first, request.sentAt) < blockingMillis);
   return wait !== undefined && isDelayedBy(model, suspect, wait);
 }
 
-/** A silent follower holds up writes until it fetches again or leaves the ISR, which takes at most ISR_MILLIS. */
+/** A silent follower holds up writes until it fetches again or leaves the ISR, which takes at most ISR_REMOVAL_MILLIS. */
 function millisSilentInIsr(model: Model, suspect: Outage): number {
   const silentMillis = elapsed(suspect.first, suspect.recoveredAt ?? model.capture.end);
   const exit = isrExitOf(model, suspect);

@@ -11,10 +11,10 @@ import { spanWithWaitingRecords } from './waiting-records.ts';
 // A "pause" is a period in which a committed offset did not advance. A "wait" is the part of a pause in which there were records to commit,
 // and a stall is an unusually long wait. Times are seconds since 1970.
 
-/** The part of a past pause in which records were waiting and the capture would have shown a commit. */
+/** A wait that has ended. `from` and `to` cover only its proven part, in which the capture would have shown a commit. */
 interface PastWait extends SecondsSpan {
   readonly pause: CommitPause;
-  /** Also includes the time in which the capture would not have shown a commit. */
+  /** The whole wait, up to the commit that ended the pause. */
   readonly wholeSpan: SecondsSpan;
 }
 
@@ -23,6 +23,7 @@ export function pastStall(model: Model, committedOffset: CommittedOffset): Parti
   const [longestWait] = pastWaits(model, committedOffset);
   if (longestWait === undefined) return null;
 
+  // The whole wait decides whether it is a stall, but only its proven part is reported.
   const { from, to, pause, wholeSpan } = longestWait;
   if (lengthOf(wholeSpan) <= STALL_FACTOR * longestUsualWait(committedOffset, wholeSpan)) return null;
   return { from, to, committedOffset, offset: pause.offset, state: 'resumed', pause };
@@ -42,9 +43,9 @@ export function pastWaits(model: Model, committedOffset: CommittedOffset): PastW
   return waits.sort((one, other) => lengthOf(other) - lengthOf(one));
 }
 
-/** Until when the capture proves that there was no commit during a pause. */
+/** Until when the capture proves that the offset stood still. At `lastConfirmedAt`, an OffsetFetch or a commit last showed it unchanged. */
 function observedUntil(model: Model, { lastConfirmedAt, endedBy, hadOneOwner }: CommitPause): number {
   if (!hadOneOwner) return secondsOf(lastConfirmedAt);
-  // Any earlier commit of that member would have been on the same connection as the one that ended the pause.
+  // One member has owned the partition since then, and would have sent any commit on the same connection as the one that ended the pause.
   return completeUntil(model, [endedBy], lastConfirmedAt, endedBy.answeredAt);
 }

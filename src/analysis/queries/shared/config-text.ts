@@ -69,19 +69,22 @@ export function overriddenText(facts: ScopeFacts, configured: Configured, last: 
 
   // A fallback with another key is a broker config, as `log.retention.hours` is for a topic's `retention.ms`.
   const hasSameKey = fallback.key === last.key;
+  // For a default, `origin` tells whether it is Kafka's built-in one or the broker's own.
   const origin = originOf(hasSameKey ? resource.type : BROKER, fallback);
-  const fallbackSource = fallback.source === DEFAULT_CONFIG ? literal(sourceText({ ...fallback, origin })) : "the broker's";
-  if (hasSameKey && fallback.value === last.value && !last.isOutdated) return message`is the same as ${fallbackSource}`;
-  return message`overrides ${fallbackSource} ${settingText(facts, { ...fallback, isSecret: false, isOutdated: false })}`;
+  const whoseFallback = fallback.source === DEFAULT_CONFIG ? literal(sourceText({ ...fallback, origin })) : "the broker's";
+  if (hasSameKey && fallback.value === last.value && !last.isOutdated) return message`is the same as ${whoseFallback}`;
+  return message`overrides ${whoseFallback} ${settingText(facts, { ...fallback, isSecret: false, isOutdated: false })}`;
 }
 
 /** The config that would apply without an override: its synonym of the highest precedence. Null if it is unknown or differs by broker. */
 function fallbackOf({ model, scope }: ScopeFacts, { resource, server }: Configured, last: LastValue) {
   // The levels are the places at which the cluster can set a value: for one broker, for all brokers, in a broker's file, or by default.
   const levels = model.configs.history.levelsAt(server);
+
+  // The fallback must be the same on all known brokers and on the one that described the value, if any.
   const describingBroker = last.broker;
-  const possibleBrokers = levels.brokersLike(resource, UNKNOWN_BROKER);
-  const brokers = new Set(describingBroker === null ? possibleBrokers : [describingBroker, ...possibleBrokers]);
+  const allKnownBrokers = levels.brokersLike(resource, UNKNOWN_BROKER);
+  const brokers = new Set(describingBroker === null ? allKnownBrokers : [describingBroker, ...allKnownBrokers]);
   const isBeforeWindowEnd = (at: PacketTime) => scope.isBeforeWindowEnd(at);
   const fallbacks = [...brokers].flatMap((broker) => levels.synonyms(resource, last.key, broker, isBeforeWindowEnd).slice(0, 1));
 
