@@ -17,7 +17,7 @@ export const STALE_MILLIS = 2000;
 const SEARCHED_SIGNS = 64;
 /**
  * Once this many partitions have signs, a partition's first sign isn't kept if it only confirms the leader that Metadata listed. That saves
- * memory in large clusters. It is slower, because each further request for such a partition must look up the listed leader again.
+ * memory in large clusters, but costs time: each further request for such a partition must look up the listed leader again.
  */
 const MANY_PARTITIONS = 4096;
 
@@ -79,6 +79,7 @@ export class LeaderSigns extends PerClusterStore {
     if (isOnlyConfirmation && this.latest.size >= MANY_PARTITIONS) return;
     if (!this.#budget.take()) return;
 
+    // Only a first sign can use the request's shared period, since a later sign links to its own partition's previous one.
     if (this.#sharedPeriod?.firstRequest !== request) this.#sharedPeriod = newPeriod(kind, request);
     this.latest.set(key, isFirstSign ? this.#sharedPeriod : newPeriod(kind, request, latestSign));
   }
@@ -101,6 +102,7 @@ export class LeaderSigns extends PerClusterStore {
     const sign = this.latest.get(key);
     if (sign === undefined || sign.kind === 'named') return sign;
 
+    // Only first signs are shared, and they are copied before they are extended. So an extended period is already the partition's own.
     const isFirstSign = sign.previous === undefined;
     const wasExtended = sign.last !== sign.firstRequest.sentAt;
     const mayBeShared = isFirstSign && !wasExtended;

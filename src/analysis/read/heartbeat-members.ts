@@ -58,6 +58,7 @@ function joinKindOf(groups: Groups, { request, groupId, instanceId, sentEpoch, e
 
   // Since Kafka 4.3 a coordinator computes at most one assignment per second. Until then a new member gets the previous epoch, and no
   // partitions (`GroupMetadataManager.canComputeNextTargetAssignment`).
+  // Unlike `hadGeneration`, `isExistingEpoch` also accepts an epoch that another member's join began while this one was in flight.
   const awaitsAssignment = !changes.assignedCount && groups.isExistingEpoch(request, groupId, epochAfterResponse);
   return awaitsAssignment ? 'deferred' : 'new';
 }

@@ -25,11 +25,13 @@ export function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model)
   const restartedMember = restartedStaticMember(exchange, groups, generation, isWithoutRebalance);
   if (restartedMember !== null) groups.recordRestart(restartedMember, request, memberId);
 
-  // A new member may send two requests: the first gets its id, and the second its first generation.
+  // A new member may send two requests: the first gets its id, and the second its first generation. `isNew` is true for both. It is
+  // undefined if that can't be told, because this is not a first request and the capture hasn't shown the member before.
   const isFirstJoinRequest = requestBody.memberId === '' && restartedMember === null && !isWithoutRebalance;
   const isSecondJoinRequest = !isFirstJoinRequest && awaitsFirstGeneration(groups.member(groupId, memberId, request.server));
   const isNew = isFirstJoinRequest || isSecondJoinRequest;
 
+  // Only the first request begins a membership. The second continues it.
   const member = groups.recordRequest(request, groupId, memberId, generation, isFirstJoinRequest);
   applyJoinRequest(member, requestBody);
   recordMemberResponse(groups, member, responseBody?.errorCode, requestBody.groupInstanceId);
@@ -89,6 +91,7 @@ function applyJoinRequest(member: Member, { protocolType, sessionTimeoutMs, reba
 /** Records and returns the topics of a JoinGroup; undefined if they can't be decoded, or if the member is no consumer. */
 function recordSubscriptions(groups: Groups, member: Member, { protocolType, protocols }: JoinRequest): string[] | undefined {
   if (protocolType !== 'consumer') {
+    // This records that the member subscribes to nothing, so that its client's fetches aren't attributed to this group by default.
     const noTopic = null;
     groups.recordSubscription(member, noTopic);
     return undefined;

@@ -12,10 +12,9 @@ import { producerBatches, produces } from './produce.ts';
 import { profileDetails } from './profiles.ts';
 import { shareDeliveries } from './shares.ts';
 
-/**
- * The handlers that a profile needs, in the order of `allHandlers`. Life cycles, groups and transactions are left out, because a trace
- * reads them anyway.
- */
+// If `trace` is about a single client, it begins with that client's "profile": a summary of its connections, errors, reads and writes.
+
+/** The handlers that a profile needs, in the order of `allHandlers`, except those that `trace` runs anyway (as for groups). */
 const profileHandlers: readonly Handler[] = [
   pathUses,
   connections,
@@ -29,8 +28,8 @@ const profileHandlers: readonly Handler[] = [
 ];
 
 /**
- * Reads the profile that `trace` shows above the steps of a single client, without the cost of reading all clients. It reads the clients
- * that `--client-id` or `--client` may match. Without these options it stops at the second client.
+ * Reads the profile, if possible without the cost of reading all clients. With `--client-id` it reads the matching clients, and with only
+ * `--client` all of them. With neither, it stops at the second client, since the capture is then not that of a single client.
  */
 export class SingleClientHandler {
   readonly handler: Handler;

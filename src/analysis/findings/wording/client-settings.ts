@@ -9,10 +9,10 @@ import type { Model } from '../../model/model.ts';
 type Names = Readonly<Record<'KafkaJS' | 'sarama' | 'franz-go', string | null> & Partial<Record<LibraryName, string | null>>>;
 
 /**
- * The client settings that advice names, as the Java client writes them. Unless they are listed, librdkafka writes them the same way, and
- * the Python libraries with underscores. Sources: CONFIGURATION.md of librdkafka, types/index.d.ts of KafkaJS, and config.go of the others.
- * An entry includes what the library requires with it, since the client would not start otherwise (`Config.Validate` of Sarama, and the
- * constructors of the Python libraries).
+ * The client settings that advice names, keyed by their Java names. Unless an entry says otherwise, librdkafka uses the Java name, and the
+ * Python libraries write it with underscores. An entry also names the settings without which the library would then refuse to start
+ * (`Config.Validate` of Sarama, and the constructors of the Python libraries).
+ * Sources: CONFIGURATION.md of librdkafka, types/index.d.ts of KafkaJS, and config.go of the Go libraries.
  */
 const SETTINGS = {
   'acks=all': { KafkaJS: 'acks: -1', sarama: 'Producer.RequiredAcks=WaitForAll', 'franz-go': 'RequiredAcks(AllISRAcks())' },

@@ -10,6 +10,7 @@ import { type Model, memoized } from '../../model/model.ts';
 /** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */
 export const alterations = memoized((model) => model.configs.changes().filter((change) => isAlteration(change, model)));
 
+/** `madeBy` is the request that altered this config, if captured. `writesToDefault` lists those that altered a default that it inherits. */
 function isAlteration(change: ConfigChange, model: Model): boolean {
   const { madeBy, op, effect, writesToDefault, from, to, at } = change;
   const onlyFollowsDefault = writesToDefault.length > 0;
@@ -28,15 +29,16 @@ function isAlteration(change: ConfigChange, model: Model): boolean {
 }
 
 /**
- * Whether a value keeps going back and forth (A, B, A, B) although no request changes it. That suggests that several clusters answer at one
- * address. `previous` and `next` link the changes of one config.
+ * Whether a value keeps going back and forth (A, B, A, B) in a way that requests don't explain. That suggests that several clusters answer
+ * at one address. `previous` and `next` link the changes of one config.
  */
 export function alternates(change: ConfigChange): boolean {
   const { previous, next } = change;
   const hasUndo = [previous, change, next].some((each) => each?.isUndo);
   if (!hasUndo) return false;
 
-  // It takes three changes in a row to tell alternation from a single undo, and `change` may be any of the three.
+  // It takes three changes in a row to tell alternation from a single undo, and `change` may be any of the three. Only one of the other two
+  // is required to lack a request: the last of the three, or the first if `change` is itself the last.
   const isUnrequestedChange = (other: ConfigChange | null | undefined) => other?.madeBy === null;
   const isFirstOfThree = isUnrequestedChange(next?.next);
   const isSecondOfThree = previous !== null && isUnrequestedChange(next);

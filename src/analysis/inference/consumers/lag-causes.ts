@@ -33,10 +33,10 @@ export function delayMillisExplaining(model: Model, requests: readonly RequestIn
     .filter(({ request }) => Math.abs(secondsOf(request.answeredAt) - peak.time) * 1000 <= RECOVERY_MILLIS);
   const delayMillis = maxOf(waitsNearPeak, ({ overdueMillis }) => overdueMillis);
 
-  // A consumer that leaves a fifth of the new records unread for 30 s falls 6 s behind.
+  // `produced` counts the records written during the growth. A consumer that leaves a fifth of them unread for 30 s falls 6 s behind.
   const unreadShare = (peak.value - from.value) / produced;
   const fellBehindMillis = unreadShare * (peak.time - from.time) * 1000;
-  // Each buffered poll may have been delayed.
+  // A consumer that keeps up may still hold BUFFERED_POLLS: the poll it is processing, and a prefetched one. Each may have been delayed.
   const explainedMillis = BUFFERED_POLLS * delayMillis;
   return fellBehindMillis <= explainedMillis ? delayMillis : null;
 }

@@ -9,7 +9,7 @@ import { type JoinPhase, SIMULTANEOUS_MILLIS } from './join-phase.ts';
 
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
 
-/** The members of the previous generation that never joined in a classic rebalance. `absent` includes `absentStatic`. */
+/** The members of the previous generation that never joined in a classic rebalance. `absentMembers` includes `absentStatic`. */
 export function findAbsentMembers(
   model: Model,
   participants: NonEmpty<Participant>,

@@ -38,12 +38,13 @@ export function pollGapsUntil({ fetchedAt, assignment, request: firstRequest, is
  */
 export function gapSinceCommit(member: Member, leftAt: PacketPosition): PollGap | null {
   const { advancedAt, previouslyAdvancedAt } = member;
+  // These are the last two such commits, newest first. A missing one is null, and is skipped because `elapsed` then returns NaN.
   for (const committedAt of [advancedAt, previouslyAdvancedAt]) {
     const millis = elapsed(committedAt, leftAt);
     if (millis > POLL_TOLERANCE_MILLIS) return { since: 'commit', millis };
   }
 
-  // With two commits just before it left, the member made progress until the end.
+  // Any commits were just before the leave. A single one shows no poll, but two show that the member made progress until the end.
   return previouslyAdvancedAt === null ? null : { since: 'commit', millis: 0 };
 }
 
@@ -82,6 +83,7 @@ export function pollIntervalCausingRemoval(model: Model, { member, first: lastRe
   // After a poll timeout, most members leave the group at once, so their sessions don't expire. There are two exceptions: a static member
   // doesn't leave (KIP-345), and librdkafka with the consumer protocol (KIP-848) leaves only at the next poll.
   const wouldHaveLeft = member.instanceId === null && member.protocol !== 'consumer';
+  // The second test excludes the members that have no `max.poll.interval.ms` (POLL_KEY), such as Connect workers.
   if (wouldHaveLeft || pollLimitKeyOf(model, member) !== POLL_KEY) return null;
 
   const gaps = pollGapsUntil(member, lastRequestAt);

@@ -1,5 +1,5 @@
 // The events about configs on a page of `describe`. A write is what one request asked for one resource. A change is what happened to one
-// key. A change has no `request` if no captured request altered that key directly.
+// key. Its `madeBy` is null if no captured request altered that key directly.
 
 import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import { visibleText } from '../../../base/text/config-values.ts';

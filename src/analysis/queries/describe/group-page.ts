@@ -116,7 +116,7 @@ function settingsText({ model, end }: ScopeFacts, group: Group, members: readonl
   const isOnlyClassic = protocols.length === 1 && protocols[0] === 'classic';
   const assignor = latestAssignor(model, group, end);
 
-  // Only some libraries send their poll interval as the rebalance timeout of a join, but a profile always stores it under this key.
+  // A join's rebalance timeout is always stored under this key, although only some libraries send their poll interval in that field.
   const rebalanceTimeoutKey = 'max.poll.interval.ms';
   const pollingClients = clientsWithPollInterval(model, group, clients);
   const otherClients = clients.filter((client) => !pollingClients.has(client));

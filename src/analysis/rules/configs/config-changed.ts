@@ -77,10 +77,12 @@ function whatHappenedToKey({ changes, changesOfOneRequest }: Batch): Message {
   if (changes.every(isReload)) return message`set again, which reloads the file if it changed`;
 
   const verb = message`${changedOrSet(changes)}`;
+  // Normally all requests of a batch made the same changes, and `changesOfOneRequest` stands for them all. It is null if they differ.
   const hasVaryingValues = changesOfOneRequest === null;
   if (hasVaryingValues) return verb;
 
   const [{ resource, key, from, to, isSecret }] = changes;
+  // `isSet` says whether the resource overrides the default, and is null if unknown. "Set back" needs a known earlier override.
   const mayHaveHadOverride = from.isSet !== false;
   const endsWithoutOverride = to.isSet === false;
   if (mayHaveHadOverride && endsWithoutOverride) return message`set ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;

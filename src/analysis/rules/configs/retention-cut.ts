@@ -95,6 +95,7 @@ function harmOf(changes: Changes): Pick<Finding, 'until' | 'harm'> {
 function titleOf({ changes, changesOfOneRequest }: Batch): Message {
   const [{ resource }] = changes;
   const cut = message`${resource.type === TOPIC ? '' : 'default '}retention of ${resourcesInShort(changes)} was cut`;
+  // The title gives the values only if every request of the batch made the same single change.
   const isOneLimit = changesOfOneRequest?.length === 1;
   return isOneLimit ? message`${cut}${limitsMessage(changes[0])}` : cut;
 }

@@ -34,7 +34,7 @@ export function* producerStops(model: Model): Generator<ProducerStop> {
   // If the analysis reached a limit and dropped writes, a producer may only seem to be silent.
   if (failures.length === 0 || hasDroppedAtLimit(model, 'writes')) return;
 
-  // A flow is the traffic of one client to one topic.
+  // A flow is the traffic of one client to one topic. Its `request` is the last one, so a failure matches only if no write followed it.
   const hosts = new Set(failures.map(({ request }) => request.client.host));
   const flows = flowsOf(model).filter(({ role, request }) => role === 'producer' && hosts.has(request.client.host));
   const flowsByLastRequest = groupBy(flows, ({ request }) => request);
