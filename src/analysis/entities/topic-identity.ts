@@ -3,6 +3,7 @@
 //
 // - A "leadership" is what one broker appended while it led the partition. `truncated.leadership` is the one whose records are gone.
 // - `successor` is the later leadership whose log lacks the records. It is null if, instead, a leader reported where the old epoch ends.
+// - `lastTruncated` is the last of the leaderships that the same successor truncated.
 // - `proof` is the exchange that shows the shorter log.
 
 import { groupBy } from '../../base/collections.ts';
@@ -32,6 +33,8 @@ export function topicIdentityAfter(model: Model, truncated: TruncatedLeadership,
 
 function isCertainlySameTopic(model: Model, truncated: TruncatedLeadership, { proof, lastTruncated, successor }: Truncation): boolean {
   if (successor !== null) {
+    // truncations.ts has already left out successors with another topic id, which it can do only if the old id is known. The epochs must
+    // also go on rising, because those of a new topic would begin at 0 again.
     const isTopicIdKnown = truncated.leadership.topicId !== null;
     return isTopicIdKnown && continuesEpochsOf(lastTruncated, successor.epoch);
   }
@@ -43,7 +46,8 @@ function isCertainlySameTopic(model: Model, truncated: TruncatedLeadership, { pr
 
 /**
  * OffsetForLeaderEpoch has only a topic's name, so its response may be about a new topic whose id the capture lacks. That is ruled out
- * if the old id was still in use afterwards, or if a complete capture lists a later epoch under it.
+ * if the old id was still in use afterwards, or if a complete capture lists a later epoch under it. If the old id is unknown, neither can
+ * be checked, and the response is taken to be about the same topic.
  */
 function isTopicIdUnchanged(model: Model, { partition, leadership, nearbyLeaderships }: TruncatedLeadership, proof: RequestInfo): boolean {
   const { topicId } = leadership;

@@ -112,6 +112,7 @@ export class AcknowledgedBatches {
     }
   }
 
+  /** `NO_ERROR` marks an end that no error response showed. Here, the first batch of the next leadership shows it. */
   #endAndBeginNext(history: LogHistory, current: Leadership, range: BatchRange, event: Produced): void {
     current.end ??= { request: event.request, errorCode: NO_ERROR };
     this.#beginLeadership(history, range, event);
@@ -143,9 +144,10 @@ function leadershipOf({ leaderships }: LogHistory, request: RequestInfo): Leader
 function lastedBeyond({ end, lastRequest }: Leadership, request: RequestInfo): boolean {
   if (end === null) return true;
 
-  // Without an error, the end is only known to lie between its last batch and the next leadership.
-  const finalRequest = end.errorCode === NO_ERROR ? lastRequest : end.request;
-  return isSentAfterResponse(finalRequest, request);
+  // If an error ended the leadership, it counts as lasting until the refused request. Otherwise it is only known to have lasted until its
+  // last batch. `request` must have been answered before that boundary request was sent.
+  const boundaryRequest = end.errorCode === NO_ERROR ? lastRequest : end.request;
+  return isSentAfterResponse(boundaryRequest, request);
 }
 
 /** Whether a batch below the end of a leadership shows that the log has become shorter. `existing` is the range at its offsets. */

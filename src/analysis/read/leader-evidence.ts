@@ -65,7 +65,8 @@ export function readNamedLeaders(
   }
 
   for (const { nodeId, host, port } of responseBody.nodeEndpoints ?? []) {
-    // The model identifies a server by its host if it knows only one node there, and this list may omit the server's own node.
+    // Skip nodes on the responding server's host. This list may omit that server itself, and if the model knew only one node on the host,
+    // it would wrongly conclude that the server is that node.
     const couldBeMistakenForServer = host === request.server.host;
     if (couldBeMistakenForServer) continue;
     brokers.recordListeners([{ clusterId: brokers.clusterOf(request.server), nodeId, host, port }]);

@@ -18,14 +18,17 @@ import type { StepTiming } from './step-timing.ts';
 export const Disruption = { none: 0, minor: 1, major: 2, total: 3 } as const;
 export type Disruption = (typeof Disruption)[keyof typeof Disruption];
 
-/** How entries of one class are merged into steps: which steps such an entry ends, and which events end its own step. */
+/** How an entry is merged into steps: which steps it ends, and which events end its own step. */
 export interface MergeRule {
   readonly kind: StepRow['kind'];
-  /** The disruption that such an entry causes. Any but `none` also ends the routine steps of the entry's own API. */
+  /** The disruption that such an entry causes. Any but `none` also ends the non-disruptive steps of the entry's own API. */
   readonly disruption: Disruption;
   /** The weakest disruption that ends a step of such entries. */
   readonly endedBy: Disruption;
-  /** Repetitions are routine: they are merged from the first on, and also after a long gap. */
+  /**
+   * Normally, an entry that recurs in a loop gets a new step in each of the first few rounds, and again after a long quiet time. If this is
+   * set, neither applies.
+   */
   readonly repeatsRoutinely?: boolean;
 }
 
@@ -56,7 +59,10 @@ export const mergeRules = {
 
 /** An event that is not a decoded exchange, such as a TCP connect, a close, a stall or a TLS alert. */
 export interface ConnectionEvent {
-  /** The text for `count` such events, given the notes of all of them and how many of them were restarts. */
+  /**
+   * The text for `count` such events, given the notes of all of them. For reconnects, `restarts` is how often the client had restarted.
+   * `hasForeignResets` says that a firewall or proxy reset connections of the client's host.
+   */
   text(count: number, facts: { readonly notes: readonly string[]; readonly restarts: number; readonly hasForeignResets: boolean }): string;
   readonly notes: readonly string[];
   /** For the close of a connection that a group member may have used: its stream number. */
@@ -81,6 +87,7 @@ export interface TraceEntry {
   readonly isLate: boolean;
   /** The capture ended before the response was complete. */
   readonly isPending: boolean;
+  /** The request was still waiting when the capture ended, and its response should have arrived by then. */
   readonly isOverdue: boolean;
   /** Text on any other anomaly, such as a response out of order; usually empty. */
   readonly remark: string;
@@ -118,7 +125,7 @@ export interface TraceStep {
   timing: StepTiming | null;
   /** For closes: the {@link ConnectionEvent.memberStream} of each. */
   memberStreams: number[] | null;
-  /** For reconnects: how many of them were restarts. */
+  /** For reconnects: how many of them followed a restart of the client. */
   restarts: number;
   /** The connection was closed after a request of this step had waited long for its response. */
   wasAbandoned: boolean;

@@ -36,13 +36,15 @@ function mayBeUnlisted({ resource, key }: ConfigChange): boolean {
 /** The last description of the changed resource that should have listed the key. */
 function lastFullDescription({ resource, key, op, madeBy, server }: ConfigChange, model: Model): ResourceDescription | undefined {
   const descriptions = model.configs.get(resource.type, resource.name, server)?.descriptions.slice(-MAX_SEARCHED_ITEMS) ?? [];
-  // A CreateTopics response lists the new topic's configs (KIP-525).
+
+  // Normally the description must be known to list all keys. A key that was only in a CreateTopics request, and not among the configs of
+  // the response (KIP-525), was never confirmed. For such a key, it is enough that all keys were requested.
   const isOnlyInCreateRequest = op === 'CREATE' && !madeBy?.createdConfigs?.get(key);
-  // A request alone is weak evidence of the value, so a description that may be incomplete is enough to refute it.
   const shouldListKey = isOnlyInCreateRequest ? wereAllKeysRequested : isKnownToListAllKeys;
   return descriptions.findLast((description) => shouldListKey(description) && isOneCluster(model, description.server, server));
 }
 
+/** `isComplete` is null if only some keys were requested. It is false if all were, but the server may not list them all. */
 function wereAllKeysRequested({ isComplete }: ResourceDescription): boolean {
   return isComplete !== null;
 }
