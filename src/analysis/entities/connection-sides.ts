@@ -9,7 +9,10 @@ import { type Model, memoized } from '../model/model.ts';
 export const SSH_PORT = '22';
 const SSH_AND_HTTP_PORTS = [SSH_PORT, '80', '443'];
 
-/** What the TCP analysis measured on each path, which is the traffic between one client host and one server. */
+/**
+ * What the TCP analysis measured on each path, which is the traffic between one client host and one server. A path's `client` and `server`
+ * are the endpoints of its first connection.
+ */
 export const pathFacts = memoized(({ connections }) => connections.watched.paths());
 
 /** The endpoints that are known to be servers. */

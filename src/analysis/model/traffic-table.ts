@@ -37,10 +37,13 @@ interface TopicTraffic {
  * - A "flow" has the totals of one client and one topic, in one role: producer, consumer or follower.
  * - A "log" has the totals and offsets of one partition at one server.
  *
- * The name of a topic id and the cluster of a server may become known only later, so entities/topics.ts merges the entries for each query.
+ * Traffic for a topic id is stored under the topic's name if that is already known, and otherwise under the id. The name of a topic id and
+ * the cluster of a server may become known only later, so entities/topics.ts merges the entries for each query.
  *
  * Each kind has a memory budget. When it is used up, the entries of disconnected clients and of their topics are dropped. If there are
  * none, new entries are refused, so that the totals of running clients are complete.
+ *
+ * An entry costs one unit of its budget, and more if its text, such as the topic's name, is long.
  */
 export class TrafficTable extends Store {
   readonly resolution = new Resolution();
@@ -104,7 +107,7 @@ export class TrafficTable extends Store {
 
     const topicTraffic = this.#ensureTopic(topic, request);
     const flow = newFlow(request, role, topicTraffic.topic, this.resolution);
-    // If the request gave an id whose name is known, the traffic is stored under that name.
+    // If the request gave an id whose name is known, the traffic is stored under that name, so `topicTraffic.isId` is false.
     const isStoredAsGiven = topicTraffic.topic === topic;
     topicTraffic.isId = isId && isStoredAsGiven;
     topicTraffic.flows = withItem(topicTraffic.flows, flow, ({ clientSerial }) => clientSerial);
@@ -125,7 +128,8 @@ export class TrafficTable extends Store {
   }
 
   #addLog({ request, topic, partition }: PartitionEvent): StoredPartitionLog | null {
-    // Hundreds of servers for one partition would make `logOf` slow. So each log that it must search is charged like a character of text.
+    // Hundreds of servers for one partition would make `logOf` slow. To limit them, a new log costs more the more logs there are to search:
+    // their number is added to the length of its text.
     const logsToSearch = candidates(this.#findTopic(topic)?.logs, partition).length;
     if (!this.#reserve(this.#logBudget, costInEntries(topic.length + logsToSearch), { request, topic })) return null;
 
@@ -178,6 +182,7 @@ export class TrafficTable extends Store {
 
   #dropUnusedTopics(): void {
     const unusedTopics = [...this.topics()].filter((each) => !hasLongLivedClient(each));
+    // A `TopicTraffic` itself has the `request` and `topic` that decide its age and priority.
     for (const topicTraffic of oldestEndedQuarter(this.limits, unusedTopics, (each) => each)) this.#dropTopic(topicTraffic);
   }
 

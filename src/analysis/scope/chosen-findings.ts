@@ -59,7 +59,13 @@ function laterOf(one: PacketTime | null, other: PacketTime): PacketTime | null {
 
 /**
  * Whether something that a finding names took part in a matching exchange. For example, `--client-id cart` keeps a finding about a stopped
- * broker if `cart` sent requests to that broker. `stated` has what the finding is about, and `related` also what it merely involves.
+ * broker if `cart` sent requests to that broker. What the finding is explicitly about (`stated`) decides what it must share with them:
+ *
+ * - Clients or groups: one of those, unless the topics differ. Failing that, a topic or an address, if it is about a server too.
+ * - Topics, but no clients or groups: a topic.
+ * - Anything else: a topic or an address. A finding without any address is about the whole capture, and always passes.
+ *
+ * The shared name may be any of `related`, which adds names such as the hosts of the finding's clients and the listeners of its brokers.
  */
 function tookPartInMatch(names: ComparedNames): boolean {
   const { stated } = names;

@@ -7,8 +7,8 @@ import { lacksPackets } from '../inference/coverage.ts';
 import type { Model } from '../model/model.ts';
 import type { TraceStep } from './step.ts';
 
-// A step is one line of `trace`, and `step.entry` is its first exchange. Its kind says how notable it is: `setup` least, then `routine`,
-// and `error` most. The kind of the first exchange is only provisional, because the complete step may turn out more or less notable.
+// A step is one line of `trace`, and `step.entry` is its first exchange. Its kind is `setup` (the least notable), `routine`, `connection`,
+// `change` or `error`. The first exchange gives it a provisional kind, in `mergeRule`, which the complete step may raise or lower.
 
 const MIN_STORM_REQUESTS = 100;
 const topologyApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
@@ -28,9 +28,11 @@ export class StepClassifier {
     if (step.entry.isOverdue && !lacksPackets(this.#model)) return 'error';
 
     const { kind } = step.entry.mergeRule;
+    // A notable step is raised to at least `routine`.
     const isNotable = isStorm(step) || step.wasAbandoned || isLongPending(this.#model, step);
     if (isNotable) return kind === 'setup' ? 'routine' : kind;
 
+    // A `routine` step is lowered to `setup` if it only closes a fetch session, or only repeats known topic metadata.
     if (kind === 'routine' && onlyClosesFetchSession(step)) return 'setup';
     if (!isOfApi(step, topologyApis)) return kind;
 

@@ -7,6 +7,7 @@ import type { Partition } from '../../entities/topics.ts';
 import type { Model } from '../../model/model.ts';
 
 // As in Kafka's metadata, a `leader` of -1 means that the partition has none, and a `leaderEpoch` of -1 is unknown.
+// A state's `sign` is the evidence from which its leader was inferred. It is absent if a message listed the whole state.
 
 /** A partition got another leader, or lost its leader. */
 export interface LeaderMove {

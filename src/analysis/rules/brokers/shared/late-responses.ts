@@ -8,12 +8,15 @@ import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { describeWaits } from './wait-finding.ts';
 
+// A response's delay (`delayMillis`) is its latency minus the wait that its request allowed. The response is "late" if the delay is 1 s or
+// more. It is also "slow" if the server's own part (`overdueMillis`) is that long, without the time queued behind earlier requests.
+
 /** A shorter time in the queue of a connection is not mentioned. */
 const MIN_QUEUED_MILLIS = 1000;
 
 /** The responses that one finding counts. All of them were late for their clients. */
 export interface CountedResponses {
-  /** Those that were slow themselves. */
+  /** Those on which the server itself spent too long. */
   readonly slow: NonEmpty<ResponseWait>;
   /** The slow ones, and those that queued behind them on their connections. */
   readonly slowAndQueued: readonly DelayedResponse[];
@@ -49,6 +52,7 @@ function sentWithin({ first, last }: Span, responses: readonly DelayedResponse[]
 export function describeLate(model: Model, responses: CountedResponses) {
   const allResponses = [...responses.slowAndQueued, ...responses.simultaneous];
   const { words, fields } = describeWaits(model, responses.slow, allResponses);
+  // `fields.last` is when the last slow request was sent. This finding lasts until the last slow response instead.
   const { last } = spanOf(responses.slow.map(({ request }) => request.answeredAt));
 
   return {
@@ -68,6 +72,7 @@ export function breakdownOf({ slow, slowAndQueued, simultaneous }: CountedRespon
   const moreQueued = message`${say.number(queuedCount)} more queued behind ${slow.length === 1 ? 'it' : 'them'}`;
 
   const otherCount = simultaneous.length;
+  // A slow response may also have queued behind another. That is mentioned only if there are no other kinds of responses to report.
   const areAllSlow = queuedCount + otherCount === 0;
   return joinSentences(
     queuedCount > 0 ? message`${wereSlow}, and ${moreQueued}` : wereSlow,

@@ -16,7 +16,7 @@ import { countedPartitions } from './wording.ts';
 
 // The sentences of `consumer-stopped`. A stall is a period in which a committed offset did not advance although records were waiting. Its
 // `owner` is the member that has the partitions, if known. A list of stalls belongs to one group, and has the longest first. Times are
-// seconds since 1970.
+// seconds since 1970. A stall is `overtaken` if the consumer committed records of other partitions that were written much later.
 
 export function stallTitle(model: Model, stalls: NonEmpty<CommitStall>): Message {
   return message`${say.group(stalls[0].group)} committed nothing new for ${durationOf(stalls)} in ${partitionsInBrief(model, stalls)}`;
