@@ -40,7 +40,7 @@ export function abortedRecordsRead(model: Model, position: FetchPosition): numbe
   });
 }
 
-/** The start time of a position is that of its first Fetch, and is reset whenever the consumer skips offsets. */
+/** `readsWithoutSkipSince` begins as the time of the first Fetch, and moves whenever the consumer skips offsets. */
 function hasSkippedOffsets(position: FetchPosition): boolean {
   const firstFetchAt = position.request.sentAt;
   return position.readsWithoutSkipSince !== firstFetchAt;

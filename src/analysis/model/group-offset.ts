@@ -18,7 +18,10 @@ export interface GroupOffset {
   /** The topic, as the messages give it. */
   readonly nameOrId: string;
   readonly index: number;
-  /** Placeholders for the resolved objects, which entities/ sets for each query. Copies would nearly double the memory of a large model. */
+  /**
+   * These four are null until entities/ fills them in for a query. It does so in place, because copying each stored object to add them
+   * would nearly double the memory of a large model.
+   */
   group: unknown;
   topic: unknown;
   partition: unknown;
@@ -57,8 +60,8 @@ export interface CommitPause {
   /** The client and member that had committed before the pause. */
   readonly before: Pick<GroupOffset, 'lastCommit' | 'member'>;
   /**
-   * Whether the member that ended the pause was already on its connection when the offset was last confirmed. It has then owned the
-   * partition ever since, because a new owner sends an OffsetFetch, which would be a later confirmation.
+   * Whether the member that ended the pause has owned the partition since `lastConfirmedAt`. That is inferred if it was already connected
+   * then: had it got the partition later, it would have sent an OffsetFetch, and `lastConfirmedAt` would be later too.
    */
   readonly hadOneOwner: boolean;
 }
@@ -83,8 +86,8 @@ export function newGroupOffset({ request: { server }, group, topic, partition }:
 }
 
 /** Records the time before an advancing commit as a pause, if it was long enough. */
-export function recordPause(offset: GroupOffset, { request, member = null, offset: nextOffset }: Commit, resolution: Resolution): void {
-  const { last: lastChange, lastSeenAt: confirmedAt } = offset.committed;
+export function recordPause(stored: GroupOffset, { request, member = null, offset: nextOffset }: Commit, resolution: Resolution): void {
+  const { last: lastChange, lastSeenAt: confirmedAt } = stored.committed;
   if (lastChange === null || confirmedAt === null) return;
 
   const unchangedSeconds = secondsOf(request.answeredAt) - lastChange.time;
@@ -96,11 +99,11 @@ export function recordPause(offset: GroupOffset, { request, member = null, offse
     from: lastChange.time,
     lastConfirmedAt: confirmedAt,
     endedBy: request,
-    before: { lastCommit: offset.lastCommit, member: offset.member },
+    before: { lastCommit: stored.lastCommit, member: stored.member },
     hadOneOwner: member !== null && secondsOf(member.connectedSince) <= secondsOf(confirmedAt),
   };
-  const withNewPauseFirst = offset.pauses.toSpliced(0, 0, pause);
-  offset.pauses = likeliestStalls(withNewPauseFirst, resolution.maxPauses);
+  const withNewPauseFirst = stored.pauses.toSpliced(0, 0, pause);
+  stored.pauses = likeliestStalls(withNewPauseFirst, resolution.maxPauses);
 }
 
 /**

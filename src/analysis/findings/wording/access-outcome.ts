@@ -11,26 +11,27 @@ import { noFurtherChange } from './config-end-values.ts';
 /** Whether changes of ACLs or quotas still held at the end of the capture. Null for other operations. */
 export function accessOutcomeSentence(model: Model, operations: NonEmpty<AdminOperation>): Message | null {
   const outcomes = operations.flatMap((each) => accessOutcome(model, each) ?? []);
-  const [operation] = operations;
-  const [first] = outcomes;
-  if (first === undefined) return null;
+  const [firstOperation] = operations;
+  const [firstOutcome] = outcomes;
+  if (firstOutcome === undefined) return null;
 
-  const replacedCount = outcomes.filter(({ stillHolds }) => !stillHolds).length;
-  // For a single change, look up the next different state of the ACL or quota, so that the sentence can say how long the change lasted.
-  const replacement = operations.length === 1 ? first.replacement() : undefined;
-  if (replacedCount === 0 && replacement === undefined) {
+  const goneAtEndCount = outcomes.filter(({ stillHolds }) => !stillHolds).length;
+  // A single change's replacement is the next period with another state, whose start shows how long the change lasted. A change that holds
+  // at the end can have one too, if it was undone and then made again.
+  const replacement = operations.length === 1 ? firstOutcome.replacement() : undefined;
+  if (goneAtEndCount === 0 && replacement === undefined) {
     const times = operations.map(({ request }) => request.sentAt);
     return noFurtherChange(model, times);
   }
 
-  const concernsSeveralAclsOrQuotas = outcomes.some(({ target }) => target !== first.target);
+  const concernsSeveralAclsOrQuotas = outcomes.some(({ target }) => target !== firstOutcome.target);
   if (concernsSeveralAclsOrQuotas)
-    return message`${replacedCount} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
+    return message`${goneAtEndCount} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
 
-  const endState = endStateClause(operation, first.end);
+  const endState = endStateClause(firstOperation, firstOutcome.end);
   if (replacement === undefined) return message`at the end of the capture, ${endState}`;
 
-  const duration = say.duration(elapsed(operation.request.sentAt, replacement.first));
+  const duration = say.duration(elapsed(firstOperation.request.sentAt, replacement.first));
   const isKnownOnlyFromListing = !replacement.isSetByRequest;
   return message`the change lasted ${isKnownOnlyFromListing ? 'at most ' : ''}${duration}, and at the end of the capture ${endState}`;
 }

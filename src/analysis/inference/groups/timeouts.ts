@@ -34,7 +34,10 @@ const timeoutSourcesByGroup = memoized((model) => {
   return new Map(entries);
 });
 
-/** The member whose join states the timeouts of this one: itself, another membership of its client, or else any member of its group. */
+/**
+ * The member whose join states the timeouts of this one. In order of preference: itself, the next membership on its connection, another
+ * membership of its client, or any member of its group.
+ */
 export function timeoutSourceOf(model: Model, member: Member): Member | undefined {
   if (member.hasStatedTimeouts) return member;
 

@@ -41,7 +41,10 @@ export function listedValues(
   });
 }
 
-/** Deleting a dynamic broker config uncovers a static value, which is then stored under the deleted config's resource and key. */
+/**
+ * Whether a row might show a value from a broker's properties file under the wrong resource or key. When a dynamic config is deleted, the
+ * file's value applies again, and the model records it under the resource and key of the deleted config.
+ */
 function mayBeMisplacedStaticValue(resource: Resource, { key, source, isDescribed }: LastValue): boolean {
   if (resource.type !== BROKER || source !== STATIC_BROKER_CONFIG) return false;
 

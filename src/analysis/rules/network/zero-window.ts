@@ -57,7 +57,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
   const longestStall = longestOf(fault.stalls);
   const pauseCount = countPauses(fault.stalls);
   const seemsIntended = pauseCount >= MIN_INTENDED_PAUSES;
-  // Intended pauses may last up to the default request timeout. Others are harmful from the shortest timeout in common use on.
+  // The limit for intended pauses is the default request timeout. For others, it is the shortest timeout that clients commonly use.
   const harmfulMillis = seemsIntended ? REQUEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
   const isHarmful = longestStall.maxPossibleMillis >= harmfulMillis;
 
@@ -76,7 +76,8 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
 
 /** Stalls from 0 to 6 s and from 2 to 7 s are one pause. A further stall from 7 to 12 s is a second pause. */
 function countPauses(stalls: readonly TcpStall[]): number {
-  // Stalls are grouped while the gap between them is at most this long. An overlap is a negative gap.
+  // Each run of overlapping stalls is one pause of the reader. The "pauses" in the helper's name are something else: the gaps between runs.
+  // An overlap is a negative gap, so a negative limit makes it group only stalls that overlap.
   const maxGapMillis = -OVERLAP_MILLIS;
   return runsBetweenPauses(stalls, maxGapMillis).length;
 }
