@@ -23,7 +23,8 @@ export function groupRoots(roots: readonly LinkedFinding[]): NonEmpty<LinkedFind
     for (const episode of series) groupOf.set(episode, series);
   }
 
-  // Only roots that would be folded into the largest possible incident take part in forming incidents.
+  // Whether a root is folded depends on the size of its incident, which isn't known yet. So first leave out the roots that would not be
+  // folded at any size. Then form incidents from the others, and test each root again with the actual size.
   const maxIncidentSize = roots.length;
   const candidates = roots.filter((root) => !groupOf.has(root) && isWorthFolding(root, maxIncidentSize));
   for (const incident of groupByFields(candidates, rootKindOf).flatMap(splitIntoIncidents)) {

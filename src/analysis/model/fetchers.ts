@@ -15,7 +15,7 @@ import type { Fetched } from './traffic-events.ts';
 /** The estimated heap sizes of a fetcher (the state of one connection that fetches) and of its position in one partition. */
 const FETCHER_BYTES = 1500;
 const POSITION_BYTES = 900;
-/** `withoutQuarter` drops the entries with the lowest worth. */
+/** The worth of the fetchers that `#dropClosed` drops last. All others have a negative worth, and the lowest is dropped first. */
 const HIGHEST_WORTH = 0;
 
 /** How consumers fetch, and where they are in each partition. */
@@ -103,7 +103,10 @@ export class Fetchers extends Store {
     return this.#listedStarts.get(`${client.serial} ${partition} ${offset}`) ?? 0;
   }
 
-  /** Records one partition of a Fetch response. */
+  /**
+   * Records one partition of a Fetch response. The fetcher's `isEmpty`, `hasRecords` and `hasBacklog` describe only this response, since
+   * `beginRound` resets them. Its `run` has the latest response times of its current series of incremental fetches.
+   */
   recordPartition(fetcher: Fetcher, position: StoredFetchPosition | null, event: Fetched): void {
     const { request, batches } = event;
     const { isReadCommitted } = fetcher.latestRound;

@@ -11,6 +11,8 @@ const MIN_RANGES = 3;
 /**
  * Keeps all leaderships within a memory limit. A leadership has the ranges of offsets that one broker appended while it led a partition,
  * and a history has the leaderships of one partition. Compacting a leadership merges its ranges.
+ *
+ * `MAX_ACKNOWLEDGED_BATCHES` serves as two limits: the number of ranges that all leaderships share, and the number of leaderships.
  */
 export class LeadershipStore extends Store {
   /** All leaderships, oldest first, each with the history that has it. */
@@ -18,7 +20,7 @@ export class LeadershipStore extends Store {
   /** How many ranges may be added before all leaderships are compacted. */
   #rangesUntilCompaction = MAX_ACKNOWLEDGED_BATCHES;
 
-  /** Keeps the history in the order in which its leaderships began. */
+  /** Keeps the history in order of time: the new leadership goes at the end, but before those that certainly began later. */
   insert(history: LogHistory, leadership: Leadership): void {
     const previousIndex = history.leaderships.findLastIndex((other) => !other.beganAfterResponseTo(leadership.firstRequest));
     history.leaderships = history.leaderships.toSpliced(previousIndex + 1, 0, leadership);

@@ -34,7 +34,7 @@ export interface Override {
  * leaves out empty lists.
  */
 export function overridesOf(change: ConfigChange, model: Model): NonEmpty<Override>[] {
-  if (!isLastingWriteToDefault(change)) return [];
+  if (!isLastingBrokerWrite(change)) return [];
 
   const topicKey = topicKeyOf(change.key);
   const brokerOverrides = isClusterDefault(change.resource) ? overridesHiding(change, BROKER, change.key, model) : [];
@@ -43,7 +43,8 @@ export function overridesOf(change: ConfigChange, model: Model): NonEmpty<Overri
 }
 
 /** Whether a change deleted a broker config or set it to a visible value, and is still in effect. */
-function isLastingWriteToDefault({ resource, writesToDefault, to, op, effect, next, isSecret, isUndo }: ConfigChange): boolean {
+function isLastingBrokerWrite({ resource, writesToDefault, to, op, effect, next, isSecret, isUndo }: ConfigChange): boolean {
+  // `writesToDefault` lists the requests that changed a default which this config inherits. A direct write has none.
   const onlyFollowsDefault = writesToDefault.length > 0;
   const isWriteToBrokers = resource.type === BROKER && !onlyFollowsDefault;
   const isInEffect = next === null && effect !== 'not-applied';

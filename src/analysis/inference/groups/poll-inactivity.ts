@@ -50,7 +50,10 @@ function hasCommittedRecently({ intervalMillis, commitGap }: Inactivity): boolea
   return intervalMillis !== null && commitGap.millis <= intervalMillis - AUTO_COMMIT_MILLIS - POLL_TOLERANCE_MILLIS;
 }
 
-/** The best estimate of the last poll is a Fetch, then a commit, and then the assignment. */
+/**
+ * The best estimate of the time since the last poll; null if there is none. `longGap` begins at a Fetch or at the assignment. A Fetch is
+ * preferred to a commit, and the assignment is used only if there is no commit.
+ */
 export function gapSinceLastPoll({ intervalMillis, longGap, commitGap }: Inactivity): PollGap | null {
   if (longGap?.since === 'fetch' || commitGap === null) return longGap;
 

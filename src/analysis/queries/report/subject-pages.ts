@@ -36,10 +36,11 @@ export function subjectPages(
   analysis: ReportAnalysis,
   isFiltered: boolean,
 ): SubjectPage[] {
-  const candidates = rankCandidates(facts, context, analysis, isFiltered).slice(0, MAX_REPORT_SUBJECTS);
+  const ranking = rankCandidates(facts, context, analysis, isFiltered).slice(0, MAX_REPORT_SUBJECTS);
 
-  // A page refers to a related page by the options of its `describe` command, but a link needs the key.
-  const byOptions = groupBy(candidates, ({ candidate }) => candidate.options.join(' '));
+  // A page refers to a related page by the options of its `describe` command, but a link needs a subject key, such as `topic orders`.
+  // `keys[0]` is a page's own key, and the others are its aliases.
+  const byOptions = groupBy(ranking, ({ candidate }) => candidate.options.join(' '));
   const keysForOptions = (options: readonly string[]) => byOptions.get(options.join(' '))?.map(({ keys }) => keys[0]) ?? [];
   const contentOf = (label: SubjectLabel, subjects: Subjects): PageContent => ({
     ...linkedPage(pageOf(facts, subjects), context, keysForOptions),
@@ -48,7 +49,7 @@ export function subjectPages(
 
   const filterOptions = filterWords(facts.scope.filter?.options ?? {});
   let remainingChars = scaledToHeap(MAX_REPORT_SUBJECT_TEXT);
-  return candidates.map(({ candidate: { label, options, subjects, service }, keys }, index) => {
+  return ranking.map(({ candidate: { label, options, subjects, service }, keys }, index) => {
     const isWithinWorkLimit = index < MIN_PAGES || facts.visitedItems < MAX_VISITED_ITEMS;
     let content: string | null = null;
     if (remainingChars > 0 && isWithinWorkLimit) {
@@ -59,6 +60,7 @@ export function subjectPages(
     }
 
     const see = withSubjectWords(withOptions(['describe', ...options], filterOptions));
+    // A `SubjectPage` lists its subjects by their keys.
     return { name: label.name, subjects: keys, ...(service && { service }), see, content };
   });
 }

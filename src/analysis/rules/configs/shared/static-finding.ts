@@ -20,16 +20,18 @@ interface Words {
   readonly harmful?: { readonly adviceAfterUndo: string };
 }
 
-/** A finding about new values in brokers' properties files. */
+/**
+ * A finding about new values in brokers' properties files. Each `StaticChange` is one new value of one key. Its `changes` are where that
+ * value was seen: first in the brokers' own configs, then in the topics and groups that inherit it.
+ */
 export function staticFinding(model: Model, staticChanges: readonly StaticChange[], { titleOf, consequence, ...advice }: Words): Finding {
   const allChanges = staticChanges.flatMap(({ changes }) => changes);
   const brokers = [...new Set(staticChanges.flatMap((each) => each.brokers))];
-  // The changes that were seen on topics or groups, which inherit the value from a broker.
   const inheritedChanges = allChanges.filter(({ resource }) => !isOneBroker(resource));
   // A change names its broker only if other brokers keep another value.
   const doBrokersDiffer = allChanges.some(({ broker }) => broker !== null);
 
-  // One new value shows as a change of each broker and of each topic that inherits it. The first change stands for them all.
+  // The first change of each new value stands for all its changes.
   const mainChanges = staticChanges.map(({ changes }) => changes[0]);
   const detailedChanges = mainChanges.slice(0, MAX_KEYS_WITH_VALUES);
   const furtherChanges = mainChanges.slice(MAX_KEYS_WITH_VALUES);
@@ -50,6 +52,7 @@ export function staticFinding(model: Model, staticChanges: readonly StaticChange
       ),
     ],
     impact: consequence,
+    // These are added to the keys of `mainChanges`. A topic may inherit a value under another key than the broker's.
     keys: inheritedChanges.map(({ key }) => key),
   });
   return { ...finding, about: { ...finding.about, ...entitiesOfConfigs(model, allChanges), brokers } };

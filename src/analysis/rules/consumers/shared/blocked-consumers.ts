@@ -40,10 +40,12 @@ export function* blockedConsumers(model: Model): Generator<BlockedConsumer> {
   for (const position of positionsOf(model)) {
     for (const wait of longWaitsOf(position)) {
       const owner = writerAt(model, position, wait.offset);
-      const possibleOwners = owner
+      // A writer is one producer in one partition. A known owner is active if it writes to any partition. If the owner is unknown, it may
+      // be any writer of this partition.
+      const writersToCheck = owner
         ? writersByTransactionalId(model).get(owner.transactionalId)
         : writersByPartition(model).get(position.partition);
-      const ownerActivity = activityOf(model, possibleOwners ?? [], wait);
+      const ownerActivity = activityOf(model, writersToCheck ?? [], wait);
 
       // The end of the transaction may be visible only on another connection.
       const lastStableOffset = position.partition.log?.lastStableOffset ?? 0;
@@ -83,6 +85,7 @@ export function certainOwnerOf({ owner, position }: BlockedConsumer): PartitionW
   return isGuessed ? null : owner;
 }
 
+/** Whether any writer was still writing near `until.last`, the end of the wait so far. A writer's `request` is its latest write. */
 function activityOf(model: Model, writers: readonly PartitionWriter[], { until }: StableOffsetWait): WriterActivity {
   if (writers.length === 0) return 'unknown';
 
