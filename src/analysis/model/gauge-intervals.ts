@@ -87,8 +87,10 @@ function pausedSecondsIn(interval: GaugeInterval): number {
 }
 
 /**
- * Estimates what was dropped in `part`, an interval of a gauge that was merged from several gauges of the same offset. `sources` has, for
- * each original gauge, the interval that contains `part`. It uses the source that saw the shortest standstills.
+ * Estimates what was dropped in an interval after gauges of the same offset were merged. The merged gauge has the points of all originals,
+ * so its interval `part` lies within one interval of each original. Those intervals are the `sources`.
+ *
+ * The estimate comes from the source with the shortest standstills. It is null if no source dropped anything.
  */
 export function droppedIn(part: GaugeInterval, sources: readonly (GaugeInterval | null)[]): Dropped | null {
   let estimate: Dropped | null = null;
@@ -96,13 +98,15 @@ export function droppedIn(part: GaugeInterval, sources: readonly (GaugeInterval 
     // A source without dropped changes doesn't prove that the offset stood still: perhaps no request asked for the offset in that time.
     if (!source?.dropped) continue;
 
-    const isCoarser: boolean = estimate !== null && source.dropped.longestSeconds > estimate.longestSeconds;
-    if (!isCoarser) estimate = scaleToPart(source.dropped, secondsIn(source), part);
+    const hasLongerStandstill: boolean = estimate !== null && source.dropped.longestSeconds > estimate.longestSeconds;
+    if (!hasLongerStandstill) estimate = scaleToPart(source.dropped, secondsIn(source), part);
   }
   return estimate;
 }
 
 /**
+ * Narrows the summary of a whole interval down to a part of it.
+ *
  * For example, if `part` covers 20 s of the whole 100 s and rises by 50, it gets a fifth of the paused time. It can't have stood still for
  * more than 20 s, and an offset that only rises can't have been more than 50 from the line.
  */

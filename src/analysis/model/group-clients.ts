@@ -30,7 +30,7 @@ export class GroupClients extends PerClusterStore {
   );
   /**
    * The fallback of {@link groupOf}: a client that is seen in just one group, but with no topic, is assumed to read all its topics in that
-   * group. The entry becomes null for good once the client shows a second group or a subscription.
+   * group. A client has no entry at first, then the id of its first group, and null for good once it shows a second group or subscribes.
    */
   readonly #fallbackGroup = this.perCluster<Client, string | null>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keepWhile((_, client) =>
     isConnected(client),
@@ -72,6 +72,7 @@ export class GroupClients extends PerClusterStore {
     const byId = this.#subscriptions.get(server, `${client.serial} ${id}`);
     if (byName && byId && byName.groupId !== byId.groupId) return null;
 
+    // A client with a subscription has no fallback, so a topic that it reads in several groups gives null.
     const subscription = byName ?? byId;
     return subscription?.groupId ?? this.#fallbackGroup.get(server, client) ?? null;
   }

@@ -12,6 +12,7 @@ export function readMetadataLog(
   model: Model,
 ): void {
   const { response, context, exchange } = decoded;
+  // `last` is the packet that completed the response, so a response that never ended is skipped.
   if (response === null || context === null || !exchange.response?.last) return;
   const clusterId = requestBody?.clusterId ?? null;
 
@@ -19,17 +20,20 @@ export function readMetadataLog(
   const partition = responseOutline?.topics[0]?.partitions[0];
   if (partition !== undefined && response.error === null) {
     const batches = batchesOf(decoded, 'response', partition);
+    // Notes which offsets of the log the capture shows. This must precede storing their records.
     if (batches.bytes > 0 && batches.problem === null) model.configs.recordLogRange(batches, clusterId, request);
   }
 
   const isSnapshot = request.apiKey === FETCH_SNAPSHOT;
   for (const { key, value, isOfCreation, offset, timestamp, ...resource } of loggedConfigs(response, context)) {
-    // A starting broker fetches the TopicRecords of all topics. Such a record matters only if a known topic was created again.
+    // An entry without a key is a topic's creation (a TopicRecord) or its deletion. A starting broker fetches the TopicRecords of all
+    // topics. Such a record matters only if a known topic was created again, since its earlier configs then no longer apply.
     const isTopicRecord = key === null && isOfCreation;
     if (isTopicRecord && !mayShowRecreation(resource.name, isSnapshot, model)) continue;
 
     const at = withTime(request.answeredAt, Number(timestamp));
     const record = { key, value, isOfCreation, offset: isSnapshot ? null : Number(offset), at };
+    // The current resource decides whether the entry is still admitted when memory is full.
     model.configs.setCurrentResource(resource, request);
     if (clusterId) model.brokers.recordClusterId(request.server, clusterId);
     model.configs.recordLogEntry(resource, record, clusterId, request);

@@ -31,6 +31,7 @@ const readDeletion: ExchangeHook<'DeleteTopics'> = ({ request, responseBody, dec
   for (const { name, topicId, errorCode } of responseBody?.responses ?? []) {
     if (errorCode !== 0) continue;
     const resource = { type: TOPIC, name: name ?? model.topics.name(topicId ?? '') };
+    // The current resource decides whether what is stored next is still admitted when memory is full.
     model.configs.setCurrentResource(resource, request);
     const contents = { validateOnly: false, resource, edits: [], createdConfigs: null, layout: null, errorCode, errorMessage: null };
     model.configs.recordWrite(writeOf(request, decoded, model, contents));
@@ -48,7 +49,7 @@ function writeOf(request: RequestInfo, { forwarded, exchange }: DecodedExchange,
     client, endpoint, principal, server, apiKey, sentAt, answeredAt, responseState, apiVersion, correlationId, validateOnly,
     resource, edits, createdConfigs, layout, errorCode, errorMessage,
     stream: exchange.connection.stream,
-    // If a broker forwarded the request to the controller, these are the Envelope's packet and the client id of that broker.
+    // If a broker forwarded the request to the controller, these two are the Envelope's packet and that broker's client id; otherwise null.
     forwardedIn: forwarded && sentAt,
     forwarder: forwarded && exchange.clientId && utf8Text(exchange.clientId),
     reportedClusterId: brokers.reportedClusterOf(server),
@@ -70,6 +71,7 @@ function readWrite(
   const isCreation = topics !== undefined;
   const resultStacks = resultsByResource(response);
 
+  // The topics of a request mostly have equal partition and replica counts. `layoutOf` then reuses the previous topic's object.
   let previousLayout: TopicLayout | null = null;
   for (const entry of entries) {
     const isTruncatedBeforeName = (entry.resourceName ?? entry.name) === undefined;

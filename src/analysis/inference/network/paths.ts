@@ -121,6 +121,7 @@ function combinedDirection(parts: readonly DirectionFacts[]): PathDirection {
     .filter(({ ackMillis }) => ackMillis !== null)
     .sort((one, other) => Number(one.ackMillis) - Number(other.ackMillis));
   const mtus = parts.flatMap(({ mtu }) => mtu ?? []);
+  // `flatMap` would cost memory for `counters`: V8 gives each of its results 16 spare slots, and a capture can have very many paths.
   const meters = parts.map(({ meter }) => meter).filter((meter) => meter instanceof PathMeter);
 
   return {
@@ -134,7 +135,6 @@ function combinedDirection(parts: readonly DirectionFacts[]): PathDirection {
     isAckBare: fastest?.isAckBare ?? false,
     isQueueing: parts.some(({ isQueueing }) => isQueueing),
     mtu: mtus.length === 0 ? null : Math.min(...mtus),
-    // `filter` and `map` save memory here: V8 gives each result of `flatMap` 16 spare slots, and a capture can have very many paths.
     counters: meters.map(({ counter }) => counter),
   };
 }

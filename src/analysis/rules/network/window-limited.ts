@@ -68,6 +68,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
       bottleneckSentence(bottleneck, sender),
     ],
     action: bufferAdvice(model, parties.clients, suspectSides(bottleneck, sender), sender),
+    // A finding is linked to its symptoms through `subjects`, which `perFault` fills in. A rarely reached limit causes none, so clear them.
     ...(!isOftenLimited && { subjects: [] }),
   };
 }
