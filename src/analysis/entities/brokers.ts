@@ -22,16 +22,16 @@ export interface Broker {
    * The node's listeners; a `Server` is one host and port. Those advertised by IP address come first. Empty if only the node id is known.
    */
   readonly servers: readonly Server[];
-  /** The capture shows only KRaft controller listeners of this node. */
+  /** The capture shows only KRaft controller listeners of this node. The node may still be a broker too, on a listener not captured. */
   readonly isController: boolean;
-  /**
-   * The word for the node in sentences. It differs from `isController` for a node that is both broker and controller, and of which only the
-   * controller listener was captured: that node is called a broker.
-   */
+  /** The word for the node in sentences: 'controller' only if `isController` is set and nothing shows that the node is a broker too. */
   readonly role: 'broker' | 'controller';
 }
 
-/** The node ids that {@link identifyServers} has set. `memoized` creates a value on first use, and keeps it for the rest of the query. */
+/**
+ * `memoized` creates a value on first use, and keeps it for the rest of the query. So this map starts empty in each query, and
+ * {@link identifyServers} fills it.
+ */
 const inferredNodeIds = memoized(() => new Map<Server, number>());
 
 /** Gives servers the node ids that inference has found. This discards all entities and other derived values of the query. */
@@ -41,7 +41,7 @@ export function identifyServers(model: Model, nodeIds: ReadonlyMap<Server, numbe
 }
 
 function clearMemoizedValues(model: Model): void {
-  // `memoized` caches its values by the identity of `model.capture`.
+  // `memoized` caches its values by the identity of `model.capture`, so after this copy each one is derived again.
   model.capture = { ...model.capture };
 }
 

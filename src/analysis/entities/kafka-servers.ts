@@ -1,4 +1,7 @@
-// Tells the servers that may be Kafka listeners from the other servers in a capture.
+// Tells the servers that may be Kafka listeners from the other servers in a capture. There are two tests:
+//
+// - `isExpectedToBeKafka`: did clients mean to reach Kafka there? Being on a broker's host is enough.
+// - `carriesKafka`: may the traffic be Kafka? Being on a broker's host is enough only for a server that uses TLS.
 
 import { hasKafkaPort, hostOf, isLoopback, portOf } from '../../contract/address.ts';
 import type { ConnectionFacts } from '../../pipeline/tcp/connection-facts.ts';
@@ -29,32 +32,29 @@ export function isExpectedToBeKafka(model: Model, server: Server): boolean {
 
 /** The addresses of the servers whose traffic is Kafka, or may be. */
 export const kafkaServers = memoized((model) => {
-  const serverOf = (ends: Pick<ConnectionFacts, 'client' | 'server'>) => withCorrectSides(model, ends).server;
+  const serverAddressOf = (ends: Pick<ConnectionFacts, 'client' | 'server'>) => withCorrectSides(model, ends).server;
   const tlsConnections = [...model.connections.tls.values()].filter(({ facts }) => facts.reason !== 'not-kafka');
-  const tlsServers = new Set(tlsConnections.map(({ facts }) => serverOf(facts)));
+  const tlsServers = new Set(tlsConnections.map(({ facts }) => serverAddressOf(facts)));
   const portsAndHosts = kafkaPortsAndHosts(model);
   const isNoListenerKnown = portsAndHosts.size === 0;
 
-  const mayBeListener = (server: string) => {
-    if (hasSshOrHttpPort(server)) return false;
-    if (hasKafkaPort(server) || portsAndHosts.has(portOf(server))) return true;
+  const mayBeListener = (address: string) => {
+    if (hasSshOrHttpPort(address)) return false;
+    if (hasKafkaPort(address) || portsAndHosts.has(portOf(address))) return true;
     // TLS on another port may be one more listener of a known broker's host. If no listener is known, any TLS server may be one.
-    return tlsServers.has(server) && (isNoListenerKnown || portsAndHosts.has(hostOf(server)));
+    return tlsServers.has(address) && (isNoListenerKnown || portsAndHosts.has(hostOf(address)));
   };
 
-  const tcpServers = pathFacts(model).map(serverOf);
+  const tcpServers = pathFacts(model).map(serverAddressOf);
   const decodedServers = Array.from(model.servers.states.keys(), ({ address }) => address);
   const likelyServers = new Set([...decodedServers, ...tcpServers.filter(mayBeListener)]);
   if (likelyServers.size > 0) return likelyServers;
 
   // Nothing looks like Kafka, so every server but SSH is a candidate, even one on port 443.
-  return new Set(tcpServers.filter((server) => portOf(server) !== SSH_PORT));
+  return new Set(tcpServers.filter((address) => portOf(address) !== SSH_PORT));
 });
 
-/**
- * Whether the traffic of a server is Kafka, or may be Kafka but can't be read. Unlike for {@link isExpectedToBeKafka}, being on a broker's
- * host is not enough.
- */
+/** Whether the traffic of a server is Kafka, or may be Kafka but can't be read. */
 export function carriesKafka(model: Model, server: Server): boolean {
   return kafkaServers(model).has(server.address);
 }

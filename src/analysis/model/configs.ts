@@ -153,7 +153,10 @@ export class Configs {
     return state?.contradictedChange ? null : state;
   }
 
-  /** An address may have led to different clusters over time. This gives each fact a server of the cluster that it came from. */
+  /**
+   * An address, such as a forwarded port, may have led to different clusters over time, but its `Server` belongs to the latest one. So each
+   * fact from an earlier cluster gets a stand-in `Server`, which has the same address and belongs to that cluster.
+   */
   #separateClusters(resources: readonly ConfigResource[]): void {
     for (const { descriptions, writes, deletions } of resources) {
       for (const fact of [...descriptions, ...writes, ...deletions])
@@ -168,10 +171,11 @@ export class Configs {
       const resource = this.get(TOPIC, name);
       if (resource === undefined) continue;
 
+      // `from` and `to` are the requests whose responses had the old id and the new id.
       resource.recreations = changes
-        // With `validateOnly`, CreateTopics returns the id of a topic that it doesn't create.
+        // An old id from CreateTopics proves no earlier topic: with `validateOnly`, it returns an id without creating the topic.
         .filter(({ from }) => from.apiKey !== CREATE_TOPICS)
-        // A change is refuted if the former id came back. And two clusters may each have a topic of this name, with different ids.
+        // Nor was the topic recreated if the old id came back, or if the ids may be those of two clusters' topics with the same name.
         .filter(({ from, to, hasOldIdReturned }) => !hasOldIdReturned && this.#brokers.isOneCluster(from.server, to.server))
         .map(({ from, to }) => ({ first: from.answeredAt, last: to.answeredAt, server: to.server }));
     }

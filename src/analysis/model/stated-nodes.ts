@@ -57,8 +57,9 @@ export class StatedNodes extends Store {
   #nodeByTlsName(server: Server): BrokerIdentity | null {
     if (server.name === null) return null;
 
-    // A load balancer may route one address to several brokers by TLS name. If the capture shows only one name there, the connections
-    // whose handshake it lacks are counted under that name too, although they may have gone to other brokers.
+    // A load balancer may route one address to several brokers by TLS name. If the capture shows several names there, each has its own
+    // `Server` (`isShared`). If it shows only one, that `Server` also gets the connections whose handshake is missing, which may have gone
+    // to other brokers. The name is then not trusted if the server acted for several partition leaders, or for one advertised elsewhere.
     const isOnlyNameAtAddress = !server.isShared;
     const mayIncludeOtherBrokers = isOnlyNameAtAddress && this.#leaders.hasUnidentifiableLeader(server);
     if (mayIncludeOtherBrokers) return null;

@@ -9,8 +9,14 @@ import { isProtocolStep } from '../../protocol/schema/error-table.ts';
 import { heartbeatApis, lookupApis, negotiatedApis, setupApis, steadyWorkApis } from './api-classes.ts';
 import { type MergeRule, mergeRules } from './step.ts';
 
-// Chooses the merge rule of an exchange, which says how prominently `trace` shows it, and which of its client's steps (lines of output) it
-// ends. From least to most prominent: `setup`; `background`, `lookup` and `run` (steady work); `anomaly`, `refetch` and `change`; `error`.
+// `trace` merges a client's similar exchanges into one line of output, a step. An exchange may end other steps of its client, so that
+// later exchanges start new lines. Its merge rule, which this file chooses, says which steps it ends and how it is shown:
+//
+// - `setup` is shown as preparation, and ends no step.
+// - `background` (housekeeping), `lookup` and `run` (steady work) are shown as routine, and end no step.
+// - `anomaly`, `refetch` and `error` stand out, and end steps of lookups, of changes and of their own API's routine work.
+// - `change` stands out too, and also ends all steps of steady work.
+//
 // A transfer is the summary of a Produce, Fetch, commit or acknowledgement, and a description is the wording of an exchange.
 
 export function mergeRuleOf(
@@ -27,11 +33,15 @@ export function mergeRuleOf(
   if (errorCode !== 0 && hasRealError(decoded, apiKey)) return mergeRules.error;
 
   if (transfer !== null) return mergeRuleOfTransfer(transfer);
+  // Only routine errors are left. In these APIs, they just make the client retry in another way, as MEMBER_ID_REQUIRED does.
   if (errorCode !== 0 && negotiatedApis.has(apiKey)) return mergeRules.setup;
   return description === null ? mergeRules.run : mergeRuleOfApi(apiKey, exchange.apiVersion, description);
 }
 
-/** Whether the end of the connection or of the capture interrupted an exchange. */
+/**
+ * Whether the end of the connection or of the capture interrupted an exchange. If later requests were answered first
+ * ('not-answered-in-order'), the client also waited until the end, but the end is not why the response is missing.
+ */
 function isInterrupted({ exchange, reason }: DecodedExchange): boolean {
   return isClosed(reason) || reason === 'capture-ended' || (wasLeftWaiting(exchange.responseState) && reason !== 'not-answered-in-order');
 }
@@ -63,10 +73,12 @@ function mergeRuleOfApi(apiKey: number, apiVersion: number, { request, response,
   if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? mergeRules.change : mergeRules.anomaly;
   if (steadyWorkApis.has(apiKey)) return mergeRules.run;
 
+  // `isBad` means that the response has an error, is incomplete or is missing. Such an exchange is shown as routine instead of as setup.
   const setupIfSuccessful = isBad ? mergeRules.background : mergeRules.setup;
   if (setupApis.has(apiKey)) return setupIfSuccessful;
   if (lookupApis.has(apiKey)) return mergeRules.lookup;
 
+  // `isSetup` marks a message that only prepares work, such as a Metadata request for no topics or the first round of a SCRAM login.
   switch (apiKey) {
     case METADATA:
       return request.isSetup ? setupIfSuccessful : mergeRules.background;

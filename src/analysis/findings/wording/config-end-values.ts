@@ -20,7 +20,7 @@ export function valuesAtEnd(model: Model, outcomes: NonEmpty<ConfigOutcome>): Me
     ([first]) => first,
   );
 
-  if (outcomes.every(isUnchanged)) {
+  if (outcomes.every(keptNewValue)) {
     const times = outcomes.map(({ change }) => change.at);
     return message`${noFurtherChange(model, times)}${lastValueClause(distinctEnds)}`;
   }
@@ -31,7 +31,7 @@ export function valuesAtEnd(model: Model, outcomes: NonEmpty<ConfigOutcome>): Me
 }
 
 /** Whether the config still has the value that the change gave it. An unknown (null) new value is assumed to have stayed. */
-function isUnchanged(outcome: ConfigOutcome): boolean {
+function keptNewValue(outcome: ConfigOutcome): boolean {
   const wasChangedAgain = outcome.lastChange !== outcome.change;
   if (wasChangedAgain || differsByBroker(outcome)) return false;
 
@@ -68,12 +68,12 @@ function differsByBroker({ endValuesByBroker }: ConfigOutcome): boolean {
 
 /** `3 configs had the new value and 1 config had the old value again` */
 function countsClause(outcomes: readonly ConfigOutcome[]): Message {
-  const unchangedCount = outcomes.filter(isUnchanged).length;
+  const keptCount = outcomes.filter(keptNewValue).length;
   const restoredCount = outcomes.filter(({ isRestored }) => isRestored).length;
-  const otherCount = outcomes.length - unchangedCount - restoredCount;
+  const otherCount = outcomes.length - keptCount - restoredCount;
 
   const clauses: Message[] = [];
-  if (unchangedCount > 0) clauses.push(message`${say.pluralize(unchangedCount, 'config')} had the new value`);
+  if (keptCount > 0) clauses.push(message`${say.pluralize(keptCount, 'config')} had the new value`);
   if (restoredCount > 0) clauses.push(message`${say.pluralize(restoredCount, 'config')} had the old value again`);
   if (otherCount > 0) clauses.push(message`${say.pluralize(otherCount, 'config')} had another value`);
   return say.list(clauses);
@@ -93,6 +93,7 @@ function keyAndEndValue(outcome: ConfigOutcome): Message {
   return message`${say.configKey(outcome.change.key)} was ${endMessage(outcome)}${isRestoredEverywhere ? ' again' : ''}`;
 }
 
+/** The final value, or a phrase in its place if it is unset, unknown or hidden. `isSecret` marks every value that must be hidden. */
 function endMessage({ lastChange, endState, endValuesByBroker }: ConfigOutcome): Message {
   if (endValuesByBroker.length > 0) return valuesByBroker(lastChange.key, endValuesByBroker);
   if (endState.value !== null && !lastChange.isSecret) return valueMessage(lastChange.key, endState.value);
@@ -100,7 +101,7 @@ function endMessage({ lastChange, endState, endValuesByBroker }: ConfigOutcome):
   // The key is set to an unknown value, for example after an item was appended to a list that the capture doesn't show.
   if (!lastChange.isSecret) return literal('the result of that edit');
 
-  // A misspelt form of a known key, such as one with underscores, has its value hidden too, but it is not called a secret.
+  // Only hidden values are left. Besides real secrets, they include those of misspelt keys, such as a known key with underscores.
   const isMisspeltKey = dottedKeyOf(lastChange.resource.type, lastChange.key) !== null;
   return literal(isMisspeltKey ? 'hidden' : 'a secret');
 }

@@ -14,7 +14,7 @@ import { FEW_OFFSETS, type PartitionProgress } from './partitions.ts';
 export const COMMIT_SECONDS = AUTO_COMMIT_MILLIS / 1000;
 /** Commits and writes that differ by less than this share count as equal. */
 export const RATE_TOLERANCE = 0.15;
-/** The ratio between two counts that lie about one tolerance above and below the same value. */
+/** Two counts are similar up to this ratio, which allows each of them to be off by about `RATE_TOLERANCE`. */
 const MAX_SIMILAR_RATIO = 1 + 2 * RATE_TOLERANCE;
 /** A heuristic number of offsets by which small counts may differ beyond that ratio. */
 const SMALL_COUNT_MARGIN = FEW_OFFSETS / 2;
@@ -31,24 +31,27 @@ export interface Advance extends SecondsSpan {
 }
 
 /**
- * The advance of a whole group; null without two commits that differ. Log ends may be known for fewer partitions and a shorter time than
- * commits. The measurement is narrowed to those if that shows the writes and keeps at least half of the time.
+ * The advance of a whole group; null without two commits that differ. It is measured in two ways:
+ *
+ * - The full advance covers the partitions and the time for which commits are known. Its bounds for the writes may be far apart.
+ * - The narrowed advance covers only those for which log ends are known too. It is preferred if its bounds for the writes are close, and
+ *   it covers at least half as much time.
  */
 export function groupAdvance(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
   const withCommits = partitions.filter(({ committed }) => committed !== null);
-  const commitsOnly = advanceBetweenCommits(withCommits, span, ({ committed }) => risingSince(committed));
-  if (commitsOnly === null) return null;
+  const fullAdvance = advanceBetweenCommits(withCommits, span, ({ committed }) => risingSince(committed));
+  if (fullAdvance === null) return null;
 
   // If the lag of some partitions is unknown, the remaining partitions represent the group only if none of them has a backlog.
   const withKnownLag = withCommits.filter(({ status }) => status !== 'unknown');
   const isRepresentative = withKnownLag.length === withCommits.length || withKnownLag.every(({ status }) => status === 'up-to-date');
-  if (!isRepresentative) return commitsOnly;
+  if (!isRepresentative) return fullAdvance;
 
-  const commitsAndWrites = advanceWithWrites(withKnownLag, span);
-  if (commitsAndWrites === null || !areWriteBoundsClose(commitsAndWrites)) return commitsOnly;
+  const narrowedAdvance = advanceWithWrites(withKnownLag, span);
+  if (narrowedAdvance === null || !areWriteBoundsClose(narrowedAdvance)) return fullAdvance;
 
-  const keepsHalfOfTime = lengthOf(commitsAndWrites) >= lengthOf(commitsOnly) / 2;
-  return keepsHalfOfTime ? commitsAndWrites : commitsOnly;
+  const keepsHalfOfTime = lengthOf(narrowedAdvance) >= lengthOf(fullAdvance) / 2;
+  return keepsHalfOfTime ? narrowedAdvance : fullAdvance;
 }
 
 /** Whether the bounds of the writes are close enough to be given as one rate. */
@@ -74,13 +77,13 @@ function advanceBetweenCommits(
 ): Advance | null {
   // The measurement starts only when all partitions are known, so a quiet partition that first appears near the end would leave almost no
   // time. A partition that appears in the second half is therefore left out, provided that it is up to date.
-  const firstKnownAt = candidates.reduce((time, partition) => Math.min(time, knownFrom(partition)), span.to);
-  const halfway = middleOf({ from: Math.max(firstKnownAt, span.from), to: span.to });
+  const earliestKnownAt = candidates.reduce((time, partition) => Math.min(time, knownFrom(partition)), span.to);
+  const halfway = middleOf({ from: Math.max(earliestKnownAt, span.from), to: span.to });
   const partitions = candidates.filter((partition) => partition.status !== 'up-to-date' || knownFrom(partition) <= halfway);
 
-  const times = commitTimesFrom(partitions, Math.max(span.from, maxOf(partitions, knownFrom)));
-  const [from] = times;
-  const to = times.at(-1);
+  const commitTimesOnceAllKnown = commitTimesFrom(partitions, Math.max(span.from, maxOf(partitions, knownFrom)));
+  const [from] = commitTimesOnceAllKnown;
+  const to = commitTimesOnceAllKnown.at(-1);
   if (from === undefined || to === undefined || to - from < MIN_RATE_SECONDS) return null;
 
   const advance = advanceIn(partitions, { from, to });

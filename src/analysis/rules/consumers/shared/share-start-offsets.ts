@@ -32,6 +32,10 @@ export interface ShareStart extends Pick<SharePartition, 'request' | 'group' | '
   readonly hadNoStartOffset: boolean;
 }
 
+/**
+ * The start of a new group that began at the end of a partition, and so skipped its records. Null if the group began elsewhere, or the
+ * capture doesn't show where. `lowestAcquired` is the lowest offset that a captured member got, and is null if none got a record.
+ */
 export function startAtLogEnd(model: Model, share: SharePartition): ShareStart | null {
   const { group, topic, partition, firstFetch, lowestAcquired, hadNoStartOffset } = share;
   if (firstFetch === null) return null;
@@ -47,9 +51,12 @@ export function startAtLogEnd(model: Model, share: SharePartition): ShareStart |
 
   const fetchedAt = secondsOf(request.sentAt);
   const logEnd = partition.log?.highWatermark.at(fetchedAt);
+  // If neither offset is known, the 0 fails the test below.
   const offset = lowestAcquired?.offset ?? logEnd ?? 0;
   if (!isEndOfNonEmptyLog(partition, offset, fetchedAt)) return null;
 
+  // The offset may be only a guess, so one more sign of a skip is needed: the policy demands it, old records would have been delivered by
+  // the time of the confirming fetch, or the members got records but not the older ones that the log is known to have had.
   const confirmingFetch = lowestAcquired?.request ?? session.lastRequest;
   const hadEarlierRecords = hadRecordsBelow(partition, offset);
   const waitedInVain = elapsed(request.answeredAt, confirmingFetch.sentAt) >= FIRST_DELIVERY_MILLIS;
@@ -57,6 +64,7 @@ export function startAtLogEnd(model: Model, share: SharePartition): ShareStart |
   const isSkipEvident = isPolicyLatest || waitedInVain || gotOnlyLaterRecords;
   if (!isSkipEvident) return null;
 
+  // The lowest acquired offset is the group's start only if no member outside the capture can have got lower ones first.
   const isOffsetExact = lowestAcquired !== null && (hadNoStartOffset || offset === logEnd);
   return {
     request,
