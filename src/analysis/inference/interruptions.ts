@@ -36,6 +36,8 @@ const endsOfWaits = memoized(() => new Map<PacketTime, (Instant | null)[]>());
 
 function endOfWait(model: Model, server: Server, lastSeen: PacketTime, capture: number): Instant | null {
   const interruptions = nextProvenInterruptions(model, server, lastSeen);
+
+  // A likely interruption counts too, but only if the server responds afterwards. Otherwise a frozen server may have caused the pause.
   const likelyInterruption = firstEndingAfter(likelyInterruptions(model), lastSeen);
   if (likelyInterruption && respondsAfter(model, server, likelyInterruption)) interruptions.push(likelyInterruption);
   if (interruptions.length > 0) return earliestStart(interruptions);
@@ -76,6 +78,7 @@ const provenInterruptions = memoized((model) => {
   }
 
   // If one server's traffic was missed while nothing at all was captured, the capture of every server was interrupted.
+  // So a pause counts for all servers if its midpoint lies in an interruption of any server.
   const ofAnyServer = new IntervalIndex([...byServer.values()].flat(), (period) => period);
   const ofAllServers = model.connections.watched.pauses().filter((pause) => ofAnyServer.hasOverlap(middleOf(pause)));
   return { byServer, ofAllServers };

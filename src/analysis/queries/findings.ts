@@ -50,17 +50,17 @@ export function withoutRedundant(findings: readonly RenderedFinding[]): readonly
 export function foldedFindings(findings: readonly RenderedFinding[], scope: Scope, packets: PacketNames): RenderedFinding[] {
   const renderedByFinding = new Map(withoutRedundant(findings).map((rendered) => [rendered.linked, rendered]));
   const folds = fold(scope.model, [...renderedByFinding.keys()]);
-  const firstMemberOf = ({ members }: Fold) => renderedByFinding.get(members[0]) as RenderedFinding;
+  const renderedFirstMemberOf = ({ members }: Fold) => renderedByFinding.get(members[0]) as RenderedFinding;
 
-  // A fold takes the id of its first member.
-  const foldIds = new Map<LinkedFinding, FindingRow['id']>(folds.map((each) => [each, firstMemberOf(each).row.id]));
+  // A fold is itself a `LinkedFinding`, so `idOf` accepts both: a fold takes the id of its first member, and a member keeps its own.
+  const foldIds = new Map<LinkedFinding, FindingRow['id']>(folds.map((each) => [each, renderedFirstMemberOf(each).row.id]));
   const idOf = (linked: LinkedFinding) => (foldIds.get(linked) ?? renderedByFinding.get(linked)?.row.id) as string;
 
-  const results = folds.map((each) => (standsAlone(each) ? firstMemberOf(each) : renderFinding(each, idOf, scope, packets)));
+  const results = folds.map((each) => (standsAlone(each) ? renderedFirstMemberOf(each) : renderFinding(each, idOf, scope, packets)));
   return [...results.filter(({ row }) => !isSecurityRisk(row)), ...results.filter(({ row }) => isSecurityRisk(row))];
 }
 
-/** A single finding without a cause or symptoms reads the same after folding, so it need not be rendered again. */
+/** Whether a fold has just one member, without a cause or symptoms. It then reads the same as that member, which is already rendered. */
 function standsAlone(candidate: Fold): boolean {
   return !isFolded(candidate) && candidate.cause === null && candidate.members[0].symptoms.length === 0;
 }

@@ -37,6 +37,8 @@ export function configSetOf(result: DescribedResult, resource: Resource, respons
   const end = byteOffsetOf(response, listEntry, Word.end);
   const cachedSet = memo.get(schemaNode, overrideSource, bytes, start, end);
   if (cachedSet !== null) return cachedSet;
+
+  // A list is cached only once it repeats. After a miss, `wasSeenBefore` says whether an earlier `get` had the same bytes.
   const isRepeatedList = memo.wasSeenBefore;
 
   // The decoder has skipped the list of configs, so it is decoded now.
@@ -44,7 +46,6 @@ export function configSetOf(result: DescribedResult, resource: Resource, respons
   const entries = configs.map((config) => entryFrom(config, overrideSource));
   const set = sets.of(resource.type === BROKER ? unmasked(entries) : entries);
 
-  // Only bytes that repeat are worth caching.
   if (set !== null && isRepeatedList) memo.keep(schemaNode, overrideSource, bytes, start, end, set, EXTRA_BYTES_PER_SET);
   return set;
 }
@@ -81,12 +82,12 @@ function fallbacksOf({ synonyms }: DescribedResult['configs'][number], overrideS
  */
 function unmasked(entries: readonly ConfigEntry[]): ConfigEntry[] {
   return entries.map((entry) => {
-    const masked = maskedValue(BROKER, entry, entry.fallbacks ?? [], (name) => entries.find(({ key }) => key === name));
-    if (masked === null) return entry;
+    const correction = maskedValue(BROKER, entry, entry.fallbacks ?? [], (name) => entries.find(({ key }) => key === name));
+    if (correction === null) return entry;
 
-    const fileValue = masked.value;
-    const isStillMasked = fileValue === null;
-    // An entry that only may be masked keeps the reported value.
-    return { ...entry, value: masked.isCertain ? fileValue : entry.value, isMasked: isStillMasked };
+    // The file's value is null if the response doesn't show it. It replaces the reported value only if that is certainly wrong.
+    const fileValue = correction.value;
+    const isFileValueUnknown = fileValue === null;
+    return { ...entry, value: correction.isCertain ? fileValue : entry.value, isMasked: isFileValueUnknown };
   });
 }

@@ -14,6 +14,9 @@ import { type ConnectionEvent, connectionEventEntry, mergeRules, type TraceEntry
 
 // Builds the entry of `trace` for a closed connection. Similar closes are later merged into one line, so the text is a function of their
 // count and of their notes. The note of a close says when it happened, such as `after Metadata`.
+//
+// A line of `trace` is called a step, and absorbs a client's similar entries until another entry ends it. An entry's merge rule gives the
+// `kind` of its step, and its `disruption`: which of the client's other steps it ends.
 
 /** A request whose response was not complete when its connection was closed. */
 interface InFlight {
@@ -56,6 +59,7 @@ export function closeEntry(
     mergeKey,
     mergeRule,
     { client, server, first: at, last: at },
+    // `memberStream` lets the step look up a group member that went away with this connection.
     { text, notes: [moment.rounded], ...(history.hasMemberRequest && { memberStream: stream }) },
   );
 }
@@ -83,7 +87,7 @@ function plannedCloseKind(history: ConnectionHistory, lifeCycle: LifeCycle | nul
 
 /** When a connection was closed, such as `after Metadata` or `30 s into Fetch`. */
 interface CloseMoment {
-  /** In whole seconds, so that the closes after one timeout have the same words. */
+  /** The note of the close. Any duration in it is rounded to seconds, so that the closes after one timeout have the same note. */
   readonly rounded: string;
   /** For a single close, if its wait is known. */
   readonly exact?: string;

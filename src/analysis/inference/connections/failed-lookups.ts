@@ -24,16 +24,18 @@ export function lookupOf(model: Model, bootstrap: Bootstrap, { isStuck }: { read
   const { host } = bootstrap.request.client;
   const name = dnsName(bootstrap.advertised[0]?.host ?? '');
 
-  const lookupOfHost = model.bootstraps.lookups.failures.get(`${host} ${name}`);
-  if (lookupOfHost !== undefined) return lookupOfHost;
+  const lookupFromClientAddress = model.bootstraps.lookups.failures.get(`${host} ${name}`);
+  if (lookupFromClientAddress !== undefined) return lookupFromClientAddress;
 
-  // A machine may send its DNS queries from another address than its Kafka requests, so lookups from other addresses may be the client's.
+  // A machine may send its DNS queries from another address than its Kafka requests. So the client's lookup may be an "unattributed" one,
+  // which came from a loopback address or from an address without Kafka clients.
   const unattributedLookup = unattributedLookups(model).get(name);
   // The other addresses of a client on loopback are unknown, so any lookup of the name may be this client's.
   if (isLoopback(host)) return unattributedLookup ?? lookupsByName(model).get(name)?.[0] ?? null;
   if (unattributedLookup === undefined) return null;
 
-  // A lookup from another real address may be another machine's, so it counts only for a client that is evidently stuck.
+  // The client is not on loopback. A lookup from loopback counts as its own. Any other may be another machine's, so it counts only if the
+  // client is stuck.
   return isLoopback(unattributedLookup.host) || isStuck ? unattributedLookup : null;
 }
 

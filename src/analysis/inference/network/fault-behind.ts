@@ -42,9 +42,10 @@ export function faultBehind(
 
 /** Whether a fault that began by the middle of a wait lasted for half of that wait. */
 function coversHalfOfWait(fault: Timed, wait: { readonly end: PacketTime | null; readonly millis: number }): boolean {
-  // The fault may have begun before the wait. Only the part of it from the start of the wait counts.
-  const millisFromWaitStart = millisRemainingAt(fault, wait.end) + wait.millis;
-  return Math.min(fault.millis, millisFromWaitStart) >= wait.millis / 2;
+  // Only the overlap counts: the whole fault, or its part after the start of the wait, whichever is shorter. If a fault of 60 s ended 3 s
+  // before the end of a wait of 10 s, that part is -3 + 10 = 7 s. A fault that outlasts the wait always covers its second half.
+  const waitStartToFaultEndMillis = millisRemainingAt(fault, wait.end) + wait.millis;
+  return Math.min(fault.millis, waitStartToFaultEndMillis) >= wait.millis / 2;
 }
 
 /** How much longer a fault lasted after a time; negative if it had already ended. */

@@ -102,6 +102,7 @@ function toneOf({ type }: Resource, { config, rank }: RankedRow): SectionRow['to
 export function brokerConfigSections(facts: ScopeFacts, configured: Configured | undefined): Section[] {
   const combinedSection = configSection(facts, configured);
   const isOnTerminal = Boolean(facts.style.width);
+  // A section keeps its footnotes in its `facts` field.
   const hasFootnotes = Boolean(combinedSection.facts?.length);
   if (configured === undefined || !isOnTerminal || hasFootnotes) return [combinedSection];
 
