@@ -141,8 +141,9 @@ export class Gauge {
     if (maxError === 0) return difference;
 
     // Interpolation can invent a difference. Suppose that both gauges jumped by 1,000 at once, but only this gauge kept that point. The
-    // other one seems to rise slowly, and so to be up to 1,000 behind. Both are exact at the grid times before and after `time`, so the
-    // larger of the differences at those two times serves as a cap.
+    // other one seems to rise slowly, and so to be up to 1,000 behind. But thinning keeps a gauge exact at each multiple of its
+    // `gridSeconds`, and both are exact on the wider grid. So the result is capped at the larger of two exact differences: those at the
+    // grid times before and after `time`.
     const gridSeconds = Math.max(this.gridSeconds, other.gridSeconds);
     const cellStart = Math.floor(time / gridSeconds) * gridSeconds;
     const differenceOnGrid = maxOf([cellStart, cellStart + gridSeconds], (edge) => this.keptValueAt(edge) - other.keptValueAt(edge));
@@ -229,6 +230,7 @@ export class Gauge {
     this.#thinning = { gridSeconds, droppedPoints: changes - intervals.length, dropped: droppedNumbers.slice() };
   }
 
+  /** Reports the gauge's size to the budget of points that the series share, and doubles the bucket width while it has too many. */
   private widenToFit(): void {
     while (this.#resolution.bucketSeconds < PRECISION_SECONDS && this.#resolution.recordSizeAndCheckLimit(this.pointCount)) {
       this.#resolution = this.#resolution.wider;
@@ -240,7 +242,6 @@ export class Gauge {
   private keepLastChangeOfEachBucket(): void {
     let lastKept = 1;
     for (let index = 2; index < this.pointCount; index++) {
-      // `bucketStartOf` gives the time at which a bucket starts.
       const isInNewBucket = this.#resolution.bucketStartOf(this.timeAt(index)) > this.timeAt(lastKept);
       if (isInNewBucket) lastKept++;
       this.overwritePoint(lastKept, this.timeAt(index), this.valueAt(index));
@@ -262,6 +263,7 @@ export class Gauge {
       return false;
     }
 
+    // A short array is copied, because `push` would reserve spare room that most gauges never use.
     const data = this.#data;
     if (data.length < MAX_COPIED_LENGTH) this.#data = data.toSpliced(data.length, 0, pointTime, value);
     else data.push(pointTime, value);

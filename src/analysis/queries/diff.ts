@@ -121,6 +121,7 @@ function hasOnlyDefaults({ type }: Resource, { left, right }: ValuePair): boolea
 function sideValue({ type }: Resource, value: SnapshotValue | undefined, { showSecrets }: DiffOptions): SideValue | null {
   if (value === undefined) return null;
 
+  // `inEffect` differs from the listed `entry` if another key applies, such as `log.retention.hours` while `log.retention.ms` is null.
   const isSensitive = isSecretEntry(value.inEffect);
   return Object.assign(sourcedValue(type, value.inEffect, isSensitive && !showSecrets), { time: isoTime(value.at), isSensitive });
 }
