@@ -31,10 +31,11 @@ const serversByTopic = memoized(
 
 /** The evidence of a partition's leader besides its listed states: messages that named it, and requests that only a leader serves. */
 export function leaderSignsOf(model: Model, { topic, index }: Partition): LeaderSign[] {
+  // A topic has a cluster id only if the capture has several clusters.
   const isOnlyCluster = topic.clusterId === null;
   if (isOnlyCluster) return model.topics.signsOf(topic.name, index);
 
-  // The capture has several clusters, and the store needs a server to select one.
+  // The store needs a server to select one of the clusters.
   const server = serversByTopic(model).get(topic);
   return server === undefined ? [] : model.topics.signsOf(topic.name, index, server);
 }
@@ -66,11 +67,12 @@ function listedStatesOf(model: Model, partition: Partition): ListedState[] {
   const latestState = partition.topic.stateOf(partition.index);
   if (latestState !== undefined) states.push(latestState);
 
-  // The changes A to B and B to C give the list A, B, B, C. The second B is kept, since it may be a more recent copy.
+  // The changes A to B and B to C give the list A, B, B, C. When a message repeats a state, the model copies it with the new time. So the
+  // second B may be more recent, and is the one that is kept.
   return states.filter((state, index) => !areCopiesOfOneState(state, states[index + 1]));
 }
 
-/** When a message repeats a state, the model makes a shallow copy with the new time. So the copies share one `isr` array. */
+/** The model's copies are shallow, so those of one state share the same `isr` array. */
 function areCopiesOfOneState(one: ListedState, other: ListedState | undefined): boolean {
   return one.isr === other?.isr;
 }
@@ -97,6 +99,7 @@ export const partitionChanges = memoized((model) => {
   return changes.sort((one, other) => compareTimes(one.to.since, other.to.since));
 });
 
+/** Pairs each state with the one before it. */
 function changesIn(model: Model, { partition, states }: PartitionHistory) {
   return states.slice(1).map((to, previousIndex) => {
     const leader = to.leader < 0 ? null : brokerWithId(model, to.leader, to.server);

@@ -27,7 +27,7 @@ export abstract class Store {
     return new BoundedMap(this.limits, pluralNoun, maxEntries, textLengthOf);
   }
 
-  /** A list of past events. None counts as in use, so the oldest are evicted even if their clients are still connected. */
+  /** A list of past events. By default, eviction spares the entries of connected clients. This list evicts its oldest regardless. */
   protected list<Item>(pluralNoun: string, maxEntries: number, textLengthOf?: (item: Item) => number): BoundedList<Item> {
     return new BoundedList(this.limits, pluralNoun, maxEntries, textLengthOf).keepWhile(() => false);
   }

@@ -42,11 +42,11 @@ export interface Refusals {
 export class Transaction {
   readonly producer: TransactionalProducer;
   readonly client: Client;
-  /** Earlier requests may precede the capture. */
+  /** Its first captured request. Earlier ones may precede the capture. */
   readonly request: RequestInfo;
   /** Null where the capture lacks the producer's InitProducerId. */
   readonly timeoutMillis: number | null;
-  /** For each partition, which its unfiltered counters identify: the unfiltered write, and then one for each matching filter. */
+  /** The writes by partition. The key is the partition's unfiltered log. The unfiltered write is first, then one per matching filter. */
   readonly writes = new Map<StoredPartitionLog, Write[]>();
   /** Its latest accepted request. */
   lastRequest: RequestInfo;
@@ -66,6 +66,7 @@ export class Transaction {
   refusals: Refusals | null = null;
   /** The flows whose transaction counts already include this transaction. */
   readonly #countedFlows = new Set<StoredFlow>();
+  /** {@link settle} has counted the outcome in all partitions. The writes to a single partition may be settled earlier. */
   #isSettled = false;
 
   constructor(producer: TransactionalProducer, client: Client, request: RequestInfo, timeoutMillis: number | null) {
@@ -149,7 +150,7 @@ export class Transaction {
     this.settle('aborted');
   }
 
-  /** Records the outcome, and counts it for the writes to one partition. */
+  /** Counts the outcome for the writes to one partition. It also records the outcome, since an abort marker calls this without `settle`. */
   settleWrites(writes: readonly Write[], outcome: TransactionOutcome): void {
     this.outcome ??= outcome;
     // Evidence that contradicts the outcome that was recorded first is ignored.

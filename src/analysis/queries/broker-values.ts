@@ -1,4 +1,5 @@
-// The rows of `timeline` on what each broker reported. A run is a period in which a config kept the same value and source.
+// The rows of `timeline` on what each broker reported. A "view" has the configs of one resource as one broker, or the metadata log,
+// reported them. A "run" is a period in which a config kept the same value and source. Its "selected part" is what matches the filter.
 
 import { getOrCreate, groupByFields } from '../../base/collections.ts';
 import type { ConfigResource } from '../../configs/facts.ts';
@@ -28,7 +29,7 @@ export interface TimelineOptions extends ConfigOptions {
  */
 const MAX_UNCACHED_STARTS = 3;
 
-/** By the first packet of the selected part. */
+/** Runs by the first packet of their selected part. */
 type RunsByStart = Map<PacketPosition, SelectedRun[]>;
 
 /**
@@ -95,7 +96,7 @@ function selectRuns(runs: readonly CausedRun[], scope: Scope): SelectedRun[] {
     const selectedPart = selectedPartOf(wholeRun, scope);
     if (selectedPart === null) continue;
 
-    // A change is always from the run right before, even if the filter doesn't select that run.
+    // The first selected run gets no `change` row. Each later one is a change from the run right before it, selected or not.
     const isFirstSelected = selectedRuns.length === 0;
     selectedRuns.push({ wholeRun, selectedPart, previousRun: isFirstSelected ? null : (runs[index - 1] ?? null) });
   }

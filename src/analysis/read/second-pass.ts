@@ -27,7 +27,9 @@ export class SecondPass {
     this.#offsetHooks = countingHooks(handlers.offsets, model, filteredCounts.offsets);
     this.#volumeHooks = countingHooks(handlers.volumes, model, filteredCounts.volumes);
 
-    // Searching every exchange for resource names is slow, so it is done only for a command that shows request counts.
+    // The counter is needed even without handlers, because it also records the matching clients and servers in `scope.matches`.
+    // The full `scope.filter` searches every exchange for resource names, which is slow. So it is used only for a command that shows
+    // request counts, that is, one with `handlers.requests`.
     const filterWithoutResources = scope.exchangeFilter;
     const filter = handlers.requests ? scope.filter : filterWithoutResources;
     this.#requestCounter = filter && new RequestCounter(scope, filter, handlers.requests ?? []);

@@ -14,7 +14,7 @@ export function idleTimeoutAdvice(model: Model, clients: readonly Client[], clos
     : message`set ${clientSetting(model, clients, 'connections.max.idle.ms')} in ${who} below the idle timeout of the ${closer}, or raise that timeout`;
 }
 
-/** For advice: `client "a"`, `clients "a" and "b"`; `the client` if no client id could be read. */
+/** Names clients briefly, for advice: `client "a"`, or `the client` if no client id could be read. */
 export function theClient(clients: readonly Client[]): Message {
   const named = clients.filter(({ id }) => id);
   const maxListed = 1;

@@ -17,7 +17,8 @@ export interface LagGrowth extends Rise {
 }
 
 export function lagGrowthOf({ partitions }: TopicLag): LagGrowth | null {
-  // The sum of each partition's latest measurement shows a trend, without the rise and fall between commits.
+  // A partition's lag is measured at each commit or Fetch response. The trend is a time series of the total lag, in which each partition
+  // keeps its measured value until its next measurement. That leaves out the rise and fall between commits.
   const trend = sumOfSeries(partitions.map(({ measurements }) => measurements));
 
   for (const rise of risesIn(trend)) {
@@ -41,6 +42,7 @@ function producedIn(partitions: readonly PartitionLag[], { from, peak }: Rise): 
   return sumOf(partitions, ({ log }) => recordsWrittenBetween(log, from.time, peak.time));
 }
 
+/** The same rise, with each total taken from the lag that all partitions had at that instant, even between their measurements. */
 function actualGrowthDuring(allPartitions: readonly PartitionLag[], rise: Rise): LagGrowth {
   // The total can start only when the lag of all its partitions is known. Partitions that become known in the second half of the
   // rise are left out, so that at least half of the rise remains.

@@ -57,7 +57,7 @@ export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advan
 function lacksCoordinator({ members, offsets, partitions }: GroupEvidence): boolean {
   if (offsets.length === 0) return members.every(({ hasLostCoordinator }) => hasLostCoordinator);
 
-  // An offset appears in `partitions` only if the capture would show its latest commits. If none does, the coordinator was not captured.
+  // `committed` is set only if the capture would show the partition's latest commits. If it never is, the coordinator was not captured.
   return partitions.every(({ committed }) => committed === null);
 }
 

@@ -33,8 +33,9 @@ export function openingSections(
   const topics = dependencies.topics ?? subjects.topics;
   const groups = dependencies.groups ?? subjects.groups;
 
-  // Every finding about a client's groups is listed as if it were about the client. Of the findings about the other dependencies, only
-  // those that affect all their users are listed, such as a stopped broker.
+  // `findingSection` lists every finding about its subjects (the second argument). Of those about dependencies (the third), it lists only
+  // the ones that affect all their users, such as a stopped broker. A client's page lists every finding about the client's groups, so
+  // `groups` are passed as subjects.
   const findings = findingSection(facts, { ...subjects, groups }, { ...NO_SUBJECTS, ...dependencies });
   const errors = errorSection(facts, subjects, findings);
   const hasOnlyErrors = !findings.rows?.length && Boolean(errors.rows?.length);

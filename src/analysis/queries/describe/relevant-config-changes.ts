@@ -14,7 +14,7 @@ import { ANY_SUBJECT, indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { concerning, lookupKeysOf, type Mentioned, type Subjects } from '../shared/subjects.ts';
 
-// A "write" is a request that sets configs. A "change" is a new value of one key. Its `request` is the write that made it, if captured.
+// A "write" is a request that sets configs. A "change" is a new value of one key. Its `madeBy` is the write that made it, if captured.
 // The "subjects" are the topics, groups, clients or brokers that the page is about.
 
 /** The config changes that concern the subjects, or that they made. */
