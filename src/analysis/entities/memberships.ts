@@ -107,7 +107,7 @@ function comparableText(assignment: Assignment): string {
   return partitionNames.sort().join();
 }
 
-/** A rebalance is complete with the first response that has its generation. A join that never got a response has the generation PENDING. */
+/** A rebalance is complete with the first response that has its generation. A join that never got a response has PENDING_GENERATION. */
 function completedRebalances(participants: readonly Participant[]): PacketPosition[] {
   const joiners = participants.filter(({ join, generation }) => join !== undefined && generation !== PENDING_GENERATION);
   const joinersByGeneration = groupBy(joiners, ({ generation }) => generation);

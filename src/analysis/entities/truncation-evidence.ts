@@ -42,6 +42,7 @@ export function isLater(one: Leadership, other: Leadership): boolean {
 
 function canOrderByEpoch(one: Leadership, other: Leadership): boolean {
   // A Produce response has no epoch, so a leadership's epoch may be too low. At one server, the order of the writes is more reliable.
+  // That doesn't apply if `one` is known from Fetch responses: it has no captured writes, and its batches state their epoch.
   const isWrittenToSameServer = one.firstRequest.server === other.firstRequest.server && !one.isKnownFromFetches;
   if (isWrittenToSameServer) return false;
 
@@ -55,8 +56,10 @@ function reportedEpochEnd({ truncation }: Leadership): TruncationEvidence | null
 
 /** The lowest offset at which the successor appended below the end of a leadership. */
 function firstAppendBelowEnd(leadership: Leadership, successor: Leadership): TruncationEvidence | null {
+  // A write that was sent before the old leader acknowledged its highest offset may have a lower offset without any truncation.
   if (!isSentAfterResponse(successor.firstRequest, leadership.highestOffsetRequest)) return null;
 
+  // A low offset alone is no proof: the record timestamps must also agree that the batch is the later one. So the lowest range may fail.
   const ranges = successor.ranges.toSorted(byOffset);
   const provingRange = ranges.find((range) => showsTruncation(range, leadership));
   if (provingRange === undefined) return null;

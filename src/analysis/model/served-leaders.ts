@@ -9,7 +9,9 @@ const UNIDENTIFIABLE = null;
 
 /** Identifies servers (addresses that clients connected to) by the leaders of the partitions that they served. */
 export class ServedLeaders extends Store {
+  /** The leader whose partitions a server served, whatever address that leader advertises. This alone doesn't identify the server. */
   readonly #leaderIdByServer = this.map<Server, number | typeof SEVERAL_LEADERS>('listeners', MAX_BROKER_ADDRESSES);
+  /** The same leader, but only if it advertises the server's port or host. A server that is once UNIDENTIFIABLE stays so. */
   readonly #nodeByServer = this.map<Server, BrokerIdentity | typeof UNIDENTIFIABLE>('listeners', MAX_BROKER_ADDRESSES);
   readonly #serverByNodeAndHost = this.map<string, Server>('hosts of brokers', MAX_BROKER_ADDRESSES);
 
@@ -42,6 +44,7 @@ export class ServedLeaders extends Store {
   /** The node that was identified at another port of the server's host, if both ports served partitions of the same leader. */
   nodeAtOtherPortOf(server: Server): BrokerIdentity | null {
     const leaderId = this.#leaderIdByServer.get(server);
+    // If the server served no leader or several, `leaderId` is not a number, and no key matches.
     const otherServer = this.#serverByNodeAndHost.get(`${leaderId} ${server.host}`);
     return otherServer === undefined ? null : this.nodeOf(otherServer);
   }

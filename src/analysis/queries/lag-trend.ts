@@ -36,17 +36,22 @@ export class LagTrend {
     // A lower bound shows no trend, so it gets no first value to be compared with.
     if (isLowerBound) return { first: null, latest, isAtCommits, isLowerBound };
 
+    // Without commits to measure at, the first lag is taken as soon as it is known for all partitions, which may be after the window began.
     const first = isAtCommits ? sumOf(measurements, (each) => each.first) : firstLagOf(offsets, this.#window.start);
     return { first, latest, isAtCommits, isLowerBound };
   }
 
-  /** The lag of one partition at the group's first and last commit, or at the ends of the window if it has stopped committing. */
+  /**
+   * The lag of one partition at the group's first and last commit. Without a commit period, it is measured at the start of the window, and
+   * at the cutoff or else the end of the window.
+   */
   #measurePartition(offset: CommittedOffset): MeasuredLag & { readonly first: number } {
     const window = this.#window;
     const commitPeriod = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
     const { start, end } = commitPeriod ?? window;
     const measuredAt = cutoffOf(this.#model, offset, window) ?? end;
     const isMeasuredAtWindowEnd = measuredAt === window.end;
+    // `lagOf` uses the last offsets seen, and is null if they are in doubt. `lagAt` looks a time up in their history, without that check.
     const finalLag = lagOf(offset) ?? 0;
 
     return {

@@ -46,11 +46,14 @@ export function contextHandler(isTraced: (client: Client) => boolean): Handler {
     (exchange, model) => {
       if (isTraced(exchange.request.client)) hook(exchange, model);
     };
+
+  // `closed` is not an exchange hook, so `ifTraced` can't wrap it. It is left out, and only `lifeCycles` records closes.
   const { closed, ...groupHooksByApi } = groupMembers;
   const tracedGroupHooks = Object.entries(groupHooksByApi).map(([api, hook]) => [api, ifTraced(hook as ExchangeHook)] as const);
 
   return {
     ...Object.fromEntries(tracedGroupHooks),
+    // This supplies `gap` and `closed`. Its other two hooks, `anyApi` and `LeaveGroup`, are replaced below.
     ...lifeCycles,
     anyApi: ifTraced(lifeCycles.anyApi),
 

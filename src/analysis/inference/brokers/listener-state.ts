@@ -5,21 +5,22 @@ import type { CapturedConnection } from '../../entities/connections.ts';
 import { isServed, provesListenerRan } from './connection-outcomes.ts';
 import { SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
 
-// A connection is "served" if the listener accepted it and did not just drop it.
+// A connection is "served" if the listener accepted it and did not just drop it. That proves that the listener was running at its first
+// captured packet, unless it is an idle connection from before the capture, whose first packet may be the FIN of a stopping broker.
 
 /** What the connections of a listener show about it at one time. That time only moves forward, so all closures are found in one pass. */
 export class ListenerState {
   /** Sorted by start time. */
   readonly #connections: readonly CapturedConnection[];
   readonly #refused: readonly CapturedConnection[];
-  /** The server may have closed these, although the client's FIN was captured first. */
+  /** The server may have closed these even if the client's FIN was captured first, since a network outage may have held up its own. */
   readonly #mayHaveDelayedFin: ReadonlySet<CapturedConnection>;
   /** The number of connections that have begun. */
   #begunCount = 0;
   /** The indexes of the last and the next connection that prove that the listener was running. */
   #lastProofIndex = -1;
   #nextProofIndex = 0;
-  /** The latest end of the served connections that have begun. */
+  /** The latest end of the served connections that have begun. Null if there are none, which makes comparisons of `elapsed` false. */
   #lastEnd: PacketPosition | null = null;
   /** The same, but only of the connections that the server didn't close. */
   #lastEndNotByServer: PacketPosition | null = null;

@@ -8,7 +8,7 @@ import type { Model } from '../../model/model.ts';
 import { type Participant, PENDING_GENERATION } from '../../model/participants.ts';
 
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
-// The generation of a JoinGroup that was never answered is PENDING.
+// A JoinGroup that was never answered has PENDING_GENERATION.
 
 /** Requests within this time of each other count as simultaneous. */
 export const SIMULTANEOUS_MILLIS = 1000;
