@@ -42,7 +42,7 @@ function isLastAlteration(side: ComparedSide, change: ConfigChange): boolean {
   return isOfSide(change) && !isSuperseded;
 }
 
-/** Whether the side described the changed config at or after the time at which any response first showed the new value. */
+/** Whether the side has an up-to-date description of the config: one no older than the first response that showed the new value. */
 function isDescribedAfter(side: ComparedSide, { resource, key, firstShownAt }: ConfigChange): boolean {
   if (firstShownAt === null) return false;
 
@@ -77,9 +77,11 @@ function inheritsNewValue(latest: LastConfig, describedEntry: ConfigEntry | unde
   // `isSet` says whether the resource overrides the default, and is null if that is unknown.
   const isInherited = latest.isSet === false;
   if (!isInherited || describedEntry === undefined) return false;
+
+  // A change may have replaced even the last known value, with an unknown result. The described value then counts as stale too.
   if (latest.isOutdated) return true;
 
-  // `broker` is the broker whose response had the value. Without one, the value was worked out from a change.
+  // Otherwise the last value counts as new only if it was worked out from a change, and not read from the response of a `broker`.
   const isDerivedFromChange = latest.broker === null;
   return isDerivedFromChange && hasChanged(describedEntry, latest);
 }

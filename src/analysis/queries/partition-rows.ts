@@ -20,7 +20,7 @@ export function* partitionRows(scope: Scope, logs: readonly PartitionLog[]): Gen
 
     for (const log of topicLogs.sort(busiestFirst)) {
       const { partition, recordsProduced } = log;
-      // `log` has only the exchanges that match the filter, but the offsets come from all exchanges.
+      // `log` has only the exchanges that match the filter. The offsets come from all exchanges, limited only by `--until`.
       const unfilteredLog = logsOf(scope.model, scope.filteredCounts.offsets.traffic).get(partition) ?? log;
       yield {
         type: 'partition',

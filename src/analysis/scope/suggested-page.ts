@@ -19,17 +19,19 @@ export function suggestedPage(finding: Finding, scope: Scope): SuggestedPage | n
   const isInWindow = scope.isInWindow(first) && scope.isInWindow(last);
   const options = filterWords({ ...subjectFilter(...subject), ...(isInWindow && { since, until }), localTime });
 
-  // A page has the offsets and the config changes of its subject, but neither single exchanges nor packets.
+  // Whether the page shows the finding's evidence, so that no second command is needed. It does if the evidence is itself a page, offsets
+  // (`traffic`) or config changes (`timeline`). A page has neither single exchanges nor packets.
   const hasEvidence = evidence?.page !== undefined || evidence?.view === 'traffic' || evidence?.view === 'timeline';
   return { command: { words: ['describe'], options }, hasEvidence };
 }
 
 /** The first topic, group, client or broker in the title that is the only one of its kind in the finding. */
-function subjectOf({ title, about }: Finding, withoutPage: ReadonlySet<unknown>): [SubjectKind, string] | null {
+function subjectOf({ title, about }: Finding, resourcesWithoutPage: ReadonlySet<unknown>): [SubjectKind, string] | null {
   const { topics = [], groups = [], clients = [], brokers = [] } = about;
+  // Null stands for an entity without a page. It is never chosen, but keeps another entity from being the only one of its kind.
   const names = {
-    topic: topics.map((topic) => (withoutPage.has(topic) ? null : topic.name)),
-    group: groups.map((group) => (withoutPage.has(group) ? null : group.id)),
+    topic: topics.map((topic) => (resourcesWithoutPage.has(topic) ? null : topic.name)),
+    group: groups.map((group) => (resourcesWithoutPage.has(group) ? null : group.id)),
     client: clients.map(({ id }) => id),
     broker: brokers.map(({ nodeId }) => nodeId?.toString() ?? null),
   };

@@ -12,6 +12,7 @@ import { type Hint, hintWithSameRowText } from './hint.ts';
 
 /** Relates the errors to when the topic was created, deleted, and listed in Metadata. */
 export function unknownTopicHint(model: Model, topic: Topic, failure: Failure, lastErrorAt: PacketPosition): Hint {
+  // `ofRefusalRow` is the hint's text in the output row for a refused DescribeConfigs.
   const ofRefusalRow = message`the broker has no topic of this name: misspelt, deleted, or of another cluster`;
   if ([failure.first, lastErrorAt].some((at) => replacementAt(model, topic, at)))
     return {
@@ -20,23 +21,24 @@ export function unknownTopicHint(model: Model, topic: Topic, failure: Failure, l
       ofRefusalRow,
     };
 
-  // Every topic has a partition 0, so the time since which Metadata has listed that partition's latest state stands for the topic.
+  // Since when Metadata has listed the topic in its latest state. Partition 0 stands for the topic, because every topic has one.
   const listedSince = topic.stateOf(0)?.since;
   const precedingOperation = creationsAndDeletions(model)
     .get(topic)
     ?.findLast(({ request }) => isBefore(request.sentAt, lastErrorAt));
-  const isListedAgain =
+  // A deletion explains the errors, unless Metadata listed the topic again afterwards.
+  const isListedAfterOperation =
     listedSince !== undefined && precedingOperation !== undefined && isAfter(listedSince, precedingOperation.request.answeredAt);
-  if (precedingOperation?.kind === 'topic-deleted' && !isListedAgain)
+  if (precedingOperation?.kind === 'topic-deleted' && !isListedAfterOperation)
     return {
       sentence: message`the topic had been deleted`,
       action: message`if the topic is still needed, create it again; its records cannot be restored. Otherwise remove it from the client's config`,
       ofRefusalRow,
     };
 
-  const creation = creations(model).get(topic)?.at(-1);
+  const lastCreation = creations(model).get(topic)?.at(-1);
   const wasListedBeforeErrors = listedSince !== undefined && isBefore(listedSince, failure.first);
-  const wasCreatedAfterErrors = creation !== undefined && isAfter(creation.request.sentAt, lastErrorAt);
+  const wasCreatedAfterErrors = lastCreation !== undefined && isAfter(lastCreation.request.sentAt, lastErrorAt);
   if (wasCreatedAfterErrors && !wasListedBeforeErrors)
     return {
       sentence: message`the topic did not exist yet, and was created later`,

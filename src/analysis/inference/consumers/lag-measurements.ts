@@ -16,7 +16,8 @@ export function* topicLagsOf(model: Model): Generator<TopicLag> {
 
 /** Measures lag at each commit. The lag of any group rises between two commits, so only the lag that remains after a commit counts. */
 function* lagsFromCommits(model: Model): Generator<TopicLag> {
-  // A rise needs two measurements of a partition. Grouping the other topics too would take much memory in a large cluster.
+  // A rise needs two measurements of a partition: its offset was committed twice, or was first and last seen at different times. A topic
+  // with such a partition is measured as a whole. Topics without one are skipped, since grouping them takes much memory in a large cluster.
   const wasSeenTwice = ({ commits, committed }: CommittedOffset) =>
     commits > 1 || committed.first?.time !== secondsAt(committed.lastSeenAt);
   const measurableTopics = new Set(

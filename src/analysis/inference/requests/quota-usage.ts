@@ -12,8 +12,8 @@ const WINDOW_SECONDS = 11;
 /** Producers that sent less than this fraction of a quota can't have caused the throttling. */
 const FAR_BELOW_FRACTION = 0.1;
 /**
- * All the bytes of a wide time bucket may have been sent in one burst, so at least this share of them counts. A bucket with 80 % of what
- * the quota allows in a window then counts as 10 %, and is no longer far below the quota.
+ * Sent bytes are stored in time buckets. If a bucket is wider than the quota window, only a share of its bytes counts. They may all have
+ * been sent in one burst, so the share is at least 1/8. A bucket with 80 % of what a window allows is then never far below the quota.
  */
 const MIN_BUCKET_SHARE = FAR_BELOW_FRACTION / 0.8;
 
@@ -30,7 +30,7 @@ export function sentFarLessThan(model: Model, { entity, key, value }: Quota, { r
 
   // For a quota of 1 MB/s and a fully captured window, the threshold is 0.1 × 1 MB/s × 11 s = 1.1 MB.
   const thresholdBytes = FAR_BELOW_FRACTION * value * capturedSeconds;
-  let bytesLeft = thresholdBytes;
+  let bytesUntilThreshold = thresholdBytes;
   for (const { request: produce, principal, volume } of producerFlows(model)) {
     const sharesQuota = isByClientId ? produce.client.id === request.client.id : principal === request.principal;
     if (!sharesQuota || !mayBeOneCluster(model, produce.server, request.server)) continue;
@@ -38,11 +38,11 @@ export function sentFarLessThan(model: Model, { entity, key, value }: Quota, { r
     const windowStart = volume.resolution.bucketStartOf(windowEnd - WINDOW_SECONDS);
     const share = shareInWindow(volume.resolution.bucketSeconds);
     for (const { time, bytes } of volume.buckets()) {
-      if (time >= windowStart && time <= windowEnd) bytesLeft -= share * bytes;
+      if (time >= windowStart && time <= windowEnd) bytesUntilThreshold -= share * bytes;
     }
-    if (bytesLeft <= 0) break;
+    if (bytesUntilThreshold <= 0) break;
   }
-  return bytesLeft > 0;
+  return bytesUntilThreshold > 0;
 }
 
 /** The share of a time bucket's bytes that counts as sent within the quota window: 11/32 for a bucket of 32 s. */

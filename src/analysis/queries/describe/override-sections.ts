@@ -27,17 +27,17 @@ import { configTable, groupByValues, type ResourceValues, sectionByResource, sec
  */
 export function overrideSections(facts: ScopeFacts, resources: readonly Configured[]): Section[] {
   const loggers = resources.filter(({ resource }) => resource.type === BROKER_LOGGER);
-  const entries = resources.filter(({ resource }) => resource.type !== BROKER_LOGGER).map((configured) => entryOf(facts, configured));
+  const allEntries = resources.filter(({ resource }) => resource.type !== BROKER_LOGGER).map((configured) => entryOf(facts, configured));
   const loggerTables = loggerSections(facts, loggers);
   const noteFor = (tableEntries: readonly ResourceValues[]) =>
-    entries.length === 0 ? noConfigsNote(facts) : rowlessResourcesNote(facts, tableEntries);
+    allEntries.length === 0 ? noConfigsNote(facts) : rowlessResourcesNote(facts, tableEntries);
 
   if (facts.options.keyFilter) {
-    return [sectionByResource(facts, 'Configs', entries, noteFor(entries)), ...limitBrokerSections(facts, loggerTables)];
+    return [sectionByResource(facts, 'Configs', allEntries, noteFor(allEntries)), ...limitBrokerSections(facts, loggerTables)];
   }
 
-  const brokers = entries.filter(({ configured }) => configured.resource.type === BROKER);
-  const nonBrokers = entries.filter(({ configured }) => configured.resource.type !== BROKER);
+  const brokers = allEntries.filter(({ configured }) => configured.resource.type === BROKER);
+  const nonBrokers = allEntries.filter(({ configured }) => configured.resource.type !== BROKER);
   const brokerTables = groupByValues(facts, brokers).map((equalBrokers) => brokerOverrideSection(facts, equalBrokers));
   const overrides = nonBrokers.map((entry) => filterValues(entry, (config) => !isInherited(entry, config)));
   const inheritedValues = nonBrokers.map((entry) => filterValues(entry, (config) => isInherited(entry, config)));
@@ -93,6 +93,7 @@ function rowlessResourcesNote({ options }: ScopeFacts, entries: readonly Resourc
   return message`${note}; not all of ${partialCount === 1 ? 'its' : 'their'} keys were described`;
 }
 
+/** `isComplete` is a boolean only if all keys were requested. */
 function askedForCertainKeys({ isComplete }: ResourceDescription): boolean {
   return isComplete === null;
 }

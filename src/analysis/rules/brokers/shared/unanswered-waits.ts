@@ -14,7 +14,10 @@ import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 import { describeWaits, waitAdvice } from './wait-finding.ts';
 
-/** Describes the waits that got no response within TIMEOUT_MILLIS, grouped by cause: an outage, a network fault, or else their server. */
+/**
+ * Describes the waits that got no response within TIMEOUT_MILLIS, grouped by cause: an outage, a network fault, or else their server.
+ * `overdue`: the client was still waiting at the end. `given-up`: it closed the connection.
+ */
 export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') {
   for (const [cause, waitsOfCause] of [...waitsByCause(model), ...waitsByFault(model)]) {
     const waits = waitsOfCause.filter((wait) => wait.overdueMillis >= TIMEOUT_MILLIS && wait.outcome === outcome);
@@ -30,7 +33,7 @@ export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') 
   }
 }
 
-/** Links waits that no outage or network fault explains directly to their possible causes. */
+/** The possible causes of waits that are attributed to neither an outage nor a network fault. */
 function linksAtServer(model: Model, waits: NonEmpty<ResponseWait>, allWaitsAtServer: readonly ResponseWait[]) {
   const shutdown = shutdownBehind(model, waits, allWaitsAtServer);
   if (shutdown !== null) return { explainedBy: [shutdown] };
@@ -44,6 +47,6 @@ function subjectsOf(model: Model, { request: { server, sentAt }, broker }: Respo
   const recentOutage = outageAt(model, server, sentAt, ({ servers }) => servers.includes(server), RECOVERY_MILLIS);
   const recoveredAt = recentOutage?.recoveredAt;
   const wasSentAfterRecovery = recoveredAt && isAfter(sentAt, recoveredAt);
-  // With the server as a subject, the wait would be blamed on an outage that was already over.
+  // An outage's finding has its servers as subjects, but not its broker. So without the server, an outage that was over isn't blamed.
   return wasSentAfterRecovery ? [broker] : [server, broker];
 }

@@ -18,7 +18,7 @@ export interface AbandonedFetch {
   readonly allowedMillis: number;
 }
 
-/** A Fetch that the consumer gave up during a stall in which it got no records. */
+/** A Fetch that the consumer gave up during a stall in which it was still there (`present`), but got no records. */
 export function abandonedFetchOf(model: Model, stall: CommitStall): AbandonedFetch | null {
   const client = clientOfStall(stall);
   if (client === undefined || stall.state !== 'present' || stall.isFetching) return null;

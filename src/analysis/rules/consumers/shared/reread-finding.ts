@@ -27,7 +27,7 @@ interface StuckConsumer {
   readonly loop: RereadLoop;
   readonly stuckOffsets: readonly PartitionOffset[];
   readonly cause: 'record' | 'rebalances';
-  /** The consumer got past the offset, or just gave up. */
+  /** The consumer got past the offset (`loop.isOver`), or just gave up. */
   readonly haveRereadsStopped: boolean;
 }
 
