@@ -83,7 +83,7 @@ export class Scope {
     this.model.topics.isBeforeWindowEnd = (at) => this.isBeforeWindowEnd(at);
   }
 
-  /** Whether `--topic`, `--group` or `--resource` was given. */
+  /** Whether `--topic`, `--group` or `--resource` was given. Each of them sets `filter.topics`. */
   get hasResourceOptions(): boolean {
     return Boolean(this.filter?.topics);
   }
@@ -102,7 +102,8 @@ export class Scope {
     const overlapsCapture = elapsed(start, end) >= 0;
     if (overlapsCapture) return { start, end };
 
-    // `--since` tests the times in the files. If a file's clock runs ahead, its last packets are in a window just after the capture's end.
+    // The model's times are shifted back to align the files' clocks, but `--since` tests the unshifted times. So a window that starts
+    // after `capture.end`, by no more than the shift, can still select packets. Its span is the capture's last instant.
     const reachesCaptureEnd = end === capture.end;
     const startsJustAfterCapture = reachesCaptureEnd && elapsed(capture.end, start) <= maxShiftMillis(capture);
     return startsJustAfterCapture ? { start: capture.end, end: capture.end } : { start: null, end: null };
@@ -118,10 +119,13 @@ export class Scope {
 
     const isWindowOutsideCapture = filter.window !== null && this.span.start === null;
     if (isWindowOutsideCapture) return true;
+
+    // A filter of only addresses and times can also match a connection that has no exchange.
     if (filter.isNetworkOnly && model.connections.watched.facts().some((each) => this.selectsNetworkEvent(each))) return false;
 
     // Each matching exchange adds its server to `matches`.
     const matchesNoExchange = exchangeFilter !== null && matches.servers.size === 0;
+    // `misses` has an entry for every option that tests names, whether it has matched or not.
     const hasUnmatchedOption = filter.misses.some(({ hasMatched }) => !hasMatched);
     return matchesNoExchange || hasUnmatchedOption;
   }

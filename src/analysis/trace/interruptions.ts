@@ -17,10 +17,12 @@ interface Interruption extends Link {
 }
 
 /**
- * The interruptions of one client. Each step watches two logs:
+ * The interruptions of one client, in two kinds of logs. Each step watches one log of each kind:
  *
- * - That of the disruptions that are strong enough to end it.
- * - That of the opposite entries of its own API: a failed Fetch (disruptive) ends a step of normal Fetches (routine), and the reverse.
+ * - One log for each level of `Disruption` (minor, major, total), with the entries of at least that level. A step watches the log of the
+ *   weakest level that ends it (`endedBy`).
+ * - Two logs for each API, with its disruptive and its routine entries, except those of the setup. A step watches the opposite log: a
+ *   failed Fetch (disruptive) ends a step of normal Fetches (routine), and the reverse.
  */
 export class Interruptions {
   readonly #tailsByLogName = new Map<string, Link>();
@@ -78,7 +80,7 @@ export class InterruptionWatch {
     return link;
   }
 
-  /** The step's own first packet counts too: a reconnect must not end the step for opening that same connection. */
+  /** An interruption in the step's own first packet is skipped too. Otherwise a reconnect would end its own `connect` step. */
   #precedesStep({ at }: Interruption): boolean {
     return at === this.#stepStart || isBefore(at, this.#stepStart);
   }

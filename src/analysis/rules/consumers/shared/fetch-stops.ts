@@ -57,16 +57,16 @@ export function lastResponseWithRecords({ fetchLag }: FetchPosition) {
 
 /** The time in which unread records were waiting and the connection was open; null unless it is unusually long. */
 function longUnreadSpan(model: Model, position: FetchPosition, logEnd: Gauge): SecondsSpan | null {
-  const lastRecordsAt = lastRecordsTime(position);
+  const lastRecordsSeconds = lastRecordsTime(position);
   const minSeconds = minStopSeconds(position);
-  const logEndSeenAt = secondsAt(logEnd.lastSeenAt);
-  const longestPossibleSeconds = Math.min(secondsAt(model.capture.end), logEndSeenAt) - lastRecordsAt;
+  const logEndSeenSeconds = secondsAt(logEnd.lastSeenAt);
+  const longestPossibleSeconds = Math.min(secondsAt(model.capture.end), logEndSeenSeconds) - lastRecordsSeconds;
   if (longestPossibleSeconds < minSeconds) return null;
 
   const closedAt = connectionOf(model, position.request)?.ended;
-  const to = closedAt ? Math.min(logEndSeenAt, secondsAt(closedAt)) : logEndSeenAt;
+  const to = closedAt ? Math.min(logEndSeenSeconds, secondsAt(closedAt)) : logEndSeenSeconds;
   const firstUnreadOffset = Math.max(position.deliveredTo, position.offset);
-  const from = waitingSince(logEnd, firstUnreadOffset, lastRecordsAt);
+  const from = waitingSince(logEnd, firstUnreadOffset, lastRecordsSeconds);
   return from === null || to - from < minSeconds ? null : { from, to };
 }
 

@@ -21,6 +21,7 @@ export function describeLoops(membership: Membership, loops: NonEmpty<RejoinLoop
   const millis = elapsed(rebalances.first, rebalances.last);
   const effect = rebalanced(group, rebalances);
 
+  // If a member departed before the first rebalance, the suggested trace starts there. With null, it starts with the finding.
   const firstEventAt = spanOf([rebalances.first, ...rejoins.map(({ oldMember }) => finalRequestOf(oldMember).sentAt)]).first;
   const beganWithDeparture = firstEventAt !== rebalances.first;
   const evidenceStart = beganWithDeparture ? firstEventAt : null;
