@@ -65,6 +65,7 @@ export class MetadataLogRecorder {
     const apparentAgeMillis = elapsed(record.at, answeredAt);
     log.skewMillis = Math.min(log.skewMillis, apparentAgeMillis);
 
+    // The configs may have changed, so later descriptions of them must not be merged into the earlier ones.
     closeDescriptions(resource);
     const run = this.#runContaining(offset, clusterId);
     // `request` and `edit` stay null until the record is matched with the write that caused it.

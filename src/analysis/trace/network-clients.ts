@@ -21,10 +21,12 @@ export function networkStepsByClient(tracer: Tracer, model: Model, packets: Pack
   const { registry, stoppedAt } = tracer;
   const hostsWithSteps = new Set(tracer.clients.filter(hasSteps).map(({ client }) => client.host));
   const alerts = tracer.alerts.map((each) => withServerAndHost(model, each));
-  // On a `forwarded` stream, a proxy passes on requests that were already read on another stream.
+  // A stream's "owner" is the client that sent its requests, or 'filtered-out'; it is undefined if no request was read. On a `forwarded`
+  // stream, a proxy passes on requests that were already read on another stream. Readable requests have steps of their own, so
+  // `networkEntries` leaves out what those already show, such as the wait for a response.
   const hasReadableRequest = (stream: number) => registry.ownerOf(stream) !== undefined || model.network.forwarded.has(stream);
 
-  const stepsByOwner = new Map<TracedClient | string, ClientSteps>();
+  const stepsByOwnerOrHost = new Map<TracedClient | string, ClientSteps>();
   for (const entry of networkEntries(model, packets, alerts, hasReadableRequest)) {
     if (stoppedAt !== null && isAfter(entry.first, stoppedAt)) break;
 
@@ -32,12 +34,16 @@ export function networkStepsByClient(tracer: Tracer, model: Model, packets: Pack
     if (owner === 'filtered-out' || !isShown(entry, owner, hostsWithSteps, tracer)) continue;
 
     const client = { id: owner?.client.id ?? null, host: hostOf(entry.client) };
-    const { merger } = getOrCreate(stepsByOwner, owner ?? client.host, () => ({ client, merger: new StepMerger() }));
+    const { merger } = getOrCreate(stepsByOwnerOrHost, owner ?? client.host, () => ({ client, merger: new StepMerger() }));
     merger.add(entry);
   }
-  return stepsByOwner.values();
+  return stepsByOwnerOrHost.values();
 }
 
+/**
+ * An event must be in the time window, on a connection that `scope.filter` doesn't exclude. It is then shown if the tracer's `filter`
+ * selects its whole connection. Options like `--topic` select only requests, so it is also shown if its client has other steps.
+ */
 function isShown(
   entry: NetworkEntry,
   owner: TracedClient | undefined,
@@ -49,7 +55,7 @@ function isShown(
   const connection = { stream, client, server, fromStart: false };
   if (scope.filter?.admitsConnection(connection) === false || !scope.overlapsWindow(first, last)) return false;
 
-  // A network event can't match an option like `--topic`, so it is also shown if it concerns a client that has other steps.
+  // Without a known client, only errors count, and any client of the same host may have the other steps.
   const isFaultOfShownHost = mergeRule.kind === 'error' && hostsWithSteps.has(hostOf(client));
   const concernsShownClient = owner ? hasSteps(owner) : isFaultOfShownHost;
   return concernsShownClient || filter.selectsWholeConnection(connection, owner?.client.id ?? null);

@@ -54,7 +54,8 @@ const classifiedPaths = memoized((model) => {
 /** `connections` are those of one TCP peer and server, in order of time. */
 function classify(model: Model, connections: readonly CapturedConnection[]): ByEnding {
   const byEnding: ByEnding = { rejected: [], 'handshake-aborted': [], 'login-refused': [], completed: [] };
-  // Of the connections so far on which the server sent data, the one that ends last.
+  // Of the connections so far on which the server sent data, the one that ends last. A new connection counts as `rejected` only if the
+  // server kept this one open, as it does at a connection limit.
   let longestKept: CapturedConnection | null = null;
   for (const connection of connections) {
     const ending = endingOf(model, connection, longestKept);
@@ -70,8 +71,11 @@ function outlives(connection: CapturedConnection, other: CapturedConnection): bo
 }
 
 /**
- * A client whose login is refused may be the first to close, so that its connection looks completed. Such connections are recognized by
- * having about as many server bytes as those that the server closed. If the server closed only a few of all these, it refused no login.
+ * `endingOf` tells `login-refused` from `completed` by whether the server or the client closed first. But after a refused login, either may
+ * be first. So the possible refusals also include the `completed` connections with about as many server bytes as a `login-refused` one.
+ *
+ * - If the server was first in enough of the possible refusals, all of them count as `login-refused`.
+ * - Otherwise none of them does.
  */
 function withRefusedLoginsCorrected(byEnding: ByEnding): ByEnding {
   const { 'login-refused': closedByServer, completed } = byEnding;

@@ -23,6 +23,9 @@ import { pollLimitKeyOf, WORKER_POLL_KEY } from './timeouts.ts';
 // - certain, if the consumer left one poll interval after it got records or partitions;
 // - probable, if the consumer left later than that, while records were waiting and its commits had stopped advancing.
 //   librdkafka fetches in the background, so its Fetch requests don't show when the application polled.
+//
+// A capture doesn't show polls. A "gap" is the time until the leave from an event that may have been the last poll: the last Fetch with
+// records, the assignment, or the last commit that advanced an offset.
 
 /** A consumer that is being closed disconnects within this time after it left. */
 const SHUTDOWN_MILLIS = 2000;
@@ -58,6 +61,8 @@ export function pollTimeoutsOf(model: Model, { group, members }: Membership): Po
 
 function pollTimeoutOf(model: Model, member: Member, offsets: readonly CommittedOffset[]): PollTimeout | null {
   if (member.end?.how !== 'left') return null;
+
+  // The config that limits the time between polls. A member without one can't time out.
   const limitKey = pollLimitKeyOf(model, member);
   if (limitKey === null) return null;
 
@@ -76,6 +81,7 @@ function pollTimeoutOf(model: Model, member: Member, offsets: readonly Committed
   const exactGap = gaps.find((gap) => intervalMillis !== null && equalsInterval(gap, intervalMillis));
   if (exactGap !== undefined) return { ...timeout, gap: exactGap, isCertain: true };
 
+  // No gap since records or partitions equals the interval. Unless the consumer stated its reason, a timeout is at most probable.
   const inactivity = { intervalMillis, longGap: firstLongGap(gaps, intervalMillis), commitGap: gapSinceCommit(member, request.sentAt) };
   if (!hasStatedReason && !isProbableTimeout(model, member, inactivity, offsets)) return null;
   return { ...timeout, gap: gapSinceLastPoll(inactivity), isCertain: hasStatedReason };
@@ -102,7 +108,10 @@ function mayHaveHadLag(model: Model, offsets: readonly CommittedOffset[], { memb
   return isBackSoon && hasLagAt(secondsOf(rejoinedAt) + POLL_TOLERANCE_MILLIS / 1000);
 }
 
-/** Those of a group's clients whose rebalance timeout is their poll interval, as their library or a poll timeout shows. */
+/**
+ * Those of a group's clients that send `max.poll.interval.ms` as their rebalance timeout, which not all libraries do. If a client's library
+ * is unknown (`sendsPollInterval` returns null), it counts only if it had a certain poll timeout with a known interval.
+ */
 export function clientsWithPollInterval(model: Model, group: Group, clients: readonly Client[]): Set<Client> {
   const membership = memberships(model).get(group);
   const timeouts = membership ? pollTimeoutsOf(model, membership) : [];

@@ -6,10 +6,10 @@ import { finalRequestOf, type Rejoin, rejoinChainsOf } from './rejoin-chains.ts'
 import { committedAllByRejoin } from './rejoin-commits.ts';
 
 // Finds consumers that leave and rejoin their group again and again. Each time, the consumer becomes a new member. A chain lists the
-// successive rejoins of one consumer.
+// successive rejoins of one consumer, and a "stay" is its time as one member. A `Membership` has all the members of a group.
 
-/** The number of consecutive memberships that make a loop. Two are just one restart. */
-const MIN_MEMBERSHIPS = 3;
+/** The number of consecutive stays that make a loop. Two are just one restart. */
+const MIN_STAYS = 3;
 /** A supervisor restarts a process within this time. */
 const RESPAWN_MILLIS = 10_000;
 
@@ -17,7 +17,7 @@ const RESPAWN_MILLIS = 10_000;
 export interface RejoinLoop {
   readonly rejoins: readonly Rejoin[];
   /**
-   * During its last complete membership, no long-lived member shared the group, and the consumer committed all available records. Null if
+   * During its last complete stay, no long-lived member shared the group, and the consumer committed all available records. Null if
    * the offsets are unknown.
    */
   readonly commitsAllRecords: boolean | null;
@@ -39,7 +39,7 @@ export function mostly(rejoins: readonly Rejoin[], holds: (rejoin: Rejoin) => bo
 function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
   const chains = groupByFields(membership.members, ({ request: firstRequest }) => firstRequest.client.host)
     .flatMap((hostMembers) => rejoinChainsOf(model, hostMembers))
-    .filter((chain) => countMemberships(chain) >= MIN_MEMBERSHIPS)
+    .filter((chain) => countStays(chain) >= MIN_STAYS)
     .sort((one, other) => other.length - one.length);
   if (chains.length === 0) return [];
 
@@ -51,10 +51,10 @@ function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
 }
 
 /**
- * Each rejoin starts a membership. The membership before the first rejoin counts too if the capture shows its join, or if the same process
+ * Each rejoin starts a stay. The stay before the first rejoin counts too if the capture shows its join, or if the same process
  * rejoined. Otherwise it may have been a long-running consumer that was simply replaced.
  */
-function countMemberships(chain: readonly Rejoin[]): number {
+function countStays(chain: readonly Rejoin[]): number {
   const [firstRejoin] = chain;
   return firstRejoin?.oldMember.isNew || firstRejoin?.isSameProcess ? chain.length + 1 : chain.length;
 }

@@ -45,7 +45,8 @@ function causesOfSameError(model: Model, failuresByTime: NonEmpty<Failure>): Map
     const cause = suspects.find((suspect) => suspect.causes(failure) && wasInEffect(model, suspect, failure));
     if (cause !== undefined) changeByFailure.set(failure, cause);
 
-    // Whatever else caused this failure explains the later ones too, unless the topic just didn't exist yet.
+    // If no suspect explains this failure, its unknown cause may explain the later ones too, so no change is blamed for them.
+    // The exception is an unknown topic, which may simply have been created later.
     const mayPrecedeTopicCreation = unknownTopicErrors.has(failure.code);
     const hasOtherLastingCause = cause === undefined && !mayPrecedeTopicCreation;
     if (hasOtherLastingCause) break;
@@ -65,7 +66,7 @@ function suspectsBestFirst(model: Model, firstFailure: Failure): CausingChange[]
   // WRITE on any topic permits InitProducerId, so an ACL change on any topic may explain its refusal.
   const suspects = needsAnyTopic(firstFailure) ? aclSuspects(model) : suspectsForTopicOf(model, firstFailure);
   const isCertain = (suspect: CausingChange) => doubtAbout(model, suspect, firstFailure) === null;
-  // Reversed, the changes to the topic itself come before the general ones, and later changes before earlier ones.
+  // `suspects` has the general changes and then those to the topic, each oldest first. Reversed, the most specific and latest come first.
   const certainSuspects = suspects.filter(isCertain).reverse();
 
   // A doubtful suspect counts only if the errors began right after it, and right after no other doubtful one.

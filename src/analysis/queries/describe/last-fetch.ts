@@ -13,7 +13,10 @@ export interface LastFetch {
   readonly isShared: boolean;
 }
 
-/** A client that joins again becomes a new member, the "successor" of its previous member. */
+/**
+ * A client that joins again becomes a new member, the "successor" of its previous member. `consecutiveMembers` has the members of those
+ * clients that were never two members at once. Only they can have successors.
+ */
 const successionOf = memoized((model) => {
   const successors = new Map<Member, Member>();
   const consecutiveMembers = new Set<Member>();
@@ -42,6 +45,8 @@ function overlapInTime(members: readonly Member[]): boolean {
  */
 export function lastFetchOf({ model, details }: ScopeFacts, member: Member): LastFetch | null {
   const { successors, consecutiveMembers } = successionOf(model);
+  // `lastFetches` has only a client's latest Fetch, which may be a successor's. So each member's activity saves the Fetch that was the
+  // latest when that member appeared, which is the last one of its predecessor.
   const successor = successors.get(member);
   const successorActivity = successor && details.activities.get(successor);
   const at = successorActivity ? successorActivity.predecessorFetchAt : details.lastFetches.get(member.lastRequest.client);

@@ -10,7 +10,7 @@ import type { Model } from '../../../model/model.ts';
 
 /**
  * In an incremental rebalance, a new member waits until the others have revoked its partitions. That takes two heartbeat intervals of 5 s
- * (KIP-429, KIP-848).
+ * (KIP-429, KIP-848), and this allows 2 s more.
  */
 const HANDOVER_MILLIS = 12_000;
 
