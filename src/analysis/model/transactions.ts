@@ -95,7 +95,7 @@ export class Transactions extends PerClusterStore {
     const state = this.#ensureState(request, transactionalId);
     const latest = state.transactions.at(-1);
     state.hasCoordinator = isCoordinator;
-    // Once the coordinator has moved away, only markers can show the end of the open transaction.
+    // The coordinator has moved away, so the end of the open transaction will be seen only if this id's WriteTxnMarkers are captured.
     if (!isCoordinator && latest?.outcome === null) latest.areEndsCaptured = state.hasMarkers;
     this.#byStream.set(stream, state);
   }
@@ -159,11 +159,14 @@ export class Transactions extends PerClusterStore {
     if (batches.producerId < 0) return;
 
     const transaction = this.beginOrContinue(request, producer);
+    // A log is a partition's entry in one set of traffic counts. The unfiltered one identifies the partition in every call for this event,
+    // and `log` is where this call's outcome will be counted.
     const unfilteredLog = this.#unfilteredTraffic.logOf(event);
     const log = traffic.logOf(event);
     if (!transaction || !unfilteredLog || !log) return;
 
-    // In v2, a new epoch reveals that a transaction has ended.
+    // The transaction may have ended unseen before this batch. That is ruled out if its EndTxn or markers would have been captured, if a
+    // new epoch would have shown it (v2), or if the batch's offset leaves no room for a marker (`isContinuedBy`).
     const wouldNoticeEnd = transaction.areEndsCaptured || isV2;
     const isCertainlySameTransaction = wouldNoticeEnd || transaction.isContinuedBy(unfilteredLog, event);
     if (!isCertainlySameTransaction) transaction.hasGap = true;

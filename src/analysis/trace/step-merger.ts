@@ -32,7 +32,7 @@ interface OpenStep {
   readonly watch: InterruptionWatch;
   /** The phase in which the step began. */
   readonly phase: number;
-  /** The number of this step among those with its key, from 1. The steps of earlier phases together count as one round. */
+  /** Counts the steps with this key, from 1. In a new phase the count restarts at 2, as all earlier steps together count as one round. */
   readonly round: number;
   /** The longest time between two entries with this key, in this step or earlier ones. */
   longestAbsenceMillis: number;
@@ -64,19 +64,21 @@ export class StepMerger {
     if (openStep === undefined) return this.#beginAsNew(entry, pauseBeforeError(entry, reason));
 
     const { step, watch } = openStep;
-    const hasStepEnded = watch.isInterruptedAt(entry.first) || reason === 'jump';
+    const isInterrupted = watch.isInterruptedAt(entry.first) || reason === 'jump';
     // Whatever ended the step, such as a JoinGroup, also explains a pause, which is then rarely worth showing.
-    const shownPauseMillis = hasStepEnded ? pauseBeforeError(entry, reason) : pauseOf(reason);
+    const shownPauseMillis = isInterrupted ? pauseBeforeError(entry, reason) : pauseOf(reason);
 
     const gapMillis = elapsed(step.last, entry.first);
     const isNewAgain = recursAfterQuiet(entry, gapMillis, openStep);
     if (gapMillis > openStep.longestAbsenceMillis) openStep.longestAbsenceMillis = gapMillis;
     if (isNewAgain) return this.#beginAsNew(entry, shownPauseMillis, openStep);
 
-    const needsOwnStep = hasStepEnded ? !this.#isInLoop(entry, openStep) : isPause(reason);
-    if (needsOwnStep || reason === 'changed') return this.#beginStep(entry, shownPauseMillis, openStep);
+    // An interruption begins a new step, except in a loop. Without an interruption, a pause does. A changed response always does.
+    const showsInterruptionOrPause = isInterrupted ? !this.#isInLoop(entry, openStep) : isPause(reason);
+    if (showsInterruptionOrPause || reason === 'changed') return this.#beginStep(entry, shownPauseMillis, openStep);
 
-    if (hasStepEnded) step.isRecurring = true;
+    // The entry either simply continues the step, or is a further round of a loop.
+    if (isInterrupted) step.isRecurring = true;
     if (gapMillis > step.longestGapMillis) step.longestGapMillis = gapMillis;
     return addToStep(step, entry);
   }
@@ -86,7 +88,7 @@ export class StepMerger {
     return mergeRule.repeatsRoutinely === true || round >= SHOWN_ROUNDS;
   }
 
-  /** Begins a step for an entry that is no repetition. */
+  /** Begins a step for an entry whose key is new, or new again after a long absence. If it is disruptive, this also begins a new phase. */
   #beginAsNew(entry: TraceEntry, pauseMillis: number | null, previous?: OpenStep): number {
     if (isDisruptive(entry)) this.#phase++;
     return this.#beginStep(entry, pauseMillis, previous);

@@ -9,6 +9,7 @@ import type { Failure } from '../../entities/failures.ts';
 import * as say from '../../wording/say.ts';
 import type { Hint } from './hint.ts';
 
+/** The hint's `ofRefusalRow` is its wording in the `refusal` output row. Scripts may match that text, so it must not change. */
 export function invalidDescribeConfigsHint({ request, resource, details, broker }: Failure): Hint | null {
   if (resource === null || resource.typeName === 'TOPIC') return null;
   if (resource.typeName.startsWith('BROKER')) return wrongBrokerHint(broker, request.server, resource.name);

@@ -10,7 +10,7 @@ import { failedConnections, isHelloGivenUp } from './failed-attempts.ts';
 import { bytesAfterHello } from './opaque-tls.ts';
 import { proxyFailures } from './proxy-failures.ts';
 
-/** This many timeouts in a row count however short they are, if no reply follows. Two may be due to one short pause of the server. */
+/** If no reply follows, this many timeouts in a row are reported even if they are short. Two may be due to one pause of the server. */
 const MIN_ATTEMPTS = 3;
 
 /**

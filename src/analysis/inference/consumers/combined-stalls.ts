@@ -57,6 +57,7 @@ export function combineStalls(
   const mayBeNormalPause = isOver && (!usualWait.isReliable || workedOnBacklog(topicOffsets, longest));
   if (mayBeNormalPause) return null;
 
+  // A wait is the part of a pause between commits in which there were records to commit. The one in the same pause is `longest` itself.
   const otherWaits = isOver ? pastWaits(model, longest.committedOffset).filter(({ pause }) => pause !== longest.pause) : [];
   const otherStalls = otherWaits.filter((wait) => isUnusuallyLong(wait) && !workedOnBacklog(topicOffsets, wait)).length;
 

@@ -55,8 +55,10 @@ export function blockOf(model: Model, fetch: UncommittedFetch, { advancedOffsets
   // As a heuristic, an activity counts as continuing if it was seen in the second half of the span.
   const isFetching = lastRecordsTime(position) > middleOf(span);
 
-  const mayAwaitItsTurn = !isFetching && !survivedRestart;
-  if (secondsAfterBacklog(advanced, span, { assumesBacklog: mayAwaitItsTurn }) < MIN_STALL_SECONDS) return null;
+  // A consumer may first work off the backlog of its other partitions, so only the time after that counts as blocked. Where their log end
+  // is unknown, a backlog is assumed, unless the consumer still fetches this partition or stopped at the same offset after a restart.
+  const mayBeBusyElsewhere = !isFetching && !survivedRestart;
+  if (secondsAfterBacklog(advanced, span, { assumesBacklog: mayBeBusyElsewhere }) < MIN_STALL_SECONDS) return null;
 
   // Rare commits are ruled out if the consumer keeps committing the unchanged offset, or if its usual interval is known.
   const repeatsCommit = secondsAt(committedOffset.lastCommit?.answeredAt) > middleOf(span);
@@ -78,6 +80,8 @@ function waitStartOf({ committedOffset, offset }: UncommittedFetch): number {
   const reachedAt = movedAt(committedOffset);
   const logEnd = committedOffset.log?.highWatermark;
   if (logEnd === undefined) return reachedAt;
+
+  // The last few offsets of the log may be transaction markers, so the wait begins only once the log end is further ahead than that.
   return waitingSince(logEnd, offset, reachedAt, MAX_UNSEEN_MARKERS) ?? reachedAt;
 }
 

@@ -22,7 +22,7 @@ export function apiRows(scope: Scope): ApiRow[] {
   const overdueRequests = requestsOverdue(scope.model).filter((request) => scope.selectsRequest(request));
   const overdueByApi = groupBy(overdueRequests, ({ apiKey }) => apiKey);
   const retriedByApi = groupBy(routinelyRetriedFailures(scope), ({ request }) => request.apiKey);
-  // The transit time is the part of a latency that is spent on the network.
+  // The transit time is the part of a latency that is spent on the network. `brokerMs` includes it, and `atBrokerMs` subtracts its minimum.
   const isTransitUnknown = !isTransitMostlyKnown(scope);
 
   const apis = [...scope.filteredCounts.requests.requests.apis].sort(([oneKey], [otherKey]) => oneKey - otherKey);

@@ -49,6 +49,7 @@ function describe(model: Model, timeouts: Timeouts): Finding {
     about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [], configKeys: ['transaction.timeout.ms'] },
     count,
     ...spanOf(transactions.map(spanOfTransaction)),
+    // In transactions v2, the first request may be from a broker that added a partition on the producer's behalf.
     ...(request.client === client && senderFields(request)),
     evidence: { view: 'trace', clients: [client] },
     // Without a refused request, the producer may just have been stopped, which is only a notice.
