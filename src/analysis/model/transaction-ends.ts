@@ -18,17 +18,21 @@ export class TransactionEnds {
   /** The latest end of a transaction, with the request that revealed it to a client. */
   #lastEnd: { readonly request: RequestInfo; readonly transaction: Transaction } | null = null;
 
-  /** The transaction that the request just recorded has aborted, or was the first to find aborted. */
+  /** The transaction that `request` aborted, or was the first to find aborted; otherwise null. Call right after recording `request`. */
   abortRevealedBy(request: RequestInfo): Transaction | null {
     const end = this.#lastEnd;
     return end?.request === request && end.transaction.outcome === 'aborted' ? end.transaction : null;
   }
 
   /**
-   * A success shows that the transaction had already ended. Otherwise the response was CONCURRENT_TRANSACTIONS: the transaction was
-   * unfinished, and the coordinator is aborting it (`TransactionCoordinator.prepareInitProducerIdTransit`).
+   * If `isSuccess` is false, the response was CONCURRENT_TRANSACTIONS: the transaction was unfinished, and the coordinator is aborting it
+   * for the producer's new instance (`TransactionCoordinator.prepareInitProducerIdTransit`).
+   *
+   * A success shows only that the transaction is over. It counts as aborted unless the capture may have missed a commit. The abort is
+   * attributed to the coordinator if the timeout had passed, and otherwise to the new instance.
    */
   recordInitProducerId(transaction: Transaction, request: RequestInfo, isSuccess: boolean): void {
+    // `mayBeEndedBy` is false if the transaction is known to have ended before the request was sent.
     if (transaction.endedBy === 'client' || !transaction.mayBeEndedBy(request)) return;
     transaction.endedAt ??= request.sentAt;
 
@@ -59,8 +63,8 @@ export class TransactionEnds {
     if (transaction.endedBy === 'client') return;
 
     // For a commit, INVALID_TXN_STATE has no other meaning.
-    const provesAbort = fencingErrors.has(errorCode) || isCommit || transaction.isOverdueAt(request.answeredAt);
-    if (!provesAbort) return;
+    const provesEnd = fencingErrors.has(errorCode) || isCommit || transaction.isOverdueAt(request.answeredAt);
+    if (!provesEnd) return;
 
     const isFirstRefusal = transaction.refusals === null;
     if (isFirstRefusal) this.#lastEnd = { request, transaction };
@@ -68,6 +72,7 @@ export class TransactionEnds {
     transaction.refusals.lastRequest = request;
 
     transaction.endedAt ??= request.answeredAt;
+    // If the capture may have missed an EndTxn, the client may have ended the transaction itself, so no outcome is recorded.
     if (wouldShowEndTxn(state, transaction)) transaction.abortByCoordinator();
   }
 }

@@ -6,6 +6,9 @@ import type { StepMerger } from './step-merger.ts';
 
 // A transfer is the records or offsets of one Produce, Fetch or commit. A run is a series of a client's successful transfers that share one
 // line of `trace`. The first entry of a run holds the totals of all its transfers.
+//
+// In a `PartitionTransfer`, the records have the offsets from `first` up to, but not including, `next`. `offset` is the offset that a Fetch
+// asked for; in a run's total, that of the latest Fetch. For a Produce it is unknown (-1), so `isOutsideRun` is false.
 
 /** Whether a routine transfer doesn't continue the run of those before it, because its connection is new or its offsets jump. */
 export function breaksRun(entry: TraceEntry, merger: StepMerger, { opened }: KafkaConnection): boolean {
@@ -20,13 +23,13 @@ export function breaksRun(entry: TraceEntry, merger: StepMerger, { opened }: Kaf
   return hasReconnected || hasOffsetJump(run.entry, entry);
 }
 
-function hasOffsetJump(run: TraceEntry, { transfer, client }: TraceEntry): boolean {
+function hasOffsetJump(runEntry: TraceEntry, { transfer, client }: TraceEntry): boolean {
   // Transfers that name a group, such as commits, are not checked.
-  if (run.transfer === null || transfer === null || transfer.group !== '') return false;
+  if (runEntry.transfer === null || transfer === null || transfer.group !== '') return false;
 
-  const isSameProducer = transfer.kind === 'produce' && client === run.client;
+  const isSameProducer = transfer.kind === 'produce' && client === runEntry.client;
   for (const part of transfer.partitions.all) {
-    const runTotal = run.transfer.partitions.find(part.topic, part.partition);
+    const runTotal = runEntry.transfer.partitions.find(part.topic, part.partition);
     if (runTotal === undefined) continue;
 
     if (isSameProducer && beginsBelowEndOfRun(part, runTotal)) return true;
@@ -36,19 +39,19 @@ function hasOffsetJump(run: TraceEntry, { transfer, client }: TraceEntry): boole
 }
 
 /** The writes on one connection get rising offsets. Higher offsets than expected are no jump, since other producers write too. */
-function beginsBelowEndOfRun(write: PartitionTransfer, run: PartitionTransfer): boolean {
-  return isKnown(write.first) && write.first < run.next;
+function beginsBelowEndOfRun(write: PartitionTransfer, runTotal: PartitionTransfer): boolean {
+  return isKnown(write.first) && write.first < runTotal.next;
 }
 
 /**
  * Whether a Fetch starts before the start of the run or beyond its end. If the run has read offsets 100 to 149, a Fetch at 90 or 160
  * is a jump. One at 120 is not: its records are marked as fetched again, or another consumer with the same client id reads them.
  */
-function isOutsideRun(fetchOffset: number, run: PartitionTransfer): boolean {
-  const runEnd = Math.max(run.offset, run.next);
+function isOutsideRun(fetchOffset: number, runTotal: PartitionTransfer): boolean {
+  const runEnd = Math.max(runTotal.offset, runTotal.next);
   if (!isKnown(fetchOffset) || !isKnown(runEnd)) return false;
 
-  const runStart = isKnown(run.first) ? Math.min(run.first, run.offset) : run.offset;
+  const runStart = isKnown(runTotal.first) ? Math.min(runTotal.first, runTotal.offset) : runTotal.offset;
   return fetchOffset < runStart || fetchOffset > runEnd;
 }
 

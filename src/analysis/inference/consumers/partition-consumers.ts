@@ -72,15 +72,15 @@ const groupClients = memoized((model) => {
 });
 
 /** When a connection last began to read a partition, in seconds since 1970; 0 if none did. */
-interface Starts {
+interface LatestStarts {
   readonly latest: number;
   /** The same, counting only consumers whose group is unknown. */
   readonly latestWithoutGroup: number;
 }
 
-const startsCache = memoized(() => new Map<Partition, Starts>());
+const startsCache = memoized(() => new Map<Partition, LatestStarts>());
 
-export function startsIn(model: Model, partition: Partition): Starts {
+export function startsIn(model: Model, partition: Partition): LatestStarts {
   return getOrCreate(startsCache(model), partition, () => {
     const positions = positionsByPartition(model).get(partition) ?? [];
     const withoutGroup = positions.filter(({ group }) => group === null);

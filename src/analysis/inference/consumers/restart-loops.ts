@@ -11,7 +11,7 @@ import { committedOffsetsOfConsumer } from './partition-consumers.ts';
 
 // A `FetchPosition` describes the reads of one partition on one connection.
 
-/** Fewer restarts at the same offset are enough if the group's other partitions advance meanwhile. */
+/** A loop normally takes `MIN_READS` starts at one offset. This lower number is enough if the group's other partitions advance. */
 const MIN_STARTS = 3;
 
 /** A consumer that crashes on a record starts at its group's committed offset on each new connection, whatever its client id. */
