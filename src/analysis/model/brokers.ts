@@ -16,6 +16,8 @@ import { StatedNodes } from './stated-nodes.ts';
  *
  * - stated: a message advertises the node at that address or TLS name, or the server described that node's configs; or
  * - inferred: the server is on the host of a single node, or it served the partitions that the node leads.
+ *
+ * {@link identify} prefers the stated node, then the inferred one, and then that of an address linked to the server by a local proxy.
  */
 export class Brokers extends Store implements Topology {
   /** In the order in which they appeared. */
@@ -27,6 +29,7 @@ export class Brokers extends Store implements Topology {
   readonly #formerServers = this.map<string, Server>('listeners', MAX_BROKER_ADDRESSES);
 
   readonly #advertised = new AdvertisedListeners(this.limits);
+  /** The servers that served Kafka records. */
   readonly #recordServers = new RecordServers(this.limits, this.#advertised);
   readonly #leaders = new ServedLeaders(this.limits);
   readonly #stated = new StatedNodes(this.limits, this.#advertised, this.#leaders);
@@ -53,7 +56,10 @@ export class Brokers extends Store implements Topology {
     this.#advertised.add(listener);
   }
 
-  /** Records the brokers of a Metadata response, and returns all nodes that are known to have the listener on which it was sent. */
+  /**
+   * A Metadata response lists the brokers' addresses for one listener name, so responses that share an address are for the same name.
+   * Records the brokers of one response, and returns the node ids from it and from such earlier responses.
+   */
   recordListedTogether(addresses: readonly string[], nodeIds: readonly number[]): ReadonlySet<number> {
     return this.#advertised.recordListedTogether(addresses, nodeIds);
   }
@@ -161,6 +167,7 @@ export class Brokers extends Store implements Topology {
   }
 
   #identifyWithoutProxy(server: Server): BrokerIdentity {
+    // An address that passed from one node to another identifies neither.
     if (this.#recordServers.wasTakenOver(server)) return unidentified(server);
     if (this.#stated.nodeOf(server) !== undefined) return this.statedIdentityOf(server);
     return this.#inferredNode(server) ?? unidentified(server);
@@ -197,7 +204,8 @@ export class Brokers extends Store implements Topology {
   }
 
   #inferredNode(server: Server): BrokerIdentity | null {
-    // A server without records may be a controller beside the broker, and a port of localhost may be forwarded to any host.
+    // The host is no evidence for a server that served no Kafka records, which may be a controller beside the broker. Nor is it for a port
+    // of localhost, which may be forwarded to any host.
     const canInferFromHost = this.#recordServers.has(server) && !LOCALHOST.includes(server.host);
     if (!canInferFromHost) return this.#leaders.nodeOf(server);
 

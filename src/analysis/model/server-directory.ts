@@ -9,6 +9,9 @@ import { BoundedMap } from './bounded-map.ts';
  *
  * - While an address has at most one name, all its connections belong to one server.
  * - With several names, the address is "shared". Each name is a server, and the connections without a name belong to one more server.
+ *
+ * The first server at an address takes the first name. When the address becomes shared, that server keeps its name, unless it already has
+ * requests of connections without a name. In that case it becomes the nameless server.
  */
 export class ServerDirectory extends Store {
   /** The first server at an address has that address as its key. Further ones have a {@link sharedKey}. */
@@ -58,11 +61,12 @@ export class ServerDirectory extends Store {
 
   #serverWithoutName(firstServer: Server): Server {
     if (!firstServer.isShared) return firstServer;
+    // If there is no separate nameless server, the first server has taken that role.
     return this.#servers.get(sharedKey(firstServer.address, null)) ?? firstServer;
   }
 
   #ensureServerWithName(firstServer: Server, name: string): Server {
-    // The first name at an address goes to the server that exists already.
+    // The first server takes the first name. Once it is shared, a null name marks it as the nameless server, and must stay null.
     if (!firstServer.isShared) firstServer.name ??= name;
     if (firstServer.name === name) return firstServer;
 

@@ -55,11 +55,11 @@ export function renderFinding(
     advice: advice && messageText(advice),
   };
 
-  // `suggestedPage` picks a page of `describe` from the names in the title. The title of a fold may omit what its members have in common,
-  // such as their client, so the fold's text is searched too.
+  // `suggestedPage` picks a page of `describe` from the names in the title. A folded finding stands for several similar ones, and its title
+  // may omit what they have in common, such as their client. So its text is searched too.
   const titleForPage = isFolded(linked) ? [...finding.title, ...text] : finding.title;
 
-  // These attach hidden members to the row, for the terminal and for `--redact`.
+  // All three `with…` calls modify `row` in place. They attach non-enumerable properties, for the terminal and for `--redact`.
   withSuggestedPage(row, suggestedPage({ ...finding, title: titleForPage }, scope));
   withMessages(row, { title, text, routine, cause, probableCause, advice });
   return { linked, wording, row: withCommand(row, command) };

@@ -7,6 +7,8 @@ import { type Model, memoized } from '../model/model.ts';
 import { statedNames } from './names.ts';
 import type { Scope } from './scope.ts';
 
+// A finding suggests a command that prints the exchanges behind it. This file chooses the options that limit that command to topics.
+
 /** APIs whose exchanges always name their topics. A Fetch in a fetch session doesn't (KIP-227). */
 const topicApis = apiKeysOf(
   'Produce',
@@ -20,7 +22,10 @@ const topicApis = apiKeysOf(
   'DeleteTopics',
 );
 
-/** The user's topic options if they match one of the finding's topics, or else the option that selects the finding's only topic. */
+/**
+ * The user's topic options if they match one of the finding's topics, or else the option that selects the finding's only topic. `apis` are
+ * the API keys that the command selects. With an empty result, the command is not limited by topic.
+ */
 export function topicOptions(finding: Finding, apis: readonly number[], scope: Scope): OptionWords[] {
   const canSelectByTopic = apis.length > 0 && apis.every((apiKey) => topicApis.has(apiKey));
   if (!canSelectByTopic) return [];
@@ -41,7 +46,10 @@ export function topicOptions(finding: Finding, apis: readonly number[], scope: S
 /** Whether some traffic names topics only by id. */
 const hasIdOnlyTopics = memoized(({ traffic }) => [...traffic.topics()].some(({ isId }) => isId));
 
-/** `--topic NAME,ID`. The command may read from a pipe, where it can't look ahead for the message that relates the id to the name. */
+/**
+ * `--topic NAME,ID`, or `--topic NAME` if no traffic refers to this topic by id. The id is needed because the command may read from a pipe,
+ * where it can't look ahead for the message that relates it to the name. Empty if the id is unknown, or the name would need escaping.
+ */
 function topicOptionWithId(name: string, { topics, traffic }: Model): OptionWords[] {
   const id = topics.id(name);
   const needsRegExp = exactPattern(name) !== name;

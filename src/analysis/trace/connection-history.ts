@@ -5,6 +5,10 @@ import { API_VERSIONS, apiKeysOf, FIND_COORDINATOR } from '../../protocol/schema
 import { heartbeatApis } from './api-classes.ts';
 import { mergeRules, type TraceEntry } from './step.ts';
 
+// An entry's `mergeRule` also classifies its exchange: `setup` is preparation such as ApiVersions, `background` is housekeeping such as a
+// metadata refresh, `run` is steady work (writes, fetches, commits and heartbeats), and `error` is a failure.
+// An exchange's `reason` says why it is incomplete, and is null if it is complete.
+
 const joinApis = apiKeysOf('JoinGroup', 'SyncGroup');
 
 export interface SentRequest extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
@@ -63,7 +67,7 @@ export class ConnectionHistory {
    */
   overtakerOf({ request, reason }: Exchange): number | null {
     const previous = this.lastFinished;
-    // `reason` says why an exchange is incomplete. With data missing, the order of the responses is uncertain.
+    // With data missing, the order of the responses is uncertain.
     const isDataComplete = reason === null && !this.followsGap;
     if (!isDataComplete || !previous?.responseEnd) return null;
 

@@ -14,8 +14,8 @@ import { waitingSince } from './waiting-records.ts';
 /** This many waits of known length are a sufficient sample. */
 const MIN_MEASURED_WAITS = 16;
 /**
- * A consumer is prompt if it had caught up at the start of this share of the intervals with a pause. The share is low because an interval
- * with dropped points may start in the middle of a burst of writes, when even a prompt consumer has not caught up.
+ * A consumer is prompt if at least this share of its pauses began just after it had caught up. The share is low because an interval with
+ * dropped points may start in the middle of a burst of writes, when even a prompt consumer has not caught up.
  */
 const PROMPT_SHARE = 1 / 3;
 
@@ -49,6 +49,7 @@ function isKnownWithinFactorOfTwo({ minSeconds, maxSeconds }: WaitBounds): boole
   return minSeconds >= maxSeconds / 2;
 }
 
+/** Chooses a wait within its bounds. If they are equal, every case gives that exact wait. */
 function estimateSeconds(
   { minSeconds, maxSeconds }: WaitBounds,
   consumer: { hasSufficientSample: boolean; pausesOnlyWhenIdle: boolean },
@@ -60,7 +61,7 @@ function estimateSeconds(
   // The other waits already show what is usual, so only the certain part of this one counts.
   if (consumer.hasSufficientSample) return minSeconds;
 
-  // With nothing else to go by, assume MIN_PAUSE_SECONDS, clamped to the bounds.
+  // Too few waits are known to show what is usual. Assume the length of the shortest pause, clamped to the bounds.
   return Math.max(minSeconds, Math.min(maxSeconds, MIN_PAUSE_SECONDS));
 }
 
@@ -73,25 +74,28 @@ function boundsOfWait(interval: GaugeInterval, logEnd: Gauge | undefined): WaitB
     return { interval, minSeconds: Math.max(0, dropped.longestSeconds - idleSeconds), maxSeconds: dropped.longestSeconds };
   }
 
-  // The interval lies between two successive commits. The wait began when a record was written beyond the first commit.
+  // The interval lies between two successive commits. The wait began when a record was written beyond the first commit. If the log end's
+  // point for that write was dropped, `writtenAt` is only an estimate, and the wait since then is taken as the lower bound.
   const writtenAt = logEnd ? waitingSince(logEnd, from.value, from.time) : null;
   const minSeconds = Math.max(0, to.time - (writtenAt ?? from.time));
   const writeInterval = logEnd?.intervalOfRiseAbove(from.value);
   if (!writeInterval?.dropped) return { interval, minSeconds, maxSeconds: minSeconds };
 
-  // The time of the write was dropped, so it may have been at the very start of its interval.
+  // For the upper bound, assume that the dropped write came at the very start of its interval.
   return { interval, minSeconds, maxSeconds: to.time - Math.max(from.time, writeInterval.from.time) };
 }
 
 /**
  * Whether the consumer soon commits the offset at which the log becomes idle. A sink that commits only full files doesn't, so its records
- * wait for as long as the log is idle. Both series keep exact points on a common time grid, so they can be compared despite dropped points.
+ * wait for as long as the log is idle.
  */
 function catchesUpPromptly({ committed, log }: CommittedOffset): boolean {
   const hasPause = (interval: GaugeInterval) => longestUnchangedSeconds(interval) >= MIN_PAUSE_SECONDS;
   const commitPauses = committed.intervals().filter(hasPause);
   if (commitPauses.length < MIN_INTERVALS) return false;
 
+  // If the commits pause at an offset at which the writes paused, the consumer had caught up. Such offsets can be matched despite dropped
+  // points, because both series keep exact points at the same regular times.
   const writePauses = log?.highWatermark.intervals().filter(hasPause) ?? [];
   const writeTimeByOffset = new Map(writePauses.map(({ from }) => [from.value, from.time]));
   const promptCommits = commitPauses.filter(({ from: commit }) => {

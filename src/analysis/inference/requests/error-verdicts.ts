@@ -14,7 +14,10 @@ import { unknownTopicErrors } from './change-effects.ts';
 import { fixesOfUnblamedFailures } from './fixes.ts';
 
 // A `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource. A run is a series of its
-// errors without a success in between.
+// errors without a success in between. Its `code` is what the broker sent. Its `effectiveCode` differs from that only where Kafka sends one
+// error in place of another.
+//
+// In `errorFacts`, the kind 'failure' has a narrower meaning: an error that is not retriable.
 
 /** How serious a failure is. A `minor` one gets no finding of its own. */
 export type ErrorVerdict = 'minor' | 'notable' | 'harmful';
@@ -57,13 +60,16 @@ export const configWriteApis = apiKeysOf('CreateTopics', 'AlterConfigs', 'Increm
 export function verdictOf(model: Model, failure: Failure): ErrorVerdict {
   // The producer split the refused batches and sent all their records again, so nothing was lost.
   if (failure.isResent) return 'notable';
+
+  // The failure is blamed on a captured change of a config, ACL, quota, password or topic.
   if (causingChanges(model).has(failure)) return 'harmful';
 
   // A refused EndTxn may only have repeated a commit that had already succeeded. The rule `clients-fenced` reports that case.
   if ([failure.request, failure.lastRequest].every((request) => model.exclusiveIds.repeatedCommits.has(request))) return 'minor';
   if (sequenceErrors.has(failure.code) && isFatalToProducer(model, failure)) return 'harmful';
 
-  // If somebody had to change a config to end the error, the client would not have recovered by itself. Judge it as if it had not.
+  // No captured change caused the failure, but a config change may have ended it. The client would then not have recovered by itself, so
+  // judge the failure as if it had not ended.
   const verdict = verdictByError(fixesOfUnblamedFailures(model).has(failure) ? { ...failure, recoveredAt: null } : failure);
   // An otherwise routine error is notable if it told a member that the group had removed it after its session timeout.
   return verdict === 'minor' && isAfterSessionTimeout(model, failure) ? 'notable' : verdict;
