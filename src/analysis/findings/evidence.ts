@@ -21,7 +21,7 @@ type View =
   | { readonly view: 'trace' | 'timeline' }
   /** The record at one offset. */
   | { readonly view: 'record'; readonly partition: Partition; readonly offset: number }
-  /** Tables show offsets as of the end of the capture, or as of the earlier time `asOf`. */
+  /** `rows` is the value for `--rows`. Tables show offsets as of the end of the capture, or as of the earlier time `asOf`. */
   | { readonly view: 'traffic' | 'summary'; readonly rows: string; readonly asOf?: Instant | null };
 
 export interface EvidenceSelection {
@@ -34,14 +34,14 @@ export interface EvidenceSelection {
   readonly configKey?: string | undefined;
   /** Error codes. */
   readonly errors?: readonly number[];
-  /** Selects late, overdue or unanswered exchanges. If `counted` is set too, the command gets the options that exclude all other exchanges. */
+  /** Selects late, overdue or unanswered exchanges. If `counted` (below) is set, further options narrow these to the counted ones. */
   readonly outcome?: ResponseWait['outcome'];
   /**
-   * The requests that the finding counted. For a long run of requests, the first and the last are enough. The command then covers the time
-   * from the first to the last, and is labelled as evidence if it lists no other request. If absent, the command shows the finding's context.
+   * The requests that the finding counted; for a long run, the first and the last are enough. The command covers the time between them.
+   * The user is told that it shows the evidence only if it lists exactly the counted requests. Any other command is offered as context.
    */
   readonly counted?: readonly RequestInfo[] | undefined;
-  /** When the cause began, if that is not the finding's `first` or `proof`. */
+  /** When the cause began, if that is neither the finding's start (`Finding.first`) nor the packet that proves it (`Finding.proof`). */
   readonly since?: Instant | null | undefined;
   /** A group whose `describe` page is suggested instead of the view. If the user gave a filter, the view is used, since pages take none. */
   readonly page?: Group;

@@ -43,6 +43,7 @@ export class Lookups extends Store {
 
     const key = `${host} ${name}`;
     // musl asks all name servers at once and takes the first answer (`res_msend.c`), so a slower server's error has no effect.
+    // If the name was never resolved, `elapsed` is NaN and the error counts.
     const wasJustResolved = elapsed(this.#resolvedAt.get(key) ?? null, at) < RESOLVER_TIMEOUT_MILLIS;
     if (wasJustResolved) return;
 

@@ -26,6 +26,8 @@ export class WriteRecorder {
   record(write: ConfigWrite): void {
     const resource = this.#resources.ensureForNewFact(write.resource, CHANGE_POOL);
     if (resource === null) return;
+
+    // The configs may change now, so later DescribeConfigs results must not be merged into earlier ones.
     closeDescriptions(resource);
 
     const isDeletion = write.apiKey === DELETE_TOPICS;

@@ -1,5 +1,6 @@
 // A "flow" counts what one client read from one topic. An "outline" has the topics, partitions and offsets of a message, without its
-// records.
+// records. A "round" is one Fetch request with its response. A "run" is an unbroken series of rounds in a fetch session, during which a
+// partition that the responses omit is known to be unchanged.
 
 import { fetcherRole, type TopicOutline } from '../../protocol/decode/outline.ts';
 import type { CountingStores } from '../model/counts.ts';
@@ -11,7 +12,7 @@ import { type CountedFetch, recordFetchedPartition } from './fetched-records.ts'
 import type { PartitionHandler, ReadExchange } from './handler.ts';
 import { batchesOf, lacksPartitions, latencyNanos } from './partitions.ts';
 
-/** How much is recorded. Each level includes those before it. */
+/** How much is recorded: only the flows, also each connection's fetch session, or also the consumer's position in each partition. */
 type FetchDetail = 'volumes' | 'sessions' | 'positions';
 
 /** What the request and the response of one Fetch are read with. */
@@ -25,6 +26,7 @@ interface FetchContext extends CountedFetch {
   readonly partitionHandler: PartitionHandler | undefined;
 }
 
+/** `counts` receives the sums. A user's filter has its own stores for them, which count only the matching exchanges. */
 export function readFetch(
   exchange: ReadExchange<'Fetch'>,
   model: Model,
@@ -90,6 +92,7 @@ function readFetchedTopic(context: FetchContext, fetchedTopic: TopicOutline): vo
   const { topic, isId, partitions } = fetchedTopic;
 
   const flow = countRequest(context, fetchedTopic);
+  // `uncounted` marks the flow's record count as incomplete.
   if (flow && lacksPartitions(fetchedTopic)) flow.uncounted++;
 
   for (const outline of partitions) {

@@ -9,15 +9,17 @@ import { replicaCountRange } from './replica-counts.ts';
 // time. Their `replicas` are empty if the message didn't list them.
 
 /**
- * Whether a node that is missing from the first captured ISR was added by a reassignment. Metadata lists the old and the new replicas
- * together, so a partition that has a full ISR by the topic's replication factor is not under-replicated.
+ * Whether a node that is missing from the first captured ISR counts as added by a reassignment, rather than as a replica that fell behind.
  */
 export function isBeingAdded(model: Model, nodeId: number, partition: Partition, states: readonly ListedState[]): boolean {
+  // Unless the first list of replicas has the node, nothing shows that it should have been in the ISR.
   const firstWithReplicas = states.find(({ replicas }) => replicas.length > 0);
   if (firstWithReplicas === undefined) return true;
 
   const wasReplicaAtFirst = firstWithReplicas.replicas.includes(nodeId);
   if (!wasReplicaAtFirst) return true;
+
+  // The node was listed at first, but Metadata lists old and new replicas together, so it may be either. An offline one counts as old.
   if (firstWithReplicas.offlineReplicas?.includes(nodeId)) return false;
   if (model.operations.isAdding(firstWithReplicas.server, partition.topic.name, partition.index, nodeId)) return true;
 

@@ -74,7 +74,7 @@ export function currentStall(model: Model, committedOffset: CommittedOffset, con
   const stalledOffset = { committedOffset, offset: firstUncommittedOffset(committedOffset) };
   const knownUnchangedUntil = confirmedUntil(model, committedOffset, owner);
 
-  // Case 1: the consumer is gone.
+  // Case 1: the consumer is gone, and nothing suggests that another took over. This stall may extend beyond `knownUnchangedUntil`.
   const abandonment = abandonedSpan(model, committedOffset, consumer);
   if (abandonment !== null) {
     const isMostlyUnobserved = knownUnchangedUntil < middleOf(abandonment);
@@ -87,7 +87,8 @@ export function currentStall(model: Model, committedOffset: CommittedOffset, con
   const isOvertaken = partitionWait !== null && consumer.newestWrittenAt > middleOf(partitionWait);
   if (isOvertaken && !hasLeft(owner)) return { ...partitionWait, ...stalledOffset, state: 'overtaken' };
 
-  // Case 3: the consumer advances none of its partitions.
+  // Case 3: the consumer advances none of its partitions. It may be gone here too, if case 1 could not rule out a successor. The stall
+  // covers only the time in which the offset is known to be unchanged.
   const consumerWait = currentWait(committedOffset, { from: idleSince(committedOffset, consumer), to: knownUnchangedUntil });
   if (consumerWait === null) return null;
   if (hasLeft(owner)) return { ...consumerWait, ...stalledOffset, state: 'left' };
@@ -116,7 +117,8 @@ function abandonedSpan(model: Model, offset: CommittedOffset, consumer: StalledC
   if (mayBeReplaced) return null;
   if (hasLeft(owner)) return wait;
 
-  // Unless the log grew at a broker that the group used to fetch from, the group may just be fetching elsewhere.
+  // A silent consumer may have followed the partition to a broker outside the capture. But if the log grew at the broker that it used to
+  // fetch from, the partition was still there, so the consumer did stop.
   const hasLogGrown = positionsOfGroup(model, offset).some((position) => hasLogGrownAtBroker(position, wait));
   return hasLogGrown ? wait : null;
 }

@@ -24,15 +24,18 @@ export function aclEffect(model: Model, change: AclChange, failure: Failure): Ac
   const outcomeBefore = authorizationAt(model, change.request.server, access, { at: change.request.sentAt, isJustBefore: true });
   if (outcomeBefore === 'denied' || isAllowedAfter(model, change, failure, access)) return null;
 
+  // A change that is not aimed at this access can remove it in only one way: by being the first ACL of an open resource.
   const restrictsClient = isRestriction(change) && mismatchesOf(change.acl, access).length === 0;
   if (!restrictsClient) {
     const isFirstAcl = change.kind === 'acl-created' && outcomeBefore === 'no-acls';
     return isFirstAcl && wasOpenToEveryone(model, change, failure, access) ? 'first-acl' : null;
   }
 
+  // The change deleted a matching ALLOW or created a matching DENY.
   if (isAllowedInAnotherWay(model, change, failure, access.principal)) return null;
   if (change.kind === 'acl-deleted') return 'revoked';
 
+  // A new DENY is the cause, unless the client was already refused for lack of an ALLOW.
   const certainlyHadNoAllow = outcomeBefore === 'unmatched' && showsAllAclsOn(model, change.request.server, access);
   const wasRefusedBeforeDeny = certainlyHadNoAllow && !workedBefore(model, change, failure, access);
   return wasRefusedBeforeDeny ? null : 'denied';
@@ -43,6 +46,7 @@ export function aclEffect(model: Model, change: AclChange, failure: Failure): Ac
  * earlier success of the client shows that the resource was open.
  */
 function wasOpenToEveryone(model: Model, firstAcl: AclChange, failure: Failure, access: Access): boolean {
+  // An unseen ACL may have allowed just some other operation, so in that case the refused operation itself must have worked.
   const mayHaveHadUnseenAcls = !showsAllAclsOn(model, firstAcl.request.server, access);
   if (mayHaveHadUnseenAcls) return workedBefore(model, firstAcl, failure, access);
 
@@ -80,7 +84,7 @@ function authorizationAt(model: Model, server: Server, access: Access, moment: E
   return authorize(accessControlAt(model, server).aclsOn(access, moment), access).outcome;
 }
 
-/** Whether the known ACLs allowed an access right after the change, or when the request failed. */
+/** Whether the known ACLs allowed an access right after the change (which counts as made at its `sentAt`), or when the request failed. */
 function isAllowedAfter(model: Model, change: AclChange, failure: Failure, access: Access): boolean {
   const times = [change.request.sentAt, failure.request.sentAt];
   return times.some((at) => authorizationAt(model, change.request.server, access, { at }) === 'allowed');

@@ -13,7 +13,7 @@ import { fullNames } from './shared/wording.ts';
 // has processed everything commits 10. A commit of 9 is "one short". That is also what a correct consumer commits while it still processes
 // record 9, so the rule needs several occurrences.
 
-/** The number of rereads and uncorrected low commits that is needed. With fewer, the last record may just have taken long to process. */
+/** An occurrence is an uncorrected low commit, or a restart at the last record. With fewer, that record may just be slow to process. */
 const MIN_OCCURRENCES = 3;
 /** The default of `auto.commit.interval.ms`. Within this time, the next commit may still correct the offset. */
 const COMMIT_SECONDS = 5;
@@ -51,8 +51,8 @@ function lowCommitsAmong(model: Model, topicOffsets: readonly CommittedOffset[])
   if (hasTransactions || topicOffsets.some(everCaughtUp)) return null;
 
   const lowOffsets = oneShortOffsets.filter((each) => hasFetchedLastRecord(model, each) && wouldShowAllCommits(model, each));
-  const rereads = sumOf(lowOffsets, (each) => countRereads(model, each));
-  const occurrences = rereads + sumOf(lowOffsets, (each) => countUncorrectedCommits(model, each));
+  const restarts = sumOf(lowOffsets, (each) => countRestartsAtLastRecord(model, each));
+  const occurrences = restarts + sumOf(lowOffsets, (each) => countUncorrectedCommits(model, each));
   const [example, ...others] = lowOffsets;
   if (!example?.lastCommit || occurrences < MIN_OCCURRENCES) return null;
 
@@ -63,7 +63,7 @@ function lowCommitsAmong(model: Model, topicOffsets: readonly CommittedOffset[])
     text: [
       message`${fullNames([{ request: lastCommit, group }])} read ${say.partitions([partition])} up to offset ${lastReadOffset} and committed ${lastReadOffset}, not ${lastReadOffset + 1}`,
       others.length > 0 && message`the same happened in ${say.partitions(others.map((each) => each.partition))}`,
-      rereads > 0 && message`the client fetched the last record again at the start of ${say.pluralize(rereads, 'connection')}`,
+      restarts > 0 && message`the client fetched the last record again at the start of ${say.pluralize(restarts, 'connection')}`,
     ],
     probableCause: message`the client commits the offset that it last processed, which is one too low`,
     about: { groups: [group], topics: [topic] },
@@ -103,7 +103,7 @@ function endsOneShort(groupOffset: CommittedOffset): boolean {
   return logEndAtCommit === (groupOffset.committed.value ?? 0) + 1;
 }
 
-/** Whether the consumer fetched the record at the committed offset, and did not seek back to it. */
+/** Whether the consumer fetched the record at the committed offset, and never sought back (which would set `latestReread`). */
 function hasFetchedLastRecord(model: Model, groupOffset: CommittedOffset): boolean {
   const nextOffset = (groupOffset.committed.value ?? 0) + 1;
   const positions = positionsOfGroup(model, groupOffset);
@@ -122,7 +122,8 @@ function countUncorrectedCommits(model: Model, groupOffset: CommittedOffset): nu
     const isOneShort = exactLogEnd(groupOffset, commit.time) === correctOffset;
     if (!isOneShort) return false;
 
-    // This consumer never caught up. So if it went from 9 to 10, the log end had already moved on to 11 or more.
+    // A commit of 10 after 9 is no correction here. Consumers that ever reached the log end were excluded (`everCaughtUp`), so the log end
+    // was 11 or more by then, and 10 is too low again.
     const advancedOnlyWithNextRecord = commits[index + 1]?.value === correctOffset;
     if (advancedOnlyWithNextRecord) return true;
 
@@ -134,7 +135,7 @@ function countUncorrectedCommits(model: Model, groupOffset: CommittedOffset): nu
 }
 
 /** Counts the connections that began fetching at the committed offset, after which the same offset was committed again. */
-function countRereads(model: Model, groupOffset: CommittedOffset): number {
+function countRestartsAtLastRecord(model: Model, groupOffset: CommittedOffset): number {
   const { committed, lastCommit } = groupOffset;
   return positionsOfGroup(model, groupOffset).filter(
     ({ firstOffset, request }) => firstOffset === committed.value && secondsAt(request.answeredAt) < secondsAt(lastCommit?.sentAt),

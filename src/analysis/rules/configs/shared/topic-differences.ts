@@ -37,8 +37,9 @@ function configDifference(write: ConfigWrite, { key, value: requested }: ConfigE
   const { resource, client, sentAt, answeredAt, server } = write;
   if (requested === null || isSecretConfig(resource.type, key)) return null;
 
-  const contradiction = isContradictedOnlyLater(write, key, model) ? firstDescriptionAfter(write, key, model) : null;
-  const actual = contradiction ? contradiction.configs.get(key) : valueAtResponse(write, key, model);
+  // The actual value is normally that at the time of the response. If a new topic's response lacks it, a later description may supply it.
+  const laterDescription = isContradictedOnlyLater(write, key, model) ? firstDescriptionAfter(write, key, model) : null;
+  const actual = laterDescription ? laterDescription.configs.get(key) : valueAtResponse(write, key, model);
   if (!actual?.value || isSameValue(actual.value, requested)) return null;
 
   const lastChange = model.configs.history.changesOf(resource, key, server).at(-1);
@@ -46,21 +47,23 @@ function configDifference(write: ConfigWrite, { key, value: requested }: ConfigE
   const wasAlteredByRequester = lastChange?.madeBy?.client === client && isAfter(lastChange.at, sentAt);
   if (wasAlteredByRequester) return null;
 
+  // The remark warns that the value no longer applies, or may not have applied yet at the request. A value from `laterDescription`
+  // doesn't need the second warning, because the sentence gives its time.
   let remark: Message | null = null;
   if (lastChange !== undefined) {
     const isCorrected = isAfter(lastChange.at, answeredAt) && isSameValue(lastChange.to.value, requested);
     if (isCorrected) remark = message`corrected later`;
-  } else if (!contradiction && isFirstDescribedLate(write, model)) {
+  } else if (!laterDescription && mayHaveChangedBeforeFirstSeen(write, model)) {
     remark = message`seen only later`;
   }
 
   const actualValue = valueWithSourceMessage(resource, key, actual, remark);
-  const when = contradiction ? message`in a description ${say.duration(elapsed(answeredAt, contradiction.first))} later, ` : [];
+  const when = laterDescription ? message`in a description ${say.duration(elapsed(answeredAt, laterDescription.first))} later, ` : [];
 
   return {
     key,
     setting: say.configKey(key),
-    isDescribedLater: contradiction !== null,
+    isDescribedLater: laterDescription !== null,
     sentence: message`${when}the value of ${say.configKey(key)} was ${actualValue} instead of ${valueMessage(key, requested)}`,
     losesRecords: key === 'cleanup.policy' && deletesUnasked(write, { requested, actual: actual.value }, model),
   };
@@ -90,7 +93,7 @@ function valueAtResponse(write: ConfigWrite, key: string, { configs }: Model) {
 }
 
 /** Whether the topic's configs were first seen so long after the request that they may have changed in between. */
-function isFirstDescribedLate({ resource, server, answeredAt }: ConfigWrite, { configs }: Model): boolean {
+function mayHaveChangedBeforeFirstSeen({ resource, server, answeredAt }: ConfigWrite, { configs }: Model): boolean {
   const [description] = allDescriptions(configs.get(resource.type, resource.name, server) as ConfigResource);
   return description !== undefined && elapsed(answeredAt, description.first) > PROPAGATION_MILLIS;
 }
