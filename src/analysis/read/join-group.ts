@@ -51,7 +51,7 @@ function recordParticipants(
   isWithoutRebalance: boolean,
 ): void {
   const { member } = facts;
-  // The capture ends before the response, so PENDING stands in for the unknown generation.
+  // The capture ends before the response, so PENDING_GENERATION stands in for the unknown generation.
   if (request.responseState === 'in-flight') participants.record(request, member.groupId, PENDING_GENERATION, memberId, facts);
   if (responseBody?.errorCode !== 0) return;
 

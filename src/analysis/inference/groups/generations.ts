@@ -5,7 +5,7 @@ import type { Model } from '../../model/model.ts';
 import { type Participant, PENDING_GENERATION } from '../../model/participants.ts';
 
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
-// The generation of a JoinGroup that was never answered is PENDING.
+// The generation of a JoinGroup that was never answered is PENDING_GENERATION.
 
 /** Groups participants by coordinator, generation and leader. */
 export function generationsOf(model: Model, participants: readonly Participant[]): NonEmpty<Participant>[] {
