@@ -125,8 +125,8 @@ export class Requests extends PerClusterStore {
   }
 
   ensureConfigClient(id: string | null, server?: Server): ConfigClient {
-    const [, client] = this.#configClients.ensure(server, id, () => [id, new ConfigClient()]);
-    return client;
+    const idAndClient = this.#configClients.ensure(server, id, () => [id, new ConfigClient()]);
+    return idAndClient[1];
   }
 
   /** Adds an address, a principal and a software version to the lists of a client id. */

@@ -71,7 +71,7 @@ export class ConnectionTimer {
     const pauseMillis = previousResponseAt === null ? 0 : Math.max(0, elapsed(previousResponseAt, sentAt));
     const heldMillis = millisAtBroker(times, previousResponseAt ?? sentAt);
     breakdown.transitMillis += Math.max(0, exchangeMillis - heldMillis);
-    this.#addPauseAndHold(breakdown, pauseMillis, heldMillis, times.allowedWaitMillis);
+    this.addPauseAndHold(breakdown, pauseMillis, heldMillis, times.allowedWaitMillis);
 
     this.#isConnectionCounted = true;
     this.#previousResponseAt = answeredAt;
@@ -86,7 +86,7 @@ export class ConnectionTimer {
    * 500 ms, and the broker holds it for 600 ms. The throttle explains the pause and 70 ms of the hold. Of the other 530 ms, the client
    * asked for 500, and 30 are the broker's own.
    */
-  #addPauseAndHold(breakdown: RequestTimeBreakdown, pauseMillis: number, heldMillis: number, allowedWaitMillis: number): void {
+  private addPauseAndHold(breakdown: RequestTimeBreakdown, pauseMillis: number, heldMillis: number, allowedWaitMillis: number): void {
     // A throttle explains the pause first. If the client didn't wait it out, the broker holds the request for the rest of it.
     const throttledPauseMillis = Math.min(pauseMillis, this.#previousThrottleMillis);
     const throttledHoldMillis = Math.min(heldMillis, this.#previousThrottleMillis - throttledPauseMillis);
