@@ -60,7 +60,7 @@ async function decode(...words: string[]) {
   return { ...ended, frames: (ended.stdout.match(/.+/g) ?? []).map((line) => JSON.parse(line) as FrameLine) };
 }
 
-test('the two frames of the DescribeConfigs page decode to its trees', async (t) => {
+test('the two sample frames of test/data/DescribeConfigs.txt decode to its trees', async (t) => {
   const frames = SIDES.map((side) => hexOf(smallestInstance(schemas.plan(32, 4, side) as MessagePlan)));
   const { stdout } = await runCli(['decode', '-f', 'tree', ...frames]);
   const collapseSpaces = (text: string) => text.replaceAll(/\s+/g, ' ').trim();
@@ -375,7 +375,8 @@ test('damaged frames are shown or refused, and never crash', async (t) => {
   const damage = fc.asyncProperty(fc.nat(160), fc.nat(160), fc.nat(255), fc.constantFrom('tree', 'json'), async (at, cut, byte, format) => {
     const bytes = Buffer.from(REQUEST + RESPONSE, 'hex');
     bytes[at % bytes.length] = byte;
-    return [0, 1].includes((await runCli(['decode', '-f', format, hexOf(bytes.subarray(0, cut + 1))])).code ?? 70);
+    const { code } = await runCli(['decode', '-f', format, hexOf(bytes.subarray(0, cut + 1))]);
+    return code === 0 || code === 1;
   });
   await t.notThrowsAsync(fc.assert(damage, { numRuns: 30 }));
 });

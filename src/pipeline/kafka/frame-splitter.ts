@@ -19,7 +19,7 @@ export interface FrameFacts {
   readonly size: number;
   /** The packet with the frame's first byte. The object is reused for the next frame. */
   readonly first: PacketPosition;
-  /** The stream offset of the size prefix. */
+  /** Where the frame begins: the value that {@link streamOffset} had at its size prefix. */
   readonly offset: number;
   /** The number of bytes of this direction so far, missing ones included. */
   readonly streamOffset: number;
@@ -65,7 +65,7 @@ const REUSED_BYTES = 1 << 20;
 export class FrameSplitter implements FrameFacts {
   size = -1;
   readonly first = noPosition();
-  /** The latest packet that carried bytes of the current frame. If segments were reordered, this is not the one with its last byte. */
+  /** The latest packet that carried bytes of the current frame. If segments were reordered, another one may have its last byte. */
   readonly #latest = noPosition();
   offset = 0;
   streamOffset = 0;

@@ -32,7 +32,7 @@ export class Connection {
   lastDataSeconds = 0;
   #packets = 0;
   #afterEnd: BytesAfterEnd | null = null;
-  /** The last packet that took the slow path. Gaps that are found only when the connection ends are reported at this packet. */
+  /** The last packet that went to `#queue`. Gaps that are found only when the connection ends are reported at this packet. */
   readonly #lastPosition = noPosition();
 
   constructor(owner: DeliveryOwner, lifetime: Lifetime) {
@@ -88,6 +88,7 @@ export class Connection {
 
   /** The ordinary case: the segment continues its direction, and all that it acknowledges has been delivered. */
   #isNextInOrder(segment: Segment, half: HalfStream, other: HalfStream): boolean {
+    // After an unconfirmed reset, `#queue` must check whether each segment confirms it.
     if (this.lifetime.isUndecided) return false;
     return half.isNext(segment.seq) && isPlainAndWhole(segment) && other.hasDelivered(segment.ack);
   }

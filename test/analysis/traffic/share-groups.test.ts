@@ -16,6 +16,8 @@ import {
 } from '../../helpers/share-lab.ts';
 import { findingsIn } from '../rules/scene.ts';
 
+// The first argument of an exchange is its time in seconds, and its response comes 1 ms later. That of `worker` is the member's number.
+
 const firstFetch = shareFetch(1, { acquires: { from: 0, to: 4, deliveryCount: 1 } });
 const fetchOfReleasedRecord = shareFetch(2, {
   acknowledges: { from: 0, to: 4, types: [ACCEPT, ACCEPT, RELEASE, REJECT, GAP] },

@@ -131,7 +131,7 @@ test('a capture of the requests alone stays one connection after 2 GiB of respon
   t.like((await readAll(capture)).exchanges, { length: 2 });
 });
 
-test('acknowledgments that the capture has lacked for 2 GiB show no missing bytes', async (t) => {
+test('no bytes are reported as missing if the capture lacks the ACKs of 2 GiB of requests', async (t) => {
   const capture = longCapture((file) => {
     const link = connect(file);
     link.unseen = SERVER;
@@ -225,7 +225,8 @@ test('gaps and checksums of 4 GiB ago are not taken for those of new bytes', (t)
   const half = Object.assign(new HalfStream(), { gaps: new RecentGaps(), recentSums: new RecentSums() });
   const gap = { start: 0, end: 100 };
   const segment = { seq: 100, length: 50, checksum: 7 };
-  half.startAt(0, true);
+  const hasKnownStart = true;
+  half.startAt(0, hasKnownStart);
   half.gaps.add(gap.start, gap.end);
   half.recentSums.remember(segment.seq, segment.length, segment.checksum);
 

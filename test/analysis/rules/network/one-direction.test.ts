@@ -17,9 +17,9 @@ import { findingsIn } from '../scene.ts';
 const ONE_WAY_PORT = 45_000;
 const BROKER_PORT = 9092;
 
-const exchangeEverySecond = () => [1, 2, 3, 4, 5, 6].map((second) => read(second));
-const oneWayConnection = () => connectionFrom('app', exchangeEverySecond(), { client: `10.0.0.9:${ONE_WAY_PORT}` });
-const completeConnection = () => connectionFrom('sidecar', exchangeEverySecond());
+const describeConfigsEverySecond = () => [1, 2, 3, 4, 5, 6].map((second) => read(second));
+const oneWayConnection = () => connectionFrom('app', describeConfigsEverySecond(), { client: `10.0.0.9:${ONE_WAY_PORT}` });
+const completeConnection = () => connectionFrom('sidecar', describeConfigsEverySecond());
 
 type Lacking = 'requests' | 'responses';
 
@@ -47,7 +47,7 @@ for (const lacking of ['requests', 'responses'] as const) {
   const notice = 'notice: Only one direction of 1 connection was captured';
   const missing = [`${lacking}-not-captured 1`];
 
-  test(`a connection without its ${lacking} has no gaps, and is a notice beside a whole one`, async (t) => {
+  test(`a connection without its ${lacking} has no gaps, and is only a notice if another connection is complete`, async (t) => {
     const segments = await segmentsWithout(lacking, [completeConnection(), oneWayConnection()]);
     t.deepEqual(await summaryOf(captureFrom(segments)), { findings: [notice], missing });
 
@@ -117,7 +117,7 @@ test('beside encrypted connections, responses in plain text without their reques
 
 const codesOf = async (rows: readonly string[]) => (await findingsIn(scripted(rows))).map(({ code }) => code);
 
-test("the server's FINs show no stop if the capture lacks the client's packets", async (t) => {
+test("the server's FINs don't prove that it stopped if the capture lacks the client's packets", async (t) => {
   const closes = [0, 1, 2].flatMap((index) => on(`port=${40_000 + index}`, [...exchanges(3), '1000 < 0 FIN', '1001 > 0 FIN']));
   const refusals = [1, 2, 3].flatMap((index) => on(`port=${41_000 + index}`, [`${2000 * index} > 0 SYN`, `${2000 * index + 2} < 0 RST`]));
   t.true((await codesOf([...closes, ...refusals])).includes('broker-stopped'));
