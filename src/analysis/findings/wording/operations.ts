@@ -39,7 +39,7 @@ export function operationFinding(model: Model, operations: NonEmpty<AdminOperati
     about: aboutOperations(operations),
     ...spanOf(requests.map(({ sentAt }) => sentAt)),
     resource: resourceOfOperation(operations[0]),
-    // Other findings can be linked to this one through the operation, its packet or its topic.
+    // If an operation is on one topic, other findings can be linked to it through the operation, its request's first packet or that topic.
     subjects: operations.flatMap((each) => ('topic' in each ? [each, each.request.sentAt, each.topic] : [])),
   });
 }

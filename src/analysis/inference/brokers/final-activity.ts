@@ -43,7 +43,7 @@ export function finalActivityOf(model: Model, server: Server, { at, closedConnec
   const cutOffRecordRequests = cutOff.filter(({ apiKey }) => recordApis.has(apiKey));
 
   // A stop begins a period without responses, for which the model keeps the time of the last Produce response before it.
-  // If there is none, `elapsed` returns NaN, and both comparisons with `lastProduce` below are false.
+  // Without that time, `elapsed` returns NaN, and both comparisons with `lastProduce` below are false.
   const lastProduce = silenceAt(model, server, at)?.lastProduce ?? null;
   const hasRedirected = endedWithRedirects(model, server, at, lastProduce);
   const tookWritesUntilStop = !hasRedirected && elapsed(lastProduce, at) < STOP_MILLIS;
@@ -52,8 +52,8 @@ export function finalActivityOf(model: Model, server: Server, { at, closedConnec
   // After its handover a broker still gets Fetch requests: from consumers in its rack (KIP-392), and for partitions without a leader. So
   // once it has left an ISR, only a later Produce shows that it was busy. EARLY_MILLIS allows for requests that were already in flight.
   const isrExits = isrExitsBefore(model, server, at);
-  const tookWritesAfterIsrExits = isrExits.every((exit) => elapsed(exit, lastProduce) > EARLY_MILLIS);
-  const wasBusy = wasServing && tookWritesAfterIsrExits;
+  const hadNoIsrExitAfterLastWrite = isrExits.every((exit) => elapsed(exit, lastProduce) > EARLY_MILLIS);
+  const wasBusy = wasServing && hadNoIsrExitAfterLastWrite;
   return { cutOff, cutOffRecordRequests, hasRedirected, isrExits, wasBusy };
 }
 

@@ -61,7 +61,7 @@ function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, allResponses: rea
   const apiNames = unique(waits, ({ request }) => request.apiKey).map(say.api);
   const apiList = say.list(apiNames);
 
-  // `requests` counts only the waits. `effect` and `duration` also cover the other delayed responses, so they can be plural for one wait.
+  // The number in `requests` is that of the waits. "One", "up to" and the plural in `effect` go by all delayed responses.
   const isSole = allResponses.length === 1;
   const longestDelay = say.duration(maxOf(allResponses, ({ delayMillis }) => delayMillis));
   const duration = isSole ? longestDelay : message`up to ${longestDelay}`;
@@ -75,7 +75,7 @@ function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, allResponses: rea
     clients: senders,
     /** The brokers with their addresses. */
     listeners: say.list(servers.map((server) => say.listener(model, server))),
-    /** `10 s`; `up to 10 s` for several waits. */
+    /** `10 s`; `up to 10 s` for several responses. */
     duration,
     titleBrokers: brokers.length > 1 ? say.pluralize(brokers.length, 'broker') : say.brokers(brokers),
     titleClients: say.clientOrCount(clients),
