@@ -9,7 +9,7 @@ import { sumOf } from '../../base/collections.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import { tcpConnections } from '../entities/connections.ts';
-import type { Model } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { type EpochInterval, epochSeconds, interval } from './intervals.ts';
 import { wouldShowClosing } from './tcp-coverage.ts';
 
@@ -49,19 +49,23 @@ function isLong([from, to]: EpochInterval): boolean {
   return (to - from) * 1000 >= RECOVERY_MILLIS;
 }
 
+/** Leaves out the SYNs that were refused or got no reply. They have no close, but were never open. */
+const establishedConnections = memoized((model) =>
+  tcpConnections(model).filter(({ synCount, answer, clientBytes }) => synCount === 0 || answer === 'accepted' || clientBytes > 0),
+);
+
 function countOpen(model: Model, pause: EpochInterval): number {
-  return tcpConnections(model).filter(({ first, ended }) => overlaps(interval(first, ended), pause)).length;
+  return establishedConnections(model).filter(({ first, ended }) => overlaps(interval(first, ended), pause)).length;
 }
 
 /** Whether a connection vanishes without a close or appears without a handshake at the pause, while no other one goes on. */
 function cutsConnections(model: Model, pause: EpochInterval): boolean {
   if (!wouldShowClosing(model)) return false;
 
-  const connections = tcpConnections(model);
-  if (connections.some(({ first, last }) => overlaps(interval(first, last), pause))) return false;
+  if (tcpConnections(model).some(({ first, last }) => overlaps(interval(first, last), pause))) return false;
 
   const [pauseStart, pauseEnd] = pause;
-  return connections.some(({ synCount, first, last, ended }) => {
+  return establishedConnections(model).some(({ synCount, first, last, ended }) => {
     const vanishes = ended === null && isNear(last, pauseStart);
     const appears = synCount === 0 && isNear(first, pauseEnd);
     return vanishes || appears;

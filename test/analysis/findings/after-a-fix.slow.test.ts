@@ -51,10 +51,14 @@ const packets = inOrderOfTime([
 const fileOf = (...times: number[]) => pcapFile(packets.filter((_, index) => times.includes(TIMES[index >> 1] ?? 0)));
 const job = (at: number, handshake: boolean) =>
   captureOf(connectionFrom('job', [read(at)], { client: `10.0.0.9:${40_000 + at}`, handshake }));
+const jobAndFailedAttempt = (syn: 'refused' | 'ignored') =>
+  captureOf(connectionFrom('job', [read(1)]), { client: '10.0.0.9:41000', script: [], syn, closedAt: 2 });
 
 const cases: [about: string, files: Uint8Array[], expected: string[]][] = [
   ['were rotated in a pause', [fileOf(1, 2, 3, 4, 5), fileOf(100, 200, 201, 202)], []],
   ['were rotated between two jobs', [job(1, true), job(200, true)], []],
+  ['were rotated after a refused SYN', [jobAndFailedAttempt('refused'), job(200, true)], []],
+  ['were rotated after an unanswered SYN', [jobAndFailedAttempt('ignored'), job(200, true)], []],
   ['were rotated in a pause, and lack packets', [fileOf(1, 3, 4, 5), fileOf(100, 200, 201, 202)], ['problem: larger buffer']],
   ['are apart', [fileOf(1, 2, 3, 4, 5), fileOf(200, 201, 202)], ['problem: each file alone']],
   ['are apart, and lack packets', [fileOf(1, 3, 4, 5), fileOf(200, 201, 202)], ['notice: each file alone', 'problem: larger buffer']],
