@@ -40,13 +40,13 @@ linuxTest('lines are cut to the terminal, and not with --full', async (t) => {
 /** A program that shows the bar of a file for a while, with a line said meanwhile. */
 function progressProgram(path: string, inputBytes = 500_000): string {
   return `
-import { Progress } from '${process.cwd()}/dist/src/cli/run/progress.js';
+import { ProgressLine } from '${process.cwd()}/dist/src/cli/run/progress.js';
 import { Inputs } from '${process.cwd()}/dist/src/cli/run/inputs.js';
 import { ProcessStreams } from '${process.cwd()}/dist/src/cli/io/process-streams.js';
 const wait = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 const streams = new ProcessStreams();
 const totals = () => ({ inputBytes: ${inputBytes}, packets: 1, frames: { requests: 1 } });
-const progress = Progress.of(await Inputs.resolve({ inputs: ['${path}'] }, streams), streams, false, totals);
+const progress = ProgressLine.of(await Inputs.resolve({ inputs: ['${path}'] }, streams), streams, false, totals);
 if (progress === null) process.stderr.write('no bar\\n');
 else {
   for (let i = 0; i < 20; i++) await wait(100);

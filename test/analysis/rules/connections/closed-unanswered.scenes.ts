@@ -16,7 +16,7 @@ const largeStart: Raw = {
     produce(2, { 'orders-0': { records: [Buffer.alloc(2 << 20)] } }).request,
   ).subarray(0, 5000),
 };
-const largeWrite = produce(2, { 'orders-0': { records: [batch(1, { valueBytes: 600_000 })] } });
+const largeWrite = produce(2, { 'orders-0': { records: [batch(1, { valueBytes: 600_000 })] } }, { clientId: 'tool' });
 const closedAtLargeWrite = (at: number): ScriptedConnection => ({
   ...closedAfter(read(at), unanswered(produce(at + 1, { 'orders-0': { records: [batch(1, { valueBytes: 40_000 })] } }))),
   client: `10.0.0.9:${43_000 + at}`,
