@@ -11,17 +11,17 @@ import { MIN_STALL_SECONDS } from '../model/group-offset.ts';
 import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
 import { secondsOf } from '../model/series.ts';
-import { allKnownSince, cutoffOf, firstLagOf, type TimeWindow } from './lag-window.ts';
+import { allKnownSince, cutoffOf, firstLagOf, type LagTimeWindow } from './lag-window.ts';
 import { hasLag, lagOf } from './offset-lag.ts';
 
 /** Measures a group's lag at its first and at its last commit in a time window. */
 export class LagTrend {
   readonly #model: Model;
-  readonly #window: TimeWindow;
+  readonly #window: LagTimeWindow;
   /** The time from the first to the last commit, by {@link groupAndTopic}. */
-  readonly #commitPeriods: ReadonlyMap<string, TimeWindow | null>;
+  readonly #commitPeriods: ReadonlyMap<string, LagTimeWindow | null>;
 
-  constructor(model: Model, allOffsets: readonly CommittedOffset[], window: TimeWindow) {
+  constructor(model: Model, allOffsets: readonly CommittedOffset[], window: LagTimeWindow) {
     this.#model = model;
     this.#window = window;
     this.#commitPeriods = findCommitPeriods(model, allOffsets, window);
@@ -65,7 +65,7 @@ export class LagTrend {
 }
 
 /** All partitions of a topic are measured at the same times, so that they add up to a lag that the group really had. */
-function findCommitPeriods(model: Model, allOffsets: readonly CommittedOffset[], window: TimeWindow): Map<string, TimeWindow | null> {
+function findCommitPeriods(model: Model, allOffsets: readonly CommittedOffset[], window: LagTimeWindow): Map<string, LagTimeWindow | null> {
   const emptyGroups = emptyGroupsAt(model, window.end);
   const isCommitting = (offset: CommittedOffset) => offset.commits > 0 && hasLag(offset) && !emptyGroups.has(offset.group);
   const byTopic = groupBy(allOffsets.filter(isCommitting), groupAndTopic);
@@ -76,7 +76,7 @@ function findCommitPeriods(model: Model, allOffsets: readonly CommittedOffset[],
  * The time from a group's first to its last commit in a topic, counting only the commits at which the whole lag is known. Null unless the
  * group is seen to commit up to the end of the window: the lag at an old commit would hide all that has piled up since.
  */
-function commitPeriodOf(model: Model, offsets: readonly CommittedOffset[], window: TimeWindow): TimeWindow | null {
+function commitPeriodOf(model: Model, offsets: readonly CommittedOffset[], window: LagTimeWindow): LagTimeWindow | null {
   if (offsets.some((offset) => cutoffOf(model, offset, window) !== null)) return null;
 
   const lastCommitTime = maxOf(offsets, ({ committed }) => committed.last?.time ?? 0);

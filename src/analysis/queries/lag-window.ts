@@ -6,7 +6,7 @@ import { commitsSeenUntil } from '../inference/consumers/lag-coverage.ts';
 import type { Model } from '../model/model.ts';
 import { lagOf } from './offset-lag.ts';
 
-export interface TimeWindow {
+export interface LagTimeWindow {
   readonly start: number;
   readonly end: number;
 }
@@ -33,7 +33,7 @@ export function allKnownSince(offsets: readonly CommittedOffset[], start: number
  * The time after which the capture would not show a commit of this offset; null if it would show one up to the end of the window. A final
  * lag of 0 has no cutoff, since an unseen commit could not have lowered it.
  */
-export function cutoffOf(model: Model, offset: CommittedOffset, window: TimeWindow): number | null {
+export function cutoffOf(model: Model, offset: CommittedOffset, window: LagTimeWindow): number | null {
   if (lagOf(offset) === 0) return null;
   return commitsSeenUntil(model, offset, window.end);
 }

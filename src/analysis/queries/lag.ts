@@ -20,7 +20,7 @@ import type { Model } from '../model/model.ts';
 import { instantAt, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 import { LagTrend } from './lag-trend.ts';
-import { cutoffOf, firstLagOf, type TimeWindow } from './lag-window.ts';
+import { cutoffOf, firstLagOf, type LagTimeWindow } from './lag-window.ts';
 import { hasLag, isCommitted, isShareOffset, lagSum, type Offset } from './offset-lag.ts';
 
 const AFTER_ALL_EVENTS = Number.POSITIVE_INFINITY;
@@ -40,7 +40,7 @@ const UNKNOWN_LAG: LagMembers = {
 export class LagQuery {
   readonly #model: Model;
   /** Null if the capture has no timestamps. */
-  readonly #window: TimeWindow | null;
+  readonly #window: LagTimeWindow | null;
   readonly #counts: Scope['filteredCounts']['offsets'];
   #trend: LagTrend | null = null;
   #progress: GroupProgress | null = null;
@@ -101,7 +101,7 @@ export class LagQuery {
    * How long the oldest uncommitted record has waited. Only a lower bound is known if the capture lacks the arrival of such a record, or if
    * a cutoff hides whether it was committed later.
    */
-  #lagInSeconds(offsets: readonly CommittedOffset[], window: TimeWindow): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
+  #lagInSeconds(offsets: readonly CommittedOffset[], window: LagTimeWindow): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
     const laggingOffsets = offsets.filter(hasUncommittedRecords);
     const seconds = rounded(maxOf(laggingOffsets, (offset) => secondsWaited(offset, cutoffOf(this.#model, offset, window) ?? window.end)));
     const isExact = laggingOffsets.every(
@@ -111,7 +111,7 @@ export class LagQuery {
   }
 
   /** The sum of each partition's last known lag, dated at the earliest cutoff. Null if no partition has a cutoff. */
-  #lagAtCutoff(offsets: readonly CommittedOffset[], window: TimeWindow): LagMembers['lastKnown'] {
+  #lagAtCutoff(offsets: readonly CommittedOffset[], window: LagTimeWindow): LagMembers['lastKnown'] {
     const cutoffTimes = offsets.flatMap((offset) => cutoffOf(this.#model, offset, window) ?? []);
     if (cutoffTimes.length === 0) return null;
 

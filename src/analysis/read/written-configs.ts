@@ -11,7 +11,7 @@ import { codeName, configOperations, TOPIC } from '../../protocol/schema/enums.t
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Model } from '../model/model.ts';
 import { readMetadataLog } from './config-log.ts';
-import { type ResourceEntry, resourceKeyOf, resourceOf } from './config-resources.ts';
+import { type ConfigResourceFields, resourceKeyOf, resourceOf } from './config-resources.ts';
 import { configSetOf, type DescribedResult } from './config-sets.ts';
 import { type ExchangeHook, forwardedTo, type Handler, type ReadExchange } from './handler.ts';
 import { layoutOf } from './topic-layout.ts';
@@ -67,7 +67,7 @@ function readWrite(
   // The two alter APIs list `resources`, and CreateTopics lists `topics`.
   const { resources, validateOnly = false } = partialViewOf<'IncrementalAlterConfigsRequest'>(request);
   const { topics } = partialViewOf<'CreateTopicsRequest'>(request);
-  const entries = (resources ?? topics ?? []) as ResourceEntry[];
+  const entries = (resources ?? topics ?? []) as ConfigResourceFields[];
   const isCreation = topics !== undefined;
   const resultStacks = resultsByResource(response);
 
@@ -97,16 +97,16 @@ function readWrite(
 }
 
 /** Results may come in any order, and a resource may be named twice. So each resource gets a stack, with its first result on top. */
-function resultsByResource(response: Decoded | null): Map<string, ResourceEntry[]> {
+function resultsByResource(response: Decoded | null): Map<string, ConfigResourceFields[]> {
   if (response === null) return new Map();
 
   const results = partialViewOf<'AlterConfigsResponse'>(response).responses ?? partialViewOf<'CreateTopicsResponse'>(response).topics ?? [];
-  const stacks = groupBy(results as ResourceEntry[], resourceKeyOf);
+  const stacks = groupBy(results as ConfigResourceFields[], resourceKeyOf);
   for (const stack of stacks.values()) stack.reverse();
   return stacks;
 }
 
-function editsOf(entry: ResourceEntry, isCreation: boolean): ConfigEdit[] {
+function editsOf(entry: ConfigResourceFields, isCreation: boolean): ConfigEdit[] {
   // A value is undefined only if the message was truncated before it.
   const wholeConfigs = (entry.configs ?? []).filter(({ value }) => value !== undefined);
   return wholeConfigs.map(({ name, configOperation, value }) => ({
@@ -117,7 +117,12 @@ function editsOf(entry: ResourceEntry, isCreation: boolean): ConfigEdit[] {
 }
 
 /** The configs of a new topic, which a CreateTopics result lists as DescribeConfigs does. Null for other results. */
-function createdConfigsOf(result: ResourceEntry | undefined, resource: Resource, response: Decoded | null, model: Model): ConfigSet | null {
+function createdConfigsOf(
+  result: ConfigResourceFields | undefined,
+  resource: Resource,
+  response: Decoded | null,
+  model: Model,
+): ConfigSet | null {
   if (response === null || response.error !== null || !result?.configs?.length) return null;
   return configSetOf(result as DescribedResult, resource, response, model.configs.sets);
 }

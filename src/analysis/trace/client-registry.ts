@@ -7,7 +7,7 @@ import { isLongLived } from '../model/clients.ts';
 import type { LifeCycle } from '../model/life-cycle.ts';
 import type { Model } from '../model/model.ts';
 import { PerCluster } from '../model/per-cluster.ts';
-import type { MemoryBudget } from './memory-budget.ts';
+import type { TraceMemoryBudget } from './memory-budget.ts';
 import type { PauseDetector } from './pause-detector.ts';
 import { StepMerger } from './step-merger.ts';
 import type { TraceFilter } from './trace-filter.ts';
@@ -39,9 +39,9 @@ export class ClientRegistry {
   readonly #byClient: PerCluster<Client, TracedClient>;
   readonly #model: Model;
   readonly #filter: TraceFilter;
-  readonly #memory: MemoryBudget;
+  readonly #memory: TraceMemoryBudget;
 
-  constructor(model: Model, filter: TraceFilter, memory: MemoryBudget) {
+  constructor(model: Model, filter: TraceFilter, memory: TraceMemoryBudget) {
     this.#model = model;
     this.#filter = filter;
     this.#memory = memory;

@@ -8,7 +8,7 @@ import { codeName } from '../../protocol/schema/enums.ts';
 import { elapsed, isAfter, isBefore } from '../../request/instants.ts';
 import type { LifeCycle } from '../model/life-cycle.ts';
 import { preparingApis } from '../model/start-up-apis.ts';
-import type { ConnectionHistory, SentRequest } from './connection-history.ts';
+import type { ConnectionHistory, TracedRequest } from './connection-history.ts';
 import { connectionsText } from './connection-steps.ts';
 import { type ConnectionEvent, connectionEventEntry, mergeRules, type TraceEntry } from './step.ts';
 
@@ -20,7 +20,7 @@ import { type ConnectionEvent, connectionEventEntry, mergeRules, type TraceEntry
 
 /** A request whose response was not complete when its connection was closed. */
 interface InFlight {
-  readonly request: SentRequest;
+  readonly request: TracedRequest;
   /** From the request to the close; negative if the request was sent after the close, and NaN if the packets have no timestamps. */
   readonly waitedMillis: number;
   readonly hasPartialResponse: boolean;

@@ -11,7 +11,7 @@ import { mergeRules, type TraceEntry } from './step.ts';
 
 const joinApis = apiKeysOf('JoinGroup', 'SyncGroup');
 
-export interface SentRequest extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
+export interface TracedRequest extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
   readonly sentAt: PacketPosition;
   /** The position of the request in the client's TCP byte stream, which gives the order in which requests were sent. */
   readonly streamOffset: number;
@@ -25,9 +25,9 @@ export class ConnectionHistory {
   /** The client's library and version, from its ApiVersions request; empty if unknown. */
   software = '';
   /** The request of the exchange that ended last, with or without a response. */
-  lastFinished: SentRequest | null = null;
+  lastFinished: TracedRequest | null = null;
   /** The oldest request that the close left without a response. */
-  oldestUnanswered: SentRequest | null = null;
+  oldestUnanswered: TracedRequest | null = null;
   /** Whether the connection was used for more than bootstrapping. */
   isPastBootstrap = false;
   /** Whether the connection had only successful admin requests, so that its close is routine. */

@@ -1,7 +1,7 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 
 /** The memory that a trace may still use, by estimate. */
-export class MemoryBudget {
+export class TraceMemoryBudget {
   /** The packet at which the budget ran out. */
   exhaustedAt: PacketPosition | null = null;
   #bytesLeft: number;

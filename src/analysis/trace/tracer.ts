@@ -29,7 +29,7 @@ import { ClientRegistry, type TracedClient } from './client-registry.ts';
 import { closeEntry } from './close-entry.ts';
 import { ConnectionHistory } from './connection-history.ts';
 import { connectEntry, reconnectEntry } from './connection-steps.ts';
-import { MemoryBudget } from './memory-budget.ts';
+import { TraceMemoryBudget } from './memory-budget.ts';
 import { mergeRules, type TraceEntry, type TraceStep } from './step.ts';
 import type { BreakReason } from './step-merger.ts';
 import { TraceFilter } from './trace-filter.ts';
@@ -61,7 +61,7 @@ export class Tracer {
   readonly filter: TraceFilter;
   readonly registry: ClientRegistry;
   readonly alerts: (ConnectionName & { alert: TlsAlert })[] = [];
-  readonly #memory: MemoryBudget;
+  readonly #memory: TraceMemoryBudget;
   readonly #breakDetector = new BreakDetector();
   readonly #describer: Describer;
   readonly #tracedConnections = new WeakMap<KafkaConnection, TracedConnection>();
@@ -72,7 +72,7 @@ export class Tracer {
   constructor(scope: Scope, options: TracerOptions) {
     this.scope = scope;
     this.filter = new TraceFilter(scope, options.apis ?? 'all');
-    this.#memory = new MemoryBudget(scaledToHeap(options.maxBytes ?? MAX_TRACE_BYTES));
+    this.#memory = new TraceMemoryBudget(scaledToHeap(options.maxBytes ?? MAX_TRACE_BYTES));
     this.#describer = new Describer(options);
     this.registry = new ClientRegistry(scope.model, this.filter, this.#memory);
   }

@@ -6,7 +6,7 @@ import { SILENCE_MILLIS } from '../../model/servers.ts';
 import { IntervalIndex, interval } from '../intervals.ts';
 import { isNotAccepted } from './connection-outcomes.ts';
 import { type Outage, stoppedAt } from './outage.ts';
-import { type Sign, signsOfFreezes, signsOfStops, signsOfUndecodedFreezes } from './outage-signs.ts';
+import { type OutageSign, signsOfFreezes, signsOfStops, signsOfUndecodedFreezes } from './outage-signs.ts';
 
 // A sign is the evidence of an outage at one listener: a stop (it closed all its connections) or a freeze (it kept them open, but did not
 // respond). A server `isShared` if several TLS server names lead to its address, as at a proxy.
@@ -42,13 +42,13 @@ function isFreeze({ kind }: Outage): boolean {
 }
 
 /** A freeze shows for as long as it lasts, but a stop only at the moment at which the connections closed. */
-function timeOfSign(sign: Sign) {
+function timeOfSign(sign: OutageSign) {
   const start = stoppedAt(sign);
   return isFreeze(sign) ? interval(start, sign.recoveredAt) : interval(start, start);
 }
 
 /** How many identifiers a listener lacks: its node id, and its TLS server name if several names share its address. */
-function vaguenessOf({ nodeId, observedServer: server }: Sign): number {
+function vaguenessOf({ nodeId, observedServer: server }: OutageSign): number {
   let missingCount = 0;
   if (nodeId === null) missingCount++;
   if (server.isShared && server.name === null) missingCount++;
@@ -56,7 +56,7 @@ function vaguenessOf({ nodeId, observedServer: server }: Sign): number {
 }
 
 /** Whether a sign is part of an outage that happened at about the same time. */
-function belongsTo(model: Model, sign: Sign, outage: Outage): boolean {
+function belongsTo(model: Model, sign: OutageSign, outage: Outage): boolean {
   if (!isSameBroker(sign, outage) || !mayBeOneCluster(model, outage.observedServer, sign.observedServer)) return false;
 
   if (isFreeze(sign) && !isFreeze(outage)) {
@@ -75,7 +75,7 @@ function belongsTo(model: Model, sign: Sign, outage: Outage): boolean {
  * Whether a sign and an outage concern the same broker. Without a node id, the listeners of one host are assumed to be one broker, unless
  * the host routes to several brokers by TLS server name.
  */
-function isSameBroker({ nodeId, observedServer: server, stops }: Sign, outage: Outage): boolean {
+function isSameBroker({ nodeId, observedServer: server, stops }: OutageSign, outage: Outage): boolean {
   if (nodeId !== null) return nodeId === outage.nodeId;
   if (server.host !== outage.observedServer.host) return false;
 
@@ -91,7 +91,7 @@ function isSameBroker({ nodeId, observedServer: server, stops }: Sign, outage: O
   return stops.some(({ failedAttempts }) => failedAttempts.some(isNotAccepted));
 }
 
-function mergeInto(outage: Outage, sign: Sign): void {
+function mergeInto(outage: Outage, sign: OutageSign): void {
   if (!outage.servers.includes(sign.observedServer)) outage.servers.push(sign.observedServer);
   outage.stops.push(...sign.stops);
 

@@ -9,14 +9,14 @@ import type { Outage } from './outage.ts';
 import { stops } from './stops.ts';
 
 /** The evidence of an outage at one listener. It has the shape of an outage, so that other signs can be merged into it. */
-export interface Sign extends Outage {
+export interface OutageSign extends Outage {
   /** An unproven sign is no outage by itself, but can be merged into the proven outage of another listener. */
   readonly isProven: boolean;
   /** For a listener that froze, its last response before that. */
   readonly lastResponse: PacketPosition | null;
 }
 
-export function signsOfStops(model: Model): Sign[] {
+export function signsOfStops(model: Model): OutageSign[] {
   return stops(model).map((stop) => {
     const { server, handoverAt, recoveredAt, isProven } = stop;
     const kind = handoverAt ? 'shutdown' : 'stopped';
@@ -25,14 +25,14 @@ export function signsOfStops(model: Model): Sign[] {
 }
 
 /** A freeze's silence lasts `from` the listener's last response. The outage begins at `first`, once a request was waiting too. */
-export function signsOfFreezes(model: Model): Sign[] {
+export function signsOfFreezes(model: Model): OutageSign[] {
   return Array.from(freezes(model), ({ server, first, from, to, isProven }) => {
     return { ...placeOf(model, server), kind: 'unresponsive', first, recoveredAt: to, stops: [], isProven, lastResponse: from };
   });
 }
 
 /** If a listener's traffic can't be decoded, as under TLS, only TCP shows a freeze. That is never proof. */
-export function signsOfUndecodedFreezes(model: Model): Sign[] {
+export function signsOfUndecodedFreezes(model: Model): OutageSign[] {
   return stalls(model)
     .filter(({ kind, server, millis }) => kind === 'unanswered' && millis >= SILENCE_MILLIS && model.servers.of(server).apis.size === 0)
     .map(({ server, first, last }) => {

@@ -24,10 +24,10 @@ const MAX_HEALTH_CHECK_RESPONSES = 3;
  * - `login-refused`: the server closed it after no more data than a login needs.
  * - `completed`: the client closed it after getting responses.
  */
-export type Ending = 'rejected' | 'handshake-aborted' | 'login-refused' | 'completed';
+export type ConnectionEnding = 'rejected' | 'handshake-aborted' | 'login-refused' | 'completed';
 
 /** `longestKept` is the earlier connection of the same peer that the server kept open longest. */
-export function endingOf(model: Model, connection: CapturedConnection, longestKept: CapturedConnection | null): Ending | null {
+export function endingOf(model: Model, connection: CapturedConnection, longestKept: CapturedConnection | null): ConnectionEnding | null {
   const { stream, outcome, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
   if (!isShort(model, connection) || proxyFailures(model).has(connection) || lacksOneDirection(model, connection)) return null;
 
@@ -83,7 +83,7 @@ function isApiVersionsRequest(bytes: Uint8Array): boolean {
   return uint16(bytes, 0) === 0 && uint16(bytes, 4) === API_VERSIONS;
 }
 
-function encryptedEnding(connection: CapturedConnection): Ending | null {
+function encryptedEnding(connection: CapturedConnection): ConnectionEnding | null {
   if (isHandshakeUnfinished(connection)) {
     const mayHaveSentAlert = bytesAfterHello(connection) >= ALERT_BYTES;
     return mayHaveSentAlert ? 'handshake-aborted' : null;

@@ -4,7 +4,7 @@ import { type CapturedConnection, peerHost, tcpConnections } from '../../entitie
 import { carriesKafka } from '../../entities/kafka-servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isFrequent } from '../episodes.ts';
-import { type Ending, endingOf } from './early-endings.ts';
+import { type ConnectionEnding, endingOf } from './early-endings.ts';
 import { FINISHED_BYTES } from './opaque-tls.ts';
 
 // Finds the connections that keep ending within seconds, and for the same reason. A connection's "peer" is the host that opened it,
@@ -20,10 +20,10 @@ const MIN_SHARE_CLOSED_BY_SERVER = 0.2;
 /** A heuristic: two logins look alike if the server's bytes differ by no more than one small TLS record. */
 const SIMILAR_SIZE_BYTES = FINISHED_BYTES;
 
-type ByEnding = Record<Ending, CapturedConnection[]>;
+type ByEnding = Record<ConnectionEnding, CapturedConnection[]>;
 
 /** The groups of connections, one for each TCP peer and server, that repeatedly ended in this way. */
-export function shortConnections(model: Model, ending: Ending): NonEmpty<CapturedConnection>[] {
+export function shortConnections(model: Model, ending: ConnectionEnding): NonEmpty<CapturedConnection>[] {
   return classifiedPaths(model)
     .filter(({ byEnding, connectionCount }) => isRepeated(byEnding[ending], connectionCount))
     .map(({ byEnding }) => byEnding[ending])
@@ -31,7 +31,7 @@ export function shortConnections(model: Model, ending: Ending): NonEmpty<Capture
 }
 
 /** The connections of {@link shortConnections}, except groups in which a TLS alert could be read. */
-export function unexplainedTls(model: Model, ending: Ending): CapturedConnection[] {
+export function unexplainedTls(model: Model, ending: ConnectionEnding): CapturedConnection[] {
   const hasReadableAlert = ({ stream }: CapturedConnection) => model.network.alerted.has(stream);
   return shortConnections(model, ending)
     .filter((group) => !group.some(hasReadableAlert))

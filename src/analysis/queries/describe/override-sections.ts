@@ -19,7 +19,7 @@ import { resourceNames } from '../shared/resource-names.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { listedValues, valueColumns, valuesOf } from './config-rows.ts';
 import { loggerSection } from './logger-section.ts';
-import { configTable, groupByValues, type ResourceValues, sectionByResource, sectionByValue } from './override-tables.ts';
+import { configTable, groupByValues, type ResourceOverrides, sectionByResource, sectionByValue } from './override-tables.ts';
 
 /**
  * The overrides of many resources, or with `--key` those keys. Resources with the same values share their rows. What topics and groups
@@ -29,7 +29,7 @@ export function overrideSections(facts: ScopeFacts, resources: readonly Configur
   const loggers = resources.filter(({ resource }) => resource.type === BROKER_LOGGER);
   const allEntries = resources.filter(({ resource }) => resource.type !== BROKER_LOGGER).map((configured) => entryOf(facts, configured));
   const loggerTables = loggerSections(facts, loggers);
-  const noteFor = (tableEntries: readonly ResourceValues[]) =>
+  const noteFor = (tableEntries: readonly ResourceOverrides[]) =>
     allEntries.length === 0 ? noConfigsNote(facts) : rowlessResourcesNote(facts, tableEntries);
 
   if (facts.options.keyFilter) {
@@ -59,16 +59,16 @@ export function reportOverrideSection(facts: ScopeFacts): Section | null {
   return sectionByValue(facts, 'Overrides', overrides);
 }
 
-function entryOf(facts: ScopeFacts, configured: Configured): ResourceValues {
+function entryOf(facts: ScopeFacts, configured: Configured): ResourceOverrides {
   return { configured, values: listedValues(facts, configured, valuesOf(facts, configured)) };
 }
 
-function filterValues({ configured, values }: ResourceValues, isKept: (config: LastValue) => boolean): ResourceValues {
+function filterValues({ configured, values }: ResourceOverrides, isKept: (config: LastValue) => boolean): ResourceOverrides {
   return { configured, values: values.filter(isKept) };
 }
 
 /** Whether a value's source is known, and is not the resource itself. */
-function isInherited({ configured }: ResourceValues, { source }: LastValue): boolean {
+function isInherited({ configured }: ResourceOverrides, { source }: LastValue): boolean {
   return Boolean(source) && source !== ownSource(configured.resource);
 }
 
@@ -80,7 +80,7 @@ function noConfigsNote({ model }: ScopeFacts): Message {
  * Counts the resources that have no row, as in "no current override is known for 3 of 10 resources". The note adds how many of those were
  * described only in part, since they may have overrides that the capture doesn't show.
  */
-function rowlessResourcesNote({ options }: ScopeFacts, entries: readonly ResourceValues[]): Message | undefined {
+function rowlessResourcesNote({ options }: ScopeFacts, entries: readonly ResourceOverrides[]): Message | undefined {
   const resources = entries.filter(({ values }) => values.length === 0).map(({ configured }) => configured.resource);
   if (resources.length === 0) return undefined;
 
@@ -116,7 +116,7 @@ function limitBrokerSections(facts: ScopeFacts, sections: Section[]): Section[] 
  * The overrides of some brokers that have the same values. A broker returns null for secrets, and treats the keys that it doesn't know as
  * secrets too. A footnote names such keys. They get a row only if there is a caveat to print below it.
  */
-function brokerOverrideSection(facts: ScopeFacts, brokers: NonEmpty<ResourceValues>): Section {
+function brokerOverrideSection(facts: ScopeFacts, brokers: NonEmpty<ResourceOverrides>): Section {
   const [{ values }] = brokers;
   const isWithheld = ({ value, isSecret, caveat }: NotedValue) => value === null && isSecret && caveat === null;
   const rows = values.filter((config) => !isWithheld(config)).map((config) => ({ config }));

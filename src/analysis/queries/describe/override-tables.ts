@@ -22,13 +22,13 @@ const FEW_RESOURCES = 20;
 const MAX_NAMES_LENGTH = 32;
 
 /** Some values of one resource. */
-export interface ResourceValues {
+export interface ResourceOverrides {
   readonly configured: Configured;
   readonly values: readonly NotedValue[];
 }
 
 /** Lists the values resource by resource. With many resources or long lists of names, it falls back to {@link sectionByValue}. */
-export function sectionByResource(facts: ScopeFacts, title: string, entries: readonly ResourceValues[], note?: Message): Section {
+export function sectionByResource(facts: ScopeFacts, title: string, entries: readonly ResourceOverrides[], note?: Message): Section {
   const withValues = entries.filter(({ values }) => values.length > 0);
   if (withValues.length > FEW_RESOURCES) return sectionByValue(facts, title, withValues, note);
 
@@ -47,11 +47,11 @@ export function sectionByResource(facts: ScopeFacts, title: string, entries: rea
 }
 
 /** Groups the resources of one cluster and type that have the same values. */
-export function groupByValues(facts: ScopeFacts, entries: readonly ResourceValues[]): NonEmpty<ResourceValues>[] {
+export function groupByValues(facts: ScopeFacts, entries: readonly ResourceOverrides[]): NonEmpty<ResourceOverrides>[] {
   return groupByFields(entries, (entry) => groupingFieldsOf(facts, entry));
 }
 
-function groupingFieldsOf({ model }: ScopeFacts, { configured: { resource, server }, values }: ResourceValues): unknown[] {
+function groupingFieldsOf({ model }: ScopeFacts, { configured: { resource, server }, values }: ResourceOverrides): unknown[] {
   return [resource.type, clusterIdOf(model, server), values.map((config) => [config.key, config.value, sourceOf(config), config.caveat])];
 }
 
@@ -63,7 +63,7 @@ interface ValueRow extends PageConfigRow {
 }
 
 /** A row for each key and value, with its resources last. If rows must be left out, each key keeps its most common values. */
-export function sectionByValue(facts: ScopeFacts, title: string, entries: readonly ResourceValues[], note?: Message): Section {
+export function sectionByValue(facts: ScopeFacts, title: string, entries: readonly ResourceOverrides[], note?: Message): Section {
   const rows = valueRowsOf(facts, entries);
   const names: Column<ValueRow> = { heading: 'resources', of: ({ resources }) => resourceList(facts, resources) };
   // The weights are 1, 1/2, 1/3 and so on, so every key's most common value outweighs any key's second value.
@@ -76,7 +76,7 @@ export function sectionByValue(facts: ScopeFacts, title: string, entries: readon
 }
 
 /** Sorted by key, and for each key with the most common value first. */
-function valueRowsOf(facts: ScopeFacts, entries: readonly ResourceValues[]): ValueRow[] {
+function valueRowsOf(facts: ScopeFacts, entries: readonly ResourceOverrides[]): ValueRow[] {
   const occurrences = entries.flatMap(({ configured, values }) => values.map((config) => ({ configured, config })));
   const occurrencesByValue = groupByFields(occurrences, ({ configured, config }) =>
     groupingFieldsOf(facts, { configured, values: [config] }),

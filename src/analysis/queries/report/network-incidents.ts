@@ -13,7 +13,7 @@ import { type NetworkPath, pathKey, paths } from '../../inference/network/paths.
 import type { Model } from '../../model/model.ts';
 
 /** A time of trouble on the path between one client host and one server. */
-export interface Incident {
+export interface NetworkIncident {
   readonly path: NetworkPath | undefined;
   /** Null for the start of the time axis. */
   readonly first: PacketTime | null;
@@ -24,11 +24,11 @@ export interface Incident {
 }
 
 /** Network faults, the most severe kind first, then silent servers, and then followers with a slow network. */
-export function networkIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>, span: TimeSpan): Incident[] {
+export function networkIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>, span: TimeSpan): NetworkIncident[] {
   return [...faultIncidents(model, harmfulSubjects), ...silenceIncidents(model), ...followerIncidents(model, harmfulSubjects, span)];
 }
 
-function faultIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>): Incident[] {
+function faultIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>): NetworkIncident[] {
   return pathFaults(model)
     .toSorted((one, other) => faultKinds.indexOf(one.kind) - faultKinds.indexOf(other.kind))
     .flatMap((fault) => occurrencesOf(fault).map((each) => ({ ...each, text: faultText(fault), isHarmful: harmfulSubjects.has(fault) })));
@@ -53,7 +53,7 @@ function faultText({ kind, episodes, paths }: PathFault): string {
   return `${faultNames[kind]}: ${pluralize(segmentCount, 'segment')} retransmitted${extent}`;
 }
 
-function silenceIncidents(model: Model): Incident[] {
+function silenceIncidents(model: Model): NetworkIncident[] {
   const stalls = serverSilences(model).flat();
   return stalls.map((stall) => ({ ...stall, path: paths(model).get(pathKey(stall)), text: 'server silent', isHarmful: true }));
 }
@@ -62,7 +62,7 @@ function silenceIncidents(model: Model): Incident[] {
  * The incident of a follower with a slow network spans the whole axis. The round trip that is recorded for a path is its shortest one, so a
  * long one means that the path was slow all the time.
  */
-function followerIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>, { start, end }: TimeSpan): Incident[] {
+function followerIncidents(model: Model, harmfulSubjects: ReadonlySet<LinkSubject>, { start, end }: TimeSpan): NetworkIncident[] {
   return slowFollowers(model)
     .filter(hasSlowNetwork)
     .map((follower) => ({

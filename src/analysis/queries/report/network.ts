@@ -10,7 +10,7 @@ import { chosenPaths } from '../paths.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened, MIN_BAND_SHARE } from './bands.ts';
 import type { ReportContext } from './context.ts';
-import { type Incident, networkIncidents } from './network-incidents.ts';
+import { type NetworkIncident, networkIncidents } from './network-incidents.ts';
 
 const NETWORK_LANES = 5;
 /** A round trip of this length is mentioned even without a fault, since it is longer than those within one geographic region. */
@@ -50,7 +50,7 @@ export function networkLanes(context: ReportContext, harmfulSubjects: ReadonlySe
 }
 
 /** Null if the incident lies outside the axis. */
-function visibleBand({ first, millis, text, isHarmful }: Incident, axisSpan: TimeSpan): Band | null {
+function visibleBand({ first, millis, text, isHarmful }: NetworkIncident, axisSpan: TimeSpan): Band | null {
   const minWidthMillis = MIN_BAND_SHARE * (axisSpan.end - axisSpan.start);
   const start = millisOf(first) ?? axisSpan.start;
   const widthMillis = Number.isNaN(millis) ? minWidthMillis : Math.max(millis, minWidthMillis);
