@@ -107,10 +107,10 @@ function byStart(one: LinkedFinding, other: LinkedFinding): number {
 function periodOf({ finding: { first, last }, symptoms }: LinkedFinding): EpochInterval {
   const millisBefore = 0;
   // Findings with symptoms are folded only if they begin together (within 2 s), so that separate events each keep their own symptoms.
-  if (symptoms.length > 0) return interval(first, first, millisBefore, EARLY_MILLIS);
+  if (symptoms.length > 0) return interval(first, first, { millisBefore, millisAfter: EARLY_MILLIS });
 
   // Otherwise the incident lasts until clients have had time to recover (10 s) from the end of this finding.
-  return interval(first, last, millisBefore, RECOVERY_MILLIS);
+  return interval(first, last, { millisBefore, millisAfter: RECOVERY_MILLIS });
 }
 
 function subjectKey({ groups, topics, brokers, servers, clients, hosts }: About): string {

@@ -37,7 +37,7 @@ export function wouldShowTraffic(model: Model, { server, endpoint }: ServerOrCon
 
 /** The interval is a microsecond shorter at both ends, so that periods that only touch it don't overlap it. */
 function intervalWithoutEnds(from: PacketTime, to: PacketTime | null): EpochInterval {
-  return interval(from, to, -MICROSECOND_IN_MILLIS, -MICROSECOND_IN_MILLIS);
+  return interval(from, to, { millisBefore: -MICROSECOND_IN_MILLIS, millisAfter: -MICROSECOND_IN_MILLIS });
 }
 
 /**

@@ -6,7 +6,7 @@ export type EpochInterval = readonly [from: number, to: number];
 export const ALL_TIME: EpochInterval = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
 
 /** An end that is null or has no timestamp becomes infinite. `millisBefore` and `millisAfter` widen the interval. */
-export function interval(from: PacketTime | null, to: PacketTime | null, millisBefore = 0, millisAfter = 0): EpochInterval {
+export function interval(from: PacketTime | null, to: PacketTime | null, { millisBefore = 0, millisAfter = 0 } = {}): EpochInterval {
   return [epochSeconds(from) - millisBefore / 1000, epochSeconds(to, Number.POSITIVE_INFINITY) + millisAfter / 1000];
 }
 

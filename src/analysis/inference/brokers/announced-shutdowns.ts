@@ -15,7 +15,9 @@ import { SHUTDOWN_MILLIS } from './stop-timings.ts';
 export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
   const closings = outages.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
   // A closing of connections matches a shutdown request that came up to SHUTDOWN_MILLIS before it, or up to EARLY_MILLIS after it.
-  const closingsByTime = new IntervalIndex(closings, ({ at }) => interval(at, at, SHUTDOWN_MILLIS, EARLY_MILLIS));
+  const closingsByTime = new IntervalIndex(closings, ({ at }) =>
+    interval(at, at, { millisBefore: SHUTDOWN_MILLIS, millisAfter: EARLY_MILLIS }),
+  );
 
   /** Turns the outage that matches a shutdown request into a shutdown or, if none matches, appends a new one to `outages`. */
   function beginShutdown(nodeId: number, controller: Server, at: PacketPosition): Outage {

@@ -59,7 +59,7 @@ export function finalActivityOf(model: Model, server: Server, { at, closedConnec
 
 /** When the broker left ISRs shortly before it stopped, without rejoining them. */
 function isrExitsBefore(model: Model, server: Server, stopAt: PacketPosition): PacketPosition[] {
-  const shutdownPeriodBeforeStop = interval(stopAt, stopAt, SHUTDOWN_MILLIS);
+  const shutdownPeriodBeforeStop = interval(stopAt, stopAt, { millisBefore: SHUTDOWN_MILLIS });
   return outOfSyncPeriodsWithin(model, server, shutdownPeriodBeforeStop)
     .filter((period) => period.nodeId === brokerAt(model, server).nodeId && !hadRejoinedBefore(period, stopAt))
     .map(({ state }) => state.since);

@@ -62,7 +62,7 @@ function isrExitNearStop(model: Model, suspect: Outage): PacketPosition | null {
  * Whether the same broker has a known outage soon afterwards. In a controlled shutdown, it stops fetching before it closes its listeners.
  */
 function isStartOfKnownOutage(model: Model, suspect: Outage, knownOutages: IntervalIndex<Outage>): boolean {
-  const soonAfter = interval(suspect.first, suspect.first, 0, SHUTDOWN_MILLIS);
+  const soonAfter = interval(suspect.first, suspect.first, { millisAfter: SHUTDOWN_MILLIS });
   return knownOutages.findLast(soonAfter, (outage) => isSameNode(model, outage, suspect)) !== undefined;
 }
 

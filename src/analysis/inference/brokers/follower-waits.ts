@@ -29,7 +29,7 @@ export function waitsByFollower(model: Model, waits: readonly ResponseWait[]) {
 }
 
 const slowFollowersByTime = memoized(
-  (model) => new IntervalIndex(slowFollowers(model), ({ first, last }) => interval(first, last, EARLY_MILLIS)),
+  (model) => new IntervalIndex(slowFollowers(model), ({ first, last }) => interval(first, last, { millisBefore: EARLY_MILLIS })),
 );
 
 function slowFollowerDuring(model: Model, { needsIsr, request, until }: ResponseWait): SlowFollowerPeriod | undefined {

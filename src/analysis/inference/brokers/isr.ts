@@ -104,7 +104,7 @@ export function isrExits(model: Model, server: Server, first: Instant, last: Ins
   const { nodeId } = brokerAt(model, server);
   if (nodeId === null) return [];
 
-  return outOfSyncPeriodsWithin(model, server, interval(first, last, 0, PROPAGATION_MILLIS))
+  return outOfSyncPeriodsWithin(model, server, interval(first, last, { millisAfter: PROPAGATION_MILLIS }))
     .filter((period) => period.nodeId === nodeId && period.inSyncState !== null)
     .map(({ state }) => state);
 }

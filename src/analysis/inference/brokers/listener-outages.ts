@@ -28,7 +28,7 @@ export function listenerOutages(model: Model): Outage[] {
   for (const sign of [...provenSigns, ...unprovenSigns]) {
     // Weaker evidence must be closer in time.
     const marginMillis = sign.isProven ? SAME_OUTAGE_MILLIS : EARLY_MILLIS;
-    const aroundSign = interval(stoppedAt(sign), stoppedAt(sign), marginMillis, marginMillis);
+    const aroundSign = interval(stoppedAt(sign), stoppedAt(sign), { millisBefore: marginMillis, millisAfter: marginMillis });
     const outage = provenByTime.findLast(aroundSign, (candidate) => outages.has(candidate) && belongsTo(model, sign, candidate));
 
     if (outage !== undefined) mergeInto(outage, sign);

@@ -43,7 +43,7 @@ export function causesOfMoves(model: Model): Map<LeaderMove, MoveCause> {
   // A move is no failback if its old leader lost other partitions for no known reason at the same time. That broker has a fault of its own.
   // "At the same time" means up to PROPAGATION_MILLIS earlier or later.
   const unexplainedByTime = new IntervalIndex(unexplainedMoves, ({ first }) =>
-    interval(first, first, PROPAGATION_MILLIS, PROPAGATION_MILLIS),
+    interval(first, first, { millisBefore: PROPAGATION_MILLIS, millisAfter: PROPAGATION_MILLIS }),
   );
   for (const [move, outage] of possibleFailbacks) {
     const simultaneousLoss = unexplainedByTime.findLast(interval(move.first, move.first), ({ oldLeader }) => oldLeader === move.oldLeader);

@@ -60,7 +60,7 @@ export function newAddressOf(model: Model, outage: Outage): CapturedConnection |
  */
 export function rejoinedIsrAt(model: Model, outage: Outage): PacketPosition | null {
   // The broker may have left the ISR before its outage was noticed, so search from ISR_REMOVAL_MILLIS earlier, with no end (null).
-  const searchInterval = interval(outage.first, null, ISR_REMOVAL_MILLIS);
+  const searchInterval = interval(outage.first, null, { millisBefore: ISR_REMOVAL_MILLIS });
   const rejoinTimes = outOfSyncPeriodsWithin(model, outage.observedServer, searchInterval)
     .filter(({ nodeId }) => nodeId === outage.nodeId)
     .flatMap(({ rejoinedAt }) => rejoinedAt ?? [])

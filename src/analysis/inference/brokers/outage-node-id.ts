@@ -27,7 +27,7 @@ function suspectedNodeIds(model: Model, outage: Outage, outages: IntervalIndex<O
   );
   if (silences.length > 0) return silences.map(({ nodeId }) => nodeId);
 
-  const duringOutage = interval(outage.first, outage.recoveredAt, EARLY_MILLIS);
+  const duringOutage = interval(outage.first, outage.recoveredAt, { millisBefore: EARLY_MILLIS });
   return outOfSyncPeriodsWithin(model, outage.observedServer, duringOutage).map(({ nodeId }) => nodeId);
 }
 
@@ -38,7 +38,7 @@ const followerSilences = memoized(
 /** The followers that stopped fetching when an outage began. */
 export function followerSilencesAtStart(model: Model, outage: Outage) {
   return followerSilences(model)
-    .overlapping(interval(outage.first, stoppedAt(outage), EARLY_MILLIS, EARLY_MILLIS))
+    .overlapping(interval(outage.first, stoppedAt(outage), { millisBefore: EARLY_MILLIS, millisAfter: EARLY_MILLIS }))
     .filter(({ lastFetch }) => mayBeOneCluster(model, outage.observedServer, lastFetch.server));
 }
 

@@ -50,5 +50,5 @@ export function isDuring(model: Model, outage: Outage, server: Server, at: Insta
 
 /** In the index each outage begins a little early, because a symptom may precede its first sign. */
 export function indexByTime(outages: readonly Outage[]): IntervalIndex<Outage> {
-  return new IntervalIndex(outages, ({ first, recoveredAt }) => interval(first, recoveredAt, EARLY_MILLIS));
+  return new IntervalIndex(outages, ({ first, recoveredAt }) => interval(first, recoveredAt, { millisBefore: EARLY_MILLIS }));
 }

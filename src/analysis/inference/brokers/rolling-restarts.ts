@@ -76,7 +76,7 @@ const clientWaits = memoized((model) => {
 export function longestWaitDuring(model: Model, restart: readonly Outage[]): DelayedResponse | null {
   const waits = restart.flatMap(({ first, recoveredAt, observedServer }) =>
     clientWaits(model)
-      .overlapping(interval(first, recoveredAt ?? first, EARLY_MILLIS, SHUTDOWN_MILLIS))
+      .overlapping(interval(first, recoveredAt ?? first, { millisBefore: EARLY_MILLIS, millisAfter: SHUTDOWN_MILLIS }))
       .filter(({ request }) => mayBeOneCluster(model, observedServer, request.server)),
   );
   const longestMillis = maxOf(waits, ({ delayMillis }) => delayMillis);

@@ -39,7 +39,7 @@ export function* suspectedOutages(model: Model, knownOutages: IntervalIndex<Outa
 
     // A healthy follower also closes its connection once the leader has lost its partitions. So the close is no evidence against the
     // follower if the leader had an outage at that time.
-    const aroundClose = interval(silentSince, connection.ended, EARLY_MILLIS, EARLY_MILLIS);
+    const aroundClose = interval(silentSince, connection.ended, { millisBefore: EARLY_MILLIS, millisAfter: EARLY_MILLIS });
     const outageOfLeader = knownOutages.findLast(aroundClose, (outage) => brokerOf(model, outage) === brokerAt(model, leader));
     if (outageOfLeader === undefined) yield { ...suspect, kind: 'stopped' };
   }
