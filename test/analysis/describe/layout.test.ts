@@ -42,8 +42,8 @@ test('a folded row is abnormal if any of its items is', (t) => {
 
 type Read = readonly [client: string, topic: string, partitions: number[], errors: number];
 const readColumns: Column<Read>[] = [
-  { heading: 'client', of: ([id]) => name('client', id), noteIfSame: prefixedWith('client') },
-  { heading: 'topic', of: ([, topic]) => name('topic', topic), noteIfSame: prefixedWith('topic') },
+  { heading: 'client', of: ([id]) => name('client', id), titleNoteIfAllEqual: prefixedWith('client') },
+  { heading: 'topic', of: ([, topic]) => name('topic', topic), titleNoteIfAllEqual: prefixedWith('topic') },
   { heading: 'partitions', of: ([, , indexes]) => numberList(indexes) },
   { heading: 'errors', of: ([, , , errors]) => errors, omitIfAllZero: true },
 ];

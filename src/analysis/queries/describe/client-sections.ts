@@ -64,8 +64,8 @@ export function brokerClientSection(facts: ScopeFacts, usages: readonly ApiUsage
       ...commonColumns(),
       connectionColumn('connections', connectionsOf, (row) => row.clients.some(lacksConnections)),
       // No flows are passed, because a flow sums over all brokers. Only the usages show a client's work at this broker.
-      { heading: 'main work', of: (row) => mainWork(row.usages, []), isExtra: true },
-      { ...connectionColumn('still open', (row: Row) => connectionsLeftOpen(facts, connectionsOf(row))), isExtra: true },
+      { heading: 'main work', of: (row) => mainWork(row.usages, []), omitIfNarrow: true },
+      { ...connectionColumn('still open', (row: Row) => connectionsLeftOpen(facts, connectionsOf(row))), omitIfNarrow: true },
     ],
     { weightOf: (row) => row.requests + connectionsOf(row).length },
   );
@@ -106,7 +106,7 @@ function commonColumns(): Column<Row>[] {
       heading: 'host',
       of: ({ clients }) => hostsCell(clients),
       isName: true,
-      noteIfSame: (host, { clients }) => (clients.length === 1 ? message`all on ${host}` : null),
+      titleNoteIfAllEqual: (host, { clients }) => (clients.length === 1 ? message`all on ${host}` : null),
     },
     ...volumeColumns(({ usages }: Row) => usages),
   ];

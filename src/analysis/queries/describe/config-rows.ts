@@ -66,7 +66,7 @@ export function valueColumns<Item extends PageConfigRow>(
     {
       heading: 'source',
       of: ({ config }) => say.joined(', ', literal(nonBreaking(sourceOf(config))), timeOf(config)),
-      noteIfSame: prefixedWith('source:'),
+      titleNoteIfAllEqual: prefixedWith('source:'),
     },
   ];
 }

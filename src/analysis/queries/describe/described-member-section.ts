@@ -29,9 +29,9 @@ export function describedMemberSection(facts: ScopeFacts, title: string, group: 
     members,
     [
       { heading: 'client', of: ({ clientId }) => clientIdCell(clientId) },
-      { heading: 'host', of: ({ host }) => say.host(host), noteIfSame: prefixedWith('all on') },
+      { heading: 'host', of: ({ host }) => say.host(host), titleNoteIfAllEqual: prefixedWith('all on') },
       { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
-      { heading: 'subscribed to', of: (member) => subscriptionOf(facts, member), noteIfSame: prefixedWith('each subscribed to') },
+      { heading: 'subscribed to', of: (member) => subscriptionOf(facts, member), titleNoteIfAllEqual: prefixedWith('each subscribed to') },
       { heading: 'assigned', of: (member) => assignmentOf(facts, member) },
     ],
     {

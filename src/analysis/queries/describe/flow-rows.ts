@@ -78,7 +78,7 @@ export function nameColumns({ flows, about }: FlowView): NameColumn[] {
     heading: 'client',
     of: (row) => row.service ?? nameOf(row.request.client),
     isName: true,
-    noteIfSame: prefixedWith('client'),
+    titleNoteIfAllEqual: prefixedWith('client'),
   };
   const topic = topicColumn((flow: Flow) => flow.topic);
 
@@ -102,7 +102,7 @@ export function nameAndHostColumns(view: FlowView, rows: readonly FlowTableRow[]
   if (!needsHosts) return nameColumns(view);
 
   return [
-    { heading: 'client', of: ({ request }) => clientIdCell(request.client.id), noteIfSame: prefixedWith('client') },
+    { heading: 'client', of: ({ request }) => clientIdCell(request.client.id), titleNoteIfAllEqual: prefixedWith('client') },
     { heading: 'host', of: ({ request }) => say.host(request.client.host) },
   ];
 }
@@ -129,8 +129,8 @@ export const compressionColumn: Column<Flow> = {
     const text = codecsText(codecs);
     return text === null ? null : literal(text);
   },
-  isExtra: true,
-  noteIfSame: prefixedWith('compression'),
+  omitIfNarrow: true,
+  titleNoteIfAllEqual: prefixedWith('compression'),
 };
 
 const flowsOfUnnamedTopics = oncePerCapture(({ flows }) => flows.filter(({ topic }) => topic.isUnnamed));

@@ -49,14 +49,14 @@ export function leadershipSection(facts: ScopeFacts, brokers: readonly Broker[],
     {
       heading: 'rack',
       of: ({ state }) => (state.rack === null ? null : name('text', state.rack)),
-      noteIfSame: prefixedWith('all in rack'),
+      titleNoteIfAllEqual: prefixedWith('all in rack'),
     },
     { heading: 'leader of', of: ({ state }) => state.leads },
     quantityColumn(facts, 'preferred leader of', ({ state }) => countOrLowerBound(state.preferredFor, lacksPreferredLeaders)),
     volumeColumn(facts, 'records in', 'recordsProduced', logsOf),
     volumeColumn(facts, 'bytes in', 'bytesProduced', logsOf),
     volumeColumn(facts, 'bytes out', 'bytesConsumed', logsOf),
-    { heading: 'least free disk', of: ({ broker }) => sizeCell(leastFreeBytes(facts, broker)), isNumber: true, isExtra: true },
+    { heading: 'least free disk', of: ({ broker }) => sizeCell(leastFreeBytes(facts, broker)), isNumber: true, omitIfNarrow: true },
   ];
 
   return table(facts, TITLE, rows, columns, {

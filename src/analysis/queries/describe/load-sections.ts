@@ -113,8 +113,8 @@ export function diskSection(facts: ScopeFacts, broker: Broker): Section {
       {
         heading: 'described at',
         of: ({ request }) => facts.timeText(request.answeredAt),
-        isExtra: true,
-        noteIfSame: prefixedWith('described at'),
+        omitIfNarrow: true,
+        titleNoteIfAllEqual: prefixedWith('described at'),
       },
     ],
     { weightOf: ({ errorCode }) => (errorCode === 0 ? 0 : ABNORMAL_WEIGHT) },

@@ -42,7 +42,11 @@ export function lossSection(facts: ScopeFacts, { flows, about }: FlowView): Sect
     'Lost records',
     rows,
     [
-      about !== 'client' && { heading: 'client', of: ([{ request }]) => nameOf(request.client), noteIfSame: prefixedWith('client') },
+      about !== 'client' && {
+        heading: 'client',
+        of: ([{ request }]) => nameOf(request.client),
+        titleNoteIfAllEqual: prefixedWith('client'),
+      },
       about !== 'topic' && topicColumn(([{ partition }]) => partition.topic),
       { heading: 'partition', of: ([{ partition }]) => message`${partition.index}` },
       quantityColumn(facts, 'lost', (row: readonly RecordLoss[]) => countOrLowerBound(recordsOf(row), isLowerBound)),

@@ -71,14 +71,16 @@ function memberColumns(facts: ScopeFacts, groups: readonly Group[], members: rea
 
   return [
     groups.length > 1 && { heading: 'group', of: ({ groupId }) => name('group', groupId) },
-    { heading: 'client', of: nameOf, isName: true, noteIfSame: prefixedWith('client') },
+    { heading: 'client', of: nameOf, isName: true, titleNoteIfAllEqual: prefixedWith('client') },
     { heading: 'instance id', of: ({ instanceId }) => (instanceId === null ? null : name('text', instanceId)) },
     {
       heading: 'subscribed to',
       of: orNotSeen(members, (member) => subscriptionOf(facts, facts.topicsOf(member))),
-      isExtra: isSubscriptionImplied,
+      omitIfNarrow: isSubscriptionImplied,
       nounIfUnseen: 'their subscriptions',
-      noteIfSame: isSubscriptionImplied ? () => literal('each subscribed to its assigned topics') : prefixedWith('each subscribed to'),
+      titleNoteIfAllEqual: isSubscriptionImplied
+        ? () => literal('each subscribed to its assigned topics')
+        : prefixedWith('each subscribed to'),
     },
     {
       heading: 'last assigned',
@@ -89,7 +91,7 @@ function memberColumns(facts: ScopeFacts, groups: readonly Group[], members: rea
     {
       heading: 'at the end',
       of: (member) => absenceOf(facts, member) ?? literal('member'),
-      noteIfSame: (_, member) => (absenceOf(facts, member) ? null : literal('all present at the end')),
+      titleNoteIfAllEqual: (_, member) => (absenceOf(facts, member) ? null : literal('all present at the end')),
     },
   ];
 }

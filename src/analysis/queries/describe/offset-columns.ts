@@ -29,7 +29,7 @@ export interface OffsetTable {
 export function offsetColumns(facts: ScopeFacts, content: OffsetTable): (Column<OffsetRow> | false)[] {
   const { entries, rows, committedOffsets } = content;
   const hasSeveralGroups = unique(entries, ({ group }) => group).length > 1;
-  // A narrow terminal drops the columns marked `isExtra`. "read from" stays if a consumer began at either end of the log, as after
+  // A narrow terminal drops the columns marked `omitIfNarrow`. "read from" stays if a consumer began at either end of the log, as after
   // `auto.offset.reset`. "log start" stays if a committed offset is below it.
   const beginsWithReset = ({ began }: PartitionRead) => began?.reason === 'log start' || began?.reason === 'log end';
   const hasReset = entries.some(({ reads }) => reads.some(beginsWithReset));
@@ -45,14 +45,14 @@ export function offsetColumns(facts: ScopeFacts, content: OffsetTable): (Column<
     { heading: LOG_END, of: ({ logEnd }) => quantityText(facts, logEnd, offsetCell), isNumber: true, nounIfUnseen: `the ${LOG_END}` },
     ...lagColumns(facts, rows),
     ownerColumn(facts, entries),
-    { heading: 'read from', of: ({ readFrom }) => readFrom, isNumber: true, isExtra: !hasReset },
-    { heading: 'last offset read', of: ({ lastRecord }) => offsetCell(lastRecord), isNumber: true, isExtra: true },
+    { heading: 'read from', of: ({ readFrom }) => readFrom, isNumber: true, omitIfNarrow: !hasReset },
+    { heading: 'last offset read', of: ({ lastRecord }) => offsetCell(lastRecord), isNumber: true, omitIfNarrow: true },
     {
       heading: 'log start',
       of: ({ logStart }) => offsetCell(logStart),
       isNumber: true,
-      isExtra: !isBeforeLogStart,
-      noteIfSame: prefixedWith('log start'),
+      omitIfNarrow: !isBeforeLogStart,
+      titleNoteIfAllEqual: prefixedWith('log start'),
     },
   ];
 }
@@ -79,5 +79,5 @@ function ownerColumn({ model, scope }: ScopeFacts, entries: readonly GroupPartit
     const areAllMembersKnown = group !== null && windowReachesCaptureEnd && showsAllMembers(model, group);
     return literal(areAllMembersKnown ? 'nobody' : 'nobody in the capture');
   };
-  return { heading: 'assigned to', of: cellOf, noteIfSame: prefixedWith('assigned to') };
+  return { heading: 'assigned to', of: cellOf, titleNoteIfAllEqual: prefixedWith('assigned to') };
 }

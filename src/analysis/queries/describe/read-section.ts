@@ -37,11 +37,11 @@ export function readSection(facts: ScopeFacts, title: string, view: FlowView): S
 
   const columns: (Column<FlowTableRow> | false)[] = [
     ...nameAndHostColumns(view, rows),
-    !isOfGroup && { heading: 'group', of: (row) => groupsCell(facts, row), noteIfSame: prefixedWith('group') },
+    !isOfGroup && { heading: 'group', of: (row) => groupsCell(facts, row), titleNoteIfAllEqual: prefixedWith('group') },
     view.about === 'topic' && {
       heading: 'began reading',
       of: (row) => beginningText(readsOf(facts, row).flatMap(({ began }) => began ?? [])),
-      noteIfSame: prefixedWith('all began reading'),
+      titleNoteIfAllEqual: prefixedWith('all began reading'),
     },
     quantityColumn(facts, 'records', (row) => volume(row, 'records')),
     { heading: 'of which discarded', of: (row) => discardedRecords(facts, row), omitIfAllZero: true },
@@ -51,7 +51,7 @@ export function readSection(facts: ScopeFacts, title: string, view: FlowView): S
     { heading: 'accepted', of: (row) => shareTotalsOf(facts, row)?.accepted ?? null },
     { heading: 'released', of: (row) => shareTotalsOf(facts, row)?.released ?? null },
     { heading: 'rejected', of: (row) => shareTotalsOf(facts, row)?.rejected ?? null },
-    { ...quantityColumn(facts, 'bytes', (row: FlowTableRow) => volume(row, 'bytes'), sizeCell), isExtra: true },
+    { ...quantityColumn(facts, 'bytes', (row: FlowTableRow) => volume(row, 'bytes'), sizeCell), omitIfNarrow: true },
     compressionColumn,
   ];
 

@@ -39,7 +39,7 @@ export function rebalanceSection(facts: ScopeFacts, group: Group): Section {
         // The timeout of the first member that did not rejoin.
         of: ({ absentMembers: [member] }) => (member ? say.duration(member.assumedSessionTimeoutMillis) : null),
         isNumber: true,
-        noteIfSame: prefixedWith('session timeout'),
+        titleNoteIfAllEqual: prefixedWith('session timeout'),
       },
     ],
     // A long table keeps the slowest rebalances. The duration is NaN if the packets have no time.

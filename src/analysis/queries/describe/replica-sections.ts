@@ -35,11 +35,11 @@ export function topicFollowerSection(facts: ScopeFacts, topic: Topic): Section {
     rows,
     [
       { heading: 'partition', of: ([{ partition }]) => message`${partition.index}`, isName: true },
-      { heading: 'broker', of: ([{ row }]) => say.node(row.broker), noteIfSame: prefixedWith('on broker') },
+      { heading: 'broker', of: ([{ row }]) => say.node(row.broker), titleNoteIfAllEqual: prefixedWith('on broker') },
       {
         heading: 'in sync',
         of: ([{ row }]) => inSyncCell(row),
-        noteIfSame: (_, [{ row }]) => (row.isInSync ? literal('all in sync') : null),
+        titleNoteIfAllEqual: (_, [{ row }]) => (row.isInSync ? literal('all in sync') : null),
       },
       { heading: 'fetch offset', of: ([{ row }]) => offsetCell(row.fetchOffset), isNumber: true },
       lagColumn,
@@ -89,7 +89,7 @@ export function brokerFollowerSection(facts: ScopeFacts, broker: Broker): Sectio
         of: (replicas) => message`${say.number(knownLags(replicas).length)} of ${say.pluralize(replicas.length, 'partition')}`,
       },
       ...timeColumns(facts, (replicas) => summarizeReplicationTimes(replicas.flatMap(({ replicationTimes }) => replicationTimes))),
-      !hasPartialLag && { heading: 'partitions', of: (replicas) => replicas.length, isExtra: true },
+      !hasPartialLag && { heading: 'partitions', of: (replicas) => replicas.length, omitIfNarrow: true },
     ],
     { note: timesNote(facts, rows), weightOf: (group) => weightOf(facts, group) },
   );

@@ -45,11 +45,11 @@ export function timeColumns(facts: ScopeFacts, replicationTime: (replicas: Repli
       heading: 'TCP round trip',
       of: (replicas) => millisCell(roundTripOf(replicas)),
       isNumber: true,
-      isExtra: true,
-      noteIfSame: prefixedWith('TCP round trip'),
+      omitIfNarrow: true,
+      titleNoteIfAllEqual: prefixedWith('TCP round trip'),
     },
     { heading: 'replicated in', of: (replicas) => millisCell(replicationTime(replicas)?.p50), isNumber: true },
-    { heading: 'slowest', of: (replicas) => millisCell(replicationTime(replicas)?.max), isNumber: true, isExtra: true },
+    { heading: 'slowest', of: (replicas) => millisCell(replicationTime(replicas)?.max), isNumber: true, omitIfNarrow: true },
   ];
 }
 

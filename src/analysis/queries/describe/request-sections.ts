@@ -48,10 +48,10 @@ export function requestSection(facts: ScopeFacts, usages: readonly ApiUsage[], p
       { heading: 'p50 latency', of: ({ latency }) => millisCell(latency?.p50), isNumber: true },
       { heading: 'slowest', of: ({ latency }) => millisCell(latency?.max), isNumber: true },
       { heading: 'no response', of: ({ unanswered }) => unanswered, omitIfAllZero: true },
-      { heading: 'in flight', of: ({ inFlight }) => inFlight, omitIfAllZero: true, isExtra: true },
+      { heading: 'in flight', of: ({ inFlight }) => inFlight, omitIfAllZero: true, omitIfNarrow: true },
       { heading: 'not captured', of: ({ notCaptured }) => notCaptured, omitIfAllZero: true },
-      { heading: 'sent', of: ({ requestBytes }) => sizeCell(requestBytes), isNumber: true, isExtra: true },
-      { heading: 'received', of: ({ receivedBytes }) => sizeCell(receivedBytes), isNumber: true, isExtra: true },
+      { heading: 'sent', of: ({ requestBytes }) => sizeCell(requestBytes), isNumber: true, omitIfNarrow: true },
+      { heading: 'received', of: ({ receivedBytes }) => sizeCell(receivedBytes), isNumber: true, omitIfNarrow: true },
     ],
     {
       note: byApi.some(({ inFlight }) => inFlight > 0) ? literal('"in flight": the capture ended before the response') : undefined,
@@ -132,7 +132,7 @@ export function destinationSection(facts: ScopeFacts, usages: readonly ApiUsage[
     isShown ? rows.sort((one, other) => Number(one.broker.nodeId) - Number(other.broker.nodeId)) : [],
     [
       { heading: 'server', of: ({ broker }) => say.broker(broker) },
-      { heading: 'rack', of: ({ rack }) => (rack === null ? null : name('text', rack)), noteIfSame: prefixedWith('all in rack') },
+      { heading: 'rack', of: ({ rack }) => (rack === null ? null : name('text', rack)), titleNoteIfAllEqual: prefixedWith('all in rack') },
       ...volumeColumns((row: Destination) => row.usages),
     ],
     { weightOf: (row) => sumOf(row.usages, ({ requestBytes, responseBytes }) => requestBytes + responseBytes) },
@@ -145,7 +145,7 @@ export function volumeColumns<Item>(usagesOf: (item: Item) => readonly ApiUsage[
     usagesOf(item).length === 0 ? null : sumOf(usagesOf(item), (usage) => usage[member]);
   return [
     { heading: 'requests', of: (item) => sum(item, 'requests') },
-    { heading: 'to broker', of: (item) => sizeCell(sum(item, 'requestBytes')), isNumber: true, isExtra: true },
+    { heading: 'to broker', of: (item) => sizeCell(sum(item, 'requestBytes')), isNumber: true, omitIfNarrow: true },
     { heading: 'from broker', of: (item) => sizeCell(responseBytesOf(usagesOf(item))), isNumber: true },
   ];
 }

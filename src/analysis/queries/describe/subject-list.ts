@@ -56,7 +56,7 @@ function librarySection(facts: ScopeFacts, clients: readonly Client[]): Section 
       { heading: 'client', of: ({ client }) => clientIdCell(client.id) },
       { heading: 'host', of: ({ client }) => say.host(client.host) },
       { heading: 'library', of: ({ library }) => library ?? literal('not seen') },
-      ...volumes.map((column) => ({ ...column, isExtra: true })),
+      ...volumes.map((column) => ({ ...column, omitIfNarrow: true })),
     ],
     { footnotes: [rows.some(({ library }) => library === null) && LIBRARY_UNSEEN] },
   );

@@ -38,7 +38,11 @@ export function timestampSection(facts: ScopeFacts, view: FlowView): Section {
     flows,
     [
       ...nameColumns(view),
-      { heading: 'sent or read', of: ({ role }) => literal(role === 'producer' ? 'sent' : 'read'), noteIfSame: prefixedWith('records') },
+      {
+        heading: 'sent or read',
+        of: ({ role }) => literal(role === 'producer' ? 'sent' : 'read'),
+        titleNoteIfAllEqual: prefixedWith('records'),
+      },
       { heading: 'oldest', of: (flow) => dateCell(sortedTimestamps(facts, flow)[0]) },
       { heading: 'newest', of: (flow) => dateCell(sortedTimestamps(facts, flow).at(-1)) },
       { heading: 'no timestamp', of: (flow) => countWithoutTimestamp(facts, flow), omitIfAllZero: true },

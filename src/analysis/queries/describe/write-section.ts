@@ -36,16 +36,16 @@ export function writeSection(facts: ScopeFacts, title: string, view: FlowView): 
   const rows = flowRows(facts, flows, view);
   const columns: (Column<FlowTableRow> | false)[] = [
     ...nameAndHostColumns(view, rows),
-    { heading: 'acks', of: acksCell, noteIfSame: (acks) => message`acks=${acks}` },
+    { heading: 'acks', of: acksCell, titleNoteIfAllEqual: (acks) => message`acks=${acks}` },
     quantityColumn(facts, 'sent', (row) => totalSent(facts, row, 'records')),
     ...outcomeColumns(facts),
     quantityColumn(facts, 'bytes sent', (row) => totalSent(facts, row, 'bytes'), sizeCell),
-    { heading: 'largest batch', of: (row) => largestBatchCell(facts, row), isNumber: true, isExtra: true },
+    { heading: 'largest batch', of: (row) => largestBatchCell(facts, row), isNumber: true, omitIfNarrow: true },
     view.about === 'topic' && {
       heading: 'idempotent',
       of: (row) => idempotenceCell(facts, row),
-      isExtra: true,
-      noteIfSame: prefixedWith('idempotent:'),
+      omitIfNarrow: true,
+      titleNoteIfAllEqual: prefixedWith('idempotent:'),
     },
     compressionColumn,
   ];
@@ -101,7 +101,7 @@ function outcomeColumns(facts: ScopeFacts): Column<FlowTableRow>[] {
       heading: 'in flight',
       of: (row) => sumOf(unconfirmedOf(row), (each) => each.inFlight - overdueRecords(each)),
       omitIfAllZero: true,
-      isExtra: true,
+      omitIfNarrow: true,
     },
     { heading: 'response not captured', of: (row) => sumOf(unconfirmedOf(row), (each) => each.notCaptured), omitIfAllZero: true },
     { heading: 'aborted', of: ({ recordsAborted }) => recordsAborted ?? 0, omitIfAllZero: true },

@@ -10,7 +10,7 @@ const MAX_SHORTENED_ITEMS = 16;
 interface ColumnCells {
   readonly heading: string;
   /** The column is left out if the terminal is too narrow. */
-  readonly isExtra?: boolean;
+  readonly omitIfNarrow?: boolean;
   readonly cells: readonly CellValue[];
 }
 
@@ -45,9 +45,9 @@ function shortenLists(columns: readonly RenderedColumn[], width: number): void {
   }
 }
 
-/** An `isExtra` column counts as 0, since it is dropped if there is no room, and so no list should be shortened for it. */
-function widthOf({ heading, isExtra, texts }: RenderedColumn): number {
-  return isExtra ? 0 : GAP + Math.max(heading.length, maxOf(texts, lengthOf));
+/** An `omitIfNarrow` column counts as 0, since it is dropped if there is no room, and so no list should be shortened for it. */
+function widthOf({ heading, omitIfNarrow, texts }: RenderedColumn): number {
+  return omitIfNarrow ? 0 : GAP + Math.max(heading.length, maxOf(texts, lengthOf));
 }
 
 /** The text of a cell. A list keeps as many items as fit, but at least one. */

@@ -91,7 +91,7 @@ export function lagColumns<Item extends Lag>(facts: ScopeFacts, items: readonly 
   const hasTimeLag = items.some(({ seconds }) => (seconds?.value ?? 0) >= MIN_TIME_LAG_SECONDS);
   return [
     { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), nounIfUnseen: 'the lag' },
-    hasTimeLag && { heading: TIME_LAG, of: timeLagCell, isNumber: true, isExtra: true },
-    { heading: 'written since', of: ({ lag, writtenSince }) => (lag ? writtenSince : null), omitIfAllZero: true, isExtra: true },
+    hasTimeLag && { heading: TIME_LAG, of: timeLagCell, isNumber: true, omitIfNarrow: true },
+    { heading: 'written since', of: ({ lag, writtenSince }) => (lag ? writtenSince : null), omitIfAllZero: true, omitIfNarrow: true },
   ];
 }

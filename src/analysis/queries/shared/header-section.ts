@@ -43,7 +43,7 @@ export function headerSection(
     rows,
     [
       { heading: 'server', of: ({ address }) => say.endpoint(address) },
-      !hasOneHost && { heading: 'clients', of: ({ connections }) => hostsCell(connections), isExtra: true },
+      !hasOneHost && { heading: 'clients', of: ({ connections }) => hostsCell(connections), omitIfNarrow: true },
       {
         // Old connections were already open when the capture began. New ones opened during the capture.
         heading: 'connections',

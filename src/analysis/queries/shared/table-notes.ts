@@ -21,9 +21,9 @@ export function notesReplacingColumns<Item>(
 }
 
 /** A column's note, if all items have the same cell in it, including those whose rows are left out. */
-function commonCellNote<Item>({ of, noteIfSame }: Column<Item>, items: readonly Item[], width: number): Message | null {
+function commonCellNote<Item>({ of, titleNoteIfAllEqual }: Column<Item>, items: readonly Item[], width: number): Message | null {
   const [first] = items;
-  if (noteIfSame === undefined || first === undefined || of(first) === null) return null;
+  if (titleNoteIfAllEqual === undefined || first === undefined || of(first) === null) return null;
 
   const textOf = (item: Item) => messageText(cellText(of(item)));
   const firstText = textOf(first);
@@ -31,7 +31,7 @@ function commonCellNote<Item>({ of, noteIfSame }: Column<Item>, items: readonly 
 
   // The note shares its line with the title, so the cell doesn't get the whole width.
   const cellWidth = width - MIN_LIST_WIDTH;
-  return noteIfSame(shortened(of(first), cellWidth), first);
+  return titleNoteIfAllEqual(shortened(of(first), cellWidth), first);
 }
 
 /** `the capture doesn't show commits or the lag`, for the columns without any value. Empty if there are none. */

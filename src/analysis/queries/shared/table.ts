@@ -112,8 +112,8 @@ function withItemCount(cell: CellValue, itemCount: number): CellValue {
   return (maxItems) => message`${cellText(cell, maxItems)} (each of ${say.number(itemCount)})`;
 }
 
-function sectionColumnOf<Item>({ heading, isNumber, isExtra = false, cells }: FilledColumn<Item>): SectionColumn {
-  return { heading, isNumber: isNumber ?? cells.some((cell) => typeof cell === 'number'), isExtra };
+function sectionColumnOf<Item>({ heading, isNumber, omitIfNarrow = false, cells }: FilledColumn<Item>): SectionColumn {
+  return { heading, isNumber: isNumber ?? cells.some((cell) => typeof cell === 'number'), isExtra: omitIfNarrow };
 }
 
 /** The style for a table of the largest items. If not all `count` items fit, the table is cut to at most {@link TOP_ROWS} rows. */
