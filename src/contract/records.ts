@@ -16,7 +16,7 @@ import type { Count, Integer, Principal, Time } from './scalars.ts';
 import type { Unread } from './unread.ts';
 
 /** How a connection was encrypted. */
-export type Encryption = NonNullable<KafkaConnection['tls']>;
+export type TlsMember = NonNullable<KafkaConnection['tls']>;
 
 /** The version of the record format. Only a major release of this package may raise it. */
 export const SCHEMA_VERSION = 1;
@@ -139,7 +139,7 @@ export interface ExchangeRecord {
    */
   readonly duplicateOf?: Count;
   /** Present if the connection was decrypted. */
-  readonly tls?: Encryption;
+  readonly tls?: TlsMember;
   readonly apiKey: Integer;
   readonly apiName: string;
   readonly apiVersion: Integer;
