@@ -13,6 +13,10 @@ const WIDE_TERMINAL = { columns: 120, rows: 50 };
 /** The lines of the report's own program, which change with every build. */
 const reportTemplate = new Set(readFileSync('dist/report.html', 'utf8').split('\n'));
 
+const API_VERSIONS_REQUEST = '0000000d0012000000000001000361646d';
+
+for (const terminal of [PIPE, NARROW_TERMINAL]) await printHash(['decode', API_VERSIONS_REQUEST], terminal);
+for (const name of ['DescribeConfigs', 'NOT_ENOUGH_REPLICAS', 'retention.ms']) await printHash(['explain', name], NARROW_TERMINAL);
 for (const capture of process.argv.slice(2)) await runCommands(capture);
 
 async function runCommands(capture) {
@@ -25,12 +29,22 @@ async function runCommands(capture) {
   await run(WIDE_TERMINAL, 'summary', '--full', '--redact=same-output');
   await run(WIDE_TERMINAL, 'summary', '--since', '+5s');
 
-  await run(PIPE, '--events');
+  const findingCodes = new Set(summaryRows.filter(({ type }) => type === 'finding').map(({ code }) => code));
+  for (const code of findingCodes) await printHash(['explain', code], NARROW_TERMINAL);
+
+  const records = parseRows(await run(PIPE, '--events'));
   await run(NARROW_TERMINAL);
   await run(WIDE_TERMINAL, '--api', 'all', '--format', 'line', '--count', '200');
-  await run(WIDE_TERMINAL, 'show', '1');
-  await run(WIDE_TERMINAL, 'diff', '--left', '@+2s', '--right', '@+20s');
+  await run(WIDE_TERMINAL, 'show', '1', '--api', 'all');
   await run(PIPE, 'report');
+
+  // `diff` needs a DescribeConfigs response for each side.
+  const responseTimes = records.flatMap(({ responseFrame }) => responseFrame?.time ?? []).sort();
+  if (responseTimes.length > 1) {
+    const sides = ['--left', `@${responseTimes[0]}`, '--right', `@${responseTimes.at(-1)}`];
+    await run(PIPE, 'diff', ...sides);
+    await run(WIDE_TERMINAL, 'diff', ...sides);
+  }
 
   for (const command of ['trace', 'traffic', 'timeline']) {
     await run(PIPE, command);
