@@ -52,14 +52,11 @@ function usesTransactionalId(model: Model, { client, server }: RequestInfo, tran
   return writers.some(({ request }) => request.client === client && mayBeOneCluster(model, request.server, server));
 }
 
-/**
- * Whether successful traffic in a role counts as a use of an operation. Consuming doesn't count for WRITE, nor producing for READ. Any
- * traffic counts for the other operations, such as DESCRIBE, which both READ and WRITE imply.
- */
+/** Whether successful traffic in a role proves the right to an operation. READ and WRITE imply only DESCRIBE (`AclOperation`). */
 function provesOperation(role: Flow['role'], operation: string): boolean {
   if (operation === 'WRITE') return role !== 'consumer';
   if (operation === 'READ') return role !== 'producer';
-  return true;
+  return operation === 'DESCRIBE';
 }
 
 /** The group offsets that the client commits, and that already had a value at the given time. */

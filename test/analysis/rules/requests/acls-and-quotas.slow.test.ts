@@ -20,6 +20,7 @@ const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records
 const throttled = connectionFrom('shop', [{ ...write(3), response: { ...write(3).response, throttleTimeMs: 4000 } }]);
 const refused = connectionFrom('shop', [write(3, DENIED)]);
 const stopped = connectionFrom('shop', [write(1), write(3, DENIED)]);
+const writerWithRefusedConfigs = connectionFrom('shop', [write(1), describeConfigs(3, 'topic:orders', [], { errorCode: DENIED })]);
 const listed = (fields: EncodableStruct, at = 0) => aclChange(at, 'DescribeAcls', fields);
 
 /** The same client on a connection that is older than the capture, at a listener that nobody uses without a login. */
@@ -217,6 +218,18 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
     ],
     /allow\.everyone\.if\.no\.acl\.found.* Probably the new ACL was the first on topic "orders"/,
     true,
+  ],
+  [
+    'writing to a topic does not show that its configs could be read before an ACL for another user',
+    [ops(aclChange(2, 'CreateAcls', BOB)), writerWithRefusedConfigs],
+    /^right-missing: .* is not allowed DESCRIBE_CONFIGS on topic "orders"/,
+    false,
+  ],
+  [
+    'writing to a topic does not show that an unseen login is the user who lost DESCRIBE_CONFIGS',
+    [ops(aclChange(2, 'DeleteAcls', { ...BOB, operation: 10 })), withUnseenLogin(writerWithRefusedConfigs)],
+    /^right-missing: .* is not allowed DESCRIBE_CONFIGS on topic "orders"/,
+    false,
   ],
 ];
 
