@@ -67,8 +67,9 @@ function overwritesIn(series: Changes) {
   return series.filter((_, index) => index % 2 === 1);
 }
 
-/** Whether the second client wrote the same value each time. */
+/** Whether the second client wrote the same value each time, and that is the original value as far as the capture shows it. */
 function isAlwaysSetBack(series: Changes): boolean {
+  const originalValue = series[0].from;
   const [first, ...others] = overwritesIn(series);
-  return first === undefined || others.every(({ to }) => agree(to, first.to));
+  return first === undefined || (agree(first.to, originalValue) && others.every(({ to }) => agree(to, first.to)));
 }
