@@ -18,7 +18,7 @@ export function isTruncatedBy(leadership: Leadership, end: EpochEnd, brokers: Br
   const isAskedByFollower = end.replicaId >= 0;
   if (isAskedByFollower) return isAskingFollower(server, end, brokers) && isInFollowersLog(leadership, end);
 
-  // A consumer asked, so a Fetch must have shown that records beyond the end were of that epoch or an earlier one.
+  // If a consumer asked, truncation needs proof: a fetched batch that reaches beyond the end, but has the ended epoch or an earlier one.
   const isOfEndedEpoch = leadership.epoch >= 0 && leadership.epoch <= end.epoch;
   const wasFetchedBeyondEnd = leadership.fetchedTo > end.endOffset;
   return isOfEndedEpoch && wasFetchedBeyondEnd;

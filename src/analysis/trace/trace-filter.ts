@@ -22,13 +22,15 @@ export class TraceFilter {
 
   /** Whether the filter selects this connection as a whole: it tests only who connects and when, and the connection passes. */
   selectsWholeConnection(connection: KafkaConnection, clientId: string | null): boolean {
+    if (this.#apis !== 'all') return false;
     const { filter } = this.#scope;
-    if (filter === null) return this.#apis === 'all';
+    if (filter === null) return true;
+
+    const testsBodyOrOutcome = !filter.isHeadOnly;
+    if (testsBodyOrOutcome || filter.head.choosesRequests) return false;
 
     const matchesPrincipal = filter.head.principal?.(connection.principal ?? null) ?? true;
-    // `filter.head` has the options that need no message body. `isHeadOnly` says that there are no others, such as `--topic`.
-    const testsSingleRequests = this.#apis !== 'all' || !filter.isHeadOnly || filter.head.choosesRequests;
-    return !testsSingleRequests && matchesPrincipal && this.selectsClient(connection, clientId);
+    return matchesPrincipal && this.selectsClient(connection, clientId);
   }
 
   selectsClient(connection: KafkaConnection, clientId: string | null): boolean {

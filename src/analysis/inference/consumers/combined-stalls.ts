@@ -44,7 +44,7 @@ export function combineStalls(
   const isOver = longest.state === 'resumed';
   const isFetching = !isOver && isGroupFetching(model, longest.committedOffset, longest);
 
-  // A consumer that still fetches may be a sink that commits each partition at its own interval, whenever an output file is full.
+  // If the consumer still fetches, only the stalled partitions show what is usual: a sink commits each one when its output file is full.
   const comparableOffsets = isFetching ? stalls.map(({ committedOffset }) => committedOffset) : topicOffsets;
   const usualWait = usualWaitOutside(longest, comparableOffsets);
   const isUnusuallyLong = (span: SecondsSpan) => lengthOf(span) > STALL_FACTOR * usualWait.seconds;
@@ -57,7 +57,7 @@ export function combineStalls(
   const mayBeNormalPause = isOver && (!usualWait.isReliable || workedOnBacklog(topicOffsets, longest));
   if (mayBeNormalPause) return null;
 
-  // A wait is the part of a pause between commits in which there were records to commit. The one in the same pause is `longest` itself.
+  // `pastWaits` includes the longest stall itself, which has the same `pause` object.
   const otherWaits = isOver ? pastWaits(model, longest.committedOffset).filter(({ pause }) => pause !== longest.pause) : [];
   const otherStalls = otherWaits.filter((wait) => isUnusuallyLong(wait) && !workedOnBacklog(topicOffsets, wait)).length;
 

@@ -19,10 +19,11 @@ export function longestUsualWait(offset: CommittedOffset, excludedSpan?: Seconds
   const stalls = new Set(rareStalls(waits, offset));
   const usualWaits = waits.filter((wait) => !stalls.has(wait) && !isExcluded(wait.interval, excludedSpan));
   const longestSeconds = maxOf(usualWaits, ({ seconds }) => seconds);
+  if (hasSufficientSample) return longestSeconds;
 
-  // An interval with dropped points shows only its longest wait. If that is a stall, the usual waits in that interval are unknown, and are
-  // assumed to last for MIN_PAUSE_SECONDS, unless enough other waits were measured.
-  const mayHideUsualWaits = !hasSufficientSample && [...stalls].some(({ interval }) => interval.dropped !== null);
+  // A stall hides the usual waits of an interval with dropped points, which keeps only its longest wait. Assume that the hidden waits were
+  // as long as the shortest possible stall.
+  const mayHideUsualWaits = [...stalls].some(({ interval }) => interval.dropped !== null);
   return mayHideUsualWaits ? Math.max(longestSeconds, MIN_PAUSE_SECONDS) : longestSeconds;
 }
 

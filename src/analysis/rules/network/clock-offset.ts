@@ -39,10 +39,10 @@ export const clockOffset: Rule = {
       if (isSignificant && !isReportedAsChanging(model, offset)) yield { ...commonFields, ...describeOffset(model, offset) };
     }
 
-    // The clocks of pipes and archives stay unaligned even if their offset was measured. "Could not be compared" would then be untrue.
-    const areClocksShifted = capture.shiftsNanos.length > 0;
-    const isOffsetOnlyMeasured = offsets.length > 0 && !areClocksShifted;
-    if (capture.hasUnalignedClocks && !isOffsetOnlyMeasured) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
+    // A measured offset shows that the clocks were compared, even if no times were corrected, as happens with pipes and archives.
+    const isMeasuredButUncorrected = offsets.length > 0 && capture.shiftsNanos.length === 0;
+    if (isMeasuredButUncorrected) return;
+    if (capture.hasUnalignedClocks) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
   },
 };
 

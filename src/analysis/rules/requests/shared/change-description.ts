@@ -62,7 +62,7 @@ function describeOperation(model: Model, operation: AdminOperation, failure: Fai
   return isFirstAcl ? { ...description, ...firstAclDetails(model, operation, failure) } : description;
 }
 
-/** Removing a quota throttles a client if the quota that it then falls back to is lower. */
+/** A removal is blamed for throttling only if the client fell back to a lower quota, so every removal here has a `fallbackQuota`. */
 function quotaDetails(model: Model, operation: Extract<AdminOperation, { kind: 'quota' }>, failure: Failure): Partial<ChangeDescription> {
   const isRemoval = operation.value === null;
   const fallbackQuota = isRemoval ? loweredQuota(model, operation, failure) : null;
