@@ -12,7 +12,7 @@ import { literal, type Message, message, typed } from '../../../wording/message.
 import type { LastValue } from './last-values.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
-const UNKNOWN_BROKER = null;
+const ANY_BROKER = null;
 
 /** Whether a value replaces Kafka's default. If its origin is unknown, any non-empty value that differs from that default counts. */
 export function isNonDefault(type: number, { origin, key, value }: LastValue): boolean {
@@ -67,13 +67,14 @@ export function overriddenText(facts: ScopeFacts, configured: Configured, last: 
   const fallback = fallbackOf(facts, configured, last);
   if (fallback === null) return null;
 
-  // A fallback with another key is a broker config, as `log.retention.hours` is for a topic's `retention.ms`.
   const hasSameKey = fallback.key === last.key;
-  // For a default, `origin` tells whether it is Kafka's built-in one or the broker's own.
-  const origin = originOf(hasSameKey ? resource.type : BROKER, fallback);
-  const whoseFallback = fallback.source === DEFAULT_CONFIG ? literal(sourceText({ ...fallback, origin })) : "the broker's";
-  if (hasSameKey && fallback.value === last.value && !last.isOutdated) return message`is the same as ${whoseFallback}`;
-  return message`overrides ${whoseFallback} ${settingText(facts, { ...fallback, isSecret: false, isOutdated: false })}`;
+  // A fallback with another key is a broker config, as `log.retention.hours` is for a topic's `retention.ms`.
+  const fallbackType = hasSameKey ? resource.type : BROKER;
+  const isDefault = fallback.source === DEFAULT_CONFIG;
+  const source = isDefault ? literal(sourceText({ ...fallback, origin: originOf(fallbackType, fallback) })) : "the broker's";
+
+  if (hasSameKey && fallback.value === last.value && !last.isOutdated) return message`is the same as ${source}`;
+  return message`overrides ${source} ${settingText(facts, { ...fallback, isSecret: false, isOutdated: false })}`;
 }
 
 /** The config that would apply without an override: its synonym of the highest precedence. Null if it is unknown or differs by broker. */
@@ -83,7 +84,7 @@ function fallbackOf({ model, scope }: ScopeFacts, { resource, server }: Configur
 
   // The fallback must be the same on all known brokers and on the one that described the value, if any.
   const describingBroker = last.broker;
-  const allKnownBrokers = levels.brokersLike(resource, UNKNOWN_BROKER);
+  const allKnownBrokers = levels.brokersLike(resource, ANY_BROKER);
   const brokers = new Set(describingBroker === null ? allKnownBrokers : [describingBroker, ...allKnownBrokers]);
   const isBeforeWindowEnd = (at: PacketTime) => scope.isBeforeWindowEnd(at);
   const fallbacks = [...brokers].flatMap((broker) => levels.synonyms(resource, last.key, broker, isBeforeWindowEnd).slice(0, 1));
