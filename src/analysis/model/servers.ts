@@ -37,8 +37,8 @@ export interface ServerState {
    */
   leaderLookups: number;
   /**
-   * The number of look-ups at the end of the server's last silence. The limit applies anew from there, because another broker may have taken over
-   * the address.
+   * The number of look-ups at the end of the server's last silence. The limit applies anew from there, because another broker may have
+   * taken over the address.
    */
   leaderLookupsAtLastSilence: number;
   /** The API versions in its ApiVersions response, with the size and the packet of that response. */

@@ -26,14 +26,13 @@ export function readMetadataLog(
 
   const isSnapshot = request.apiKey === FETCH_SNAPSHOT;
   for (const { key, value, isOfCreation, offset, timestamp, ...resource } of loggedConfigs(response, context)) {
-    // An entry without a key is a topic's creation (a TopicRecord) or its deletion. A starting broker fetches the TopicRecords of all
-    // topics. Such a record matters only if a known topic was created again, since its earlier configs then no longer apply.
-    const isTopicRecord = key === null && isOfCreation;
-    if (isTopicRecord && !mayShowRecreation(resource.name, isSnapshot, model)) continue;
+    // A starting broker fetches the creation records of all topics. Only the re-creation of a topic matters, because it clears the configs.
+    const isTopicCreation = key === null && isOfCreation;
+    if (isTopicCreation && !mayShowRecreation(resource.name, isSnapshot, model)) continue;
 
     const at = withTime(request.answeredAt, Number(timestamp));
     const record = { key, value, isOfCreation, offset: isSnapshot ? null : Number(offset), at };
-    // The current resource decides whether the entry is still admitted when memory is full.
+    // Name the resource before storing its record: a full store has extra room for resources that match the user's filter.
     model.configs.setCurrentResource(resource, request);
     if (clusterId) model.brokers.recordClusterId(request.server, clusterId);
     model.configs.recordLogEntry(resource, record, clusterId, request);

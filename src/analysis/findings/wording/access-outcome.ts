@@ -15,25 +15,24 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<AdminOp
   const [firstOutcome] = outcomes;
   if (firstOutcome === undefined) return null;
 
-  const goneAtEndCount = outcomes.filter(({ stillHolds }) => !stillHolds).length;
-  // A single change's replacement is the next period with another state, whose start shows how long the change lasted. A change that holds
-  // at the end can have one too, if it was undone and then made again.
-  const replacement = operations.length === 1 ? firstOutcome.replacement() : undefined;
-  if (goneAtEndCount === 0 && replacement === undefined) {
+  // For a single change, say how long it lasted, even if it was made again later.
+  const nextState = operations.length === 1 ? firstOutcome.replacement() : undefined;
+  if (nextState !== undefined) {
+    const endState = endStateClause(firstOperation, firstOutcome.end);
+    const duration = say.duration(elapsed(firstOperation.request.sentAt, nextState.first));
+    const isDurationExact = nextState.isSetByRequest;
+    return message`the change lasted ${isDurationExact ? '' : 'at most '}${duration}, and at the end of the capture ${endState}`;
+  }
+
+  const undoneCount = outcomes.filter(({ stillHolds }) => !stillHolds).length;
+  if (undoneCount === 0) {
     const times = operations.map(({ request }) => request.sentAt);
     return noFurtherChange(model, times);
   }
 
-  const concernsSeveralAclsOrQuotas = outcomes.some(({ target }) => target !== firstOutcome.target);
-  if (concernsSeveralAclsOrQuotas)
-    return message`${goneAtEndCount} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
-
-  const endState = endStateClause(firstOperation, firstOutcome.end);
-  if (replacement === undefined) return message`at the end of the capture, ${endState}`;
-
-  const duration = say.duration(elapsed(firstOperation.request.sentAt, replacement.first));
-  const isKnownOnlyFromListing = !replacement.isSetByRequest;
-  return message`the change lasted ${isKnownOnlyFromListing ? 'at most ' : ''}${duration}, and at the end of the capture ${endState}`;
+  const isOneAclOrQuota = outcomes.every(({ target }) => target === firstOutcome.target);
+  if (isOneAclOrQuota) return message`at the end of the capture, ${endStateClause(firstOperation, firstOutcome.end)}`;
+  return message`${undoneCount} of these ${outcomes.length} changes were no longer in place at the end of the capture`;
 }
 
 /** `end` is whether an ACL exists, or the value of a quota (null if it is not set). */

@@ -12,9 +12,11 @@ import { changeSection } from './change-section.ts';
 import { errorSection } from './error-section.ts';
 import { findingSection } from './finding-section.ts';
 
-/** What the subjects of a page use. The findings and changes of these matter to the subjects too. */
+/** What the subjects of a page use. */
 interface Dependencies {
+  /** The topics of a client or a group. */
   readonly topics?: readonly Topic[];
+  /** The groups of a client. */
   readonly groups?: readonly Group[];
   /** The coordinators of a group. */
   readonly brokers?: readonly Broker[];
@@ -29,14 +31,12 @@ export function openingSections(
   clusterId: string | null,
   dependencies: Dependencies = {},
 ): Section[] {
-  // A page has topics either as its subjects (a topic's page) or as dependencies (the topics that a group reads). Likewise for groups.
   const topics = dependencies.topics ?? subjects.topics;
   const groups = dependencies.groups ?? subjects.groups;
 
-  // `findingSection` lists every finding about its subjects (the second argument). Of those about dependencies (the third), it lists only
-  // the ones that affect all their users, such as a stopped broker. A client's page lists every finding about the client's groups, so
-  // `groups` are passed as subjects.
-  const findings = findingSection(facts, { ...subjects, groups }, { ...NO_SUBJECTS, ...dependencies });
+  // A page lists all findings about its subjects and their groups, plus the general faults of its dependencies, such as a stopped broker.
+  const subjectsAndGroups = { ...subjects, groups };
+  const findings = findingSection(facts, subjectsAndGroups, { ...NO_SUBJECTS, ...dependencies });
   const errors = errorSection(facts, subjects, findings);
   const hasOnlyErrors = !findings.rows?.length && Boolean(errors.rows?.length);
 

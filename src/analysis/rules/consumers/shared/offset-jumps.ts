@@ -9,12 +9,9 @@ import { secondsOf } from '../../../model/series.ts';
 
 /** A consumer got OFFSET_OUT_OF_RANGE at the offset `from`, and went on at the offset `to`. Any of the offsets may be unknown. */
 export interface Jump extends OffsetReset, ConsumerRead {
-  readonly kind:
-    | 'forward'
-    | 'back'
-    // In these two cases, the capture doesn't show both ends of the jump.
-    | 'beyond-log-end'
-    | 'unknown';
+  /** `forward` or `back` if both `from` and `to` are known. */
+  readonly kind: 'forward' | 'back' | 'beyond-log-end' | 'unknown';
+  /** The high watermark at the time of the error or, if that is unknown, the first one in the capture. */
   readonly logEnd: number;
 }
 
@@ -26,10 +23,11 @@ export function jumpOf(model: Model, position: FetchPosition): Jump | null {
   const to = isKnownOffset(reset.to) ? reset.to : firstOffsetOnNextConnection(model, position, reset);
   const logStart = isKnownOffset(reset.logStart) ? reset.logStart : (log?.logStartOffset ?? UNKNOWN_OFFSET);
   const logEndAtError = log?.highWatermark.at(secondsOf(reset.request.answeredAt)) ?? null;
-  const logEnd = logEndAtError ?? log?.highWatermark.first?.value ?? UNKNOWN_OFFSET;
+  if (wasOffsetValid({ from: reset.from, to, logStart }, logEndAtError)) return null;
 
+  const logEnd = logEndAtError ?? log?.highWatermark.first?.value ?? UNKNOWN_OFFSET;
   const jump = { ...reset, topic, partition, group, to, logStart, logEnd };
-  return wasOffsetValid(jump, logEndAtError) ? null : { ...jump, kind: kindOf(jump) };
+  return { ...jump, kind: kindOf(jump) };
 }
 
 export function isKnownOffset(offset: number): boolean {
@@ -42,7 +40,7 @@ function firstOffsetOnNextConnection(model: Model, position: FetchPosition, { re
 }
 
 /** A follower or a new leader that is slightly behind also rejects valid offsets (KIP-392). */
-function wasOffsetValid({ from, to, logStart }: OffsetReset, logEnd: number | null): boolean {
+function wasOffsetValid({ from, to, logStart }: Pick<Jump, 'from' | 'to' | 'logStart'>, logEnd: number | null): boolean {
   const continuedAtSameOffset = to === from;
   if (isKnownOffset(to)) return continuedAtSameOffset;
   if (!isKnownOffset(logStart) || logEnd === null) return false;
@@ -54,7 +52,8 @@ function kindOf({ request, partition, from, to, logStart, logEnd }: Omit<Jump, '
 
   // A high watermark from long before proves nothing, because the log may have grown since.
   const isLogEndCurrent = elapsed(partition.log?.highWatermark.lastSeenAt ?? null, request.sentAt) < PROPAGATION_MILLIS;
-  return isLogEndCurrent && from > Math.max(logEnd, logStart) ? 'beyond-log-end' : 'unknown';
+  const isBeyondLog = from > logStart && from > logEnd;
+  return isLogEndCurrent && isBeyondLog ? 'beyond-log-end' : 'unknown';
 }
 
 export function isJumpToLogEnd({ kind, to, logStart, logEnd }: Jump): boolean {
