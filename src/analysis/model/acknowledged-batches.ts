@@ -1,8 +1,8 @@
-import { elapsed } from '../../request/instants.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { Leadership, type LogHistory, mayBeSameTopic, NEARBY_LEADERSHIPS, NO_ERROR, showsTruncation } from './leadership.ts';
 import type { LeadershipStore } from './leadership-store.ts';
-import { acknowledgedRange, type BatchRange, isInConflict, isSentAfterResponse, type ProducerConnection } from './offset-ranges.ts';
+import { acknowledgedRange, type BatchRange, isInConflict, type ProducerConnection } from './offset-ranges.ts';
 import type { PartitionLookup } from './partition-lookup.ts';
 import type { Produced } from './traffic-events.ts';
 
@@ -80,13 +80,10 @@ export class AcknowledgedBatches {
     return wasEpochKnown || seemsInterrupted ? 'new-leadership' : 'continues-and-reveals-epoch';
   }
 
-  /**
-   * A recreated topic has a new id. If the request gives only the name, the id is taken from another response, and may be newer than the
-   * request. Such an id is trusted only if the leadership also seems interrupted.
-   */
+  /** A recreated topic has a new id. */
   #isTopicRecreated(current: Leadership, event: Produced, seemsInterrupted: boolean): boolean {
-    const isRequestById = this.#lookup.isIdWithKnownName(event.topic);
-    const isIdTrusted = isRequestById || seemsInterrupted;
+    // An id that is looked up by name is no proof by itself, because the topic may have been recreated only after this request.
+    const isIdTrusted = this.#lookup.isIdWithKnownName(event.topic) || seemsInterrupted;
     return isIdTrusted && !mayBeSameTopic(current.topicId, this.#lookup.topicIdOf(event));
   }
 
@@ -144,10 +141,9 @@ function leadershipOf({ leaderships }: LogHistory, request: RequestInfo): Leader
 function lastedBeyond({ end, lastRequest }: Leadership, request: RequestInfo): boolean {
   if (end === null) return true;
 
-  // If an error ended the leadership, it counts as lasting until the refused request. Otherwise it is only known to have lasted until its
-  // last batch. `request` must have been answered before that boundary request was sent.
-  const boundaryRequest = end.errorCode === NO_ERROR ? lastRequest : end.request;
-  return isSentAfterResponse(boundaryRequest, request);
+  // A leadership counts as lasting until its last batch was sent, or until the refused request if an error ended it.
+  const finalRequest = end.errorCode === NO_ERROR ? lastRequest : end.request;
+  return isAfter(finalRequest.sentAt, request.answeredAt);
 }
 
 /** Whether a batch below the end of a leadership shows that the log has become shorter. `existing` is the range at its offsets. */

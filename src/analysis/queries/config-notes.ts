@@ -92,19 +92,18 @@ function* notesOn(configured: Configured, changes: readonly ConfigChange[], opti
   }
 }
 
-/**
- * Says why a config's current value may differ from the one in its last response; null if there is no such doubt. `lastValue` comes from a
- * response (`isDescribed`), or else from a change that no later response confirms.
- */
+/** Says why a config's current value may differ from the one in its last response; null if there is no such doubt. */
 function replacedMessage({ resource }: Configured, lastValue: LastValue): Message | null {
   if (lastValue.value === null || lastValue.isSecret) return null;
 
   const value = () => valueWithSourceMessage(resource, lastValue.key, lastValue);
-  // If a change and a later response disagree, the value comes from one of them, and `conflictsWith` names the other.
-  if (lastValue.conflictsWith === 'change') return message`it was still ${value()} after a change of the value that it inherits`;
-  if (lastValue.conflictsWith === 'response') return message`a change would make it ${value()}, but a later response differs`;
+  const wasReadDespiteChange = lastValue.conflictsWith === 'change';
+  if (wasReadDespiteChange) return message`it was still ${value()} after a change of the value that it inherits`;
+
+  const isContradictedByResponse = lastValue.conflictsWith === 'response';
+  if (isContradictedByResponse) return message`a change would make it ${value()}, but a later response differs`;
+
   if (lastValue.isOutdated) return message`it was ${value()}, but a later change may have replaced that`;
-  // Only a CreateTopics response described this default, and `lastValue` has the brokers' own default instead.
   if (lastValue.defaultOf === 'brokers')
     return message`the CreateTopics response has the controller's default; on the brokers it is ${value()}`;
   return lastValue.isDescribed ? null : message`after a change that was not read back, it is ${value()}`;

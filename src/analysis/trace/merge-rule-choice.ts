@@ -9,13 +9,12 @@ import { isProtocolStep } from '../../protocol/schema/error-table.ts';
 import { heartbeatApis, lookupApis, negotiatedApis, setupApis, steadyWorkApis } from './api-classes.ts';
 import { type MergeRule, mergeRules } from './step.ts';
 
-// `trace` merges a client's similar exchanges into one line of output, a step. An exchange may end other steps of its client, so that
-// later exchanges start new lines. Its merge rule, which this file chooses, says which steps it ends and how it is shown:
+// `trace` merges a client's similar exchanges into one line of output. This file chooses each exchange's merge rule, which says how
+// prominent that line is, and whether the client's later exchanges start new lines. From the least to the most prominent:
 //
-// - `setup` is shown as preparation, and ends no step.
-// - `background` (housekeeping), `lookup` and `run` (steady work) are shown as routine, and end no step.
-// - `anomaly`, `refetch` and `error` stand out, and end steps of lookups, of changes and of their own API's routine work.
-// - `change` stands out too, and also ends all steps of steady work.
+// - Preparation: `setup`.
+// - Routine: `background` (housekeeping), `lookup` and `run` (steady work).
+// - Notable: `anomaly`, `refetch`, `error` and `change`.
 //
 // A transfer is the summary of a Produce, Fetch, commit or acknowledgement, and a description is the wording of an exchange.
 
@@ -68,12 +67,12 @@ function mergeRuleOfTransfer(transfer: Transfer): MergeRule {
 }
 
 function mergeRuleOfApi(apiKey: number, apiVersion: number, { request, response, isBad }: ExchangePhrases): MergeRule {
-  // A change in a heartbeat, such as a new assignment, ends the client's steps of steady work. Other changes, such as a new leader in a
-  // Metadata response, get the weaker rule `anomaly`, which lets the steady work of other APIs continue.
+  // After a change in a heartbeat, such as a new assignment, all of the client's steady work starts new lines. Other changes, such as a new
+  // leader in a Metadata response, get the weaker rule `anomaly`, which lets the lines of other APIs' steady work continue.
   if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? mergeRules.change : mergeRules.anomaly;
   if (steadyWorkApis.has(apiKey)) return mergeRules.run;
 
-  // `isBad` means that the response has an error, is incomplete or is missing. Such an exchange is shown as routine instead of as setup.
+  // Serious failures already got the rule `error`. A minor one, such as a routine error code, only raises `setup` to `background`.
   const setupIfSuccessful = isBad ? mergeRules.background : mergeRules.setup;
   if (setupApis.has(apiKey)) return setupIfSuccessful;
   if (lookupApis.has(apiKey)) return mergeRules.lookup;

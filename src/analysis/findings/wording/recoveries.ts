@@ -61,19 +61,18 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
 /** Null if all successes were at brokers that had returned the errors. */
 function successElsewhereSentence(model: Model, failures: readonly Failure[], lastEpisodes: readonly Failure[]): Message | null {
   const refusingBrokers = brokersThatReturned(model, failures);
-  const otherBrokers = lastEpisodes
+  const acceptingBrokers = lastEpisodes
     .flatMap(({ comparableSuccess }) => comparableSuccess ?? [])
-    .map(({ server }) => brokerAt(model, server))
-    .filter((broker) => !refusingBrokers.includes(broker));
+    .map(({ server }) => brokerAt(model, server));
+  const otherBrokers = acceptingBrokers.filter((broker) => !refusingBrokers.includes(broker));
   if (otherBrokers.length === 0) return null;
 
-  // `otherBrokers` has an item for each error whose success was elsewhere, so equal lengths mean that all were. That proves less for a size
-  // error: only the first accepted large batch is recorded, so the broker that refused may have accepted later ones.
-  const isOnlyElsewhere = otherBrokers.length === lastEpisodes.length && !lastEpisodes.some(({ code }) => sizeErrors.has(code));
+  const hasRefusingBrokerAccepted = acceptingBrokers.some((broker) => refusingBrokers.includes(broker));
+  // After a size error, only the first accepted large batch is recorded. The refusing broker may have accepted later ones.
+  const hasSizeError = lastEpisodes.some(({ code }) => sizeErrors.has(code));
   const clients = say.plural(unique(failures, ({ request }) => request.client).length, 'client');
-  return isOnlyElsewhere
-    ? message`the ${clients} then succeeded at ${say.brokers(otherBrokers)} instead`
-    : message`the ${clients} then succeeded, for example at ${say.brokers(otherBrokers)}`;
+  if (hasRefusingBrokerAccepted || hasSizeError) return message`the ${clients} then succeeded, for example at ${say.brokers(otherBrokers)}`;
+  return message`the ${clients} then succeeded at ${say.brokers(otherBrokers)} instead`;
 }
 
 /** Like {@link successSentence}, but also says what is known of errors that no success followed. */

@@ -42,20 +42,19 @@ export function isProbableTimeout(model: Model, member: Member, inactivity: Inac
 function hasCommittedRecently({ intervalMillis, commitGap }: Inactivity): boolean {
   if (commitGap === null) return false;
 
-  const advancedUntilLeave = commitGap.millis <= 2 * POLL_TOLERANCE_MILLIS;
-  if (advancedUntilLeave) return true;
+  const committedJustBeforeLeaving = commitGap.millis <= 2 * POLL_TOLERANCE_MILLIS;
+  if (committedJustBeforeLeaving) return true;
 
   // An automatic commit may come up to 5 s after the last poll. With a poll interval of 30 s, a member that timed out has therefore not
   // advanced an offset in the 25 s before it left.
   return intervalMillis !== null && commitGap.millis <= intervalMillis - AUTO_COMMIT_MILLIS - POLL_TOLERANCE_MILLIS;
 }
 
-/**
- * The best estimate of the time since the last poll; null if there is none. `longGap` begins at a Fetch or at the assignment. A Fetch is
- * preferred to a commit, and the assignment is used only if there is no commit.
- */
+/** The best estimate of the time since the last poll; null if there is none. */
 export function gapSinceLastPoll({ intervalMillis, longGap, commitGap }: Inactivity): PollGap | null {
-  if (longGap?.since === 'fetch' || commitGap === null) return longGap;
+  if (commitGap === null) return longGap;
+  // A Fetch is better evidence of a poll than a commit is.
+  if (longGap?.since === 'fetch') return longGap;
 
   // An event less than one poll interval before the member left can't have been its last poll.
   const isTooRecent = intervalMillis !== null && commitGap.millis < intervalMillis - POLL_TOLERANCE_MILLIS;

@@ -32,24 +32,25 @@ export function hostOutcomeOf(model: Model, attempts: NonEmpty<CapturedConnectio
 /** The connection with which one host switched to what may be the broker's new address; null if it did not switch. */
 function connectionToNewAddress(model: Model, attempts: NonEmpty<CapturedConnection>, broker: Broker): CapturedConnection | null {
   const [{ host, server: oldServer }] = attempts;
-  // Both tests need a server on another host with the same port, which began to serve after the old one's last response (`mayReplace`).
-  // The first also needs it to be identified as this broker. The second accepts an unidentified broker too.
-  const reachesMovedBroker = (each: CapturedConnection) =>
-    each.broker === broker && each.serverBytes > 0 && mayReplace(model, each.server, oldServer);
-  const mayReachMovedBroker = (each: CapturedConnection) =>
-    reachesMovedBroker(each) || (isToUnidentifiedBroker(model, each) && mayReplace(model, each.server, oldServer));
-
   const lastAttemptAt = spanOf(attempts.map(({ first }) => first)).last;
   const hostConnections = servedConnectionsByHost(model).get(host) ?? [];
-  const laterConnection = hostConnections.find((each) => isAfter(each.first, lastAttemptAt) && mayReachMovedBroker(each));
+
+  const laterConnection = hostConnections.find((each) => {
+    if (!isAfter(each.first, lastAttemptAt)) return false;
+    const mayBeSameBroker = each.broker === broker || isToUnidentifiedBroker(model, each);
+    return mayBeSameBroker && mayReplace(model, each.server, oldServer);
+  });
   if (laterConnection !== undefined) return laterConnection;
 
-  // The host may have reached the new address before its last failed attempt. But one process may have switched while another kept failing,
-  // so this counts only if clients are known to have used the old address, and each of them has a connection to the identified broker.
-  const clientConnections = formerClients(model, host, oldServer).map((client) => connectionsOf(model, client).find(reachesMovedBroker));
-  const haveAllClientsSwitched = clientConnections.every((connection) => connection !== undefined);
-  if (!haveAllClientsSwitched) return null;
-  return clientConnections.at(-1) ?? null;
+  // An earlier connection counts only if every former client has one, because one process may have switched while another kept failing.
+  const clients = formerClients(model, host, oldServer);
+  if (clients.length === 0) return null;
+
+  const isToNewAddress = (each: CapturedConnection) =>
+    each.broker === broker && each.serverBytes > 0 && mayReplace(model, each.server, oldServer);
+  const newConnections = clients.map((client) => connectionsOf(model, client).find(isToNewAddress));
+  const haveAllClientsSwitched = newConnections.every((connection) => connection !== undefined);
+  return haveAllClientsSwitched ? (newConnections.at(-1) ?? null) : null;
 }
 
 /**
