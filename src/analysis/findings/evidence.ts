@@ -25,7 +25,7 @@ type View =
   | { readonly view: 'traffic' | 'summary'; readonly rows: string; readonly asOf?: Instant | null };
 
 export interface EvidenceSelection {
-  /** The command filters by client id if all these clients have the same id. */
+  /** The command filters by client id if these clients have one id, or, with `counted`, a few. */
   readonly clients?: readonly Pick<Client, 'id'>[];
   /** A client's address, with or without its port. */
   readonly host?: string | undefined;
@@ -34,13 +34,13 @@ export interface EvidenceSelection {
   readonly configKey?: string | undefined;
   /** Error codes. */
   readonly errors?: readonly number[];
-  /** Selects late, overdue or unanswered exchanges. If `counted` (below) is set, further options narrow these to the counted ones. */
-  readonly outcome?: ResponseWait['outcome'];
   /**
-   * The requests that the finding counted; for a long run, the first and the last are enough. The command covers the time between them.
-   * The user is told that it shows the evidence only if it lists exactly the counted requests. Any other command is offered as context.
+   * The requests that the finding counted. They set the command's time range, so without `outcome` the first and the last are enough.
+   * A command that lists exactly what the finding counted is labelled as evidence, and any other as context.
    */
   readonly counted?: readonly RequestInfo[] | undefined;
+  /** Selects late, overdue or unanswered exchanges. If `counted` is set, the command excludes the uncounted ones where it can. */
+  readonly outcome?: ResponseWait['outcome'];
   /** When the cause began, if that is neither the finding's start (`Finding.first`) nor the packet that proves it (`Finding.proof`). */
   readonly since?: Instant | null | undefined;
   /** A group whose `describe` page is suggested instead of the view. If the user gave a filter, the view is used, since pages take none. */

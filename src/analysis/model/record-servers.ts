@@ -18,11 +18,15 @@ export class RecordServers extends Store {
 
   add(server: Server): void {
     const firstNode = this.#firstNodeByServer.get(server);
-    if (firstNode) return;
-
     const isNewServer = firstNode === undefined;
-    const advertisedNode = this.#advertised.byAddress.get(server.address) ?? null;
-    if (isNewServer || advertisedNode !== null) this.#firstNodeByServer.set(server, advertisedNode);
+    const lacksNode = firstNode === null;
+
+    if (isNewServer) {
+      this.#firstNodeByServer.set(server, this.#nodeAdvertisedAt(server));
+    } else if (lacksNode) {
+      const node = this.#nodeAdvertisedAt(server);
+      if (node !== null) this.#firstNodeByServer.set(server, node);
+    }
   }
 
   has(server: Server): boolean {
@@ -34,11 +38,17 @@ export class RecordServers extends Store {
     const firstNode = this.#firstNodeByServer.get(server);
     if (!firstNode) return false;
 
-    const latestNode = this.#advertised.byAddress.get(server.address);
-    if (latestNode === undefined) return false;
+    const latestNode = this.#nodeAdvertisedAt(server);
+    if (latestNode === null) return false;
     if (latestNode.nodeId === firstNode.nodeId || latestNode.clusterId !== firstNode.clusterId) return false;
 
-    const addressOfFirstNode = this.#advertised.latestAddresses.get(`${firstNode.id}:${server.port}`);
+    // Unlike `nodeId`, `id` is unique across clusters.
+    const listenerKey = `${firstNode.id}:${server.port}`;
+    const addressOfFirstNode = this.#advertised.latestAddresses.get(listenerKey);
     return addressOfFirstNode !== undefined && addressOfFirstNode !== server.address;
+  }
+
+  #nodeAdvertisedAt({ address }: Server): BrokerIdentity | null {
+    return this.#advertised.byAddress.get(address) ?? null;
   }
 }

@@ -76,20 +76,24 @@ export class EvidenceIndex {
     // A consumer that doesn't join its group may assign itself only some of a topic's partitions.
     if (members.length === 0) return [];
 
-    const growingLogsOf = (topic: Topic) => this.#growingLogs.get(topic) ?? [];
+    // The group has no offsets at all, so every log of its topics lacks a commit.
     const [anyOffset] = offsets;
-    if (anyOffset === undefined) return topics.flatMap(growingLogsOf);
+    if (anyOffset === undefined) return this.#growingLogsOf(topics);
 
-    // A topic with fetches but without any commit is left out: its fetches may have only its id, and its commits only its name (KIP-516).
-    const committedTopics = unique(offsets, ({ topic }) => topic);
+    // Otherwise skip the topics without offsets. Such a topic may be a duplicate: fetched by its id, but committed by its name (KIP-516).
+    const topicsWithOffset = unique(offsets, ({ topic }) => topic);
     const partitionsWithOffset = new Set(offsets.map(({ partition }) => partition));
-    const logs = committedTopics.flatMap(growingLogsOf).filter(({ partition }) => !partitionsWithOffset.has(partition));
-    // The offset serves only to identify the group and its coordinator.
-    if (isCapturedAtCoordinator(this.#model, anyOffset)) return logs;
+    const logs = this.#growingLogsOf(topicsWithOffset).filter(({ partition }) => !partitionsWithOffset.has(partition));
 
-    // Away from the coordinator, the capture may lack other members and their commits. So keep only the logs that this group was seen to
-    // fetch: somebody fetched from the log, and no other group reads its topic.
+    const showsAllCommitsOfGroup = isCapturedAtCoordinator(this.#model, anyOffset);
+    if (showsAllCommitsOfGroup) return logs;
+
+    // Members outside the capture may own some of these logs. Keep those that were fetched, in topics that only one group reads.
     return logs.filter((log) => log.bytesConsumed && topicsWithOneReader(this.#model).has(log.topic));
+  }
+
+  #growingLogsOf(topics: readonly Topic[]): PartitionLog[] {
+    return topics.flatMap((topic) => this.#growingLogs.get(topic) ?? []);
   }
 }
 
@@ -97,8 +101,8 @@ export class EvidenceIndex {
 function isKnownAt(model: Model, offset: CommittedOffset, time: number): boolean {
   if (offset.committed.value === null || isInDoubt(offset)) return false;
 
-  const wouldShowAllCommits = commitsSeenUntil(model, offset, time) === null;
-  return wouldShowAllCommits;
+  const hiddenSince = commitsSeenUntil(model, offset, time);
+  return hiddenSince === null;
 }
 
 /** The consumer of the partitions that have no commit. It is known only if the group has one member, which then has all partitions. */
