@@ -59,23 +59,22 @@ function laterOf(one: PacketTime | null, other: PacketTime): PacketTime | null {
 
 /**
  * Whether something that a finding names took part in a matching exchange. For example, `--client-id cart` keeps a finding about a stopped
- * broker if `cart` sent requests to that broker. What the finding is explicitly about (`stated`) decides what it must share with them:
+ * broker if `cart` sent requests to that broker.
  *
- * - Clients or groups: one of those, unless the topics differ. Failing that, a topic or an address, if it is about a server too.
- * - Topics, but no clients or groups: a topic.
- * - Anything else: a topic or an address. A finding without any address is about the whole capture, and always passes.
- *
- * The shared name may be any of `related`, which adds names such as the hosts of the finding's clients and the listeners of its brokers.
+ * The `stated` names are what the finding is explicitly about. The `related` names add others, such as the listeners of its brokers.
  */
 function tookPartInMatch(names: ComparedNames): boolean {
   const { stated } = names;
-  if (stated.clientIds.size > 0 || stated.ofType(GROUP).size > 0) return isClientFindingRelevant(names);
-  if (stated.ofType(TOPIC).size > 0) return sharesTopic(names);
+  const isAboutClientOrGroup = stated.clientIds.size > 0 || stated.ofType(GROUP).size > 0;
+  if (isAboutClientOrGroup) return isClientOrGroupFindingRelevant(names);
+
+  const isAboutTopic = stated.ofType(TOPIC).size > 0;
+  if (isAboutTopic) return sharesTopic(names);
+
   return isAboutWholeCapture(names) || sharesTopic(names) || sharesAddress(names);
 }
 
-/** For a finding about clients or groups. */
-function isClientFindingRelevant(names: ComparedNames): boolean {
+function isClientOrGroupFindingRelevant(names: ComparedNames): boolean {
   if (sharesClientOrGroup(names)) return !isAboutOtherTopics(names);
 
   const isAlsoAboutServer = names.stated.servers.size > 0;

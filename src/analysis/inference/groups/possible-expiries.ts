@@ -21,14 +21,7 @@ export interface Expiry {
 /** A member that stopped sending requests while it had partitions. */
 type SilentOwner = Pick<Expiry, 'member' | 'partitions'>;
 
-/**
- * Finds the rebalance that removed each silent member:
- *
- * - In a consumer or Streams group, no request has the session timeout. So if the member's partitions are known, this takes the rebalance
- *   that reassigned them.
- * - A member that is known to have had no partitions is skipped. Its silence left nothing unread.
- * - For any other member, this takes the first rebalance after its session timeout.
- */
+/** Finds the rebalance that removed each silent member. A member with an empty assignment is skipped, since it left nothing unread. */
 export function possibleExpiries(model: Model, silentMembers: readonly Member[], rebalances: readonly Rebalance[]): Expiry[] {
   const latestFirst = rebalances.toReversed();
   const expiriesByTimeout: Expiry[] = [];
@@ -38,6 +31,7 @@ export function possibleExpiries(model: Model, silentMembers: readonly Member[],
     const partitions = exclusivePartitionsOf(model, member);
     const hasEmptyAssignment = member.assignment?.partitions === 0;
     if (member.protocol !== 'classic' && partitions.length > 0) {
+      // Only classic members send their session timeout. For the others, look for the rebalance that reassigned their partitions.
       silentOwners.push({ member, partitions });
     } else if (!hasEmptyAssignment) {
       const rebalance = firstRebalanceAfterTimeout(model, member, latestFirst);
@@ -56,20 +50,24 @@ function exclusivePartitionsOf(model: Model, member: Member): readonly Partition
 }
 
 function firstRebalanceAfterTimeout(model: Model, member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
-  // This is a binary search. The list is reversed, so its last match is the earliest in time.
-  const firstAfterSilenceOf = (millis: number) =>
-    lastWhere(latestFirst, ({ first }) => elapsed(member.lastRequest.answeredAt, first) >= millis - TOLERANCE_MILLIS);
-
   const statedTimeout = sessionTimeoutOf(model, member);
-  if (statedTimeout !== null) return firstAfterSilenceOf(statedTimeout.millis);
+  if (statedTimeout !== null) return firstRebalanceAfterSilence(member, statedTimeout.millis, latestFirst);
 
   // Outside the classic protocol, the broker sets the timeout, perhaps below the default. So a rebalance before the default timeout counts
   // too, unless another member's join or leave explains that rebalance.
   if (member.protocol !== 'classic') {
-    const earliestPossible = firstAfterSilenceOf(shortestSessionMillis(model, member));
+    const earliestPossible = firstRebalanceAfterSilence(member, shortestSessionMillis(model, member), latestFirst);
     if (earliestPossible !== undefined && !hasJoinOrLeave(earliestPossible)) return earliestPossible;
   }
-  return firstAfterSilenceOf(member.assumedSessionTimeoutMillis);
+
+  const defaultTimeoutMillis = member.assumedSessionTimeoutMillis;
+  return firstRebalanceAfterSilence(member, defaultTimeoutMillis, latestFirst);
+}
+
+/** Binary search for the earliest rebalance that began after the member had been silent for `millis`. */
+function firstRebalanceAfterSilence(member: Member, millis: number, latestFirst: readonly Rebalance[]): Rebalance | undefined {
+  const silentSince = member.lastRequest.answeredAt;
+  return lastWhere(latestFirst, ({ first: beganAt }) => elapsed(silentSince, beganAt) >= millis - TOLERANCE_MILLIS);
 }
 
 function hasJoinOrLeave({ left, participants }: Rebalance): boolean {

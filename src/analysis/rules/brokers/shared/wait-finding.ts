@@ -28,7 +28,7 @@ const controllerApis = apiKeysOf(
   'AlterPartitionReassignments',
 );
 
-/** Returns the phrases for a group of waits, and the fields of their finding. `allResponses` may add those that queued behind the waits. */
+/** The phrases for a group of waits, and the fields of their finding. `allResponses` has the waits, and any requests queued behind them. */
 export function describeWaits(model: Model, waits: NonEmpty<ResponseWait>, allResponses: readonly DelayedResponse[] = waits) {
   const about = partiesOf(waits);
   const words = wordsFor(model, waits, allResponses);
@@ -61,16 +61,15 @@ function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, allResponses: rea
   const apiNames = unique(waits, ({ request }) => request.apiKey).map(say.api);
   const apiList = say.list(apiNames);
 
-  // The number in `requests` is that of the waits. "One", "up to" and the plural in `effect` go by all delayed responses.
-  const isSole = allResponses.length === 1;
+  const isOneResponse = allResponses.length === 1;
   const longestDelay = say.duration(maxOf(allResponses, ({ delayMillis }) => delayMillis));
-  const duration = isSole ? longestDelay : message`up to ${longestDelay}`;
+  const duration = isOneResponse ? longestDelay : message`up to ${longestDelay}`;
 
   return {
-    /** `3 Produce requests of client "shop"` */
-    requests: message`${isSole ? 'one' : say.number(waits.length)} ${apiList} ${say.plural(waits.length, 'request')} of ${senders}`,
-    /** `Produce requests of client "shop" waited up to 10 s` */
-    effect: message`${isSole ? 'one ' : ''}${apiList} ${say.plural(allResponses.length, 'request')} of ${senders} waited ${duration}`,
+    /** `3 Produce requests of client "shop"`. The number leaves out the queued requests. */
+    requests: message`${isOneResponse ? 'one' : say.number(waits.length)} ${apiList} ${say.plural(waits.length, 'request')} of ${senders}`,
+    /** `Produce requests of client "shop" waited up to 10 s`. The plural and the duration include the queued requests. */
+    effect: message`${isOneResponse ? 'one ' : ''}${apiList} ${say.plural(allResponses.length, 'request')} of ${senders} waited ${duration}`,
     apis: say.list(apiNames, /* maxListed: the default */ undefined, 'other APIs'),
     clients: senders,
     /** The brokers with their addresses. */
