@@ -58,11 +58,6 @@ export class LeaderSigns extends PerClusterStore {
   /** Linked lists, newest first: most partitions have one sign, and an array would double its memory. */
   readonly latest = new Map<PartitionKey, LeaderSign>();
   readonly #budget = this.budget('further observations of partition leaders', MAX_TRAFFIC_PARTITIONS, SIGN_BYTES);
-  /**
-   * The period that the most recent request began. All partitions that get their first sign from that request refer to this one object, and
-   * `#unshareLatest` copies it before a change (copy on write). That saves memory for idle partitions, which appear only in a follower's
-   * first Fetch.
-   */
   #sharedPeriod: ServingPeriod | undefined;
 
   /** Records that a server handled a request as the leader. That extends the server's current period, or begins a new one. */
@@ -79,9 +74,7 @@ export class LeaderSigns extends PerClusterStore {
     if (isOnlyConfirmation && this.latest.size >= MANY_PARTITIONS) return;
     if (!this.#budget.take()) return;
 
-    // Only a first sign can use the request's shared period, since a later sign links to its own partition's previous one.
-    if (this.#sharedPeriod?.firstRequest !== request) this.#sharedPeriod = newPeriod(kind, request);
-    this.latest.set(key, isFirstSign ? this.#sharedPeriod : newPeriod(kind, request, latestSign));
+    this.latest.set(key, isFirstSign ? this.#sharedFirstPeriod(kind, request) : newPeriod(kind, request, latestSign));
   }
 
   /** `leaderEpoch` is -1 if the message has none. */
@@ -97,15 +90,23 @@ export class LeaderSigns extends PerClusterStore {
     return this.latest.delete(key);
   }
 
-  /** Returns the latest sign of a partition. If other partitions may share it, it is first replaced by a copy. */
+  /**
+   * One period for all partitions that get their first sign from this request. Sharing saves memory for idle partitions, which appear only
+   * in a follower's first Fetch.
+   */
+  #sharedFirstPeriod(kind: ServingPeriod['kind'], request: RequestInfo): ServingPeriod {
+    if (this.#sharedPeriod?.firstRequest !== request) this.#sharedPeriod = newPeriod(kind, request);
+    return this.#sharedPeriod;
+  }
+
+  /** A partition's latest sign, safe to modify: a period that may be from `#sharedFirstPeriod` is replaced by a copy. */
   #unshareLatest(key: PartitionKey): LeaderSign | undefined {
     const sign = this.latest.get(key);
     if (sign === undefined || sign.kind === 'named') return sign;
 
-    // Only first signs are shared, and they are copied before they are extended. So an extended period is already the partition's own.
     const isFirstSign = sign.previous === undefined;
-    const wasExtended = sign.last !== sign.firstRequest.sentAt;
-    const mayBeShared = isFirstSign && !wasExtended;
+    const hasOnlyFirstRequest = sign.last === sign.firstRequest.sentAt;
+    const mayBeShared = isFirstSign && hasOnlyFirstRequest;
     if (!mayBeShared) return sign;
 
     const copy = newPeriod(sign.kind, sign.firstRequest);

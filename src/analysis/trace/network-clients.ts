@@ -21,15 +21,14 @@ export function networkStepsByClient(tracer: Tracer, model: Model, packets: Pack
   const { registry, stoppedAt } = tracer;
   const hostsWithSteps = new Set(tracer.clients.filter(hasSteps).map(({ client }) => client.host));
   const alerts = tracer.alerts.map((each) => withServerAndHost(model, each));
-  // A stream's "owner" is the client that sent its requests, or 'filtered-out'; it is undefined if no request was read. On a `forwarded`
-  // stream, a proxy passes on requests that were already read on another stream. Readable requests have steps of their own, so
-  // `networkEntries` leaves out what those already show, such as the wait for a response.
+  // On a `forwarded` stream, a proxy passes on requests that were already read on another stream.
   const hasReadableRequest = (stream: number) => registry.ownerOf(stream) !== undefined || model.network.forwarded.has(stream);
 
   const stepsByOwnerOrHost = new Map<TracedClient | string, ClientSteps>();
   for (const entry of networkEntries(model, packets, alerts, hasReadableRequest)) {
     if (stoppedAt !== null && isAfter(entry.first, stoppedAt)) break;
 
+    // The client that sent the stream's requests; undefined if no request was read.
     const owner = registry.ownerOf(entry.stream);
     if (owner === 'filtered-out' || !isShown(entry, owner, hostsWithSteps, tracer)) continue;
 
@@ -40,10 +39,7 @@ export function networkStepsByClient(tracer: Tracer, model: Model, packets: Pack
   return stepsByOwnerOrHost.values();
 }
 
-/**
- * An event must be in the time window, on a connection that `scope.filter` doesn't exclude. It is then shown if the tracer's `filter`
- * selects its whole connection. Options like `--topic` select only requests, so it is also shown if its client has other steps.
- */
+/** Whether the user's options select a TCP or TLS event. */
 function isShown(
   entry: NetworkEntry,
   owner: TracedClient | undefined,
@@ -53,12 +49,15 @@ function isShown(
   const { stream, client, server, first, last, mergeRule } = entry;
   // The type of a connection requires `fromStart`, but the filter doesn't test it.
   const connection = { stream, client, server, fromStart: false };
-  if (scope.filter?.admitsConnection(connection) === false || !scope.overlapsWindow(first, last)) return false;
+  const matchesStreamAndAddresses = scope.filter?.admitsConnection(connection) ?? true;
+  if (!matchesStreamAndAddresses || !scope.overlapsWindow(first, last)) return false;
 
-  // Without a known client, only errors count, and any client of the same host may have the other steps.
-  const isFaultOfShownHost = mergeRule.kind === 'error' && hostsWithSteps.has(hostOf(client));
-  const concernsShownClient = owner ? hasSteps(owner) : isFaultOfShownHost;
-  return concernsShownClient || filter.selectsWholeConnection(connection, owner?.client.id ?? null);
+  // Options like `--topic` select only requests, so an event is shown along with the selected requests of its client.
+  if (owner !== undefined && hasSteps(owner)) return true;
+  // An error of an unknown client may belong to any client on its host.
+  if (owner === undefined && mergeRule.kind === 'error' && hostsWithSteps.has(hostOf(client))) return true;
+
+  return filter.selectsWholeConnection(connection, owner?.client.id ?? null);
 }
 
 function hasSteps({ merger }: TracedClient): boolean {

@@ -12,7 +12,6 @@ import { type Hint, hintWithSameRowText } from './hint.ts';
 
 /** Relates the errors to when the topic was created, deleted, and listed in Metadata. */
 export function unknownTopicHint(model: Model, topic: Topic, failure: Failure, lastErrorAt: PacketPosition): Hint {
-  // `ofRefusalRow` is the hint's text in the output row for a refused DescribeConfigs.
   const ofRefusalRow = message`the broker has no topic of this name: misspelt, deleted, or of another cluster`;
   if ([failure.first, lastErrorAt].some((at) => replacementAt(model, topic, at)))
     return {
@@ -21,40 +20,34 @@ export function unknownTopicHint(model: Model, topic: Topic, failure: Failure, l
       ofRefusalRow,
     };
 
-  // Since when Metadata has listed the topic in its latest state. Partition 0 stands for the topic, because every topic has one.
-  const listedSince = topic.stateOf(0)?.since;
-  const precedingOperation = creationsAndDeletions(model)
+  const lastCreationOrDeletion = creationsAndDeletions(model)
     .get(topic)
     ?.findLast(({ request }) => isBefore(request.sentAt, lastErrorAt));
-  // A deletion explains the errors, unless Metadata listed the topic again afterwards.
-  const isListedAfterOperation =
-    listedSince !== undefined && precedingOperation !== undefined && isAfter(listedSince, precedingOperation.request.answeredAt);
-  if (precedingOperation?.kind === 'topic-deleted' && !isListedAfterOperation)
+  const deletedAt = lastCreationOrDeletion?.kind === 'topic-deleted' ? lastCreationOrDeletion.request.answeredAt : undefined;
+  if (deletedAt !== undefined && !isListedAfter(topic, deletedAt))
     return {
       sentence: message`the topic had been deleted`,
       action: message`if the topic is still needed, create it again; its records cannot be restored. Otherwise remove it from the client's config`,
       ofRefusalRow,
     };
 
-  const lastCreation = creations(model).get(topic)?.at(-1);
-  const wasListedBeforeErrors = listedSince !== undefined && isBefore(listedSince, failure.first);
-  const wasCreatedAfterErrors = lastCreation !== undefined && isAfter(lastCreation.request.sentAt, lastErrorAt);
-  if (wasCreatedAfterErrors && !wasListedBeforeErrors)
+  if (wasCreatedOnlyAfterErrors(model, topic, failure.first, lastErrorAt))
     return {
       sentence: message`the topic did not exist yet, and was created later`,
       action: message`the topic has been created since, so check that the client retried. To prevent this, create topics before their clients start`,
       ofRefusalRow: message`the topic did not exist yet: it was created later`,
     };
 
-  if (precedingOperation?.kind === 'topic-created' && elapsed(precedingOperation.request.answeredAt, lastErrorAt) < PROPAGATION_MILLIS)
+  const createdAt = lastCreationOrDeletion?.kind === 'topic-created' ? lastCreationOrDeletion.request.answeredAt : undefined;
+  if (createdAt !== undefined && elapsed(createdAt, lastErrorAt) < PROPAGATION_MILLIS)
     return {
       ...hintWithSameRowText(message`the topic had just been created, and this broker did not know it yet`),
       action: message`make the client retry for a few seconds after a topic is created`,
     };
 
-  if (listedSince === undefined) return { sentence: message`the broker has no such topic`, ofRefusalRow };
+  if (listedSince(topic) === undefined) return { sentence: message`the broker has no such topic`, ofRefusalRow };
 
-  const isListedLater = isAfter(listedSince, lastErrorAt);
+  const isListedLater = isListedAfter(topic, lastErrorAt);
   return {
     sentence: message`the broker did not know the topic or the partition, but ${isListedLater ? 'a later' : 'an earlier'} Metadata response lists the topic`,
     action:
@@ -63,4 +56,23 @@ export function unknownTopicHint(model: Model, topic: Topic, failure: Failure, l
         : message`check with kafka-topics --describe that the topic still exists and has the requested partition. If it is missing but needed, create it`,
     ofRefusalRow,
   };
+}
+
+/** When Metadata first listed the topic in its latest state. Partition 0 stands for the topic, because every topic has one. */
+function listedSince(topic: Topic): PacketPosition | undefined {
+  return topic.stateOf(0)?.since;
+}
+
+function isListedAfter(topic: Topic, at: PacketPosition): boolean {
+  const since = listedSince(topic);
+  return since !== undefined && isAfter(since, at);
+}
+
+function wasCreatedOnlyAfterErrors(model: Model, topic: Topic, firstErrorAt: PacketPosition, lastErrorAt: PacketPosition): boolean {
+  const since = listedSince(topic);
+  const existedBeforeErrors = since !== undefined && isBefore(since, firstErrorAt);
+  if (existedBeforeErrors) return false;
+
+  const lastCreation = creations(model).get(topic)?.at(-1);
+  return lastCreation !== undefined && isAfter(lastCreation.request.sentAt, lastErrorAt);
 }

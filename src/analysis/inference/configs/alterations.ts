@@ -37,13 +37,10 @@ export function alternates(change: ConfigChange): boolean {
   const hasUndo = [previous, change, next].some((each) => each?.isUndo);
   if (!hasUndo) return false;
 
-  // It takes three changes in a row to tell alternation from a single undo, and `change` may be any of the three. Only one of the other two
-  // is required to lack a request: the last of the three, or the first if `change` is itself the last.
-  const isUnrequestedChange = (other: ConfigChange | null | undefined) => other?.madeBy === null;
-  const isFirstOfThree = isUnrequestedChange(next?.next);
-  const isSecondOfThree = previous !== null && isUnrequestedChange(next);
-  const isLastOfThree = isUnrequestedChange(previous?.previous);
-  return isFirstOfThree || isSecondOfThree || isLastOfThree;
+  // A change and its undo are normal. Alternation takes a third change, which no captured request made.
+  const possibleThirdChanges = [previous?.previous, next?.next];
+  if (previous !== null) possibleThirdChanges.push(next);
+  return possibleThirdChanges.some((third) => third?.madeBy === null);
 }
 
 /**

@@ -31,27 +31,25 @@ export interface Advance extends SecondsSpan {
 }
 
 /**
- * The advance of a whole group; null without two commits that differ. It is measured in two ways:
- *
- * - The full advance covers the partitions and the time for which commits are known. Its bounds for the writes may be far apart.
- * - The narrowed advance covers only those for which log ends are known too. It is preferred if its bounds for the writes are close, and
- *   it covers at least half as much time.
+ * The advance of a whole group; null without two commits that differ. To get a usable write rate, the measurement is narrowed to the
+ * partitions and the time with known log ends, provided that those still represent the group.
  */
 export function groupAdvance(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
   const withCommits = partitions.filter(({ committed }) => committed !== null);
   const fullAdvance = advanceBetweenCommits(withCommits, span, ({ committed }) => risingSince(committed));
   if (fullAdvance === null) return null;
 
-  // If the lag of some partitions is unknown, the remaining partitions represent the group only if none of them has a backlog.
   const withKnownLag = withCommits.filter(({ status }) => status !== 'unknown');
-  const isRepresentative = withKnownLag.length === withCommits.length || withKnownLag.every(({ status }) => status === 'up-to-date');
-  if (!isRepresentative) return fullAdvance;
+  const hasUnknownLag = withCommits.some(({ status }) => status === 'unknown');
+  const hasBacklog = withKnownLag.some(({ status }) => status !== 'up-to-date');
+  // A consumer with a backlog commits one partition at a time, so a subset of its partitions doesn't represent it.
+  if (hasUnknownLag && hasBacklog) return fullAdvance;
 
   const narrowedAdvance = advanceWithWrites(withKnownLag, span);
-  if (narrowedAdvance === null || !areWriteBoundsClose(narrowedAdvance)) return fullAdvance;
+  if (narrowedAdvance === null) return fullAdvance;
 
   const keepsHalfOfTime = lengthOf(narrowedAdvance) >= lengthOf(fullAdvance) / 2;
-  return keepsHalfOfTime ? narrowedAdvance : fullAdvance;
+  return keepsHalfOfTime && areWriteBoundsClose(narrowedAdvance) ? narrowedAdvance : fullAdvance;
 }
 
 /** Whether the bounds of the writes are close enough to be given as one rate. */
@@ -69,25 +67,27 @@ export function advanceWithWrites(partitions: readonly PartitionProgress[], span
   return advanceBetweenCommits(partitions, span, ({ committed, logEnd }) => Math.max(risingSince(committed), logEnd?.first?.time ?? 0));
 }
 
-/** The advance from the first commit at which all partitions can be measured, to the last commit. `knownFrom` says when each one can. */
-function advanceBetweenCommits(
-  candidates: readonly PartitionProgress[],
-  span: SecondsSpan,
-  knownFrom: (partition: PartitionProgress) => number,
-): Advance | null {
-  // The measurement starts only when all partitions are known, so a quiet partition that first appears near the end would leave almost no
-  // time. A partition that appears in the second half is therefore left out, provided that it is up to date.
-  const earliestKnownAt = candidates.reduce((time, partition) => Math.min(time, knownFrom(partition)), span.to);
-  const halfway = middleOf({ from: Math.max(earliestKnownAt, span.from), to: span.to });
-  const partitions = candidates.filter((partition) => partition.status !== 'up-to-date' || knownFrom(partition) <= halfway);
+/** The time from which a partition can be measured. */
+type KnownFrom = (partition: PartitionProgress) => number;
 
-  const commitTimesOnceAllKnown = commitTimesFrom(partitions, Math.max(span.from, maxOf(partitions, knownFrom)));
-  const [from] = commitTimesOnceAllKnown;
-  const to = commitTimesOnceAllKnown.at(-1);
+/** The advance from the first commit at which all partitions can be measured, to the last commit. */
+function advanceBetweenCommits(candidates: readonly PartitionProgress[], span: SecondsSpan, knownFrom: KnownFrom): Advance | null {
+  const partitions = withoutLatePartitions(candidates, span, knownFrom);
+  const allKnownAt = maxOf(partitions, knownFrom);
+  const commitTimes = commitTimesFrom(partitions, Math.max(span.from, allKnownAt));
+  const [from] = commitTimes;
+  const to = commitTimes.at(-1);
   if (from === undefined || to === undefined || to - from < MIN_RATE_SECONDS) return null;
 
   const advance = advanceIn(partitions, { from, to });
   return advance.committed > 0 ? advance : null;
+}
+
+/** Leaves out the up-to-date partitions that first appear in the second half, because they would leave little time to measure. */
+function withoutLatePartitions(partitions: readonly PartitionProgress[], span: SecondsSpan, knownFrom: KnownFrom): PartitionProgress[] {
+  const earliestKnownAt = partitions.reduce((time, partition) => Math.min(time, knownFrom(partition)), span.to);
+  const halfway = middleOf({ from: Math.max(earliestKnownAt, span.from), to: span.to });
+  return partitions.filter((partition) => partition.status !== 'up-to-date' || knownFrom(partition) <= halfway);
 }
 
 /** When an offset was first seen, or was last reset to a lower value. */
