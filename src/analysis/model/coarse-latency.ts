@@ -5,24 +5,22 @@ const STEPS_PER_DOUBLING = 16;
 /** A shorter array grows by being copied. Growing it in place would make V8 reserve spare room that most histograms never use. */
 const MAX_COPIED_LENGTH = 64;
 
-// In a large cluster, many histograms have at most one value. To save an array each, they share these two markers, which are never written.
-const NO_VALUE: number[] = [];
-const ONLY_THE_MAXIMUM: number[] = [];
+/** Shared by all empty histograms. Like any short array, it is copied to add a step. */
+const NO_PAIRS: number[] = [];
 
 /**
  * A latency histogram that is small enough to keep for each of 100,000 pairs of client and topic. An HdrHistogram takes tens of kilobytes.
  */
 export class CoarseLatency {
-  /** `[step, count, step, count, …]`, sorted by step. */
-  #storedPairs = NO_VALUE;
+  /**
+   * `[step, count, step, count, …]`, sorted by step. Many histograms of a large cluster have a single value. They need no array, because
+   * that value is `#maxMicros`.
+   */
+  #storedPairs: number[] | 'single-value' = NO_PAIRS;
   #maxMicros = 0;
 
   get isEmpty(): boolean {
-    return this.#storedPairs === NO_VALUE;
-  }
-
-  private get hasSingleValue(): boolean {
-    return this.#storedPairs === ONLY_THE_MAXIMUM;
+    return this.#storedPairs === NO_PAIRS;
   }
 
   /** Ignores NaN, and responses recorded before their requests. */
@@ -30,12 +28,8 @@ export class CoarseLatency {
     if (Number.isNaN(nanos) || nanos < 0) return;
 
     const micros = Math.round(nanos / 1000);
-    if (this.isEmpty) {
-      this.#storedPairs = ONLY_THE_MAXIMUM;
-    } else {
-      if (this.hasSingleValue) this.#storedPairs = this.pairs();
-      this.addToStep(stepOf(micros), 1);
-    }
+    if (this.isEmpty) this.#storedPairs = 'single-value';
+    else this.#storedPairs = addToStep(this.pairs(), stepOf(micros), 1);
     if (micros > this.#maxMicros) this.#maxMicros = micros;
   }
 
@@ -44,7 +38,7 @@ export class CoarseLatency {
     for (const each of histograms) {
       const pairs = each.pairs();
       sum.#maxMicros = Math.max(sum.#maxMicros, each.#maxMicros);
-      for (let at = 0; at < pairs.length; at += 2) sum.addToStep(pairs[at] as number, pairs[at + 1] as number);
+      for (let at = 0; at < pairs.length; at += 2) sum.#storedPairs = addToStep(sum.pairs(), pairs[at] as number, pairs[at + 1] as number);
     }
     return sum;
   }
@@ -68,17 +62,21 @@ export class CoarseLatency {
   }
 
   private pairs(): number[] {
-    return this.hasSingleValue ? [stepOf(this.#maxMicros), 1] : this.#storedPairs;
+    return this.#storedPairs === 'single-value' ? [stepOf(this.#maxMicros), 1] : this.#storedPairs;
+  }
+}
+
+/** Returns the updated pairs, which may be a new array. */
+function addToStep(pairs: number[], step: number, count: number): number[] {
+  const at = indexOfStep(pairs, step);
+  if (at < pairs.length && pairs[at] === step) {
+    (pairs[at + 1] as number) += count;
+    return pairs;
   }
 
-  private addToStep(step: number, count: number): void {
-    const pairs = this.#storedPairs;
-    const at = indexOfStep(pairs, step);
-
-    if (at < pairs.length && pairs[at] === step) (pairs[at + 1] as number) += count;
-    else if (pairs.length < MAX_COPIED_LENGTH) this.#storedPairs = pairs.toSpliced(at, 0, step, count);
-    else pairs.splice(at, 0, step, count);
-  }
+  if (pairs.length < MAX_COPIED_LENGTH) return pairs.toSpliced(at, 0, step, count);
+  pairs.splice(at, 0, step, count);
+  return pairs;
 }
 
 /** The step of the value with this rank, counted from the shortest latency. */

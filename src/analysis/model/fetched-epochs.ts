@@ -23,7 +23,7 @@ export class FetchedEpochs {
     this.#store = store;
   }
 
-  /** Batches are needed if another server acknowledged records in an earlier epoch, until enough of their own epoch are kept. */
+  /** Whether a response's batches are worth recording: the partition had another leader before, and too few of this epoch are kept. */
   needsBatches({ leaderships }: LogHistory, event: Fetched): boolean {
     let hasFormerLeader = false;
     for (let i = Math.max(0, leaderships.length - NEARBY_LEADERSHIPS); i < leaderships.length; i++) {
@@ -38,8 +38,9 @@ export class FetchedEpochs {
     const { leaderEpoch, firstOffset } = event.batches;
     if (!leadership.isKnownFromFetches || leadership.epoch !== leaderEpoch) return false;
 
-    const hasFirstBatches = leadership.batchCount >= BATCHES_PER_EPOCH && leadership.from <= firstOffset;
-    return hasFirstBatches && mayBeSameTopic(leadership.topicId, this.#lookup.topicIdOf(event));
+    const startsBeforeKeptBatches = firstOffset < leadership.from;
+    if (startsBeforeKeptBatches) return false;
+    return leadership.batchCount >= BATCHES_PER_EPOCH && mayBeSameTopic(leadership.topicId, this.#lookup.topicIdOf(event));
   }
 
   /** `header` iterates over the batches. */
@@ -58,7 +59,7 @@ export class FetchedEpochs {
         .slice(-NEARBY_LEADERSHIPS)
         .find((each) => each.isKnownFromFetches && each.epoch === epoch && mayBeSameTopic(each.topicId, topicId));
       if (leadership === undefined) {
-        // The batch's own epoch also stands in for the epoch that Metadata listed when the leadership began.
+        // `listedEpoch` normally comes from Metadata, but a fetched batch states its own epoch.
         const listedEpoch = epoch;
         this.#store.insert(history, new Leadership(fetchedRange(event, header), topicId, epoch, listedEpoch));
         continue;

@@ -67,7 +67,7 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
       isBrokerSlow &&
         message`responses to the consumer were delayed by up to ${say.duration(responseDelayMillis)}, which can account for this much lag`,
     ],
-    outcome: joinSentences(...outcomeSentences(topicLag, growth)),
+    outcome: joinSentences(recoverySentence(topicLag, growth), latestLagSentence(growth)),
     action: isBrokerSlow
       ? "Find out why the broker's responses were late before you change the consumer."
       : capacityAdvice(topicLag, growth, hotPartition),
@@ -105,19 +105,22 @@ function growthSentences({ group, topic }: TopicLag, growth: LagGrowth): Message
   );
 }
 
-function outcomeSentences({ group }: TopicLag, growth: LagGrowth): Message[] {
-  const { peak, end, latest } = growth;
-  if (!end) return isGrowthMostlyGone(growth) ? [message`the lag has since fallen to ${say.number(latest.value)}`] : [];
+function recoverySentence({ group }: TopicLag, { peak, end }: LagGrowth): Message | null {
+  if (end === null) return null;
 
   const reader = group === null ? 'client' : 'group';
   const duration = say.duration((end.time - peak.time) * 1000);
-  const hasCaughtUp = end.value <= CAUGHT_UP_SHARE * peak.value;
-  const recovery = hasCaughtUp
-    ? message`the ${reader} caught up ${duration} later`
-    : message`the lag was back at ${say.number(end.value)} ${duration} later`;
+  if (end.value <= CAUGHT_UP_SHARE * peak.value) return message`the ${reader} caught up ${duration} later`;
+  return message`the lag was back at ${say.number(end.value)} ${duration} later`;
+}
 
-  if (isGrowthMostlyGone(growth)) return [recovery];
-  return [recovery, message`the lag has since risen to ${say.number(latest.value)}`];
+/** States the latest lag if it is surprising: high again after a recovery, or low without a full recovery. */
+function latestLagSentence(growth: LagGrowth): Message | null {
+  const hadRecovered = growth.end !== null;
+  const isLowNow = isGrowthMostlyGone(growth);
+  if (hadRecovered && !isLowNow) return message`the lag has since risen to ${say.number(growth.latest.value)}`;
+  if (!hadRecovered && isLowNow) return message`the lag has since fallen to ${say.number(growth.latest.value)}`;
+  return null;
 }
 
 /** Another consumer helps only if it can take over a partition that lags. */

@@ -42,15 +42,16 @@ export const producerBacklog: Rule = {
   sumUp: describeTogether,
 };
 
-/** A backlog is a rise in the age of records when they are sent. The figures are those of the first backlog, which is the largest. */
+/** The figures are those of the first backlog, which is the largest. */
 function describe(backlogs: NonEmpty<Backlog>): Finding {
+  // The age of the sent records starts to rise at `from`, is high enough to report at `onset`, and is back down at `end`, if ever.
   const [{ request, growthMillis, from, onset, peak, end, latest }] = backlogs;
   const requests = backlogs.map((backlog) => backlog.request);
   const clients = unique(requests, ({ client }) => client);
-  const hasFallenBack = end !== null;
-  const haveAllCleared = hasFallenBack && backlogs.every(hasCleared);
-  // A backlog is only a notice if it fell back, or if it grew by less than the shortest timeout in common use.
-  const isHarmless = hasFallenBack || growthMillis < TIMEOUT_MILLIS;
+  const hasEnded = end !== null;
+  const haveAllCleared = hasEnded && backlogs.every(hasCleared);
+  // `TIMEOUT_MILLIS` is the shortest timeout in common use.
+  const isHarmless = hasEnded || growthMillis < TIMEOUT_MILLIS;
 
   const effect = message`${say.clients(clients)} built up a backlog`;
   return findingFromRequests(requests, {

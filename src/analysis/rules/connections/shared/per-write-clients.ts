@@ -9,8 +9,7 @@ import { type Model, memoized } from '../../../model/model.ts';
 import { byService } from '../../../wording/services.ts';
 import { clientOf, hasOneProduce, isLeftOpen, isShortLived } from './connection-use.ts';
 
-// Finds the clients that open a new connection for each write. Cron jobs and probes (periodic health checks) do so by design, and are
-// left out.
+// Finds the clients that open a new connection for each write. Jobs and probes (periodic health checks) do so by design, and are left out.
 
 /** A cron job runs at most once a minute, and each pod of a deployment starts once. So neither writes this many times in a minute. */
 const MIN_WRITES_PER_MINUTE = 5;
@@ -69,16 +68,15 @@ function firstOfEachBurst(connections: readonly CapturedConnection[]): CapturedC
   return burstStarts;
 }
 
-/** Whether some instance of a service reconnects often, and is neither a cron job nor a probe. */
 function connectsPerWrite(model: Model, instances: readonly ReconnectingWriter[]): boolean {
-  // A job runs on one host, and a probe runs at fixed intervals.
-  const mayBeJob = instances.length === 1;
-  const mayBeProbe = (writer: ReconnectingWriter) => isPeriodic(writer.burstStarts);
-
   return instances.some((writer) => {
     if (!isFrequent(writer.burstStarts, MIN_WRITES_PER_MINUTE, MINUTE_MILLIS)) return false;
     if (keepsConnectionAcrossWrites(model, writer)) return true;
-    return !mayBeJob && !mayBeProbe(writer);
+
+    // Even at this rate, a single instance may be a job that is run again and again on one host.
+    if (instances.length === 1) return false;
+    const mayBeProbe = isPeriodic(writer.burstStarts);
+    return !mayBeProbe;
   });
 }
 
@@ -91,8 +89,10 @@ function keepsConnectionAcrossWrites(model: Model, { client, burstStarts }: Reco
 /** Whether the connections began at nearly equal intervals. Intervals of 9, 10 and 12 s qualify (12 < 1.5 * 9); 5, 10 and 12 s don't. */
 function isPeriodic(burstStarts: readonly CapturedConnection[]): boolean {
   // At its memory limit, the analysis drops connections from the middle of a series. Then only the first intervals are real.
-  const gaplessStarts = burstStarts.some(wereSimilarConnectionsDropped) ? burstStarts.slice(0, MIN_WRITES_PER_MINUTE) : burstStarts;
-  const intervals = gaplessStarts.slice(1).map(({ first }, previousIndex) => elapsed(gaplessStarts[previousIndex]?.first ?? null, first));
+  const trustedCount = burstStarts.some(wereSimilarConnectionsDropped) ? MIN_WRITES_PER_MINUTE : burstStarts.length;
+  const times = burstStarts.slice(0, trustedCount).map(({ first }) => first);
+  const intervals: number[] = [];
+  for (let i = 1; i < times.length; i++) intervals.push(elapsed(times[i - 1] ?? null, times[i] ?? null));
 
   const outlierCount = Math.floor(OUTLIER_SHARE * intervals.length);
   const usualIntervals = intervals.sort((one, other) => one - other).slice(outlierCount, intervals.length - outlierCount);
