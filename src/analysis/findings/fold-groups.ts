@@ -18,22 +18,16 @@ const MANY_NOTICES = 3;
 
 /** Groups the root findings by series or incident, and keeps their order. A finding that is in neither forms a group by itself. */
 export function groupRoots(roots: readonly LinkedFinding[]): NonEmpty<LinkedFinding>[] {
+  const series = seriesAmong(roots);
+  const episodes = new Set(series.flat());
+  const incidents = incidentsAmong(roots.filter((root) => !episodes.has(root)));
+
   const groupOf = new Map<LinkedFinding, readonly LinkedFinding[]>();
-  for (const series of seriesAmong(roots)) {
-    for (const episode of series) groupOf.set(episode, series);
+  for (const group of [...series, ...incidents]) {
+    for (const root of group) groupOf.set(root, group);
   }
-
-  // Whether a root is folded depends on the size of its incident, which isn't known yet. So first leave out the roots that would not be
-  // folded at any size. Then form incidents from the others, and test each root again with the actual size.
-  const maxIncidentSize = roots.length;
-  const candidates = roots.filter((root) => !groupOf.has(root) && isWorthFolding(root, maxIncidentSize));
-  for (const incident of groupByFields(candidates, rootKindOf).flatMap(splitIntoIncidents)) {
-    for (const root of incident) {
-      if (isWorthFolding(root, incident.length)) groupOf.set(root, incident);
-    }
-  }
-
-  return [...groupBy(roots, (root) => groupOf.get(root) ?? root).values()];
+  // Grouping the roots again restores their order.
+  return [...groupBy(roots, (root) => groupOf.get(root) ?? [root]).values()];
 }
 
 /** The episodes of each series that has more than one. */
@@ -44,18 +38,23 @@ function seriesAmong(roots: readonly LinkedFinding[]): LinkedFinding[][] {
     .filter((series) => series.length > 1);
 }
 
-/** Whether a root is folded into an incident of this many findings. */
-function isWorthFolding(root: LinkedFinding, incidentSize: number): boolean {
-  if (isRoutine(root)) return false;
+/**
+ * The roots to fold in each incident. Findings about connections say the same of each broker or client, so folding them loses little. Other
+ * findings have facts of their own, so they are folded only if they are notices, and there are many.
+ */
+function incidentsAmong(roots: readonly LinkedFinding[]): LinkedFinding[][] {
+  const foldable = roots.filter((root) => !isRoutine(root) && (isAboutConnections(root) || isNotice(root)));
+  const incidents = groupByFields(foldable, rootKindOf).flatMap(splitIntoIncidents);
+  return incidents.map((incident) => (incident.length >= MANY_NOTICES ? incident : incident.filter(isAboutConnections)));
+}
 
-  // Findings about connections say the same of each broker or client, so little is lost by folding them.
-  const { topics, groups, resources } = root.finding.about;
-  const isAboutConnections = !topics?.length && !groups?.length && !resources?.length;
-  if (isAboutConnections) return incidentSize > 1;
+function isAboutConnections({ finding }: LinkedFinding): boolean {
+  const { topics, groups, resources } = finding.about;
+  return !topics?.length && !groups?.length && !resources?.length;
+}
 
-  // Findings about topics, groups or configs each have facts of their own, which folding hides.
-  const isNotice = !root.finding.harm;
-  return isNotice && incidentSize >= MANY_NOTICES;
+function isNotice({ finding }: LinkedFinding): boolean {
+  return !finding.harm;
 }
 
 function isRoutine(root: LinkedFinding): boolean {
@@ -69,10 +68,9 @@ export function kindOf({ rule, finding: { clusterId, variant, about } }: LinkedF
 
 /** Roots have no common cause, so they must also have the same APIs and explanation, and all be problems or all be notices. */
 function rootKindOf(root: LinkedFinding): unknown[] {
-  const { harm, probableCause, evidence } = root.finding;
+  const { probableCause, evidence } = root.finding;
   const apis = evidence?.view === 'lines' ? [...(evidence.apis ?? [])] : null;
-  const isNotice = !harm;
-  return [kindOf(root), apis, messageText(probableCause || []), isNotice];
+  return [kindOf(root), apis, messageText(probableCause || []), isNotice(root)];
 }
 
 /** Splits root findings of one kind into groups that overlap in time. */
@@ -87,7 +85,7 @@ function splitIntoIncidents(roots: readonly LinkedFinding[]): LinkedFinding[][] 
       incidents.push(incident);
     }
 
-    // A second finding about the same subjects differs in something else, such as a partition, so it stays a separate entry.
+    // A second finding about the same subjects joins no incident: it differs in something else, such as a partition.
     const subjects = subjectKey(root.finding.about);
     if (incident.bySubjects.has(subjects)) continue;
     incident.bySubjects.set(subjects, root);
@@ -99,8 +97,8 @@ function splitIntoIncidents(roots: readonly LinkedFinding[]): LinkedFinding[][] 
 function byStart(one: LinkedFinding, other: LinkedFinding): number {
   const [oneStart] = periodOf(one);
   const [otherStart] = periodOf(other);
-  // Findings without a time start at -Infinity, and the difference of two such starts is NaN.
-  return oneStart - otherStart || 0;
+  // Findings without a time all start at -Infinity.
+  return oneStart === otherStart ? 0 : oneStart - otherStart;
 }
 
 /** The period in which another finding must begin to join the incident of this one. */

@@ -22,13 +22,18 @@ export const capturedBroker = memoized((model): Broker | null => {
 /** The host to which several other hosts connect, provided that it is an end of every path. */
 function serverHostOfCapture(allPaths: readonly NetworkPath[]): string | null {
   const byServerHost = groupBy(allPaths.filter(isBetweenHosts), ({ server }) => server.host);
-  const incomingPaths = [...byServerHost.values()].find(hasSeveralHosts);
-  if (incomingPaths === undefined) return null;
+  const pathsFromSeveralClients = [...byServerHost.values()].find(hasSeveralHosts);
+  if (pathsFromSeveralClients === undefined) return null;
 
-  // A capture on a host with a real address may also have that host's loopback traffic.
-  const candidate = incomingPaths[0].server.host;
-  const isLocal = (host: string) => host === candidate || (isLoopback(host) && !isLoopback(candidate));
-  return allPaths.every(({ host, server }) => isLocal(host) || isLocal(server.host)) ? candidate : null;
+  const candidate = pathsFromSeveralClients[0].server.host;
+  const isOnEveryPath = allPaths.every(({ host, server }) => belongsTo(host, candidate) || belongsTo(server.host, candidate));
+  return isOnEveryPath ? candidate : null;
+}
+
+/** A host with a real address also owns the loopback addresses in its capture. */
+function belongsTo(address: string, captureHost: string): boolean {
+  if (address === captureHost) return true;
+  return isLoopback(address) && !isLoopback(captureHost);
 }
 
 /** The brokers on a host to which clients connect. */
@@ -54,6 +59,8 @@ export function capturedBrokerWithoutMetadata(model: Model): Broker | null {
 
   // A loopback address does not identify the leader, because all brokers on a machine share it.
   const leaderHosts = new Set(leader.servers.map(({ host }) => host).filter((host) => !isLoopback(host)));
+
+  // A capture on the leader's host shows traffic to other brokers only if that host is one of its ends.
   const pathsToOthers = [...paths(model).values()].filter(({ server }) => brokerAt(model, server) !== leader);
   const touchesLeaderHost = ({ host, server }: NetworkPath) => leaderHosts.has(host) || leaderHosts.has(server.host);
   return pathsToOthers.every(touchesLeaderHost) ? leader : null;
@@ -65,7 +72,8 @@ export function capturedBrokerWithoutMetadata(model: Model): Broker | null {
  */
 export function onlyCapturedBrokerFor(model: Model, { host }: { readonly host: string }): Broker | null {
   const broker = capturedBroker(model);
-  return broker === null || broker.servers.some((server) => server.host === host) ? null : broker;
+  const isClientOnBrokerHost = broker?.servers.some((server) => server.host === host);
+  return isClientOnBrokerHost ? null : broker;
 }
 
 function isBetweenHosts({ host, server }: NetworkPath): boolean {

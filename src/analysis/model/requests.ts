@@ -63,6 +63,8 @@ export class ClientLoad {
 }
 
 const newLoad = (client: Client) => new ClientLoad(client);
+const clientIdLength = ({ client }: ClientLoad) => textLength(client.id);
+const hasLongLivedClient = ({ client }: ClientLoad) => isLongLived(client);
 
 interface RequestOfVersion {
   readonly request: RequestInfo;
@@ -78,9 +80,9 @@ export class Requests extends PerClusterStore {
   /** Whether to measure the times of each API, which only `summary` shows. */
   measuresApiTimes = true;
   readonly apis = new Map<number, ApiStatistics>();
-  readonly byClient = this.map<Client, ClientLoad>('request counts of single clients', MAX_PROFILES, ({ client }) =>
-    textLength(client.id),
-  ).keepWhile(({ client }) => isLongLived(client));
+  readonly byClient = this.map<Client, ClientLoad>('request counts of single clients', MAX_PROFILES, clientIdLength).keepWhile(
+    hasLongLivedClient,
+  );
   readonly #configClients = this.perCluster<string | null, readonly [id: string | null, ConfigClient]>(
     'clients of DescribeConfigs',
     MAX_SUMMARY_CLIENTS,
@@ -129,11 +131,12 @@ export class Requests extends PerClusterStore {
     return idAndClient[1];
   }
 
-  /** Adds an address, a principal and a software version to the lists of a client id. */
+  /** Adds the server, address, principal and software to the client's lists, each only if it is new and there is room. */
   recordIdentity(client: ConfigClient, server: Server, address: string, principal: string | null, software: Software | null): void {
-    if (client.servers.length < MAX_LISTED_PER_CLIENT && !client.servers.includes(server)) client.servers = client.servers.concat(server);
-    if (!client.addresses.has(address) && this.#textBudget.take(address.length)) client.addresses.add(address);
-    if (!client.principals.includes(principal)) client.principals = this.#withItem(client.principals, principal, textLength(principal));
+    const { servers, addresses, principals } = client;
+    if (servers.length < MAX_LISTED_PER_CLIENT && !servers.includes(server)) client.servers = servers.concat(server);
+    if (!addresses.has(address) && this.#textBudget.take(address.length)) addresses.add(address);
+    if (!principals.includes(principal)) client.principals = this.#withItem(principals, principal, textLength(principal));
     if (software === null) return;
 
     const isListed = client.software.some(({ name, version }) => name === software.name && version === software.version);
@@ -142,9 +145,11 @@ export class Requests extends PerClusterStore {
 
   /** A copy with one more item; the same list if there is no room. */
   #withItem<Item>(items: readonly Item[], item: Item, characters: number): readonly Item[] {
-    if (items.length < MAX_LISTED_PER_CLIENT) return this.#textBudget.take(characters) ? items.concat([item]) : items;
-    this.limits.countDropped(LISTED_VALUES_NAME);
-    return items;
+    if (items.length >= MAX_LISTED_PER_CLIENT) {
+      this.limits.countDropped(LISTED_VALUES_NAME);
+      return items;
+    }
+    return this.#textBudget.take(characters) ? items.concat([item]) : items;
   }
 }
 

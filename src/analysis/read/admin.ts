@@ -23,6 +23,8 @@ const PREFERRED_ELECTION = 0;
 const anyPartitionSucceeded = ({ partitions }: { readonly partitions: readonly { readonly errorCode: number }[] }) =>
   partitions.some(succeeded);
 
+const partitionKey = (topic: string, index: number) => `${index} ${topic}`;
+
 const deletionHooks: Handler = {
   DeleteTopics: recordActions((_, { responses }) =>
     responses.filter(succeeded).map(({ name, topicId }) => ({ kind: 'topic-deleted', topic: name ?? topicId ?? '' })),
@@ -43,9 +45,12 @@ function mayHaveMovedLogStart(
   const requested = topics.find(({ name }) => name === result.name)?.partitions ?? [];
   const offsets = new Map(requested.map(({ partitionIndex, offset }) => [partitionIndex, offset]));
   return result.partitions.filter(succeeded).some(({ partitionIndex, lowWatermark: newLogStart }) => {
-    const requestedOffset = offsets.get(partitionIndex) ?? HIGH_WATERMARK;
-    const wasAlreadyDeleted = requestedOffset !== HIGH_WATERMARK && requestedOffset < newLogStart;
-    return newLogStart !== 0 && !wasAlreadyDeleted;
+    const isLogComplete = newLogStart === 0;
+    if (isLogComplete) return false;
+
+    const requestedOffset = offsets.get(partitionIndex);
+    if (requestedOffset === undefined || requestedOffset === HIGH_WATERMARK) return true;
+    return requestedOffset >= newLogStart;
   });
 }
 
@@ -75,10 +80,10 @@ const adminHooks: Handler = {
 
   AlterPartitionReassignments: recordActions(({ topics }, { responses }) => {
     const acceptedPartitions = new Set(
-      responses.flatMap(({ name, partitions }) => partitions.filter(succeeded).map((each) => `${each.partitionIndex} ${name}`)),
+      responses.flatMap(({ name, partitions }) => partitions.filter(succeeded).map((each) => partitionKey(name, each.partitionIndex))),
     );
     return topics.flatMap(({ name: topic, partitions }) => {
-      const accepted = partitions.filter(({ partitionIndex }) => acceptedPartitions.has(`${partitionIndex} ${topic}`));
+      const accepted = partitions.filter(({ partitionIndex }) => acceptedPartitions.has(partitionKey(topic, partitionIndex)));
       const kinds = accepted.map(({ replicas }) => (replicas === null ? 'reassignment-cancelled' : 'reassigned'));
       return [...new Set(kinds)].map((kind) => ({ kind, topic }));
     });
@@ -89,9 +94,9 @@ const adminHooks: Handler = {
   ),
 
   OffsetCommit: recordActions(({ groupId, generationIdOrMemberEpoch }, responseBody) => {
-    // Members commit with their generation, admin clients with -1. Version 0 has no such field, and counts as a member's commit.
-    const isFromMember = (generationIdOrMemberEpoch ?? 0) >= 0;
-    return isFromMember ? [] : offsetActions('offsets-set', groupId, responseBody.topics.filter(anyPartitionSucceeded));
+    // Admin clients commit with generation -1. Version 0 has no generation, and counts as a member's commit.
+    const isFromAdmin = generationIdOrMemberEpoch !== undefined && generationIdOrMemberEpoch < 0;
+    return isFromAdmin ? offsetActions('offsets-set', groupId, responseBody.topics.filter(anyPartitionSucceeded)) : [];
   }),
   OffsetDelete: recordActions(({ groupId }, { topics }) => offsetActions('offsets-deleted', groupId, topics.filter(anyPartitionSucceeded))),
   AlterShareGroupOffsets: recordActions(({ groupId }, { responses }) =>

@@ -14,27 +14,29 @@ import type { ReadExchange } from './handler.ts';
 const WHOLE_WAIT_SHARE = 0.95;
 /** The allowed wait of a request that is no long poll. */
 export const NO_WAIT_MILLIS = 0;
+const NANOS_PER_MILLI = 1e6;
 
 /**
  * Adds the times of an exchange to the profile. `allowedWaitMillis` is how long the broker may wait for records. Returns how
  * many milliseconds the broker held the request; 0 without a response.
  */
 export function recordExchangeTime(exchange: ReadExchange, profile: Profile, timer: ConnectionTimer, allowedWaitMillis: number): number {
-  const { request: requestInfo, decoded, connectionState, requestOutline, responseOutline } = exchange;
-  const { request, response, waited } = decoded.exchange;
+  const { request, decoded, connectionState, requestOutline, responseOutline } = exchange;
+  const { response, waited: queueWait } = decoded.exchange;
+  const requestEnd = decoded.exchange.request.last;
+  const responseEnd = response?.last;
   const expectsResponse = requestOutline?.acks !== 0;
-  const lacksResponse = expectsResponse && !response?.last;
-  if (request.last === null || lacksResponse) {
+  if (requestEnd === null || (expectsResponse && !responseEnd)) {
     timer.forgetPreviousResponse();
     return 0;
   }
 
   const { transitTime } = connectionState;
-  // A broker serves a connection's requests in order, so this one may have waited for a Fetch of the same client.
-  const isBehindFetch = waited?.behind === FETCH && requestInfo.apiKey !== FETCH;
-  const queuedMillis = isBehindFetch ? waited.nanos / 1e6 : 0;
-  return timer.add(timeBreakdownOf(profile, requestInfo.apiKey), requestInfo, {
-    requestEnd: request.last,
+  // Time in the queue behind a Fetch counts as allowed wait, because a broker serves a connection's requests in order.
+  const isBehindFetch = queueWait?.behind === FETCH && request.apiKey !== FETCH;
+  const queuedMillis = isBehindFetch ? queueWait.nanos / NANOS_PER_MILLI : 0;
+  return timer.add(timeBreakdownOf(profile, request.apiKey), request, {
+    requestEnd,
     responseStart: response?.first ?? null,
     allowedWaitMillis: allowedWaitMillis + queuedMillis,
     // A tap is a capture point. The network delay has a part between the taps, if there are several, and a part on to the server.
@@ -43,6 +45,7 @@ export function recordExchangeTime(exchange: ReadExchange, profile: Profile, tim
   });
 }
 
+/** Adds the times of a Fetch to the profile, and counts the response if it delivered records. */
 export function recordFetchTime(
   exchange: ReadExchange<'Fetch'>,
   { minBytes, maxWaitMs }: Outline,

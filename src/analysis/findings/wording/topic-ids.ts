@@ -10,10 +10,15 @@ export function topicNameAdvice({ about: { topics = [], errors = [] }, title, ha
   // A topic that the brokers don't know can't be looked up.
   if (errors.some((code) => unknownTopicErrors.has(code))) return null;
 
-  const words = harm ? [...advice, ...title] : advice;
-  const mentionedTopics = new Set(words.flatMap((part) => (typeof part !== 'string' && part.kind === 'topic' ? part.value : [])));
+  const mentionedTopics = new Set([...topicsIn(advice), ...(harm ? topicsIn(title) : [])]);
   // The `name` of an unnamed topic is its id.
   const id = topics.find((topic) => mentionedTopics.has(topic.name) && topic.isUnnamed)?.name;
   if (id === undefined) return null;
-  return message`Kafka's tools need the topic's name, so look that up first (kafka-topics --describe --topic-id ${typed('topic', id, id)})`;
+
+  const unquotedId = typed('topic', id, id);
+  return message`Kafka's tools need the topic's name, so look that up first (kafka-topics --describe --topic-id ${unquotedId})`;
+}
+
+function topicsIn(text: Message): string[] {
+  return text.flatMap((part) => (typeof part !== 'string' && part.kind === 'topic' ? [part.value] : []));
 }

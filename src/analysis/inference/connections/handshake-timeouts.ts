@@ -41,14 +41,12 @@ const hellos = memoized((model) => {
   const tlsConnections = tcpConnections(model).filter(
     ({ clientFirstBytes, server }) => isTls(clientFirstBytes) && carriesKafka(model, server),
   );
-  const hasKnownResult = (each: CapturedConnection) => (isHelloGivenUp(each) ? failedConnections(model).has(each) : each.serverBytes > 0);
-  return inOrder(tlsConnections.filter(hasKnownResult));
+  const hasTimedOut = (each: CapturedConnection) => isHelloGivenUp(each) && failedConnections(model).has(each);
+  const wasAnswered = (each: CapturedConnection) => !isHelloGivenUp(each) && each.serverBytes > 0;
+  return inOrder(tlsConnections.filter((each) => hasTimedOut(each) || wasAnswered(each)));
 });
 
-/**
- * A run is a series of timeouts with no answered ClientHello between them. Returns the connections of the runs that lasted too long to be a
- * short pause of the server.
- */
+/** The timeouts that a short pause of the server can't explain. A run is a series of timeouts with no answered ClientHello between them. */
 function lastingTimeouts(connections: readonly CapturedConnection[]): CapturedConnection[] {
   const lastingRuns: CapturedConnection[][] = [];
   let run: CapturedConnection[] = [];
@@ -61,7 +59,7 @@ function lastingTimeouts(connections: readonly CapturedConnection[]): CapturedCo
     }
   }
 
-  // No reply ends the last run, so it counts even if its attempts were short.
+  // The last run never got a reply, so enough attempts make it count, however short they were.
   if (hasWaitedLong(run) || successiveAttempts(run).length >= MIN_ATTEMPTS) lastingRuns.push(run);
   return lastingRuns.flat();
 }
@@ -85,11 +83,15 @@ function successiveAttempts(run: readonly CapturedConnection[]): CapturedConnect
 
 /** Whether every client host got a reply to a ClientHello after that host's last timeout. All `timeouts` are at one server. */
 export function isAnsweredLater(model: Model, timeouts: NonEmpty<CapturedConnection>): boolean {
-  // The connections are in order of time, so the map keeps the last one of each host.
-  const lastStartByHost = (connections: readonly CapturedConnection[]) => new Map(connections.map(({ host, first }) => [host, first]));
+  const [{ server }] = timeouts;
   const lastTimeouts = lastStartByHost(timeouts);
-  const lastSuccesses = lastStartByHost(answeredByServer(model).get(timeouts[0].server) ?? []);
-  return [...lastTimeouts].every(([host, timeoutAt]) => isKnownBefore(timeoutAt, lastSuccesses.get(host) ?? null));
+  const lastAnswered = lastStartByHost(answeredByServer(model).get(server) ?? []);
+  return [...lastTimeouts].every(([host, timeoutAt]) => isKnownBefore(timeoutAt, lastAnswered.get(host) ?? null));
+}
+
+/** When each host's last connection began. */
+function lastStartByHost(sortedConnections: readonly CapturedConnection[]) {
+  return new Map(sortedConnections.map(({ host, first }) => [host, first]));
 }
 
 const answeredByServer = memoized((model) => {

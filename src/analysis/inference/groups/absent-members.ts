@@ -17,19 +17,23 @@ export function findAbsentMembers(
   { first, joinPhaseEnd }: JoinPhase,
 ): { absentMembers: Member[]; absentStatic: Member[] } {
   const joinedIds = new Set(participants.map(({ memberId }) => memberId));
-  const missing = previousMembers
+  const droppedMembers = previousMembers
     .filter((member) => wasMemberUntil(member, joinPhaseEnd) && !joinedIds.has(member.id))
     // A join counts as missing only if the capture would have shown it.
     .filter((member) => wouldShowTraffic(model, member.lastRequest, first, joinPhaseEnd));
 
   const absentStatic = absentStaticMembers(model, participants, first, joinPhaseEnd);
-  return { absentMembers: [...absentStatic, ...missing], absentStatic };
+  return { absentMembers: [...absentStatic, ...droppedMembers], absentStatic };
 }
 
 /** Whether a membership lasted until about `time`, or longer. A silent member stays in the group for one session timeout. */
 function wasMemberUntil({ end, lastRequest, assumedSessionTimeoutMillis }: Member, time: Instant): boolean {
-  if (end !== null) return elapsed(end.request.sentAt, time) < SIMULTANEOUS_MILLIS;
-  return elapsed(lastRequest.answeredAt, time) < SIMULTANEOUS_MILLIS + assumedSessionTimeoutMillis;
+  if (end !== null) {
+    const millisSinceEnd = elapsed(end.request.sentAt, time);
+    return millisSinceEnd < SIMULTANEOUS_MILLIS;
+  }
+  const silentMillis = elapsed(lastRequest.answeredAt, time);
+  return silentMillis < assumedSessionTimeoutMillis + SIMULTANEOUS_MILLIS;
 }
 
 /**
@@ -41,9 +45,11 @@ function absentStaticMembers(model: Model, participants: NonEmpty<Participant>, 
     const hasTakenPart = join !== undefined || sync !== undefined;
     if (hasTakenPart) return [];
 
-    // Only the leader's list names this participant. It was absent if it is static, and none of its own requests reached this generation.
+    // Only static members have an instance id.
     const member = model.groups.member(groupId, memberId, request.server);
-    if (!member?.instanceId || member.generation >= generation) return [];
-    return wouldShowTraffic(model, member.lastRequest, from, to) ? [member] : [];
+    if (!member?.instanceId) return [];
+
+    const missedGeneration = member.generation < generation;
+    return missedGeneration && wouldShowTraffic(model, member.lastRequest, from, to) ? [member] : [];
   });
 }

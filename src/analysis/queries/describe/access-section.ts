@@ -38,20 +38,18 @@ export function accessSection(facts: ScopeFacts, subjects: Subjects, server: Ser
   const concerns = new AccessConcerns(facts, subjects);
   const currentQuotas = quotas.entriesAt({ at });
   const currentAcls = acls.entriesAt({ at });
-  // These counts only measure the work that is spent on pages.
   facts.countTowardsWorkLimit(currentQuotas);
   facts.countTowardsWorkLimit(currentAcls);
 
   const quotaRows = currentQuotas.flatMap((quota) => {
-    const request = concerns.requestSubjectTo(quota);
-    return request ? [quotaRow(facts.model, quota, request, at)] : [];
+    const matchingRequest = concerns.requestSubjectTo(quota);
+    return matchingRequest ? [quotaRow(facts.model, quota, matchingRequest, at)] : [];
   });
   const aclRows = currentAcls.filter((acl) => concerns.includesAcl(acl)).map(aclRow);
 
   const rows = [...quotaRows, ...aclRows].sort((one, other) => other.weight - one.weight);
-  return table(facts, TITLE, rows, [{ heading: '', of: ({ text }) => say.joined(' ', ...punctuated(text)) }], {
-    weightOf: ({ weight }) => weight,
-  });
+  const textOf = ({ text }: AccessRow) => say.joined(' ', ...punctuated(text));
+  return table(facts, TITLE, rows, [{ heading: '', of: textOf }], { weightOf: ({ weight }) => weight });
 }
 
 /** When an admin operation, or a list of ACLs or quotas, was last seen; null if never. */
@@ -64,8 +62,9 @@ const lastEvidenceTime = oncePerCapture((facts) => {
 
 /** Several quotas may match the sender of `request`, but only the one with the highest precedence applies. */
 function quotaRow(model: Model, quota: Quota, request: RequestInfo, at: PacketPosition): AccessRow {
-  // `quotasFor` returns the quotas at the time of a request's response, highest precedence first. Here they are wanted for the time `at`.
-  const [effectiveQuota] = quotasFor(model, { ...request, answeredAt: at }, quota.key);
+  // Quotas may have changed since the request, so look up the one that it would get at the time `at`.
+  const repeatedRequest = { ...request, answeredAt: at };
+  const [effectiveQuota] = quotasFor(model, repeatedRequest, quota.key);
   const isEffective = quota === effectiveQuota;
   const isUserKnown = quotaClientOf(model, request).user !== null;
 

@@ -16,7 +16,7 @@ import { type Batch, batches, type Changes, isBlindDelete } from '../../inferenc
 import { isHarmful, riskOf } from '../../inference/configs/config-harm.ts';
 import { conflictingWrites } from '../../inference/configs/conflicting-writes.ts';
 import { cutsRetention } from '../../inference/configs/retention-cuts.ts';
-import { staticChanges } from '../../inference/configs/static-changes.ts';
+import { type StaticChange, staticChanges } from '../../inference/configs/static-changes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
 import { findingWithOutcome } from './shared/outcome-finding.ts';
@@ -53,13 +53,17 @@ function dynamicFindings(model: Model): Finding[] {
 
 /** One finding for each cluster: a rolling restart may change many keys of many brokers. */
 function staticFindings(model: Model): Finding[] {
-  const harmless = staticChanges(model).filter(
-    ({ changes }) => riskOf(changes[0], model) === null && !changes.some((change) => cutsRetention(change, model)),
-  );
-  return groupByFields(harmless, ({ changes }) => clusterIdOf(model, changes[0].server)).map((values) => {
-    const keys = keysInShort(values.map(({ changes }) => changes[0]));
-    return staticFinding(model, values, { titleOf: (brokers) => message`the static value of ${keys} changed on ${brokers}` });
+  const harmless = staticChanges(model).filter((change) => isHarmlessStaticChange(change, model));
+  const byCluster = groupByFields(harmless, ({ changes }) => clusterIdOf(model, changes[0].server));
+  return byCluster.map((clusterChanges) => {
+    const keys = keysInShort(clusterChanges.map(({ changes }) => changes[0]));
+    return staticFinding(model, clusterChanges, { titleOf: (brokers) => message`the static value of ${keys} changed on ${brokers}` });
   });
+}
+
+/** All `changes` have the same old and new value, so the first one shows the risk. */
+function isHarmlessStaticChange({ changes }: StaticChange, model: Model): boolean {
+  return riskOf(changes[0], model) === null && !changes.some((change) => cutsRetention(change, model));
 }
 
 function titleOf(batch: Batch): Message {
@@ -77,15 +81,15 @@ function whatHappenedToKey({ changes, changesOfOneRequest }: Batch): Message {
   if (changes.every(isReload)) return message`set again, which reloads the file if it changed`;
 
   const verb = message`${changedOrSet(changes)}`;
-  // Normally all requests of a batch made the same changes, and `changesOfOneRequest` stands for them all. It is null if they differ.
-  const hasVaryingValues = changesOfOneRequest === null;
-  if (hasVaryingValues) return verb;
+  const doRequestsDiffer = changesOfOneRequest === null;
+  if (doRequestsDiffer) return verb;
 
+  // `isSet` says whether the resource overrides the default, and is null if unknown.
   const [{ resource, key, from, to, isSecret }] = changes;
-  // `isSet` says whether the resource overrides the default, and is null if unknown. "Set back" needs a known earlier override.
-  const mayHaveHadOverride = from.isSet !== false;
-  const endsWithoutOverride = to.isSet === false;
-  if (mayHaveHadOverride && endsWithoutOverride) return message`set ${from.isSet ? 'back ' : ''}to ${fallbackMessage(resource, to)}`;
+  if (to.isSet === false && from.isSet !== false) {
+    const back = from.isSet ? 'back ' : '';
+    return message`set ${back}to ${fallbackMessage(resource, to)}`;
+  }
 
   if (isSecret || to.value === null) return verb;
   const belongsInTitle = isShortValue(to.value) && !isSameValue(from.value, to.value);
@@ -93,14 +97,10 @@ function whatHappenedToKey({ changes, changesOfOneRequest }: Batch): Message {
 }
 
 function remarksOn(changes: Changes, model: Model): Message | null {
-  const spellingDifference = changes.map(readBackMessage).find(Boolean);
+  const comparisonWithBefore = replicaCountSentence(changes, model) ?? earlierStateSentence(changes);
+  const valueAsReadBack = changes.map(readBackMessage).find(Boolean);
   const reload = changes.find(isReload);
-  return joinSentences(
-    replicaCountSentence(changes, model) ?? earlierStateSentence(changes),
-    spellingDifference,
-    reload && effectMessage(reload),
-    ...caveatSentences(changes, model),
-  );
+  return joinSentences(comparisonWithBefore, valueAsReadBack, reload && effectMessage(reload), ...caveatSentences(changes, model));
 }
 
 /** Null unless all changes set the replication factor, and Metadata confirms each of them. */

@@ -32,7 +32,7 @@ export const commitTooLow: Rule = {
   },
   *find(model) {
     for (const groupOffsets of offsetsByGroup(model).values()) {
-      const candidates = groupOffsets.filter(({ commits, log }) => commits > 1 && log?.highWatermark.lastSeenAt);
+      const candidates = groupOffsets.filter((offset) => offset.commits > 1 && isLogEndKnown(offset));
       for (const topicOffsets of groupBy(candidates, ({ topic }) => topic).values()) {
         const finding = lowCommitsAmong(model, topicOffsets);
         if (finding !== null) yield finding;
@@ -40,6 +40,10 @@ export const commitTooLow: Rule = {
     }
   },
 };
+
+function isLogEndKnown({ log }: CommittedOffset): boolean {
+  return Boolean(log?.highWatermark.lastSeenAt);
+}
 
 /** `topicOffsets` are those of one group in one topic. */
 function lowCommitsAmong(model: Model, topicOffsets: readonly CommittedOffset[]): Finding | null {
@@ -53,8 +57,12 @@ function lowCommitsAmong(model: Model, topicOffsets: readonly CommittedOffset[])
   const lowOffsets = oneShortOffsets.filter((each) => hasFetchedLastRecord(model, each) && wouldShowAllCommits(model, each));
   const restarts = sumOf(lowOffsets, (each) => countRestartsAtLastRecord(model, each));
   const occurrences = restarts + sumOf(lowOffsets, (each) => countUncorrectedCommits(model, each));
+  return occurrences >= MIN_OCCURRENCES ? describe(lowOffsets, occurrences, restarts) : null;
+}
+
+function describe(lowOffsets: readonly CommittedOffset[], occurrences: number, restarts: number): Finding | null {
   const [example, ...others] = lowOffsets;
-  if (!example?.lastCommit || occurrences < MIN_OCCURRENCES) return null;
+  if (!example?.lastCommit) return null;
 
   const { group, topic, partition, committed, lastCommit } = example;
   const lastReadOffset = committed.value ?? 0;
@@ -114,7 +122,7 @@ function wouldShowAllCommits(model: Model, { committed, lastCommit }: CommittedO
   return lastCommit !== null && wouldShowTraffic(model, lastCommit, instantAt(committed.first?.time ?? 0), model.capture.end);
 }
 
-/** Counts the commits that were one short, and that the consumer did not correct while the log stood still. */
+/** Counts the commits that were one short, and not corrected while the log stood still. The consumer must never have caught up. */
 function countUncorrectedCommits(model: Model, groupOffset: CommittedOffset): number {
   const commits = commitsAfterFirst(groupOffset);
   const uncorrectedCommits = commits.filter((commit, index) => {
@@ -122,14 +130,13 @@ function countUncorrectedCommits(model: Model, groupOffset: CommittedOffset): nu
     const isOneShort = exactLogEnd(groupOffset, commit.time) === correctOffset;
     if (!isOneShort) return false;
 
-    // A commit of 10 after 9 is no correction here. Consumers that ever reached the log end were excluded (`everCaughtUp`), so the log end
-    // was 11 or more by then, and 10 is too low again.
-    const advancedOnlyWithNextRecord = commits[index + 1]?.value === correctOffset;
-    if (advancedOnlyWithNextRecord) return true;
+    // The consumer never caught up, so if its next commit is `correctOffset`, the log had already grown beyond that offset.
+    const wasCorrectedTooLate = commits[index + 1]?.value === correctOffset;
+    if (wasCorrectedTooLate) return true;
 
     const logIdleUntil = groupOffset.log?.highWatermark.roseAboveAt(correctOffset) ?? secondsAt(model.capture.end);
-    const hadTimeToCorrect = logIdleUntil - commit.time > COMMIT_SECONDS;
-    return hadTimeToCorrect;
+    const secondsToCorrect = logIdleUntil - commit.time;
+    return secondsToCorrect > COMMIT_SECONDS;
   });
   return uncorrectedCommits.length;
 }
@@ -137,7 +144,7 @@ function countUncorrectedCommits(model: Model, groupOffset: CommittedOffset): nu
 /** Counts the connections that began fetching at the committed offset, after which the same offset was committed again. */
 function countRestartsAtLastRecord(model: Model, groupOffset: CommittedOffset): number {
   const { committed, lastCommit } = groupOffset;
-  return positionsOfGroup(model, groupOffset).filter(
-    ({ firstOffset, request }) => firstOffset === committed.value && secondsAt(request.answeredAt) < secondsAt(lastCommit?.sentAt),
-  ).length;
+  const restarts = positionsOfGroup(model, groupOffset).filter(({ firstOffset }) => firstOffset === committed.value);
+  const lastCommitTime = secondsAt(lastCommit?.sentAt);
+  return restarts.filter(({ request: fetch }) => secondsAt(fetch.answeredAt) < lastCommitTime).length;
 }

@@ -52,18 +52,15 @@ function describe(hotPartition: HotPartition): Finding {
   });
 }
 
-/** Clients that certainly wrote to the hot partition, and a request of the first of them, preferably one to that partition. */
+/** Clients that certainly wrote to the hot partition, possibly with duplicates, and a request of one of them. */
 function producersOf({ log, lastProduce, flows, topicRecords }: HotPartition) {
   // A producer that sent more records than all other partitions received must have written to the hot one.
   const recordsElsewhere = topicRecords - recordsWritten(log);
   const largeFlows = flows.filter((flow) => flow.records > recordsElsewhere);
   if (!isNonEmpty(largeFlows)) return { clients: [lastProduce.client], exampleRequest: lastProduce };
 
-  // A flow covers the whole topic, so its request may be to another partition, unlike `lastProduce`. The first client is in `clients`
-  // twice, but `say.clients` names it once.
-  const [{ request }] = largeFlows;
-  return {
-    clients: [request.client, ...largeFlows.map((flow) => flow.request.client)],
-    exampleRequest: lastProduce.client === request.client ? lastProduce : request,
-  };
+  // Prefer `lastProduce`, which went to the hot partition. A flow's request may have gone to any partition of the topic.
+  const flowRequest = largeFlows[0].request;
+  const exampleRequest = lastProduce.client === flowRequest.client ? lastProduce : flowRequest;
+  return { clients: [exampleRequest.client, ...largeFlows.map(({ request }) => request.client)], exampleRequest };
 }

@@ -18,12 +18,9 @@ export function findingsFromTcpAlone(model: Model): Finding[] {
 /** Groups the TCP stalls of silent servers. Listeners of one host that fall silent together are assumed to belong to one process. */
 function simultaneousStalls(model: Model): NonEmpty<TcpStall>[] {
   const stallsByHost = groupByFields(inOrder(serverSilences(model).flat()), ({ server }) => server.host);
-  return stallsByHost.flatMap(groupOverlapping);
-}
-
-/** Groups the stalls that overlap by at least MIN_OVERLAP_MILLIS. To `runsBetweenPauses`, an overlap is a negative pause. */
-function groupOverlapping(sortedStalls: readonly TcpStall[]): NonEmpty<TcpStall>[] {
-  return runsBetweenPauses(sortedStalls, -MIN_OVERLAP_MILLIS);
+  // The pause is negative because a stall must begin before the earlier ones end.
+  const maxPauseMillis = -MIN_OVERLAP_MILLIS;
+  return stallsByHost.flatMap((stalls) => runsBetweenPauses(stalls, maxPauseMillis));
 }
 
 function describeSilence(model: Model, stalls: NonEmpty<TcpStall>): Finding {
@@ -58,12 +55,14 @@ function describeSilence(model: Model, stalls: NonEmpty<TcpStall>): Finding {
 }
 
 function causeOf(stalls: NonEmpty<TcpStall>): Message | false {
-  const tlsServerNames = new Set(stalls.filter(({ server }) => server.isShared).flatMap(({ server }) => server.name ?? []));
+  const serversSharingAnAddress = stalls.map(({ server }) => server).filter(({ isShared }) => isShared);
+  const tlsServerNames = new Set(serversSharingAnAddress.flatMap(({ name }) => name ?? []));
   if (tlsServerNames.size > 1) return message`the process that serves all these names was frozen`;
 
   // A path is a pair of client host and listener. Silence on a single path doesn't suggest a freeze: all its requests may be ones that a
   // healthy broker also holds back, such as JoinGroup, or Produce with acks=all.
-  return unique(stalls, pathKey).length > 1 && message`the server was frozen`;
+  const affectsSeveralPaths = unique(stalls, pathKey).length > 1;
+  return affectsSeveralPaths && message`the server was frozen`;
 }
 
 export function freezeAdvice(server: Message): Message {
