@@ -107,9 +107,8 @@ export class TrafficTable extends Store {
 
     const topicTraffic = this.#ensureTopic(topic, request);
     const flow = newFlow(request, role, topicTraffic.topic, this.resolution);
-    // If the request gave an id whose name is known, the traffic is stored under that name, so `topicTraffic.isId` is false.
-    const isStoredAsGiven = topicTraffic.topic === topic;
-    topicTraffic.isId = isId && isStoredAsGiven;
+    const wasResolvedToName = topicTraffic.topic !== topic;
+    topicTraffic.isId = isId && !wasResolvedToName;
     topicTraffic.flows = withItem(topicTraffic.flows, flow, ({ clientSerial }) => clientSerial);
     return flow;
   }
@@ -128,10 +127,10 @@ export class TrafficTable extends Store {
   }
 
   #addLog({ request, topic, partition }: PartitionEvent): StoredPartitionLog | null {
-    // Hundreds of servers for one partition would make `logOf` slow. To limit them, a new log costs more the more logs there are to search:
-    // their number is added to the length of its text.
-    const logsToSearch = candidates(this.#findTopic(topic)?.logs, partition).length;
-    if (!this.#reserve(this.#logBudget, costInEntries(topic.length + logsToSearch), { request, topic })) return null;
+    // Hundreds of servers for one partition would make `logOf` slow, so each log to search costs as much as a character of text.
+    const searchPenalty = candidates(this.#findTopic(topic)?.logs, partition).length;
+    const cost = costInEntries(topic.length + searchPenalty);
+    if (!this.#reserve(this.#logBudget, cost, { request, topic })) return null;
 
     const topicTraffic = this.#ensureTopic(topic, request);
     const log = newLog(topicTraffic.topic, partition, request.server, this.resolution);
@@ -182,20 +181,22 @@ export class TrafficTable extends Store {
 
   #dropUnusedTopics(): void {
     const unusedTopics = [...this.topics()].filter((each) => !hasLongLivedClient(each));
-    // A `TopicTraffic` itself has the `request` and `topic` that decide its age and priority.
-    for (const topicTraffic of oldestEndedQuarter(this.limits, unusedTopics, (each) => each)) this.#dropTopic(topicTraffic);
+    const droppedTopics = oldestEndedQuarter(this.limits, unusedTopics, (topicTraffic) => topicTraffic);
+    for (const topicTraffic of droppedTopics) this.#dropTopic(topicTraffic);
   }
 
   #dropTopic(topicTraffic: TopicTraffic): void {
-    const logCount = itemsOf(topicTraffic.logs).length;
     for (const flow of itemsOf(topicTraffic.flows)) this.#releaseFlow(flow);
-
-    // The extra charge for searching the logs is not refunded.
-    const cost = logCount * costInEntries(topicTraffic.topic.length);
-    // This frees `cost`, and reports `logCount` to the user as the number of dropped results.
-    this.#logBudget.releaseDropped(cost, logCount, this.limits.priorityOf(topicTraffic));
+    this.#releaseLogs(topicTraffic);
     this.#topics.delete(topicTraffic.topic);
     this.#cachedTraffic = undefined;
+  }
+
+  /** Frees what `#addLog` reserved, except for the search penalty. Each log is reported to the user as a dropped result. */
+  #releaseLogs(topicTraffic: TopicTraffic): void {
+    const logCount = itemsOf(topicTraffic.logs).length;
+    const cost = logCount * costInEntries(topicTraffic.topic.length);
+    this.#logBudget.releaseDropped(cost, logCount, this.limits.priorityOf(topicTraffic));
   }
 
   /**

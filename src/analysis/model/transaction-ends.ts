@@ -25,20 +25,17 @@ export class TransactionEnds {
   }
 
   /**
-   * If `isSuccess` is false, the response was CONCURRENT_TRANSACTIONS: the transaction was unfinished, and the coordinator is aborting it
-   * for the producer's new instance (`TransactionCoordinator.prepareInitProducerIdTransit`).
+   * A producer's new instance sends InitProducerId, which ends the transaction of the old instance. The response is one of two:
    *
-   * A success shows only that the transaction is over. It counts as aborted unless the capture may have missed a commit. The abort is
-   * attributed to the coordinator if the timeout had passed, and otherwise to the new instance.
+   * - CONCURRENT_TRANSACTIONS: the coordinator is aborting the transaction now (`TransactionCoordinator.prepareInitProducerIdTransit`).
+   * - Success: the transaction is already over, so it may also have committed or timed out.
    */
   recordInitProducerId(transaction: Transaction, request: RequestInfo, isSuccess: boolean): void {
-    // `mayBeEndedBy` is false if the transaction is known to have ended before the request was sent.
     if (transaction.endedBy === 'client' || !transaction.mayBeEndedBy(request)) return;
     transaction.endedAt ??= request.sentAt;
 
-    const hasEndedOutsideCapture = isSuccess && !transaction.areEndsCaptured;
-    const mayHaveCommitted = transaction.hasGap || hasEndedOutsideCapture;
-    if (mayHaveCommitted) return;
+    const mayHaveMissedCommit = transaction.hasGap || (isSuccess && !transaction.areEndsCaptured);
+    if (mayHaveMissedCommit) return;
 
     const hadTimedOut = isSuccess && transaction.isOverdueAt(request.sentAt);
     transaction.endedBy = hadTimedOut ? 'coordinator' : 'new-instance';
@@ -51,8 +48,8 @@ export class TransactionEnds {
     const revealsEnd = outcome !== null && !isOutcomeKnownToClient(transaction);
     if (revealsEnd) this.#lastEnd = { request, transaction };
 
-    // Only the client can commit. Its abort may come too late: in transactions v2 (KIP-890), the coordinator also accepts the abort of a
-    // transaction that it has already aborted itself.
+    // A commit is always the client's. An abort is the client's only if the transaction had not ended yet: in transactions v2 (KIP-890),
+    // the request also succeeds after the coordinator's own abort.
     if (outcome === 'committed' || transaction.mayBeEndedBy(request)) transaction.endedBy = 'client';
     transaction.endedAt ??= request.sentAt;
     if (outcome !== null) transaction.settle(outcome);
@@ -62,7 +59,7 @@ export class TransactionEnds {
   recordRefusal(state: TransactionalIdState, transaction: Transaction, request: RequestInfo, errorCode: number, isCommit: boolean): void {
     if (transaction.endedBy === 'client') return;
 
-    // For a commit, INVALID_TXN_STATE has no other meaning.
+    // The non-fencing errors, such as INVALID_TXN_STATE, have other causes too. They count only for a commit, or after the timeout.
     const provesEnd = fencingErrors.has(errorCode) || isCommit || transaction.isOverdueAt(request.answeredAt);
     if (!provesEnd) return;
 

@@ -21,7 +21,7 @@ export function applyWrittenMarker(
   if (transaction === undefined || !mayBeMarkerOf(transaction, producerId, markerEpoch)) return;
 
   state.hasMarkers = true;
-  recordMarker(transaction, markerSentAt);
+  recordEndIfUnknown(transaction, markerSentAt);
   if (outcome === 'aborted' && mayBeAbortByCoordinator(state, transaction, markerEpoch)) transaction.abortByCoordinator();
   else transaction.settle(outcome);
 }
@@ -43,7 +43,7 @@ export function applyFetchedMarker(
     const endsEarlierTransaction = marker.offset < firstWrite.firstOffset;
     if (endsEarlierTransaction) continue;
 
-    recordMarker(transaction, fetchedAt);
+    recordEndIfUnknown(transaction, fetchedAt);
     if (!abortsWholeWrite(marker, firstWrite)) continue;
 
     if (mayBeAbortByCoordinator(state, transaction, marker.producerEpoch)) {
@@ -56,7 +56,7 @@ export function applyFetchedMarker(
   }
 }
 
-/** A marker's record isn't decoded. `abortedFrom` is the first offset that the response's list of aborted transactions gives for it. */
+/** Whether a write lies within the offsets that a marker aborts. Markers aren't decoded: `abortedFrom` is from `aborted_transactions`. */
 function abortsWholeWrite({ abortedFrom, offset }: Marker, write: Write): boolean {
   return abortedFrom !== null && abortedFrom <= write.firstOffset && write.nextOffset <= offset;
 }
@@ -72,7 +72,7 @@ function mayBeAbortByCoordinator(state: TransactionalIdState, transaction: Trans
   return markerEpoch === transaction.producer.producerEpoch + 1 && wouldShowEndTxn(state, transaction);
 }
 
-function recordMarker(transaction: Transaction, at: PacketPosition): void {
+function recordEndIfUnknown(transaction: Transaction, at: PacketPosition): void {
   if (transaction.endedAt !== null) return;
   transaction.endedAt = at;
   transaction.isEndFirstSeenInMarker = true;

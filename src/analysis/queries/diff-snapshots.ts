@@ -80,25 +80,26 @@ function isInCluster(model: Model, server: Server, cluster: string | null): bool
   if (cluster === null || cluster === servers.clusterIdOf(server)) return true;
 
   const namedServer = serverAt(model, cluster);
-  // Separate clusters may have the same id, for example if they run the same container image.
-  const doClusterIdsAgree = servers.isOneCluster(namedServer, server);
-  return doClusterIdsAgree && servers.clusterOf(namedServer) === servers.clusterOf(server);
+  if (!servers.isOneCluster(namedServer, server)) return false;
+
+  // Unlike `isOneCluster`, `clusterOf` tells apart clusters with the same id, such as those that run the same container image.
+  return servers.clusterOf(namedServer) === servers.clusterOf(server);
 }
 
 /** Applies the descriptions in order. A complete one replaces all earlier values, and a partial one only those that it lists. */
 export function snapshotOf({ side, resource, descriptions }: SideResource): ConfigSnapshot {
   let configs = new Map<string, SnapshotValue>();
   for (const description of descriptions) {
-    const previousConfigs = configs;
-    if (description.isComplete) configs = new Map();
+    const nextConfigs = description.isComplete ? new Map<string, SnapshotValue>() : configs;
 
     for (const listedEntry of description.configs.entries) {
       // DescribeConfigs v0 has no config source. If it repeats the known value, keep the source from the earlier response.
-      const previousEntry = previousConfigs.get(listedEntry.key)?.entry;
+      const previousEntry = configs.get(listedEntry.key)?.entry;
       const isRepeatWithoutSource = listedEntry.source === null && previousEntry?.value === listedEntry.value;
       const entry = isRepeatWithoutSource ? previousEntry : withBrokerDefault(side, resource, description, listedEntry);
-      configs.set(listedEntry.key, { entry, inEffect: description.configs.inEffect(resource, entry), at: description.last });
+      nextConfigs.set(listedEntry.key, { entry, inEffect: description.configs.inEffect(resource, entry), at: description.last });
     }
+    configs = nextConfigs;
   }
   return { configs, isComplete: descriptions.some(({ isComplete }) => isComplete) };
 }

@@ -55,7 +55,10 @@ function namesSender({ about: { clients = [], groups = [] } }: Finding, { reques
 
 /** True for an error that only told a client of a new leader or coordinator, after an event that a finding reports. */
 export function causedByLeaderChangeTest(model: Model, renderedFindings: readonly RenderedFinding[]): FailureTest {
-  const leaderChanges = renderedFindings.filter(({ linked }) => linked.rule.code === 'leader-changed').map(({ linked }) => linked.finding);
+  const leaderChanges = renderedFindings
+    .map(({ linked }) => linked)
+    .filter(({ rule }) => rule.code === 'leader-changed')
+    .map(({ finding }) => finding);
   const changesByTopic = indexFindings(leaderChanges, ({ about }) => about.topics);
   const movedCoordinatorTopics = [...changesByTopic.keys()].filter(({ name }) => coordinatorTopics.has(name));
   const isDuringLeaderChange = (failure: Failure, topic: Topic) => changesByTopic.get(topic)?.some((change) => isDuring(change, failure));
@@ -74,34 +77,35 @@ export function causedByLeaderChangeTest(model: Model, renderedFindings: readonl
 
 /** True for an error that only told a client that a broker had restarted, which ends all its fetch sessions (KIP-227). */
 function causedByRestartTest(model: Model): FailureTest {
-  const stops = outages(model).filter(({ kind }) => kind !== 'unresponsive');
-  const stopsBefore = ({ server, answeredAt }: RequestInfo) =>
-    stops.filter((stop) => stop.servers.includes(server) && isBefore(stop.first, answeredAt));
+  const restarts = outages(model).filter(({ kind }) => kind !== 'unresponsive');
+  const restartsBefore = ({ server, answeredAt }: RequestInfo) =>
+    restarts.filter(({ servers, first }) => servers.includes(server) && isBefore(first, answeredAt));
 
   return ({ code, count: errorCount, request: firstRequest, lastRequest }) => {
     if (!sessionErrors.has(code)) return false;
 
-    const stopsBeforeFirstError = stopsBefore(firstRequest);
-    const stopsBeforeLastError = stopsBefore(lastRequest);
-    if (stopsBeforeFirstError.length === 0 || stopsBeforeLastError.length === 0) return false;
+    const requests = [firstRequest, lastRequest];
+    const bothFollowRestart = requests.every((request) => restartsBefore(request).length > 0);
+    if (!bothFollowRestart) return false;
 
-    // A client opens a new session after this error, so each restart explains only one.
-    const restartCount = new Set([...stopsBeforeFirstError, ...stopsBeforeLastError]).size;
-    return errorCount <= restartCount;
+    // A client opens a new session after this error, so each restart explains only one error.
+    const distinctRestarts = new Set(requests.flatMap(restartsBefore));
+    return errorCount <= distinctRestarts.size;
   };
 }
 
+/** True for a connection attempt during an outage of its server, or during a finding that names both its host and its server. */
 export function explainedAttemptTest(model: Model): (connection: CapturedConnection) => boolean {
-  // The findings are not filtered here. A connection can outlast the finding that reports it, so a time window may contain only the
-  // connection, which would then look unexplained.
+  // Findings outside the user's time window count too, because a connection can outlast the finding that explains it.
   const findings = linkedFindings(model).map(({ finding }) => finding);
   const findingsByServer = indexFindings(findings, ({ about }) => about.servers);
-  const isInFinding = (connection: CapturedConnection) =>
-    findingsByServer
-      .get(connection.server)
-      ?.some((finding) => finding.about.hosts?.includes(connection.host) && isDuring(finding, connection));
 
-  return (connection) => isPartOfOutage(model, connection) || isInFinding(connection) === true;
+  return (connection) => {
+    if (isPartOfOutage(model, connection)) return true;
+
+    const candidates = findingsByServer.get(connection.server) ?? [];
+    return candidates.some((finding) => finding.about.hosts?.includes(connection.host) && isDuring(finding, connection));
+  };
 }
 
 function isPartOfOutage(model: Model, connection: CapturedConnection): boolean {
@@ -122,7 +126,7 @@ function indexFindings<Key>(findings: readonly Finding[], keysOf: (finding: Find
 
 /** Whether a span overlaps a finding, give or take the time that clients need to recover. An unknown time counts as an overlap. */
 export function isDuring(finding: Finding, span: Span): boolean {
-  // A finding has `until` if its effects outlast its last event.
+  // A finding has `until` if its effects outlast its last event. Null means that they never end.
   const findingEnd = finding.until === undefined ? finding.last : finding.until;
   const endedLongBeforeFinding = elapsed(span.last, finding.first) > RECOVERY_MILLIS;
   const beganLongAfterFinding = elapsed(findingEnd, span.first) > RECOVERY_MILLIS;

@@ -72,7 +72,8 @@ export class LagQuery {
     const { start, end } = this.#window;
     const partEnds = Array.from({ length: TIME_PARTS }, (_, part) => {
       const laterParts = TIME_PARTS - 1 - part;
-      return end - ((end - start) * laterParts) / TIME_PARTS;
+      const secondsBeforeEnd = ((end - start) * laterParts) / TIME_PARTS;
+      return end - secondsBeforeEnd;
     });
     return knownLagSums(this.#model, offsetsWithLag, partEnds);
   }
@@ -102,12 +103,13 @@ export class LagQuery {
    * a cutoff hides whether it was committed later.
    */
   #lagInSeconds(offsets: readonly CommittedOffset[], window: LagTimeWindow): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
-    const laggingOffsets = offsets.filter(hasUncommittedRecords);
-    const seconds = rounded(maxOf(laggingOffsets, (offset) => secondsWaited(offset, cutoffOf(this.#model, offset, window) ?? window.end)));
-    const isExact = laggingOffsets.every(
-      (offset) => arrivalOfOldestRecord(offset) !== null && cutoffOf(this.#model, offset, window) === null,
-    );
-    return { lagSeconds: isExact ? seconds : null, lagSecondsAtLeast: seconds };
+    const waits = offsets.filter(hasUncommittedRecords).map((offset) => {
+      const cutoff = cutoffOf(this.#model, offset, window);
+      const isExact = cutoff === null && arrivalOfOldestRecord(offset) !== null;
+      return { seconds: secondsWaited(offset, cutoff ?? window.end), isExact };
+    });
+    const longest = rounded(maxOf(waits, ({ seconds }) => seconds));
+    return { lagSeconds: waits.every(({ isExact }) => isExact) ? longest : null, lagSecondsAtLeast: longest };
   }
 
   /** The sum of each partition's last known lag, dated at the earliest cutoff. Null if no partition has a cutoff. */
@@ -157,10 +159,13 @@ function shareGroupLag(offsets: readonly ShareOffset[]): LagMembers {
   const lag = lagSum(offsets);
   if (lag === null) return { ...UNKNOWN_LAG, isShareGroup: true };
 
-  const time = isoTime(spanOf(offsets.map(({ latest }) => latest.request.answeredAt)).first);
+  const reportTimes = offsets.map(({ latest }) => latest.request.answeredAt);
+  const time = isoTime(spanOf(reportTimes).first);
+  const lastKnown = time === null ? null : { time, lag };
+
   const firstLag = offsets.every(({ first }) => first.lag !== null) ? sumOf(offsets, ({ first }) => first.lag ?? 0) : null;
   const measuredLag = measuredWithoutCommits({ first: firstLag, latest: lag });
-  return { ...UNKNOWN_LAG, lag, firstLag, lastKnown: time === null ? null : { time, lag }, isShareGroup: true, measuredLag };
+  return { ...UNKNOWN_LAG, lag, firstLag, lastKnown, isShareGroup: true, measuredLag };
 }
 
 /** Rounds to three decimals. */

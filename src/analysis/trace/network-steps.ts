@@ -62,7 +62,7 @@ function episodeEntries(packets: PacketNames, episode: PathEpisode): NetworkEntr
   if (firstEvent === undefined) return [];
 
   // The packet numbers in the key keep these entries from being merged.
-  const separateEntry = (label: string, ends: ConnectionEnds, { first, last }: Span, text: string) =>
+  const separateEntry = (label: string, text: string, ends: ConnectionEnds & Span, { first, last }: Span = ends) =>
     entryOn(ends, {
       mergeKey: [label, kind, ends.stream, first.number, last.number],
       mergeRule: mergeRules.fault,
@@ -70,17 +70,19 @@ function episodeEntries(packets: PacketNames, episode: PathEpisode): NetworkEntr
       last,
       text: () => text,
     });
-  return [
-    separateEntry('episode', firstEvent, episode, episodeText(episode)),
-    ...examples.map((event) => separateEntry('event', event, event, `${eventText(kind, event)}; ${wiresharkHint(packets, event)}`)),
-  ];
+  const summaryEntry = separateEntry('episode', episodeText(episode), firstEvent, episode);
+  const eventEntries = examples.map((event) =>
+    separateEntry('event', `${eventText(kind, event)}; ${wiresharkHint(packets, event)}`, event),
+  );
+  return [summaryEntry, ...eventEntries];
 }
 
 function episodeText(episode: Episode): string {
   const { kind, sender, events, longestMillis } = episode;
   const longest = durationText(longestMillis);
   if (kind === 'loss') {
-    const lostOfSent = `${episode.amount} of ${pluralize(episode.chances, 'segment')}`;
+    const { amount: lostSegments, chances: sentSegments } = episode;
+    const lostOfSent = `${lostSegments} of ${pluralize(sentSegments, 'segment')}`;
     return `packet loss on the path: ${lostOfSent}, repaired within ${longest}; Wireshark: tcp.analysis.retransmission`;
   }
   if (kind === 'nagle') return `Nagle's algorithm: the ${sender} waited ${pluralize(events, 'time')} for a delayed ACK, up to ${longest}`;
@@ -109,9 +111,11 @@ function withCount(text: string, count: number): string {
 
 function stallEntry(packets: PacketNames, stall: TcpStall): NetworkEntry {
   const { kind, first, last, millis, outcome } = stall;
-  const singleText = stallText(stall, `${outcome === 'recovered' ? '' : 'at least '}${durationText(millis)}`);
+  const duration = durationText(millis);
+  const singleText = stallText(stall, outcome === 'recovered' ? duration : `at least ${duration}`);
   // Merged stalls agree only in their whole seconds: those of 3.2 s and 3.9 s lasted "at least 3 s".
-  const mergedText = stallText(stall, `at least ${durationText(Math.floor(millis / 1000) * 1000)}`);
+  const wholeSeconds = durationText(Math.floor(millis / 1000) * 1000);
+  const mergedText = stallText(stall, `at least ${wholeSeconds}`);
   const hint = wiresharkHint(packets, stall);
 
   return entryOn(stall, {

@@ -37,10 +37,18 @@ export function emptyStep(entry: TraceEntry, pauseMillis: number | null): TraceS
 
 /** Adds an entry to the totals of a step, and returns the additional bytes of memory. */
 export function addToStep(step: TraceStep, entry: TraceEntry): number {
-  const { first, last, latencyMillis, transfer, description, connectionEvent } = entry;
-  const isFirstEntry = entry === step.entry;
   // An empty step already holds the partitions of its first entry, but their memory has not been counted yet.
-  const itemsBefore = isFirstEntry ? 0 : countItems(step);
+  const countedItems = entry === step.entry ? 0 : countItems(step);
+  updateTotals(step, entry);
+
+  let bytes = (countItems(step) - countedItems) * ITEM_BYTES;
+  if (entry.transfer === null && entry.description !== null) bytes += addDescription(step, entry.description);
+  return bytes;
+}
+
+function updateTotals(step: TraceStep, entry: TraceEntry): void {
+  const { first, last, latencyMillis, transfer, connectionEvent } = entry;
+  const firstEntry = step.entry;
 
   step.count++;
   step.servers.add(entry.server);
@@ -51,20 +59,16 @@ export function addToStep(step: TraceStep, entry: TraceEntry): number {
 
   if (connectionEvent !== null) {
     addConnectionEvent(step, connectionEvent);
-  } else if (!isFirstEntry) {
-    step.timing ??= new StepTiming(step.entry.first, step.entry.latencyMillis);
+  } else if (entry !== firstEntry) {
+    step.timing ??= new StepTiming(firstEntry.first, firstEntry.latencyMillis);
     step.timing.add(first, latencyMillis);
   }
 
   // The transfer of the first entry accumulates the records and offsets of the others.
-  if (transfer !== null && step.entry.transfer !== null) {
-    if (!isFirstEntry) addTransfer(step.entry.transfer, transfer);
+  if (transfer !== null && firstEntry.transfer !== null) {
+    if (entry !== firstEntry) addTransfer(firstEntry.transfer, transfer);
     if (transfer.partitions.all.some(hasRecords)) step.lastRecordsAt = last;
   }
-
-  let bytes = (countItems(step) - itemsBefore) * ITEM_BYTES;
-  if (transfer === null && description !== null) bytes += addDescription(step, description);
-  return bytes;
 }
 
 function addConnectionEvent(step: TraceStep, { notes, memberStream }: ConnectionEvent): void {

@@ -34,19 +34,20 @@ export function* closuresOf(model: Model, server: Server, connections: readonly 
   const listener = new ListenerState(connections, connectionsWithPossiblyDelayedFin(model));
 
   // Each round examines one burst: the connections that were closed within STOP_MILLIS of the first.
-  let endIndex = 0;
-  while (endIndex < closedByServer.length) {
-    const startIndex = endIndex;
-    const firstCloseAt = endOf(closedByServer[startIndex] as CapturedConnection);
-    endIndex = skipWhile(closedByServer, startIndex + 1, (connection) => elapsed(firstCloseAt, endOf(connection)) < STOP_MILLIS);
-    const lastCloseAt = endOf(closedByServer[endIndex - 1] as CapturedConnection);
+  let nextBurstStart = 0;
+  while (nextBurstStart < closedByServer.length) {
+    const burstStart = nextBurstStart;
+    const firstCloseAt = endOf(closedByServer[burstStart] as CapturedConnection);
+    const isInBurst = (connection: CapturedConnection) => elapsed(firstCloseAt, endOf(connection)) < STOP_MILLIS;
+    nextBurstStart = skipWhile(closedByServer, burstStart + 1, isInBurst);
+    const lastCloseAt = endOf(closedByServer[nextBurstStart - 1] as CapturedConnection);
 
     listener.advanceTo(lastCloseAt);
     // After a closure, skip all bursts until a new connection proves that the listener is running again.
     if (listener.isStopped) continue;
 
     // A connection may only seem to survive a stop, because its FIN came late or is missing from the capture.
-    const isLargeBurst = endIndex - startIndex >= MIN_CONNECTIONS;
+    const isLargeBurst = nextBurstStart - burstStart >= MIN_CONNECTIONS;
     const hasLateFins = isLargeBurst && listener.hasLateFins(firstCloseAt);
     const hasMissingFins = isLargeBurst && lacksPackets(model) && fellSilent(model, server, firstCloseAt);
     const isClosure = listener.hasClosedAll(firstCloseAt) || hasLateFins || hasMissingFins;
@@ -56,15 +57,15 @@ export function* closuresOf(model: Model, server: Server, connections: readonly 
     if (hasLateFins) {
       // Extend the burst to the connections whose FINs came late.
       const wasOpenDuringBurst = (connection: CapturedConnection) => !isAfter(connection.first, lastCloseAt);
-      endIndex = skipWhile(closedByServer, endIndex, wasOpenDuringBurst);
+      nextBurstStart = skipWhile(closedByServer, nextBurstStart, wasOpenDuringBurst);
     }
-    yield closureAt(firstCloseAt, closedByServer.slice(startIndex, endIndex), listener);
+    yield closureAt(firstCloseAt, closedByServer.slice(burstStart, nextBurstStart), listener);
   }
 }
 
 /**
- * The connections that ended at about the time at which a late response arrived. The server may have closed these even if the client's FIN
- * was captured first: a network outage that held up the response also holds up the server's FIN.
+ * The connections that the server may have closed first, even if the capture shows the client's FIN first. Each ended at about the time of
+ * a late response, and a network outage that held up the response would also hold up the server's FIN.
  */
 const connectionsWithPossiblyDelayedFin = memoized((model) => {
   const connections = new Set<CapturedConnection>();
@@ -79,13 +80,18 @@ function closureAt(at: PacketPosition, closed: readonly CapturedConnection[], li
   const beganAroundClosure = ({ first }: CapturedConnection) => Math.abs(elapsed(at, first)) < STOP_MILLIS;
   const beganAfterClosure = ({ first }: CapturedConnection) => isKnownBefore(at, first);
   const attempts = listener.unservedAttempts().filter((attempt) => beganAroundClosure(attempt) || beganAfterClosure(attempt));
-  const backlog = attempts.filter(beganAroundClosure);
+  const closure = {
+    at,
+    closedConnections: closed,
+    backlog: attempts.filter(beganAroundClosure),
+    failedAttempts: attempts,
+    recoveredAt: listener.nextSeenRunningAt,
+  };
 
   const wasUnreachable = attempts.some(isNotAccepted) || attempts.filter(isDroppedByProxy).length >= MIN_DROPPED_ATTEMPTS;
-  if (wasUnreachable) return { at, closedConnections: closed, backlog, failedAttempts: attempts, recoveredAt: listener.nextSeenRunningAt };
+  if (wasUnreachable) return closure;
 
-  // The listener may have stayed reachable. So no attempt counts as failed, and connections that began after the closure are left out:
-  // they were closed for reasons of their own.
-  const openedEarlier = closed.filter(({ first }) => isBefore(first, at));
-  return { at, closedConnections: openedEarlier, backlog, failedAttempts: [], recoveredAt: listener.nextSeenRunningAt };
+  // The listener may have stayed reachable, so the closure explains only the connections that were already open.
+  const alreadyOpen = closed.filter(({ first }) => isBefore(first, at));
+  return { ...closure, closedConnections: alreadyOpen, failedAttempts: [] };
 }

@@ -3,6 +3,7 @@ import { isAfter } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import type { CapturedConnection } from '../../entities/connections.ts';
 import type { Model } from '../../model/model.ts';
+import { skipWhile } from '../brokers/listener-state.ts';
 import { pathKey } from '../network/paths.ts';
 import { isClosedOnFailure, mayBeAttemptFor } from './proxy-attempts.ts';
 
@@ -13,7 +14,7 @@ const MAX_TRIES = 4;
 /** At most this many attempts are compared with one connection, to limit the running time. */
 const MAX_COMPARED = 32;
 
-/** Pairs connections with attempts twice. A trial reveals the attempts of unrelated processes, which the final pairing leaves out. */
+/** Maps each connection to the attempt that the proxy made for it. */
 export function pairWithProxyAttempts(
   model: Model,
   connections: readonly CapturedConnection[],
@@ -24,21 +25,19 @@ export function pairWithProxyAttempts(
   const coincide = (connection: CapturedConnection, attempt: CapturedConnection) =>
     mayBeAttemptFor(model, connection, attempt) && isClosedOnFailure(connection, attempt, attemptsOnPathOf(attempt));
 
+  // Attempts of other processes may coincide by chance. A trial pairing shows which paths (source host and server) are a proxy's: those
+  // on which the paired attempts and their retries can account for all attempts.
   const trialPairs = pairUp(connections, attempts, coincide);
-  const pairedAttemptsByPath = groupBy(trialPairs.values(), pathKey);
-  // If a path (source host and server) has 100 attempts and only 3 were paired, most are not from a proxy, even with retries.
-  const isOnProxyPath = (attempt: CapturedConnection) => {
-    const pairedCount = pairedAttemptsByPath.get(pathKey(attempt))?.length ?? 0;
-    const maxProxyAttempts = pairedCount * MAX_TRIES;
-    return attemptsOnPathOf(attempt).length <= maxProxyAttempts;
-  };
+  const proxyPaths = new Set<string>();
+  for (const [path, pairedAttempts] of groupBy(trialPairs.values(), pathKey)) {
+    const allAttempts = attemptsByPath.get(path) ?? [];
+    if (allAttempts.length <= pairedAttempts.length * MAX_TRIES) proxyPaths.add(path);
+  }
 
-  // A redirect by the captured host is itself evidence of a proxy.
-  return pairUp(
-    connections,
-    attempts,
-    (connection, attempt) => coincide(connection, attempt) && (connection.isRedirected || isOnProxyPath(attempt)),
-  );
+  return pairUp(connections, attempts, (connection, attempt) => {
+    const hasEvidenceOfProxy = connection.isRedirected || proxyPaths.has(pathKey(attempt));
+    return hasEvidenceOfProxy && coincide(connection, attempt);
+  });
 }
 
 /** Gives each connection a later attempt that fits and is still free. Both lists are in order of time. */
@@ -48,17 +47,17 @@ function pairUp(
   fits: (connection: CapturedConnection, attempt: CapturedConnection) => boolean,
 ): Map<CapturedConnection, CapturedConnection> {
   const pairs = new Map<CapturedConnection, CapturedConnection>();
-  const takenAttempts = new Set<CapturedConnection | undefined>();
+  const takenAttempts = new Set<CapturedConnection>();
+  const isTaken = (attempt: CapturedConnection) => takenAttempts.has(attempt);
   let firstFreeIndex = 0;
 
   for (const connection of connections) {
     // Skip the attempts that began before this connection, and then those that are already paired.
     const earlierAttemptCount = countWhile(attempts, ({ first }) => !isAfter(first, connection.first));
-    firstFreeIndex = Math.max(firstFreeIndex, earlierAttemptCount);
-    while (takenAttempts.has(attempts[firstFreeIndex])) firstFreeIndex++;
+    firstFreeIndex = skipWhile(attempts, Math.max(firstFreeIndex, earlierAttemptCount), isTaken);
 
     const nextAttempts = attempts.slice(firstFreeIndex, firstFreeIndex + MAX_COMPARED);
-    const candidates = nextAttempts.filter((each) => !takenAttempts.has(each) && fits(connection, each));
+    const candidates = nextAttempts.filter((each) => !isTaken(each) && fits(connection, each));
     const attempt = bestCandidate(candidates, connection.server);
     if (attempt === undefined) continue;
 

@@ -40,41 +40,37 @@ export const configOverridden: Rule = {
 
     for (const [first, ...others] of changesPerDefault) {
       // A client may set the same value on one broker after the other.
-      const repeats = others.filter(({ to, madeBy }) => to.value === first.to.value && madeBy?.client === first.madeBy?.client);
-      for (const overrides of overridesOf(first, model)) yield describe(model, [first, ...repeats], overrides);
+      const sameOnOtherBrokers = others.filter(({ to, madeBy }) => to.value === first.to.value && madeBy?.client === first.madeBy?.client);
+      for (const overrides of overridesOf(first, model)) yield describe(model, [first, ...sameOnOtherBrokers], overrides);
     }
   },
 };
 
-/**
- * The last change of each broker config, unless that change only undid the previous one. A deletion counts even if the config was not set
- * on the brokers: the value that the client tried to remove may be an override elsewhere.
- */
+/** The last change of each broker config, unless that change only undid the previous one. */
 function lastingBrokerChanges(model: Model): ConfigChange[] {
   const effectiveChanges = new Set(alterations(model));
-  return model.configs
-    .changes()
-    .filter(({ resource, next, isUndo }) => resource.type === BROKER && !next && !isUndo)
-    .filter((change) => effectiveChanges.has(change) || change.op === 'DELETE');
+  const lastChanges = model.configs.changes().filter(({ resource, next, isUndo }) => resource.type === BROKER && !next && !isUndo);
+  // Even a deletion without effect counts: the value that the client tried to remove may be an override.
+  return lastChanges.filter((change) => effectiveChanges.has(change) || change.op === 'DELETE');
 }
 
 /** `changes` set or deleted a default on brokers, and `overrides` are the topics or brokers whose own value takes precedence. */
 function describe(model: Model, changes: Changes, overrides: NonEmpty<Override>): Finding {
   const [change] = changes;
   // A topic's key may differ from the broker's `change.key`, as retention.ms does from log.retention.ms.
-  const [{ key }] = overrides;
+  const overrideKey = overrides[0].key;
   const isDeleted = change.op === 'DELETE';
   const newDefault = change.to.value ?? '';
 
-  const defaultDeletesRecords = key === 'cleanup.policy' && listItems(newDefault).includes('delete');
+  const defaultDeletesRecords = overrideKey === 'cleanup.policy' && listItems(newDefault).includes('delete');
   const protectsCompactedTopic = defaultDeletesRecords && overrides.some(({ value }) => value === 'compact');
 
   const write = isDeleted
     ? message`deleted ${configsMessage(changes)}`
     : message`set ${configsMessage(changes)} to ${valueMessage(change.key, newDefault)}`;
   return {
-    ...changeFinding(model, changes, { resources: overrides, keys: [key] }),
-    evidence: { view: 'timeline', configKey: key },
+    ...changeFinding(model, changes, { resources: overrides, keys: [overrideKey] }),
+    evidence: { view: 'timeline', configKey: overrideKey },
     title: message`${isDeleted ? 'deleting the' : 'the new'} default of ${say.configKey(change.key)} has no effect on ${resourcesInShort(overrides)}`,
     text: [
       message`${authorMessage(change)} ${write}`,
@@ -82,7 +78,7 @@ function describe(model: Model, changes: Changes, overrides: NonEmpty<Override>)
       overriddenSentence(overrides),
       protectsCompactedTopic && literal('keep the override of a compacted topic, or retention will delete even the latest record of a key'),
     ],
-    action: protectsCompactedTopic ? 'Keep the overrides of the compacted topics.' : removalAdvice(key, overrides),
+    action: protectsCompactedTopic ? 'Keep the overrides of the compacted topics.' : removalAdvice(overrideKey, overrides),
   };
 }
 

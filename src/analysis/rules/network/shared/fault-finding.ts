@@ -11,11 +11,13 @@ import { type Parties, partiesOf } from './fault-parties.ts';
 // The fields that all findings about network faults share. A fault consists of stalls (long waits of single connections) or of
 // episodes (series of short delays), on one or more paths between a client host and a server.
 
+type DefaultFields = ReturnType<typeof faultFields>;
+
 /** One finding for each fault of these kinds. `describe` gets the default fields, and the fields that it returns replace them. */
 export function perFault(
   model: Model,
   kinds: readonly PathFault['kind'][],
-  describe: (fault: PathFault, parties: Parties, fields: ReturnType<typeof faultFields>) => PartialFinding,
+  describe: (fault: PathFault, parties: Parties, fields: DefaultFields) => PartialFinding,
 ): Finding[] {
   return faultsOf(model, ...kinds).map((fault) => {
     const parties = partiesOf(model, fault);
@@ -28,22 +30,23 @@ function faultFields(model: Model, fault: PathFault, { clients, hosts, servers }
   const { stalls, episodes, first, kind } = fault;
   const [{ host, server }] = fault.paths;
 
-  // A finding can become the cause of other findings about its `subjects`. Drops of idle connections may be far apart in time, and must not
-  // explain what happens between the drops, so their clients and paths are not subjects.
+  // A finding can explain other findings about its `subjects`, up to the time `until`.
+  const until = instantAt(secondsOf(first) + maxPossibleDurationMillis(fault) / 1000);
+  // Drops of idle connections may be far apart, and must not explain what happens to their clients and paths in between.
   const isIntermittent = kind === 'idle-drop' && stalls.length > 1;
+  const subjects = isIntermittent ? [fault] : [fault, ...clients, ...fault.paths];
 
   return {
     count: stalls.length + sumOf(episodes, ({ events }) => events),
     first,
     last: spanOf([...stalls, ...episodes]).last,
-    // The fault can explain other findings for as long as it may have lasted.
-    until: instantAt(secondsOf(first) + maxPossibleDurationMillis(fault) / 1000),
+    until,
     client: stalls[0]?.client ?? host,
     server: stalls[0]?.server ?? server,
     ...(clients[0] && { clientId: clients[0].id }),
     about: { clients, hosts, ...aboutServers(model, servers) },
     evidence: evidenceOf(fault, servers),
-    subjects: isIntermittent ? [fault] : [fault, ...clients, ...fault.paths],
+    subjects,
   } satisfies Partial<Finding>;
 }
 
