@@ -19,8 +19,8 @@ export interface BrokerListener {
 }
 
 /**
- * Stands for one listener name, such as INTERNAL, and holds the ids of the nodes that have it. A Metadata response doesn't say the name,
- * but all addresses that it lists have the same one: that of the listener on which the request arrived.
+ * The ids of the nodes that have a listener of the same name, such as INTERNAL. Metadata omits that name, but the addresses in one response
+ * always belong to one group: a broker lists only the listener on which the request arrived.
  */
 type ListenerGroup = Set<number>;
 
@@ -36,13 +36,13 @@ export class AdvertisedListeners extends Store {
   readonly byNodeAndHost = this.map<string, BrokerIdentity>('hosts of brokers', MAX_BROKER_ADDRESSES, nodeTextLength);
   /** By host, the only node that is advertised on it; null if there are several. */
   readonly soleNodeByHost = this.map<string, BrokerIdentity | null>('hosts of brokers', MAX_BROKER_ADDRESSES, nodeTextLength);
-  /**
-   * By a node's identity and a port, the IP address that the node advertised last. The map has its own `Limits`, which nobody reads,
-   * because {@link byAddress} already reports the evictions of these listeners.
-   */
-  readonly latestAddresses = new BoundedMap<string, string>(new Limits(), 'listeners', MAX_BROKER_ADDRESSES);
+  /** For evictions that {@link byAddress} already reports. */
+  readonly #unreportedLimits = new Limits();
+  /** The IP address that a node advertised last, by `BrokerIdentity.id` and port. */
+  readonly latestAddresses = new BoundedMap<string, string>(this.#unreportedLimits, 'listeners', MAX_BROKER_ADDRESSES);
 
   readonly #groupByAddress = this.map<string, ListenerGroup>('listeners', MAX_BROKER_ADDRESSES);
+  /** Limits the number of node ids in all groups together. */
   readonly #groupBudget = this.budget('listeners', MAX_BROKER_ADDRESSES);
 
   add({ clusterId, nodeId, host, port }: BrokerListener): void {
@@ -66,9 +66,14 @@ export class AdvertisedListeners extends Store {
 
   /** Records the brokers of a Metadata response, and returns all nodes that are known to have the listener on which it was sent. */
   recordListedTogether(addresses: readonly string[], nodeIds: readonly number[]): ReadonlySet<number> {
-    const group = addresses.map((address) => this.#groupByAddress.get(address)).find(Boolean) ?? new Set<number>();
-    for (const address of addresses) if (this.#groupByAddress.get(address) !== group) this.#groupByAddress.set(address, group);
-    for (const nodeId of nodeIds) if (!group.has(nodeId) && this.#groupBudget.take()) group.add(nodeId);
+    const knownGroup = addresses.map((address) => this.#groupByAddress.get(address)).find(Boolean);
+    const group = knownGroup ?? new Set<number>();
+    for (const address of addresses) {
+      if (this.#groupByAddress.get(address) !== group) this.#groupByAddress.set(address, group);
+    }
+    for (const nodeId of nodeIds) {
+      if (!group.has(nodeId) && this.#groupBudget.take()) group.add(nodeId);
+    }
     return group;
   }
 

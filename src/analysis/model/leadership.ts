@@ -8,7 +8,6 @@ import type { PartitionEvent } from './traffic-events.ts';
 
 /** No broker restarts faster than this. */
 const RESTART_MILLIS = 1000;
-/** The `errorCode` of a leadership's end if something other than an error to a producer showed that end. */
 export const NO_ERROR = 0;
 /** A leadership is compared with this many before and after it, so that the work grows only with the number of leader changes. */
 export const NEARBY_LEADERSHIPS = 8;
@@ -44,8 +43,8 @@ export class Leadership {
   ranges: BatchRange[];
   batchCount = 1;
   readonly isKnownFromFetches: boolean;
-  /** The first exchange, the one whose request was sent last, and the one with the highest offset. */
   readonly firstRequest: RequestInfo;
+  /** The request that was sent last, which need not be the one answered last. */
   lastRequest: RequestInfo;
   highestOffsetRequest: RequestInfo;
   /** Its records are at the offsets `[from, to)`. */
@@ -55,16 +54,16 @@ export class Leadership {
   minTimestamp: number;
   maxTimestamp: number;
   topicId: string | null;
-  /** -1 if it isn't known: a Produce response has no epoch. It may be too low, because the epoch can rise while the leader stays. */
+  /** This leader's epoch, or -1: a Produce response has none. It may be too low, because the epoch can rise while the leader stays. */
   epoch: number;
   /**
-   * The epoch that Metadata last listed for the partition when the leadership began; -1 if none was listed. Unlike `epoch`, it may be
-   * another leader's, so it only shows how far the partition's epochs had got. If `isKnownFromFetches`, it is the batches' epoch.
+   * The partition's epoch in the last Metadata before this leadership, whichever leader that listed; -1 if there was none. A leadership
+   * that is known from fetches has the epoch of its batches here.
    */
   readonly listedEpoch: number;
-  /** The offset after the fetched batches from which `epoch` was taken. All offsets below it are of `epoch` or an earlier one. */
+  /** Fetched batches have shown that all offsets below this one are of `epoch` or an earlier epoch. */
   fetchedTo = 0;
-  /** The exchange that showed that the leadership was over. `errorCode` is what the producer got, or 0 if something else showed it. */
+  /** The exchange that showed that the leadership was over. `errorCode` is NO_ERROR unless that was a refused Produce. */
   end: { readonly request: RequestInfo; readonly errorCode: number } | null = null;
   /** A later leader's report that this epoch ends below `to`, so that the records beyond were cut off. Of several, the lowest is kept. */
   truncation: EpochEnd | null = null;
@@ -156,16 +155,19 @@ export class Leadership {
  * file that was merged from captures with different clocks.
  */
 export function showsTruncation(range: BatchRange, { to, highestOffsetRequest, ranges }: Leadership): boolean {
-  if (isFromFetch(range) || range.from >= to || !isSentAfterResponse(range.request, highestOffsetRequest)) return false;
+  if (isFromFetch(range) || range.from >= to) return false;
+  if (!isSentAfterResponse(range.request, highestOffsetRequest)) return false;
 
   const isIdempotent = range.producerId >= 0;
-  if (!isIdempotent) {
-    const lastRange = ranges.at(-1) as BatchRange;
-    const hasOlderRecords = range.maxTimestamp < lastRange.minTimestamp;
-    return !hasOlderRecords;
-  }
+  if (isIdempotent) return isNewBatchAtOldOffset(range, ranges);
 
-  // An idempotent retry also gets a low offset, that of its original. But a retry can't have newer records than the producer's last batch.
+  const lastRange = ranges.at(-1) as BatchRange;
+  const hasOlderRecords = range.maxTimestamp < lastRange.minTimestamp;
+  return !hasOlderRecords;
+}
+
+/** An idempotent retry also gets an old offset, that of its original. Only a new batch has newer records than its producer's last one. */
+function isNewBatchAtOldOffset(range: BatchRange, ranges: readonly BatchRange[]): boolean {
   const lastOfProducer = ranges.findLast(({ producerId }) => producerId === range.producerId);
   if (lastOfProducer === undefined) return false;
 

@@ -23,9 +23,8 @@ type Entries<Value> = Entry<Value> | Entry<Value>[];
  * The cluster id is not part of the key, because the capture may show it only later, or never. Instead, each value remembers its server,
  * and clusters are compared at each lookup:
  *
- * 1. A server gets the value of its own cluster. All servers whose cluster is unknown share one value.
- * 2. Failing that, it gets the only value that could be of its cluster, or none if several could. For a server of an unknown cluster, any
- *    value could. For a server of a known cluster, only a value of an unknown cluster could.
+ * - A server of a known cluster gets that cluster's value, or else the only value whose cluster is unknown.
+ * - A server of an unknown cluster gets the value whose cluster is unknown, or else the key's only value.
  *
  * Passing `undefined` as the server means that the cluster is unknown.
  */
@@ -36,11 +35,7 @@ export class PerCluster<Key, Value> {
 
   /** `what` names the values in the report of a reached limit. `textOf` counts the characters that a value keeps in memory. */
   constructor(brokers: Brokers, limits: Limits, what: string, maxKeys: number, textOf: (value: Value) => number = () => 0) {
-    const textOfAll = (entries: Entries<Value>) => {
-      if (!Array.isArray(entries)) return textOf(entries.value);
-      // The map counts each key only once, so the memory of the entries in an array is counted as text.
-      return sumOf(entries, ({ value }) => CHARACTERS_PER_ENTRY + textOf(value));
-    };
+    const textOfAll = (entries: Entries<Value>) => characterCountOf(entries, textOf);
     // When the map is full, the first value of a key decides how soon that key is evicted.
     const firstValueOf = (entries: Entries<Value>) => listOf(entries)[0]?.value;
     this.#entries = new BoundedMap(limits, what, maxKeys, textOfAll, firstValueOf);
@@ -62,14 +57,16 @@ export class PerCluster<Key, Value> {
   ensure(server: Server | undefined, key: Key, create: () => Value): Value {
     const entry = this.#find(server, key);
     if (entry === undefined) return this.#store(key, { value: create(), server, assumedClusterId: null });
+
+    // Two servers that share an entry are assumed to be in the same cluster.
     if (entry.server !== server) entry.assumedClusterId ??= this.#clusterOfServer(server);
     return entry.value;
   }
 
   set(server: Server | undefined, key: Key, value: Value): void {
-    const entry = this.#find(server, key);
-    const assumedClusterId = entry ? this.#clusterOfEntry(entry) : null;
-    this.#store(key, { value, server, assumedClusterId }, entry);
+    const replacedEntry = this.#find(server, key);
+    const assumedClusterId = replacedEntry ? this.#clusterOfEntry(replacedEntry) : null;
+    this.#store(key, { value, server, assumedClusterId }, replacedEntry);
   }
 
   delete(server: Server | undefined, key: Key): void {
@@ -106,12 +103,12 @@ export class PerCluster<Key, Value> {
 
     const clusterId = this.#clusterOfServer(server);
     const candidates = listOf(entries);
+    // Two unknown clusters (null) count as equal.
     const exactMatch = candidates.findLast((each) => each.server === server || this.#clusterOfEntry(each) === clusterId);
     if (exactMatch !== undefined) return exactMatch;
 
-    const isClusterKnown = clusterId !== null;
-    const possibleMatches = isClusterKnown ? candidates.filter((each) => this.#hasUnknownCluster(each)) : candidates;
-    return possibleMatches.length === 1 ? possibleMatches[0] : undefined;
+    const fallbacks = clusterId === null ? candidates : candidates.filter((each) => this.#clusterOfEntry(each) === null);
+    return fallbacks.length === 1 ? fallbacks[0] : undefined;
   }
 
   #store(key: Key, entry: Entry<Value>, replacedEntry?: Entry<Value>): Value {
@@ -128,10 +125,6 @@ export class PerCluster<Key, Value> {
     return listOf(this.#entries.get(key)).filter((each) => each !== entry);
   }
 
-  #hasUnknownCluster(entry: Entry<Value>): boolean {
-    return this.#clusterOfEntry(entry) === null;
-  }
-
   #clusterOfEntry({ server, assumedClusterId }: Entry<Value>): string | null {
     return this.#clusterOfServer(server) ?? assumedClusterId;
   }
@@ -143,6 +136,12 @@ export class PerCluster<Key, Value> {
 
 function listOf<Value>(entries: Entries<Value> = []): Entry<Value>[] {
   return Array.isArray(entries) ? entries : [entries];
+}
+
+/** The memory of a key's entries, measured in characters. The map allows for one entry per key, so entries in an array cost extra. */
+function characterCountOf<Value>(entries: Entries<Value>, textOf: (value: Value) => number): number {
+  if (!Array.isArray(entries)) return textOf(entries.value);
+  return sumOf(entries, ({ value }) => CHARACTERS_PER_ENTRY + textOf(value));
 }
 
 /** A {@link Store} that keeps state for each cluster. */

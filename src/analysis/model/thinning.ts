@@ -24,16 +24,17 @@ export function thin(
   // Widen the grid until its points fit into their quarter of the capacity.
   while (intervals.filter((interval) => crossesGrid(interval, cellSeconds)).length >= quarter) cellSeconds *= 2;
 
-  // One flag for each point. The last point, which begins no interval, is always kept.
-  const isKept = intervals.map((interval, at) => {
-    const isAmongLatest = at > intervals.length - quarter;
-    return at === 0 || isAmongLatest || crossesGrid(interval, cellSeconds);
+  // One flag for each point: first the start of each interval, and then the end of the last one.
+  const isKept = intervals.map((interval, point) => {
+    const isAmongLatest = point > intervals.length - quarter;
+    return point === 0 || isAmongLatest || crossesGrid(interval, cellSeconds);
   });
   isKept.push(true);
 
   const eighth = Math.floor(capacity / 8);
   keepLongestStandstills(isKept, intervals, eighth);
-  for (const at of indexesOfLargest(ratePoints(intervals, isKept), eighth)) isKept[at] = true;
+  const ratings = ratePoints(intervals, isKept);
+  for (const point of indexesOfLargest(ratings, eighth)) isKept[point] = true;
 
   return { intervals: rangesBetween(isKept).map(([start, end]) => joinIntervals(intervals, start, end)), gridSeconds: cellSeconds };
 }
@@ -46,8 +47,8 @@ function crossesGrid({ from, to }: GaugeInterval, cellSeconds: number): boolean 
 /** Keeps both ends of the longest times without a change: as many as fit into `pointCount`, but at least one. */
 function keepLongestStandstills(isKept: boolean[], intervals: readonly GaugeInterval[], pointCount: number): void {
   const standstillSeconds = intervals.map((interval) => {
-    const isStandstill = interval.dropped === null;
-    return isStandstill ? secondsIn(interval) : 0;
+    const hasDroppedChanges = interval.dropped !== null;
+    return hasDroppedChanges ? 0 : secondsIn(interval);
   });
   const standstillCount = Math.max(1, Math.floor(pointCount / 2));
   for (const at of indexesOfLargest(standstillSeconds, standstillCount)) {
@@ -63,7 +64,7 @@ function indexesOfLargest(values: readonly number[], count: number): number[] {
   return indexes.sort((one, other) => (values[other] as number) - (values[one] as number)).slice(0, count);
 }
 
-/** The indexes of each kept point and the next. */
+/** The pairs of neighbouring kept points. If 0, 3 and 4 are kept, those are `[0, 3]` and `[3, 4]`. */
 function rangesBetween(isKept: readonly boolean[]): [start: number, end: number][] {
   const ranges: [number, number][] = [];
   for (let start = 0, end = 1; end < isKept.length; end++) {
@@ -96,8 +97,7 @@ function ratePoints(intervals: readonly GaugeInterval[], isKept: readonly boolea
     const areAllOnLine = furthest === start;
     if (areAllOnLine) return 0;
 
-    // A point is rated at least as high as the points on both sides of it. Their ratings were measured from lines that end at this point,
-    // and so are valid only if this point is kept too.
+    // `furthest` gets the highest rating in the range, because the other ratings assume that it is kept: their lines end there.
     const rating = Math.max(largestDistance, rateBetween(start, furthest), rateBetween(furthest, end));
     ratings[furthest] = rating;
     return rating;

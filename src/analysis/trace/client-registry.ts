@@ -32,8 +32,9 @@ const CLIENT_BYTES = 2000;
 const STREAM_BYTES = 16;
 const CHARACTER_BYTES = 2;
 
-/** The clients that `trace` shows, and the client that owns each connection. Clients that the filter excludes are not registered. */
+/** The clients that `trace` shows, and the client that owns each connection. */
 export class ClientRegistry {
+  /** Only the clients that the filter selects. */
   readonly clients: TracedClient[] = [];
   readonly #ownersByStream: StreamOwner[] = [];
   readonly #byClient: PerCluster<Client, TracedClient>;
@@ -55,8 +56,8 @@ export class ClientRegistry {
   }
 
   /**
-   * Makes the sender of a request the owner of its connection, and returns it. A sender that the filter excludes is returned too, although
-   * `ownerOf` says `filtered-out`. `previousOwner` is what the last call returned for this connection; null at its first request.
+   * Returns the sender of a request, even if the filter excludes it, and updates {@link ownerOf} for the connection. `previousOwner` is
+   * the result for the connection's previous request; null at the first request.
    */
   updateOwner(connection: KafkaConnection, request: RequestInfo, previousOwner: TracedClient | null): TracedClient {
     if (previousOwner === null) {
@@ -66,17 +67,15 @@ export class ClientRegistry {
 
     // A request that was truncated before its client id has no id.
     const sender = request.client.id === null ? previousOwner.client : request.client;
-    const isSameOwner = sender === previousOwner.client && !this.#needsOtherCluster(previousOwner, connection, request);
-    return isSameOwner ? previousOwner : this.#setOwner(connection, sender, request);
-  }
+    if (sender !== previousOwner.client) return this.#setOwner(connection, sender, request);
+    if (!hasSeveralClusters(this.#model)) return previousOwner;
 
-  /** Whether the server has turned out to be in another cluster than `owner`. That matters only if the client is shown. */
-  #needsOtherCluster(owner: TracedClient, connection: KafkaConnection, { server }: RequestInfo): boolean {
-    if (!hasSeveralClusters(this.#model)) return false;
+    const isInClusterOfServer = this.#byClient.get(request.server, sender) === previousOwner;
+    if (isInClusterOfServer) return previousOwner;
 
-    // A client has one `TracedClient` for each cluster, and `get` looks in the cluster of `server`.
-    const isInClusterOfServer = this.#byClient.get(server, owner.client) === owner;
-    return !isInClusterOfServer && this.#filter.selectsClient(connection, owner.client.id);
+    // A selected client needs a separate `TracedClient` for this server's cluster.
+    const isSelected = this.#filter.selectsClient(connection, sender.id);
+    return isSelected ? this.#setOwner(connection, sender, request) : previousOwner;
   }
 
   #setOwner(connection: KafkaConnection, client: Client, request: RequestInfo): TracedClient {

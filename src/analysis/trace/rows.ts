@@ -39,6 +39,7 @@ interface TraceContext {
   readonly hostsWithForeignResets: ReadonlySet<string>;
   /** The members that went away without leaving their group, by the TCP stream that they closed. */
   readonly departedMembers: ReadonlyMap<number, Member>;
+  /** The steps in which a repeated OffsetFetch still found no committed offset. */
   readonly stepsLackingOffsetAgain: ReadonlySet<TraceStep>;
 }
 
@@ -52,14 +53,25 @@ export function timedStepRows(tracer: Tracer, model: Model, packets: PacketNames
     departedMembers: new Map(departuresWithoutLeaving(model).map(({ connection, member }) => [connection.stream, member])),
     stepsLackingOffsetAgain: new Set(tracer.clients.flatMap(({ merger }) => findStepsLackingOffsetAgain(merger.steps))),
   };
-  const classifier = new StepClassifier(model);
 
-  // A reconnect comes before the step of its connection, which has the same time.
-  const rank = ({ entry }: TraceStep) => (entry.mergeRule === mergeRules.reconnect ? 0 : 1);
-  return [...tracer.clients, ...networkStepsByClient(tracer, model, packets)]
-    .flatMap(({ client, merger }) => merger.steps.map((step) => ({ client, step })))
-    .sort((one, other) => compareTimes(one.step.first, other.step.first) || rank(one.step) - rank(other.step))
-    .map(({ client, step }) => ({ row: rowOf(context, client, step, classifier.classifyNext(step)), first: step.first }));
+  const clients = [...tracer.clients, ...networkStepsByClient(tracer, model, packets)];
+  const steps = clients.flatMap(({ client, merger }) => merger.steps.map((step) => ({ client, step })));
+  steps.sort((one, other) => compareSteps(one.step, other.step));
+
+  const classifier = new StepClassifier(model);
+  return steps.map(({ client, step }) => {
+    const kind = classifier.classifyNext(step);
+    return { row: rowOf(context, client, step, kind), first: step.first };
+  });
+}
+
+/** Orders steps by time. A reconnect comes before the step of its connection, which has the same time. */
+function compareSteps(one: TraceStep, other: TraceStep): number {
+  return compareTimes(one.first, other.first) || reconnectFirst(one) - reconnectFirst(other);
+}
+
+function reconnectFirst({ entry }: TraceStep): number {
+  return entry.mergeRule === mergeRules.reconnect ? 0 : 1;
 }
 
 /** The steps of one client in which an OffsetFetch found no committed offset, as the same request had in an earlier step. */
@@ -69,9 +81,11 @@ function findStepsLackingOffsetAgain(steps: readonly TraceStep[]): TraceStep[] {
   for (const step of steps) {
     if (!isOfApi(step, offsetFetchApis)) continue;
 
-    const requests = [...step.descriptions].filter(([, { response }]) => response.lacksOffset).map(([request]) => request);
-    if (requests.some((request) => earlierRequests.has(request))) repeatingSteps.push(step);
-    for (const request of requests) earlierRequests.add(request);
+    const requestsLackingOffset: string[] = [];
+    for (const [request, { response }] of step.descriptions) if (response.lacksOffset) requestsLackingOffset.push(request);
+
+    if (requestsLackingOffset.some((request) => earlierRequests.has(request))) repeatingSteps.push(step);
+    for (const request of requestsLackingOffset) earlierRequests.add(request);
   }
   return repeatingSteps;
 }

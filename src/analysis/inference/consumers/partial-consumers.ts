@@ -17,6 +17,8 @@ import { groupsOfFlow } from './consumer-groups.ts';
 
 /** A consumer that has just started may not have found the offsets of all its partitions yet. */
 const STARTUP_SECONDS = 5;
+/** A consumer may not have fetched records yet that are newer than this. */
+const FETCH_DELAY_SECONDS = 5;
 
 /** A client that fetches some partitions of a topic, but not others. Partitions about which the capture can't tell are in neither list. */
 export interface PartialConsumer {
@@ -45,7 +47,7 @@ function findPartialConsumers(model: Model, topic: Topic): Map<Client, PartialCo
     if (omitted.length > 0) candidates.push({ client, fetched, omitted });
   }
 
-  // The candidates may be members of a group that the capture doesn't show. So a partition counts only if none of them fetches it.
+  // A candidate must omit a partition that no other candidate fetches. Otherwise they may be a group that the capture doesn't show.
   const fetchedByAny = new Set(candidates.flatMap(({ fetched }) => fetched));
   const consumers = candidates.filter(({ omitted }) => omitted.some((partition) => !fetchedByAny.has(partition)));
   return new Map(consumers.map((consumer) => [consumer.client, consumer]));
@@ -59,8 +61,7 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
 
   const fetchers = fetchersByClient(model).get(lastFetch.client) ?? [];
   const fetchersByBroker = groupBy(fetchers, ({ latestRound }) => brokerAt(model, latestRound.request.server));
-  // A capture at one broker can seem to show all brokers, because that broker fetches from the others as a follower. So it must be ruled
-  // out separately.
+  // `wouldShowAllBrokers` can also be true for a capture at a broker, because a follower fetches from the other brokers.
   const isCapturedAtClient = wouldShowAllBrokers(model) && !isCapturedAtServer(model, lastFetch.server);
 
   const partitions = Array.from({ length: topic.partitionCount ?? 0 }, (_, index) => topic.partition(index));
@@ -78,14 +79,17 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
 
 /** Whether a captured message on a connection would name the partition, if the client fetched it there. */
 function wouldNamePartition(model: Model, flow: Flow, { latestRound, reusesSessions }: Fetcher, partition: Partition): boolean {
-  if (!wouldShowTraffic(model, latestRound.request, flow.first, flow.request.answeredAt)) return false;
+  const { first: start, request: lastFetch } = flow;
+  const end = lastFetch.answeredAt;
+  if (!wouldShowTraffic(model, latestRound.request, start, end)) return false;
   if (!reusesSessions) return true;
 
-  // After the first Fetch of a session, messages name only the partitions that have changed (KIP-227). So the capture must either have the
-  // connection from its start, including that first Fetch, or the partition must have got new records. Records of the last few seconds
-  // don't count, because the client may not have fetched them yet.
-  const hasTcpHandshake = (connectionOf(model, latestRound.request)?.synCount ?? 0) > 0;
-  return hasTcpHandshake || hasCertainlyGrown(partition, secondsOf(flow.first), secondsOf(flow.request.answeredAt) - STARTUP_SECONDS);
+  // The first Fetch of a session names all partitions (KIP-227).
+  const isCapturedFromHandshake = (connectionOf(model, latestRound.request)?.synCount ?? 0) > 0;
+  if (isCapturedFromHandshake) return true;
+
+  // Later messages name only the partitions that have changed.
+  return hasCertainlyGrown(partition, secondsOf(start), secondsOf(end) - FETCH_DELAY_SECONDS);
 }
 
 function hasCertainlyGrown({ log }: Partition, from: number, to: number): boolean {

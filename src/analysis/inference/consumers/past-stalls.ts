@@ -37,15 +37,16 @@ export function pastWaits(model: Model, committedOffset: CommittedOffset): PastW
     const wholeSpan = spanWithWaitingRecords(committedOffset, offset, { from, to: secondsOf(endedBy.answeredAt) });
     if (wholeSpan === null) continue;
 
-    const observedSpan = spanWithWaitingRecords(committedOffset, offset, { from, to: observedUntil(model, pause) });
-    if (observedSpan !== null) waits.push({ ...observedSpan, pause, wholeSpan });
+    const provenSpan = spanWithWaitingRecords(committedOffset, offset, { from, to: provenUntil(model, pause) });
+    if (provenSpan !== null) waits.push({ ...provenSpan, pause, wholeSpan });
   }
   return waits.sort((one, other) => lengthOf(other) - lengthOf(one));
 }
 
 /** Until when the capture proves that the offset stood still. At `lastConfirmedAt`, an OffsetFetch or a commit last showed it unchanged. */
-function observedUntil(model: Model, { lastConfirmedAt, endedBy, hadOneOwner }: CommitPause): number {
+function provenUntil(model: Model, { lastConfirmedAt, endedBy, hadOneOwner }: CommitPause): number {
   if (!hadOneOwner) return secondsOf(lastConfirmedAt);
-  // One member has owned the partition since then, and would have sent any commit on the same connection as the one that ended the pause.
+
+  // A sole owner sends all its commits on one connection, that of `endedBy`. So the pause is proven while that connection lacks no bytes.
   return completeUntil(model, [endedBy], lastConfirmedAt, endedBy.answeredAt);
 }

@@ -41,11 +41,11 @@ export function pathKey({ client, server }: Pick<TcpStall, 'client' | 'server'>)
 /** The stalls (waits of seconds at the TCP level) of connections that may carry Kafka, sorted by time. */
 export const stalls = memoized((model): TcpStall[] => {
   const orientedStalls = model.connections.watched.stalls().flatMap((stall) => {
-    if (!isReversed(model, stall)) return stall;
+    if (!isReversed(model, stall)) return [stall];
 
-    // Without a handshake, the TCP analysis took the wrong side for the server. What it saw as an unanswered request was then a response.
+    // Without a handshake, the TCP analysis took the client for the server. So an "unanswered request" was really a response.
     if (stall.kind === 'unanswered') return [];
-    return { ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) };
+    return [{ ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) }];
   });
   return inOrder(orientedStalls.map((stall) => withServerAndHost(model, stall)).filter(({ server }) => carriesKafka(model, server)));
 });
@@ -116,12 +116,12 @@ function withoutAcks(facts: PathFacts): PathFacts {
 }
 
 function combinedDirection(parts: readonly DirectionFacts[]): PathDirection {
-  // `ackMillis` is the shortest time from a segment to its ACK, and `isAckBare` describes that same ACK. So both come from one part.
+  // The part with the fastest ACK gives both that ACK's delay (`ackMillis`) and whether it came without data (`isAckBare`).
   const [fastest] = parts
     .filter(({ ackMillis }) => ackMillis !== null)
     .sort((one, other) => Number(one.ackMillis) - Number(other.ackMillis));
   const mtus = parts.flatMap(({ mtu }) => mtu ?? []);
-  // `flatMap` would cost memory for `counters`: V8 gives each of its results 16 spare slots, and a capture can have very many paths.
+  // Avoid `flatMap` here: every path keeps its `counters`, and V8 gives each result of `flatMap` 16 spare slots.
   const meters = parts.map(({ meter }) => meter).filter((meter) => meter instanceof PathMeter);
 
   return {

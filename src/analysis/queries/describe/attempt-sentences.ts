@@ -31,7 +31,8 @@ export function failedAttemptSentences(facts: ScopeFacts, subjects: Subjects, at
 
 /** Says that the attempts went to an address that belongs to none of the brokers in Metadata responses; null if that isn't certain. */
 function unlistedAddressSentence({ brokers }: ScopeFacts, { broker }: CapturedConnection): Message | null {
-  if (broker.nodeId !== null) return null;
+  const isKnownBroker = broker.nodeId !== null;
+  if (isKnownBroker) return null;
 
   // An advertised host name may stand for any address, so the addresses of all listed brokers must be known.
   const listedBrokers = brokers.clusterMembers.filter((each) => brokers.listeners.has(each));
@@ -70,8 +71,10 @@ function millisUntilConnected(
   const hadOpenConnection = earlierOpenCount !== earlierCloseCount;
   if (hadOpenConnection) return null;
 
-  // This is the first connection after the attempt began. Without a captured SYN, it may have been open all along.
-  const next = connections[earlierOpenCount];
-  const hasSynAfterFailure = next !== undefined && next.synCount > 0 && isAfter(next.first, attempt.last);
+  const next = connections[earlierOpenCount]; // The first connection that follows the earlier ones.
+  if (next === undefined) return null;
+
+  // Without a captured SYN, the connection may have been open all along.
+  const hasSynAfterFailure = next.synCount > 0 && isAfter(next.first, attempt.last);
   return hasSynAfterFailure ? elapsed(attempt.first, next.first) : null;
 }

@@ -36,15 +36,16 @@ export function configChangeEvents({ model }: ScopeFacts, changes: readonly Conf
 
 /** Changes that agree in these fields share an event. */
 function identityOfChange({ madeBy, resource, key, from, to, effect, op, edit, conflictingRead }: ConfigChange): unknown[] {
-  const action = [madeBy?.client.serial, resource.type, effect, op, conflictingRead?.state];
+  const clientAndAction = [madeBy?.client.serial, resource.type, effect, op, conflictingRead?.state];
 
   // A request that deletes keys which may never have been set often names dozens of them, so all its keys share one event.
   const mayDeleteNothing = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
-  if (mayDeleteNothing) return action;
+  if (mayDeleteNothing) return clientAndAction;
 
   // Changing a logger's level also changes its descendants, without a request for them. They share one event, so the key is ignored.
   const isDescendantLogger = resource.type === BROKER_LOGGER && madeBy === null;
-  return [...action, isDescendantLogger ? null : key, from.value, to, edit?.value];
+  const values = [from.value, to, edit?.value];
+  return [...clientAndAction, isDescendantLogger ? null : key, ...values];
 }
 
 function weightOfChange({ effect, madeBy }: ConfigChange): number {
@@ -65,7 +66,6 @@ function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: A
     return [message`${config} changed${valuesMessage(change)}${reason}${times}`, conflict];
   }
 
-  const lastChangePerKey = groupByFields(changes.toReversed(), ({ key }) => key).map(([last]) => last);
   return [
     message`${actor(madeBy)} ${actionMessage(change, config)}${times}`,
     op === 'RESET' && literal('its AlterConfigs request left that key out, and such a request replaces all overrides'),
@@ -75,8 +75,15 @@ function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: A
     readBackMessage(change),
     conflict,
     ...caveatSentences([change], model),
-    ...lastChangePerKey.flatMap((last) => overridesOf(last, model).map(overriddenSentence)),
+    ...overriddenSentences(model, changes),
   ];
+}
+
+/** Says where an override hides the newest change of each key. */
+function overriddenSentences(model: Model, changes: readonly ConfigChange[]): Message[] {
+  const newestFirst = changes.toReversed();
+  const newestPerKey = groupByFields(newestFirst, ({ key }) => key).map(([newest]) => newest);
+  return newestPerKey.flatMap((change) => overridesOf(change, model).map(overriddenSentence));
 }
 
 /** `, 3 times`, or `, 3 times in all` if the writes had several targets (configs or resources). Empty if no target was written twice. */
@@ -126,9 +133,8 @@ function requestedText(facts: ScopeFacts, { resource, edits, layout }: ConfigWri
 /** `retention.ms=1000`, `delete retention.ms` */
 function editText({ model, options }: ScopeFacts, resourceType: number, { key, op, value }: ConfigWrite['edits'][number]): Message {
   const isHidden = !options.showSecrets && model.configs.history.secrecy.isSecret(resourceType, key);
-  const showsValue = op !== 'DELETE' && value !== null && !isHidden;
-  const showsWholeValue = true;
-  const setting = showsValue ? settingMessage(key, value, showsWholeValue) : literal(visibleText(key));
+  const showsOnlyKey = op === 'DELETE' || value === null || isHidden;
+  const setting = showsOnlyKey ? literal(visibleText(key)) : settingMessage(key, value, /* isFull */ true);
   return op === 'SET' || op === 'REPLACE_ALL' ? setting : message`${literal(op.toLowerCase())} ${setting}`;
 }
 

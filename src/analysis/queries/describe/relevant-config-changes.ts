@@ -49,12 +49,12 @@ function targetOfWrite({ resource, edits, server, client }: ConfigWrite): Target
   return { resource, configKeys: edits.map(({ key }) => key), server, clients: [client] };
 }
 
-const candidateChanges = indexedLookup(
-  ({ model, scope }) => model.configs.changes().filter(({ at, op }) => op !== 'CREATE' && scope.isInWindow(at)),
-  (change, facts) => indexKeysOf(facts, targetOfChange(change)),
-);
-
+const candidateChanges = indexedLookup(listedChanges, (change, facts) => indexKeysOf(facts, targetOfChange(change)));
 const candidateWrites = indexedLookup(otherWrites, (write, facts) => indexKeysOf(facts, targetOfWrite(write)));
+
+function listedChanges({ model, scope }: ScopeFacts): ConfigChange[] {
+  return model.configs.changes().filter(({ at, op }) => op !== 'CREATE' && scope.isInWindow(at));
+}
 
 function otherWrites({ model: { configs }, scope }: ScopeFacts): ConfigWrite[] {
   const appliedWrites = new Set(configs.changes().map(({ madeBy }) => madeBy));
@@ -103,7 +103,9 @@ function subjectsOfBrokerConfig({ model }: ScopeFacts, { resource, configKeys, s
   };
 }
 
-/** A broker's config concerns topics if it is a topic's key that was set on brokers by mistake, or if topics inherit it. */
 function concernsTopics(brokerKey: string): boolean {
-  return configKey(TOPIC, brokerKey) !== undefined || topicKeyOf(brokerKey) !== null;
+  // A topic's key may have been set on brokers by mistake.
+  const isTopicKey = configKey(TOPIC, brokerKey) !== undefined;
+  const isInheritedByTopics = topicKeyOf(brokerKey) !== null;
+  return isTopicKey || isInheritedByTopics;
 }

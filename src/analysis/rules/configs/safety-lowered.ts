@@ -40,7 +40,6 @@ export const safetyLowered: Rule = {
 };
 
 function* dynamicFindings(model: Model): Generator<Finding> {
-  // A change that made requests fail, or ended such failures, is shown under the finding about those failures.
   const changesLinkedToFailures = new Set([...blamedChanges(model), ...fixesOfUnblamedFailures(model).values()]);
   // A key that AlterConfigs resets by leaving it out belongs to configs-reset.
   const explicitChanges = alterations(model).filter(({ op }) => op !== 'RESET');
@@ -54,9 +53,10 @@ function* dynamicFindings(model: Model): Generator<Finding> {
           title: message`${risk.title} for ${resourcesInShort(changes)}`,
           cause: joinSentences(...batchSentences(batch)),
           impact: risk.consequence,
-          action: adviceTo(undoMessage(changes), changes[0]),
+          action: adviceWhenToUndo(undoMessage(changes), changes[0]),
           harmful: { adviceAfterUndo: AFTER_UNDO },
         }),
+        // If the changes caused or ended failures, the finding about those failures has them as subjects, and becomes this one's cause.
         explainedBy: changes.every((change) => changesLinkedToFailures.has(change)) ? changes : [],
         harm: { kind: 'data-at-risk', count: changes.length },
       };
@@ -74,14 +74,14 @@ function* staticFindings(model: Model): Generator<Finding> {
     const finding = staticFinding(model, [staticChange], {
       titleOf: (brokers) => message`${risk.title} for ${brokers}`,
       consequence: risk.consequence,
-      action: mayDeleteRecords(first.key) ? stopDeletionAdvice(staticChange) : adviceTo(staticUndoMessage(staticChange), first),
+      action: mayDeleteRecords(first.key) ? stopDeletionAdvice(staticChange) : adviceWhenToUndo(staticUndoMessage(staticChange), first),
       harmful: { adviceAfterUndo: AFTER_UNDO },
     });
     yield { ...finding, harm: { kind: 'data-at-risk', count: staticChange.changes.length } };
   }
 }
 
-function adviceTo(undo: Message, { key }: ConfigChange): Message {
+function adviceWhenToUndo(undo: Message, { key }: ConfigChange): Message {
   switch (topicKeyOf(key) ?? key) {
     case 'min.insync.replicas':
       return message`once all replicas are in sync, ${undo}, unless fewer copies are intended. While the ISR is smaller than that, writes with acks=all fail`;

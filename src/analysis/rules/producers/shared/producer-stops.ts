@@ -34,17 +34,18 @@ export function* producerStops(model: Model): Generator<ProducerStop> {
   // If the analysis reached a limit and dropped writes, a producer may only seem to be silent.
   if (failures.length === 0 || hasDroppedAtLimit(model, 'writes')) return;
 
-  // A flow is the traffic of one client to one topic. Its `request` is the last one, so a failure matches only if no write followed it.
+  // A flow is the traffic of one client to one topic.
   const hosts = new Set(failures.map(({ request }) => request.client.host));
   const flows = flowsOf(model).filter(({ role, request }) => role === 'producer' && hosts.has(request.client.host));
-  const flowsByLastRequest = groupBy(flows, ({ request }) => request);
+  const flowsByLastRequest = groupBy(flows, ({ request: lastRequest }) => lastRequest);
   const flowsByHostAndTopic = groupBy(flows, hostAndTopic);
 
   for (const failure of failures) {
+    // The failed request must be the producer's last write to the topic.
     const failedFlow = flowsByLastRequest.get(failure.lastRequest)?.find(({ topic }) => topic === failure.topic);
     if (failedFlow === undefined) continue;
 
-    // A restarted producer may have another client id, so any later flow from its host counts as a restart.
+    // A restarted producer may have another client id, so all flows from its host to the topic are candidates for the restart.
     const newestFlow = flowsByHostAndTopic.get(hostAndTopic(failedFlow))?.at(-1) ?? failedFlow;
     const hasRestarted = isAfter(newestFlow.first, failure.last);
     if (hasRestarted) continue;
@@ -81,7 +82,7 @@ function longestPauseSeconds(flow: Flow): number {
 function usualPauseSeconds(flow: Flow): number {
   const periods = flow.volume.activePeriods();
   const totalPausedSeconds = sumOf(periods.gaps(), (seconds) => (seconds >= MIN_PAUSE_SECONDS ? seconds : 0));
-  const usualSeconds = usualSilenceSeconds(longestPauseSeconds(flow), totalPausedSeconds, periods.seconds);
+  const longestWithoutRarePauses = usualSilenceSeconds(longestPauseSeconds(flow), totalPausedSeconds, periods.seconds);
   // Pauses within a period of activity always count as usual.
-  return Math.max(periods.innerGapSeconds, usualSeconds);
+  return Math.max(periods.innerGapSeconds, longestWithoutRarePauses);
 }
