@@ -21,9 +21,10 @@ export function isSameLog(model: Model, partition: Partition, leadership: Leader
   const oldLeaderFollowsNewOne = isFromFollower(proof) && proof.client.host === oldLeader.host;
   if (oldLeaderFollowsNewOne) return true;
   if (looksLikeParallelClusters(model, leadership.lastRequest, proof)) return false;
+  if (isOneCluster(model, oldLeader, newLeader)) return true;
 
-  // The cluster of a broker is unknown if it is advertised by host name, or stopped before the first Metadata response.
-  return isOneCluster(model, oldLeader, newLeader) || showsLeaderChange(partition, leadership, evidence);
+  // One broker's cluster is unknown, as when it is advertised by host name, or stopped before the first Metadata response.
+  return showsLeaderChange(partition, leadership, evidence);
 }
 
 function isFromFollower({ client }: RequestInfo): boolean {
@@ -34,15 +35,19 @@ function isFromFollower({ client }: RequestInfo): boolean {
 function looksLikeParallelClusters(model: Model, lastOldWrite: RequestInfo, proof: RequestInfo): boolean {
   // Metadata doesn't advertise the listener that followers use.
   const isNewLeaderKnownBroker = isAdvertised(model, proof.server) || isFromFollower(proof);
-  const areBothKnownBrokers = isAdvertised(model, lastOldWrite.server) && isNewLeaderKnownBroker;
+  if (isAdvertised(model, lastOldWrite.server) && isNewLeaderKnownBroker) return false;
+
   const oldLeaderKeptTakingWrites = isAfter(lastOldWrite.sentAt, proof.answeredAt);
-  return oldLeaderKeptTakingWrites && !areBothKnownBrokers;
+  return oldLeaderKeptTakingWrites;
 }
 
 function showsLeaderChange({ topic, index }: Partition, leadership: Leadership, evidence: TruncationEvidence): boolean {
   const endedWithError = Boolean(leadership.end?.errorCode);
+  if (endedWithError) return true;
+
+  // The evidence is either a successor's records, or a leader's report of where the old epoch ended.
   const wasEpochEndReported = evidence.successor === null;
-  if (endedWithError || wasEpochEndReported) return true;
+  if (wasEpochEndReported) return true;
 
   // A partition that is still at epoch 0 has only ever had one leader.
   const state = topic.stateOf(index);

@@ -48,10 +48,13 @@ export function unreadRows(model: Model): UnseenRow[] {
 
   // `answer-limited` is about a limit of the analysis, and not about data that the capture lacks.
   const missingData = unread.filter((each) => each.diagnostic !== 'answer-limited' && !encrypted.includes(each));
+  return [...rows, ...missingDataRows(model, missingData)];
+}
+
+function missingDataRows(model: Model, missingData: readonly Unread[]): UnseenRow[] {
   const onlySide = onlyCapturedSide(model);
-  if (onlySide !== null) rows.push(unseen('lost', totalOf(missingData).count, ONE_SIDE_TEXTS[onlySide]));
-  else if (missingData.length > 0) rows.push(unreadRow('lost', missingData));
-  return rows;
+  if (onlySide !== null) return [unseen('lost', totalOf(missingData).count, ONE_SIDE_TEXTS[onlySide])];
+  return missingData.length > 0 ? [unreadRow('lost', missingData)] : [];
 }
 
 /** A caveat for the config changes whose response wasn't seen, so that their `errorCode` is null. */
@@ -78,7 +81,8 @@ export function noConfigRows(scope: Scope): UnseenRow[] {
   for (const resource of configs.resources()) {
     if (scope.selectsResource(resource) && isReadOrWritten(scope, resource)) return [];
   }
-  if (!capture.record?.connections.kafka) return [];
+  const kafkaConnectionCount = capture.record?.connections.kafka ?? 0;
+  if (kafkaConnectionCount === 0) return [];
 
   return [unseen('no-configs', NO_COUNT, `The capture shows no ${scope.filter === null ? '' : 'matching '}config being read or written`)];
 }
@@ -90,7 +94,8 @@ function isReadOrWritten(scope: Scope, resource: ConfigResource): boolean {
   if (resource.writes.some((write) => scope.selectsRequest(write) && write.edits.some(hasMatchingKey))) return true;
 
   // With `--key`, the configs in CreateTopics responses count too.
-  const descriptions = scope.filter?.options.key === undefined ? resource.descriptions : allDescriptions(resource);
+  const hasKeyFilter = scope.filter?.options.key !== undefined;
+  const descriptions = hasKeyFilter ? allDescriptions(resource) : resource.descriptions;
   return descriptions.some(({ last, configs }) => scope.selectsPacket(last) && configs.entries.some(hasMatchingKey));
 }
 

@@ -42,16 +42,18 @@ function recordChangeWithinEpoch(groups: Groups, member: Member, { request, sent
   const isMovingToNextEpoch = member.revokingHeartbeat !== null;
   if (isMovingToNextEpoch) return;
 
+  const isEpochRecorded = participantIn(groups, member, sentEpoch) !== undefined;
+  if (!isEpochRecorded) return;
+
   // The added partitions complete the assignment of the current epoch.
-  if (participantIn(groups, member, sentEpoch) !== undefined) {
-    groups.participants.record(request, member.groupId, currentEpochOf(member), member.id, { assignment: changes.assigned });
-  }
+  groups.participants.record(request, member.groupId, currentEpochOf(member), member.id, { assignment: changes.assigned });
 }
 
 /** Records the member as a participant of the epoch that it has just got. What is unchanged is taken from its previous epoch. */
 function recordNewEpoch(groups: Groups, member: Member, { request, sentEpoch, changes }: Heartbeat, joinKind: JoinKind): void {
   const previous = participantIn(groups, member, sentEpoch);
-  const { topics, pattern, assignors } = { ...previous, ...groups.pendingSubscriptionChanges.get(member) };
+  const subscriptionChanges = groups.pendingSubscriptionChanges.get(member);
+  const { topics, pattern, assignors } = { ...previous, ...subscriptionChanges };
   const subscribesOnlyByPattern = pattern && topics?.length === 0;
 
   const hasNewAssignment = changes.assignedCount !== undefined;
@@ -80,10 +82,10 @@ function recordNewEpoch(groups: Groups, member: Member, { request, sentEpoch, ch
  * rebalance to the response that gave it the new epoch.
  */
 function syntheticJoin(member: Member, finalHeartbeat: RequestInfo, completesDeferredJoin: boolean): RequestInfo {
-  if (completesDeferredJoin) return { ...finalHeartbeat, sentAt: member.request.sentAt };
-
-  const firstHeartbeat = member.revokingHeartbeat ?? finalHeartbeat;
-  return { ...finalHeartbeat, sentAt: firstHeartbeat.sentAt };
+  const { request: firstRequestOfMember, revokingHeartbeat } = member;
+  if (completesDeferredJoin) return { ...finalHeartbeat, sentAt: firstRequestOfMember.sentAt };
+  if (revokingHeartbeat) return { ...finalHeartbeat, sentAt: revokingHeartbeat.sentAt };
+  return { ...finalHeartbeat };
 }
 
 /** The model has one field for the generation of the classic protocol and the epoch of the newer ones. */

@@ -107,9 +107,13 @@ function isIdle(model: Model, { members, offsets, partitions, span }: GroupEvide
     status === 'up-to-date' && offset >= (logEnd?.value ?? 0) && isUnchangedIn(logEnd, span);
   if (partitions.length > 0 && partitions.every(isAtEndOfIdleLog)) return true;
 
+  return lengthOf(span) >= MIN_STALL_SECONDS && areAllFetchesEmpty(model, members, span);
+}
+
+/** Members that are known to have no partitions are ignored. */
+function areAllFetchesEmpty(model: Model, members: readonly Member[], span: SecondsSpan): boolean {
   const readers = members.filter(({ assignment }) => assignment?.partitions !== 0);
-  const getsNothing = ({ lastRequest }: Member) => fetchActivityOf(model, lastRequest.client, span) === 'empty';
-  return lengthOf(span) >= MIN_STALL_SECONDS && readers.length > 0 && readers.every(getsNothing);
+  return readers.length > 0 && readers.every(({ lastRequest }) => fetchActivityOf(model, lastRequest.client, span) === 'empty');
 }
 
 function isUnchangedIn(logEnd: Gauge | null, span: SecondsSpan): boolean {
@@ -124,17 +128,22 @@ function keepsUp(model: Model, evidence: GroupEvidence, advance: Advance | null)
   const hasLag = ({ logEnd, offset }: PartitionProgress) => (logEnd?.value ?? 0) > offset;
   if (hasStopped(model, evidence) && partitions.some(hasLag)) return false;
 
-  // Each Fetch response with records shows the log end. If the capture would show all fetches, but a partition has commits and no log end,
-  // the consumer is still working on records that it fetched before the capture. So it has a backlog.
-  const advancing = partitions.filter(({ committed }) => (changedAt(committed) ?? 0) > span.from);
-  if (showsAllFetches(model) && advancing.some(({ logEnd }) => logEnd === null)) return false;
+  // A consumer that commits without fetching is working off a backlog from before the capture. Fetched records would show the log end.
+  const commitsWithoutFetching = (each: PartitionProgress) => hasNewCommit(each, span) && each.logEnd === null;
+  if (showsAllFetches(model) && partitions.some(commitsWithoutFetching)) return false;
 
-  // An offset that was seen only once shows no change. It still proves progress if it lies beyond the log end at the start of the span.
-  const beyondInitialLogEnd = partitions.filter(({ logEnd, offset }) => {
-    const initialLogEnd = logEnd?.at(span.from) ?? logEnd?.first?.value;
-    return initialLogEnd !== undefined && offset > initialLogEnd;
-  });
-  return [...advancing, ...beyondInitialLogEnd].some(({ status }) => status === 'up-to-date');
+  const upToDate = partitions.filter(({ status }) => status === 'up-to-date');
+  return upToDate.some((each) => hasNewCommit(each, span) || isBeyondInitialLogEnd(each, span));
+}
+
+function hasNewCommit({ committed }: PartitionProgress, span: SecondsSpan): boolean {
+  return (changedAt(committed) ?? 0) > span.from;
+}
+
+/** This proves progress even if the committed offset was seen only once. */
+function isBeyondInitialLogEnd({ logEnd, offset }: PartitionProgress, span: SecondsSpan): boolean {
+  const initialLogEnd = logEnd?.at(span.from) ?? logEnd?.first?.value;
+  return initialLogEnd !== undefined && offset > initialLogEnd;
 }
 
 function isPartial(model: Model, evidence: GroupEvidence, state: ProgressState, judgedCount: number): boolean {
@@ -142,7 +151,9 @@ function isPartial(model: Model, evidence: GroupEvidence, state: ProgressState, 
   if (state === 'unknown' || state === 'no-progress' || state === 'falls-behind') return false;
   if (judgedCount === 0 || judgedCount < evidence.partitionCount) return true;
 
-  // A topic without Metadata may have more partitions, but a capture of the whole cluster shows every partition that gets records.
-  const hasWholeCluster = showsAllFetches(model) && !isCapturedAtClient(model);
-  return !hasWholeCluster && evidence.topics.some(({ partitionCount }) => partitionCount === null);
+  const showsWholeCluster = showsAllFetches(model) && !isCapturedAtClient(model);
+  if (showsWholeCluster) return false;
+
+  // A topic without Metadata may have more partitions than the capture shows.
+  return evidence.topics.some(({ partitionCount }) => partitionCount === null);
 }

@@ -13,6 +13,7 @@ import { RequestIntervals } from './request-intervals.ts';
 
 /** Timestamps are rounded to milliseconds, so one may be this far ahead of its request although the clocks agree. */
 const ROUNDING_MILLIS = 1;
+const NANOS_PER_MILLI = 1e6;
 /** The estimated heap size of one `TopicWriter`. */
 const WRITER_BYTES = 1500;
 
@@ -69,12 +70,7 @@ export class TopicWriter {
 
     const isNewRequest = request !== this.request;
     if (isNewRequest) {
-      if (previousOnConnection !== undefined) {
-        this.#connectionIntervals++;
-        this.#connectionMillis += elapsed(previousOnConnection, request.sentAt);
-        // `this.request` is still the writer's previous request, on any connection.
-        this.hasParallelConnections ||= usedParallelConnection(this.request, previousOnConnection, request);
-      }
+      if (previousOnConnection !== undefined) this.recordConnectionInterval(previousOnConnection, request);
       this.intervals.add(request.sentAt);
       this.request = request;
     }
@@ -83,20 +79,20 @@ export class TopicWriter {
     if (baseTimestamp > 0 && !errorCode) this.recordAge(request, baseTimestamp);
   }
 
+  private recordConnectionInterval(start: PacketPosition, { server, sentAt: end }: RequestInfo): void {
+    this.#connectionIntervals++;
+    this.#connectionMillis += elapsed(start, end);
+
+    // A request that was sent between two consecutive requests of this connection must have used another connection.
+    const previous = this.request;
+    this.hasParallelConnections ||= previous.server === server && isAfter(previous.sentAt, start) && isBefore(previous.sentAt, end);
+  }
+
   private recordAge(request: RequestInfo, baseTimestamp: number): void {
     const ageMillis = ageWhenSentMillis(request, baseTimestamp);
     this.#isProducerClockAhead ||= ageMillis < -ROUNDING_MILLIS;
-    this.#recordAges.record(Math.max(0, ageMillis) * 1e6);
+    this.#recordAges.record(Math.max(0, ageMillis) * NANOS_PER_MILLI);
   }
-}
-
-/** Whether the first argument went to the same server between two consecutive requests of one connection, and so must have used another. */
-function usedParallelConnection(
-  { server, sentAt }: RequestInfo,
-  previousOnConnection: PacketPosition,
-  nextOnConnection: RequestInfo,
-): boolean {
-  return server === nextOnConnection.server && isAfter(sentAt, previousOnConnection) && isBefore(sentAt, nextOnConnection.sentAt);
 }
 
 /** The writers by client and topic. */
@@ -115,13 +111,14 @@ export class Writers extends Store {
   /** Null if the writer is new and the limit has been reached. */
   ensure(event: PartitionEvent): TopicWriter | null {
     const { client } = event.request;
-    const byTopic = this.#byClient.get(client);
-    const existingWriter = byTopic?.get(event.topic);
+    const existingWriter = this.#byClient.get(client)?.get(event.topic);
     if (existingWriter !== undefined) return existingWriter;
     if (!this.#budget.take()) return null;
 
     const writer = new TopicWriter(event);
-    this.#byClient.set(client, (byTopic ?? new Map<string, TopicWriter>()).set(event.topic, writer));
+    const byTopic = this.#byClient.get(client) ?? new Map<string, TopicWriter>();
+    byTopic.set(event.topic, writer);
+    this.#byClient.set(client, byTopic);
     return writer;
   }
 }

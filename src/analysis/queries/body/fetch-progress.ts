@@ -38,10 +38,12 @@ export function hasReachedLogEnd(facts: ScopeFacts, flows: readonly Flow[]): boo
   if (states.includes('uncertain') || !states.includes('at-log-end')) return null;
   if (positions.some(({ errorCode }) => errorCode !== 0)) return null;
 
-  // A stuck member may not fetch its partitions at all, so every written partition must have a position.
+  // A stuck member may not fetch its partitions at all.
+  const topic = flows[0]?.topic;
+  const writtenLogs = logsOfTopics(facts, [topic]).filter(({ recordsProduced }) => recordsProduced);
   const fetchedPartitions = new Set(positions.map(({ partition }) => partition));
-  const writtenLogs = logsOfTopics(facts, [flows[0]?.topic]).filter(({ recordsProduced }) => recordsProduced);
-  return writtenLogs.every(({ partition }) => fetchedPartitions.has(partition)) ? true : null;
+  const hasUnfetchedPartition = writtenLogs.some(({ partition }) => !fetchedPartitions.has(partition));
+  return hasUnfetchedPartition ? null : true;
 }
 
 /** Compares the consumer's offset with the log end shortly before the consumer disconnected or the capture ended. */
@@ -88,12 +90,11 @@ function mayFetchElsewhere({ model }: ScopeFacts, position: FetchPosition): bool
 }
 
 /** Whether another broker reported a high watermark after the consumer's first Fetch. */
-function mayHaveNewLeader(model: Model, { partition, request }: FetchPosition): boolean {
-  const broker = brokerAt(model, request.server);
-  const logsOfOtherBrokers = partition.logsByServer.filter(({ server }) => brokerAt(model, server) !== broker);
-  return logsOfOtherBrokers.some(
-    ({ highWatermark }) => highWatermark.lastSeenAt !== null && isAfter(highWatermark.lastSeenAt, request.sentAt),
-  );
+function mayHaveNewLeader(model: Model, { partition, request: firstFetch }: FetchPosition): boolean {
+  const broker = brokerAt(model, firstFetch.server);
+  return partition.logsByServer
+    .filter(({ server }) => brokerAt(model, server) !== broker)
+    .some(({ highWatermark: { lastSeenAt } }) => lastSeenAt !== null && isAfter(lastSeenAt, firstFetch.sentAt));
 }
 
 /** When a client closed its last connection; null if it is still connected. */

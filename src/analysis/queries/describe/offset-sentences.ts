@@ -70,30 +70,32 @@ function rewindsOf({ partition, committed }: CommittedOffset) {
   });
 }
 
-/** The OffsetFetch results which said that a group has no committed offset in a partition. */
+/** Looks up, by group, the OffsetFetch results that had no committed offset for a partition. */
 const emptyOffsetFetchesOfGroups = indexedLookup(
   ({ details }) => [...details.partitions.uncommitted.values()],
   ({ group, request }, { model }) => [groupAt(model, group, request.server)],
 );
 
-/** A committed offset that an OffsetFetch no longer returned, because it had expired or was deleted. */
 function vanishedOffsetSentence(facts: ScopeFacts, offsets: readonly CommittedOffset[]): Message | null {
-  const { model } = facts;
-  const byPartition = groupBy(offsets, ({ partition }) => partition);
-  const groups = unique(offsets, ({ group }) => group);
+  const vanished = vanishedOffsets(facts, offsets).filter(({ at }) => facts.scope.isInWindow(at));
 
-  const losses = emptyOffsetFetchesOfGroups(facts, groups).flatMap((event) => {
-    const { partition, request, at } = inPartition(model, event);
-    const fetchedGroup = groupAt(model, event.group, request.server);
-    const groupOffset = byPartition.get(partition)?.find(({ group }) => group === fetchedGroup);
-    // An empty result is a loss only if the group had an offset in that partition before.
-    const lastCommit = groupOffset?.committed.points().findLast(({ time }) => time < secondsOf(at));
-    return lastCommit && facts.scope.isInWindow(at) ? { partition, at, value: lastCommit.value } : [];
-  });
-
-  const [first] = losses;
+  const [first] = vanished;
   if (first === undefined) return null;
 
   const which = message`the committed offset of ${say.partitions([first.partition])}`;
-  return message`at ${facts.timeText(first.at)} ${which} was gone; it had been ${first.value}${furtherTimesText(losses)}`;
+  return message`at ${facts.timeText(first.at)} ${which} was gone; it had been ${first.value}${furtherTimesText(vanished)}`;
+}
+
+/** The committed offsets that a later OffsetFetch no longer returned, because they had expired or were deleted. */
+function vanishedOffsets(facts: ScopeFacts, offsets: readonly CommittedOffset[]) {
+  const byPartition = groupBy(offsets, ({ partition }) => partition);
+  const groups = unique(offsets, ({ group }) => group);
+
+  return emptyOffsetFetchesOfGroups(facts, groups).flatMap((offsetFetch) => {
+    const { partition, request, at } = inPartition(facts.model, offsetFetch);
+    const group = groupAt(facts.model, offsetFetch.group, request.server);
+    const groupOffset = byPartition.get(partition)?.find((each) => each.group === group);
+    const previousCommit = groupOffset?.committed.points().findLast(({ time }) => time < secondsOf(at));
+    return previousCommit ? [{ partition, at, value: previousCommit.value }] : [];
+  });
 }

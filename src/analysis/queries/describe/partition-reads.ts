@@ -60,20 +60,20 @@ function fetchRead(facts: ScopeFacts, partition: Partition, entries: readonly Se
   };
 }
 
-/** An offset that a broker `told` the client explains the start if the first Fetch came afterwards, and asked for exactly that offset. */
 function reasonForStart({ model }: ScopeFacts, start: SeenOffset, entries: readonly SeenOffsets[]): ReadStart['reason'] {
-  const explainsStart = (lookup: SeenOffset | undefined) => {
-    if (lookup?.offset !== start.offset) return false;
-    const fetchedBeforeAnswer = isBefore(start.request.sentAt, lookup.request.answeredAt);
-    return !fetchedBeforeAnswer;
-  };
   for (const kind of OFFSET_KINDS) {
-    if (entries.some(({ told }) => explainsStart(told[kind]))) return kind;
+    if (entries.some(({ told: lookups }) => explainsStart(lookups[kind], start))) return kind;
   }
 
   // A connection without a SYN was opened before the capture began.
   const isOldConnection = connectionOf(model, start.request)?.synCount === 0;
   return isOldConnection || entries.some(({ hasFetchedBefore }) => hasFetchedBefore) ? 'already reading' : null;
+}
+
+/** Whether the first Fetch asked for the offset that an earlier OffsetFetch or ListOffsets had returned. */
+function explainsStart(lookup: SeenOffset | undefined, start: SeenOffset): boolean {
+  if (lookup === undefined) return false;
+  return lookup.offset === start.offset && !isBefore(start.request.sentAt, lookup.request.answeredAt);
 }
 
 function shareRead({ partition, request, firstOffset, lastOffset }: ShareDelivery): PartitionRead {
@@ -109,12 +109,18 @@ export function beginningText(starts: readonly ReadStart[]): Message | null {
   const capturedStarts = starts.filter(({ reason }) => reason !== 'already reading');
   if (capturedStarts.length === 0) return literal('before the capture');
 
-  const offsets = unique(capturedStarts, ({ offset }) => offset);
+  const wasAlreadyReadingSome = capturedStarts.length < starts.length;
+  return message`${wasAlreadyReadingSome ? 'partly ' : ''}at ${startOffsetsText(capturedStarts)}`;
+}
+
+function startOffsetsText(starts: readonly ReadStart[]): Message {
+  const offsets = unique(starts, ({ offset }) => offset);
   const noun = say.plural(offsets.length, 'offset');
   const values = rangeMessage(offsets, (value) => message`${value}`);
-  const kinds = unique(capturedStarts, kindWordOf).filter((kind) => kind !== null);
-  const where = kinds.length > 0 ? message`the ${literal(kinds.join(' or '))} ${noun} (${values})` : message`${noun} ${values}`;
-  return message`${capturedStarts.length < starts.length ? 'partly ' : ''}at ${where}`;
+
+  const kinds = unique(starts, kindWordOf).filter((kind) => kind !== null);
+  if (kinds.length === 0) return message`${noun} ${values}`;
+  return message`the ${literal(kinds.join(' or '))} ${noun} (${values})`;
 }
 
 function kindWordOf({ reason }: ReadStart): string | null {

@@ -5,8 +5,9 @@ import { AXIS_INTERVALS } from '../../model/activity.ts';
 import type { Bucket, Counter } from '../../model/counter.ts';
 import type { CaptureState } from '../../model/model.ts';
 
+/** Rates over less than a second are noisy, so such short steps are used only if this many of them cover the capture. */
 const MAX_SUBSECOND_INTERVALS = 32;
-const FINEST_SECONDS = 1 / 256;
+const MIN_STEP_SECONDS = 1 / 256;
 
 /** Whole milliseconds since 1970; null if the time is missing or outside the range of valid dates. */
 export function millisOf(at: PacketTime | null): number | null {
@@ -30,12 +31,7 @@ export class Axis {
     const end = (lastMillis + 1) / 1000;
     const step = stepSecondsFor(end - start);
 
-    // The inner edges are multiples of the step. They keep half a step away from both ends, because a very short interval would show a
-    // false peak or dip in a rate. From 10.8 to 40.2 with a step of 1, the edges are 10.8, 12, 13, …, 39, 40.2.
-    const firstMultiple = Math.ceil(start / step + 0.5);
-    const multiples = Array.from({ length: AXIS_INTERVALS }, (_, index) => (firstMultiple + index) * step);
-    const innerEdges = multiples.filter((edge) => edge <= end - step / 2);
-    this.edges = [start, ...innerEdges, end];
+    this.edges = [start, ...innerEdges(start, end, step), end];
     this.#stepSeconds = step;
   }
 
@@ -82,8 +78,7 @@ export class Axis {
     const isOutsideAxis = start + width <= this.#edge(0) || start > this.#edge(this.edges.length - 1);
     if (isOutsideAxis) return;
 
-    // The widths of buckets and steps are powers of two, so a bucket either lies within one step or consists of whole steps. With a step of
-    // 1, the bucket [8, 12) ends with the step that starts at 11. Its end, 12, already belongs to the next interval.
+    // A bucket lies within one step or consists of whole steps, because both widths are powers of two.
     const lastStepStart = start + Math.max(0, width - this.#stepSeconds);
     const firstIndex = this.indexOf(start);
     const lastIndex = this.indexOf(lastStepStart);
@@ -100,12 +95,21 @@ export class Axis {
   }
 }
 
+/**
+ * The multiples of `step` that are at least half a step away from both ends: 12, 13, …, 39 for 10.8 to 40.2 with a step of 1. A shorter
+ * first or last interval would show a false peak or dip in a rate.
+ */
+function innerEdges(start: number, end: number, step: number): number[] {
+  const firstMultiple = Math.ceil(start / step + 0.5);
+  const multiples = Array.from({ length: AXIS_INTERVALS }, (_, index) => (firstMultiple + index) * step);
+  return multiples.filter((edge) => edge <= end - step / 2);
+}
+
 /** The narrowest allowed width of an interval. It is a power of two, as the widths of the model's buckets are. */
 function stepSecondsFor(durationSeconds: number): number {
   const minToFitAxis = durationSeconds / AXIS_INTERVALS;
-  // Rates over less than a second are noisy, so only a short capture gets finer intervals.
   const minToAvoidNoise = Math.min(1, durationSeconds / MAX_SUBSECOND_INTERVALS);
-  return roundUpToPowerOfTwo(Math.max(FINEST_SECONDS, minToFitAxis, minToAvoidNoise));
+  return roundUpToPowerOfTwo(Math.max(MIN_STEP_SECONDS, minToFitAxis, minToAvoidNoise));
 }
 
 function roundUpToPowerOfTwo(value: number): number {

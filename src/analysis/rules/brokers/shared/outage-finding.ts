@@ -32,6 +32,8 @@ export function describeOutage(model: Model, outage: Outage) {
   const waitingClients = unique(waits, ({ request }) => request.client);
   const cutOffRequests = outage.stops.flatMap((stop) => stop.cutOff);
   const delayHarm = harmOfWaits(model, outage, waits);
+  const harmedClients = delayHarm ? waitingClients : [];
+  const isrRemovalAt = { ...first, seconds: first.seconds + ISR_REMOVAL_MILLIS / 1000 };
 
   return {
     broker: say.broker(broker),
@@ -50,10 +52,10 @@ export function describeOutage(model: Model, outage: Outage) {
       first,
       last: recoveredAt ?? first,
       // A broker that stays down can cause other findings until it has been removed from the ISR.
-      until: recoveredAt ?? { ...first, seconds: first.seconds + ISR_REMOVAL_MILLIS / 1000 },
+      until: recoveredAt ?? isrRemovalAt,
       proof: provingPacket(outage, waits),
       ...(server && { server }),
-      about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: delayHarm ? waitingClients : [] },
+      about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: harmedClients },
       subjects: [outage, ...outage.servers, ...affectedTopics(model, outage), ...waitingClients],
     },
   };
@@ -62,10 +64,12 @@ export function describeOutage(model: Model, outage: Outage) {
 function harmOfWaits(model: Model, outage: Outage, waits: readonly ResponseWait[]) {
   const reportedWaits = preferProduce(waits);
   const longWaits = reportedWaits.filter(isLong);
+  if (!isNonEmpty(longWaits)) return null;
   // A single Fetch that a controlled shutdown left unanswered is harmless, since its client fetches from the new leader instead.
-  if (!isNonEmpty(longWaits) || cutOffOnlyOneFetch(model, outage)) return null;
+  if (cutOffOnlyOneFetch(model, outage)) return null;
 
-  return describeWaits(model, longWaits, withQueued(model, reportedWaits)).fields.harm;
+  const allDelayedResponses = withQueued(model, reportedWaits);
+  return describeWaits(model, longWaits, allDelayedResponses).fields.harm;
 }
 
 /** If Produce requests had to wait, a finding names only those. */

@@ -13,18 +13,18 @@ import type { LoopRebalances } from './timeout-findings.ts';
 // A loop is one consumer that rejoined its group repeatedly, each time as a new member.
 
 /** The finding about loops that no timeout explains. The longest loop is first. */
-export function describeLoops(membership: Membership, loops: NonEmpty<RejoinLoop>, { span: rebalances, outcome }: LoopRebalances): Finding {
+export function describeLoops(membership: Membership, loops: NonEmpty<RejoinLoop>, { span, outcome }: LoopRebalances): Finding {
   const { group } = membership;
   const rejoins = loops.flatMap((loop) => loop.rejoins);
   const clients = rejoins.map(({ newMember }) => newMember.request.client);
   const kind = kindOf(loops[0]);
-  const millis = elapsed(rebalances.first, rebalances.last);
-  const effect = rebalanced(group, rebalances);
+  const millis = elapsed(span.first, span.last);
+  const effect = rebalanced(group, span);
 
-  // If a member departed before the first rebalance, the suggested trace starts there. With null, it starts with the finding.
-  const firstEventAt = spanOf([rebalances.first, ...rejoins.map(({ oldMember }) => finalRequestOf(oldMember).sentAt)]).first;
-  const beganWithDeparture = firstEventAt !== rebalances.first;
-  const evidenceStart = beganWithDeparture ? firstEventAt : null;
+  // The evidence needs a start of its own only if a member departed before the first rebalance.
+  const departures = rejoins.map(({ oldMember }) => finalRequestOf(oldMember).sentAt);
+  const earliest = spanOf([span.first, ...departures]).first;
+  const evidenceStart = earliest === span.first ? null : earliest;
 
   return {
     title: message`${effect} as ${loops.length === 1 ? 'a consumer' : 'consumers'} kept rejoining`,
@@ -35,7 +35,7 @@ export function describeLoops(membership: Membership, loops: NonEmpty<RejoinLoop
     outcome,
     ...causeAndAdvice(kind, clients),
     about: { groups: [group], clients },
-    ...rebalances,
+    ...span,
     ...groupFields(membership, evidenceStart),
     harm: loops.every(isHarmless) ? null : { kind: 'blocked', clients: loops.length, millis, effect },
     subjects: [group, ...clients],

@@ -25,11 +25,7 @@ export function grantAdvice(
   if (isAutoCreation)
     return message`if the name is right, create ${resources.listed}. Grant CREATE only if ${who} should create topics itself`;
 
-  const aclNames = failures.flatMap((failure) => {
-    const acl = missingAcl(model, failure);
-    return acl ? [neededAclMessage(failure.request.apiKey, acl)] : [];
-  });
-  const access = aclNames.length > 0 ? say.list(aclNames, MAX_ADVISED_ACLS) : 'the missing ACL';
+  const access = neededAccess(model, failures);
   // If DESCRIBE was refused, the advice may name READ or WRITE instead. This sentence then says that such an ACL includes DESCRIBE.
   const impliesDescribeSentence = impliedAclSentence(model, failures);
   if (principals.includes(ANONYMOUS))
@@ -39,9 +35,20 @@ export function grantAdvice(
       message`an ACL for User:ANONYMOUS would admit everybody who can connect without a login`,
     );
 
-  const grant = message`if ${principals.length > 0 ? principalsMessage(principals) : who} should have this access, grant ${access}`;
+  const grantee = principals.length > 0 ? principalsMessage(principals) : who;
+  const grant = message`if ${grantee} should have this access, grant ${access}`;
   const usesIam = clients.some((client) => model.profiles.of(client)?.settings.get('sasl.mechanism')?.includes('AWS_MSK_IAM'));
-  // An ACL for another operation may imply DESCRIBE, but in an IAM policy no action includes another.
-  if (usesIam) return message`${grant} in the IAM policy${impliesDescribeSentence ? ', together with DESCRIBE' : ''}`;
-  return joinSentences(message`${grant} with kafka-acls --add`, impliesDescribeSentence);
+  if (!usesIam) return joinSentences(message`${grant} with kafka-acls --add`, impliesDescribeSentence);
+
+  // In an IAM policy, no action includes another.
+  const needsDescribeToo = impliesDescribeSentence !== null;
+  return message`${grant} in the IAM policy${needsDescribeToo ? ', together with DESCRIBE' : ''}`;
+}
+
+function neededAccess(model: Model, failures: ErrorSummary['failures']) {
+  const aclNames = failures.flatMap((failure) => {
+    const acl = missingAcl(model, failure);
+    return acl ? [neededAclMessage(failure.request.apiKey, acl)] : [];
+  });
+  return aclNames.length > 0 ? say.list(aclNames, MAX_ADVISED_ACLS) : 'the missing ACL';
 }
