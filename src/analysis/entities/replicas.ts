@@ -42,22 +42,22 @@ export function leaderSignsOf(model: Model, { topic, index }: Partition): Leader
 
 /** One history for each time that the partition's topic was created, in order of time. */
 export function historiesOf(model: Model, partition: Partition): PartitionHistory[] {
-  const histories: PartitionHistory[] = [];
+  const historiesOfDeletedTopics: PartitionHistory[] = [];
   let states: ListedState[] = [];
 
   for (const state of listedStatesOf(model, partition)) {
-    // A state that replaced no other is the first of its topic. If states precede it, the topic was deleted and created again.
     const isFirstOfTopic = state.replacedStates.length === 0;
-    if (isFirstOfTopic && states.length > 0) {
-      histories.push({ partition, states, leaders: states });
+    const wasTopicRecreated = isFirstOfTopic && states.length > 0;
+    if (wasTopicRecreated) {
+      // The signs of a deleted topic aren't kept, so its listed states are the only evidence of its leaders.
+      historiesOfDeletedTopics.push({ partition, states, leaders: states });
       states = [];
     }
     states.push(state);
   }
 
-  // The signs of a deleted topic aren't kept, so only the last history has any.
-  histories.push({ partition, states, leaders: leaderStates(model, states, leaderSignsOf(model, partition)) });
-  return histories;
+  const leaders = leaderStates(model, states, leaderSignsOf(model, partition));
+  return [...historiesOfDeletedTopics, { partition, states, leaders }];
 }
 
 /** Each listed state of a partition once, in order of time. */
@@ -67,8 +67,7 @@ function listedStatesOf(model: Model, partition: Partition): ListedState[] {
   const latestState = partition.topic.stateOf(partition.index);
   if (latestState !== undefined) states.push(latestState);
 
-  // The changes A to B and B to C give the list A, B, B, C. When a message repeats a state, the model copies it with the new time. So the
-  // second B may be more recent, and is the one that is kept.
+  // The changes A to B and B to C give the list A, B, B, C. Keep the second B, which may be a copy with a more recent time.
   return states.filter((state, index) => !areCopiesOfOneState(state, states[index + 1]));
 }
 
@@ -101,8 +100,14 @@ export const partitionChanges = memoized((model) => {
 
 /** Pairs each state with the one before it. */
 function changesIn(model: Model, { partition, states }: PartitionHistory) {
-  return states.slice(1).map((to, previousIndex) => {
-    const leader = to.leader < 0 ? null : brokerWithId(model, to.leader, to.server);
-    return { topic: partition.topic, leader, from: states[previousIndex] as ListedState, to };
-  });
+  const changes = [];
+  let from: ListedState | undefined;
+  for (const to of states) {
+    if (from !== undefined) {
+      const leader = to.leader < 0 ? null : brokerWithId(model, to.leader, to.server);
+      changes.push({ topic: partition.topic, leader, from, to });
+    }
+    from = to;
+  }
+  return changes;
 }

@@ -26,30 +26,27 @@ export type TopicIdentity = 'same' | 'new' | 'unknown';
 
 /** Weighs the evidence for the same topic and for a new one, the strongest first. */
 export function topicIdentityAfter(model: Model, truncated: TruncatedLeadership, truncation: Truncation): TopicIdentity {
-  if (isCertainlySameTopic(model, truncated, truncation)) return 'same';
+  if (isSameTopic(model, truncated, truncation)) return 'same';
   if (isNewTopic(model, truncated, truncation)) return 'new';
   return isExplainedByFailover(model, truncated, truncation) ? 'same' : 'unknown';
 }
 
-function isCertainlySameTopic(model: Model, truncated: TruncatedLeadership, { proof, lastTruncated, successor }: Truncation): boolean {
-  if (successor !== null) {
-    // truncations.ts has already left out successors with another topic id, which it can do only if the old id is known. The epochs must
-    // also go on rising, because those of a new topic would begin at 0 again.
-    const isTopicIdKnown = truncated.leadership.topicId !== null;
-    return isTopicIdKnown && continuesEpochsOf(lastTruncated, successor.epoch);
-  }
+function isSameTopic(model: Model, truncated: TruncatedLeadership, { proof, lastTruncated, successor }: Truncation): boolean {
+  if (successor === null) return isEpochEndOfSameTopic(model, truncated, proof);
 
-  // A leader reported the end of the epoch, in its response to either Fetch or OffsetForLeaderEpoch. A Fetch is trusted to be about the
-  // same topic (from version 13 it has the topic's id). OffsetForLeaderEpoch never has the id, so it needs a further check.
-  return proof.apiKey === FETCH || isTopicIdUnchanged(model, truncated, proof);
+  // If the old topic id is known, truncations.ts accepts no successor with another id.
+  const wasTopicIdChecked = truncated.leadership.topicId !== null;
+  // The epochs of a new topic would begin at 0 again.
+  return wasTopicIdChecked && continuesEpochsOf(lastTruncated, successor.epoch);
 }
 
-/**
- * OffsetForLeaderEpoch has only a topic's name, so its response may be about a new topic whose id the capture lacks. That is ruled out
- * if the old id was still in use afterwards, or if a complete capture lists a later epoch under it. If the old id is unknown, neither can
- * be checked, and the response is taken to be about the same topic.
- */
-function isTopicIdUnchanged(model: Model, { partition, leadership, nearbyLeaderships }: TruncatedLeadership, proof: RequestInfo): boolean {
+/** Whether the Fetch or OffsetForLeaderEpoch response that reported the end of the epoch counts as being about the same topic. */
+function isEpochEndOfSameTopic(model: Model, truncated: TruncatedLeadership, proof: RequestInfo): boolean {
+  // A Fetch is trusted. From version 13, it has the topic's id.
+  if (proof.apiKey === FETCH) return true;
+
+  // OffsetForLeaderEpoch has only the topic's name. So if the old id is known, other messages must show that the topic kept that id.
+  const { partition, leadership, nearbyLeaderships } = truncated;
   const { topicId } = leadership;
   if (topicId === null) return true;
 
@@ -58,7 +55,8 @@ function isTopicIdUnchanged(model: Model, { partition, leadership, nearbyLeaders
 
   const { topic, index } = partition;
   const latestEpoch = topic.stateOf(index)?.leaderEpoch ?? UNKNOWN_EPOCH;
-  return !mayLackMessages(model) && topic.id === topicId && latestEpoch > leadership.epoch;
+  const hasLaterEpochUnderOldId = topic.id === topicId && latestEpoch > leadership.epoch;
+  return hasLaterEpochUnderOldId && !mayLackMessages(model);
 }
 
 const idChangesByTopic = memoized((model) => groupBy(idChangesOf(model), ({ topic }) => topic));
@@ -66,23 +64,24 @@ const idChangesByTopic = memoized((model) => groupBy(idChangesOf(model), ({ topi
 /** Whether the capture shows that the topic was deleted, or that the successor is the first leader of its topic. */
 function isNewTopic(model: Model, { partition: { topic }, leadership }: TruncatedLeadership, { proof, successor }: Truncation): boolean {
   const { topicId, firstRequest, end } = leadership;
-  const isIdKnown = topicId !== null;
-  const hasNewIdNow = isIdKnown && topic.id !== topicId;
-  if (hasNewIdNow) return true;
+  const isBetweenWriteAndProof = (at: PacketPosition) => isAfter(at, firstRequest.sentAt) && isBefore(at, proof.answeredAt);
 
-  // Without an id to compare, a deletion shows in a leader that suddenly doesn't know the topic, although it has not stopped.
-  const isUnknownToRunningBroker = !isIdKnown && end?.errorCode === UNKNOWN_TOPIC && !hasBrokerStopped(leadership, proof);
-  if (isUnknownToRunningBroker) return true;
+  if (topicId !== null && topic.id !== topicId) return true;
 
   // Only a topic's first leader has epoch 0. If another broker led the partition before, that was in an earlier topic.
   const hasOtherFirstLeader = successor?.epoch === 0 && brokerAt(model, proof.server) !== brokerAt(model, firstRequest.server);
   if (hasOtherFirstLeader) return true;
 
-  const isBetweenWriteAndProof = (at: PacketPosition) => isAfter(at, firstRequest.sentAt) && isBefore(at, proof.answeredAt);
+  if (topicId === null) {
+    const runningLeaderForgotTopic = end?.errorCode === UNKNOWN_TOPIC && !hasBrokerStopped(leadership, proof);
+    if (runningLeaderForgotTopic) return true;
+
+    const hasIdChanged = lastUsesOfOldIds(model, topic).some(isBetweenWriteAndProof);
+    if (hasIdChanged) return true;
+  }
+
   const deletions = operationsOnTopic(model, topic, 'topic-deleted');
-  const wasDeleted = deletions.some(({ request }) => isBetweenWriteAndProof(request.sentAt));
-  const hasIdChanged = !isIdKnown && lastUsesOfOldIds(model, topic).some(isBetweenWriteAndProof);
-  return wasDeleted || hasIdChanged;
+  return deletions.some(({ request }) => isBetweenWriteAndProof(request.sentAt));
 }
 
 /** For each change of a topic's id, when the old id was last seen. */

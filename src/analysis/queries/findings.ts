@@ -5,9 +5,9 @@ import { withCluster } from '../findings/clusters.ts';
 import { tryRule } from '../findings/failed-checks.ts';
 import { type Fold, fold, isFolded } from '../findings/fold.ts';
 import { type LinkedFinding, link } from '../findings/link.ts';
-import type { Finding, Rule } from '../findings/rule.ts';
+import type { Rule } from '../findings/rule.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
-import { memoized } from '../model/model.ts';
+import { type Model, memoized } from '../model/model.ts';
 import { rules } from '../rules/index.ts';
 import { chosenFindings } from '../scope/chosen-findings.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -15,10 +15,13 @@ import { isProblem, type RenderedFinding, renderFinding } from './finding-rows.t
 
 /** Runs the rules on the whole capture. The worst finding is first, and each symptom follows its cause. */
 export const linkedFindings = memoized((model) => {
-  const withContext = (finding: Finding) => withCluster(model, withConfigValues(model, finding));
-  const findingsOf = (rule: Rule) => Array.from(rule.find(model), (finding) => ({ rule, finding: withContext(finding) }));
-  return link(rules.flatMap((rule) => tryRule(model, rule, () => findingsOf(rule)) ?? []));
+  const findings = rules.flatMap((rule) => tryRule(model, rule, () => runRule(model, rule)) ?? []);
+  return link(findings);
 });
+
+function runRule(model: Model, rule: Rule) {
+  return Array.from(rule.find(model), (finding) => ({ rule, finding: withCluster(model, withConfigValues(model, finding)) }));
+}
 
 /** How many problems the filter leaves out. */
 export function countHiddenProblems(scope: Scope): number {
@@ -50,14 +53,18 @@ export function withoutRedundant(findings: readonly RenderedFinding[]): readonly
 export function foldedFindings(findings: readonly RenderedFinding[], scope: Scope, packets: PacketNames): RenderedFinding[] {
   const renderedByFinding = new Map(withoutRedundant(findings).map((rendered) => [rendered.linked, rendered]));
   const folds = fold(scope.model, [...renderedByFinding.keys()]);
-  const renderedFirstMemberOf = ({ members }: Fold) => renderedByFinding.get(members[0]) as RenderedFinding;
+  const firstMemberOf = ({ members }: Fold) => renderedByFinding.get(members[0]) as RenderedFinding;
 
-  // A fold is itself a `LinkedFinding`, so `idOf` accepts both: a fold takes the id of its first member, and a member keeps its own.
-  const foldIds = new Map<LinkedFinding, FindingRow['id']>(folds.map((each) => [each, renderedFirstMemberOf(each).row.id]));
-  const idOf = (linked: LinkedFinding) => (foldIds.get(linked) ?? renderedByFinding.get(linked)?.row.id) as string;
+  // A finding keeps its id, and a fold takes the id of its first member.
+  const ids = new Map<LinkedFinding, FindingRow['id']>();
+  for (const [linked, { row }] of renderedByFinding) ids.set(linked, row.id);
+  for (const each of folds) ids.set(each, firstMemberOf(each).row.id);
+  const idOf = (linked: LinkedFinding) => ids.get(linked) as string;
 
-  const results = folds.map((each) => (standsAlone(each) ? renderedFirstMemberOf(each) : renderFinding(each, idOf, scope, packets)));
-  return [...results.filter(({ row }) => !isSecurityRisk(row)), ...results.filter(({ row }) => isSecurityRisk(row))];
+  const renderedFolds = folds.map((each) => (standsAlone(each) ? firstMemberOf(each) : renderFinding(each, idOf, scope, packets)));
+  const securityRisks = renderedFolds.filter(({ row }) => isSecurityRisk(row));
+  const others = renderedFolds.filter(({ row }) => !isSecurityRisk(row));
+  return [...others, ...securityRisks];
 }
 
 /** Whether a fold has just one member, without a cause or symptoms. It then reads the same as that member, which is already rendered. */

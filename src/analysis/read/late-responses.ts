@@ -12,23 +12,23 @@ import { allowedWaitOf } from './unanswered.ts';
 export function noteIfLate(exchange: ReadExchange, response: Frame, model: Model): void {
   const { request, decoded, connectionState } = exchange;
   // The delay is the latency minus the wait that the request allowed, such as the `maxWaitMs` of a Fetch.
-  const delay = delayMillis(decoded) ?? 0;
-  const isLate = delay >= LATE_MILLIS;
+  const totalDelay = delayMillis(decoded) ?? 0;
+  const isLate = totalDelay >= LATE_MILLIS;
   if (!isLate) return;
 
   const previousLate = connectionState.lastLateResponse;
   const wasQueued = previousLate !== null && isBefore(request.sentAt, previousLate.responseEnd);
-  const blamedRequestAhead = wasQueued ? previousLate.blamedRequest : null;
+  const blockingRequest = wasQueued ? previousLate.blamedRequest : null;
 
-  const overdueMillis = serverDelayMillis(decoded);
-  const isItselfToBlame = overdueMillis >= LATE_MILLIS;
-  const blamedRequest = isItselfToBlame ? request : blamedRequestAhead;
+  // The request's own delay leaves out its time in the queue, and the time that the response took to arrive.
+  const ownDelay = serverDelayMillis(decoded);
+  const blamedRequest = ownDelay >= LATE_MILLIS ? request : blockingRequest;
 
   const { needsIsr } = allowedWaitOf(request.apiKey, exchange);
   connectionState.lastLateResponse = {
     request,
-    delayMillis: delay,
-    overdueMillis,
+    delayMillis: totalDelay,
+    overdueMillis: ownDelay,
     needsIsr,
     responseEnd: response.last ?? response.first,
     blamedRequest,

@@ -8,6 +8,9 @@ import { Topic } from '../entities/topics.ts';
 import type { Finding, LinkSubject } from '../findings/rule.ts';
 import type { PrioritizedEntry } from '../model/store-limits.ts';
 
+/** A resource with either a numeric `type`, or a `typeName` such as `TOPIC`. */
+type AnyResource = NonNullable<PrioritizedEntry['resource']>;
+
 /** The names that a finding or a set of exchanges refers to, in the kinds that filters can select. */
 export class Names {
   readonly clientIds = new Set<string | null>();
@@ -24,7 +27,7 @@ export class Names {
     return getOrCreate(this.resources, type, () => new Set());
   }
 
-  addResource(resource: NonNullable<PrioritizedEntry['resource']>): void {
+  addResource(resource: AnyResource): void {
     this.ofType(resourceOf(resource).type).add(resource.name);
   }
 
@@ -40,7 +43,7 @@ const typesByName = new Map(Array.from(resourceTypes, ([type, typeName]) => [typ
  * Converts a resource with a type name, such as `TOPIC`, into one with Kafka's numeric config resource type. Users, quotas and other
  * resources without configs get `NO_RESOURCE_TYPE`, so `--resource NAME` matches them, but `--resource TYPE:NAME` doesn't.
  */
-export function resourceOf(resource: NonNullable<PrioritizedEntry['resource']>): Resource {
+export function resourceOf(resource: AnyResource): Resource {
   if ('type' in resource) return resource;
   const { typeName, name } = resource;
   const type = typesByName.get(typeName);
@@ -48,7 +51,8 @@ export function resourceOf(resource: NonNullable<PrioritizedEntry['resource']>):
 
   // The name of a type that we don't know contains its code.
   const codeInName = /-?\d+/.exec(typeName)?.[0];
-  return { type: Number(codeInName ?? NO_RESOURCE_TYPE), name };
+  if (codeInName !== undefined) return { type: Number(codeInName), name };
+  return { type: NO_RESOURCE_TYPE, name };
 }
 
 /** The names that a finding is about. A filter for a different name of the same kind excludes the finding. */
@@ -87,10 +91,7 @@ export function relatedNames(finding: Finding): Names {
   return names;
 }
 
-/**
- * The subjects of a finding are the objects of the model that it covers, such as topics, failures or config changes. They have no common
- * type, so names are taken from whichever of these members a subject has.
- */
+/** The members that may hold names. A finding's subject can be any object of the model, such as a topic, a failure or a config change. */
 type SubjectMembers = PrioritizedEntry & { readonly request?: RequestInfo; readonly key?: unknown };
 
 function addSubject(names: Names, subject: LinkSubject): void {

@@ -88,9 +88,10 @@ export class Scope {
     return Boolean(this.filter?.topics);
   }
 
-  /** How many entries of each kind were dropped at a limit, by the model or else by a filtered count. */
+  /** How many entries of each kind were dropped at a limit. The model's number replaces that of a filtered count. */
   get dropped(): ReadonlyMap<string, number> {
-    return new Map([...Object.values(this.filteredCounts), this.model].flatMap(({ limits }) => [...limits.dropped]));
+    const droppedByFilteredCounts = Object.values(this.filteredCounts).flatMap(({ limits }) => [...limits.dropped]);
+    return new Map([...droppedByFilteredCounts, ...this.model.limits.dropped]);
   }
 
   /** The part of the capture's time that `--since` and `--until` select; both are null if that part is empty or unknown. */
@@ -102,10 +103,9 @@ export class Scope {
     const overlapsCapture = elapsed(start, end) >= 0;
     if (overlapsCapture) return { start, end };
 
-    // The model's times are shifted back to align the files' clocks, but `--since` tests the unshifted times. So a window that starts
-    // after `capture.end`, by no more than the shift, can still select packets. Its span is the capture's last instant.
-    const reachesCaptureEnd = end === capture.end;
-    const startsJustAfterCapture = reachesCaptureEnd && elapsed(capture.end, start) <= maxShiftMillis(capture);
+    // A window just after `capture.end` can still select packets: `--since` tests their original times, whereas `capture.end` may have
+    // been shifted back to align the files' clocks.
+    const startsJustAfterCapture = end === capture.end && elapsed(capture.end, start) <= maxShiftMillis(capture);
     return startsJustAfterCapture ? { start: capture.end, end: capture.end } : { start: null, end: null };
   }
 
@@ -121,12 +121,14 @@ export class Scope {
     if (isWindowOutsideCapture) return true;
 
     // A filter of only addresses and times can also match a connection that has no exchange.
-    if (filter.isNetworkOnly && model.connections.watched.facts().some((each) => this.selectsNetworkEvent(each))) return false;
+    const matchesConnection =
+      filter.isNetworkOnly && model.connections.watched.facts().some((connection) => this.selectsNetworkEvent(connection));
+    if (matchesConnection) return false;
 
     // Each matching exchange adds its server to `matches`.
     const matchesNoExchange = exchangeFilter !== null && matches.servers.size === 0;
-    // `misses` has an entry for every option that tests names, whether it has matched or not.
-    const hasUnmatchedOption = filter.misses.some(({ hasMatched }) => !hasMatched);
+    const nameOptions = filter.misses;
+    const hasUnmatchedOption = nameOptions.some(({ hasMatched }) => !hasMatched);
     return matchesNoExchange || hasUnmatchedOption;
   }
 
@@ -180,16 +182,16 @@ export class Scope {
   }
 
   /** A topic may be given by its name or its id. */
-  selectsResource({ type, name }: Resource): boolean {
-    // `filter.topics` is set by `--group` and `--resource` too, so without it no resource is excluded.
-    if (!this.filter?.topics) return true;
-    if (type !== TOPIC) return this.filter.resource(type, name);
-    if (this.model.isUnnamedTopic(name)) return this.filter.topics.has(null, name);
+  selectsResource({ type, name: nameOrId }: Resource): boolean {
+    const { filter, model } = this;
+    // Without `--topic`, `--group` and `--resource`, every resource is selected.
+    if (!filter?.topics) return true;
+    if (type !== TOPIC) return filter.resource(type, nameOrId);
+    if (model.isUnnamedTopic(nameOrId)) return filter.topics.has(/* name */ null, nameOrId);
 
-    const topicName = this.model.topics.name(name);
-    const isGivenByName = topicName === name;
-    const topicId = isGivenByName ? this.model.topics.id(name) : name;
-    return this.filter.topics.has(topicName, topicId);
+    const name = model.topics.name(nameOrId);
+    const id = nameOrId === name ? model.topics.id(name) : nameOrId;
+    return filter.topics.has(name, id);
   }
 
   selectsKey(key: string): boolean {

@@ -23,7 +23,9 @@ export class SubjectChoice {
     this.filter = Filter.of({ topic, group, resource, clientId, client });
     this.isClient = (clientId ?? client) !== undefined;
     this.#model = model;
-    if (this.isClient && this.filter?.topics)
+
+    const hasResourceOptions = Boolean(this.filter?.topics);
+    if (this.isClient && hasResourceOptions)
       throw new FilterError('describe takes one subject: a client (--client-id, --client) or a resource (--topic, --group, --resource)');
   }
 
@@ -47,10 +49,15 @@ export class SubjectChoice {
   hasClient(client: Client): boolean {
     let isSubject = this.#isSubjectByClient.get(client);
     if (isSubject === undefined) {
-      isSubject = this.hasHost(client.host) && this.filter?.head.clientId?.(client.id) !== false;
+      isSubject = this.hasHost(client.host) && this.#hasClientId(client.id);
       this.#isSubjectByClient.set(client, isSubject);
     }
     return isSubject;
+  }
+
+  /** Without `--client-id`, every id matches. */
+  #hasClientId(id: string | null): boolean {
+    return this.filter?.head.clientId?.(id) ?? true;
   }
 
   /** Whether a topic, given by name or id, matches as far as its name and its id are known. */
@@ -69,15 +76,17 @@ export class SubjectChoice {
     if (this.isClient) return this.hasClient(client);
     // Any topic may turn out to be read by the group.
     if (this.asksFor(GROUP) || this.hasTopic(nameOrId)) return true;
+    return isId ? this.#mayMatchOnceNameIsKnown(nameOrId) : this.#mayMatchOnceIdIsKnown(nameOrId);
+  }
 
-    const { topics } = this.#model;
-    if (isId) {
-      const isNameUnknown = topics.name(nameOrId) === nameOrId;
-      return isNameUnknown && this.asksFor(TOPIC);
-    }
+  #mayMatchOnceNameIsKnown(topicId: string): boolean {
+    const isNameUnknown = this.#model.topics.name(topicId) === topicId;
+    return isNameUnknown && this.asksFor(TOPIC);
+  }
 
+  #mayMatchOnceIdIsKnown(topicName: string): boolean {
     const isSubjectGivenById = this.filter?.topics?.hasIds === true;
-    return isSubjectGivenById && topics.id(nameOrId) === null;
+    return isSubjectGivenById && this.#model.topics.id(topicName) === null;
   }
 
   /** A full store of the model drops the entries of the subject last. */

@@ -7,8 +7,7 @@ import type { StepMerger } from './step-merger.ts';
 // A transfer is the records or offsets of one Produce, Fetch or commit. A run is a series of a client's successful transfers that share one
 // line of `trace`. The first entry of a run holds the totals of all its transfers.
 //
-// In a `PartitionTransfer`, the records have the offsets from `first` up to, but not including, `next`. `offset` is the offset that a Fetch
-// asked for; in a run's total, that of the latest Fetch. For a Produce it is unknown (-1), so `isOutsideRun` is false.
+// In a `PartitionTransfer`, the records have the offsets from `first` up to, but not including, `next`.
 
 /** Whether a routine transfer doesn't continue the run of those before it, because its connection is new or its offsets jump. */
 export function breaksRun(entry: TraceEntry, merger: StepMerger, { opened }: KafkaConnection): boolean {
@@ -24,8 +23,10 @@ export function breaksRun(entry: TraceEntry, merger: StepMerger, { opened }: Kaf
 }
 
 function hasOffsetJump(runEntry: TraceEntry, { transfer, client }: TraceEntry): boolean {
-  // Transfers that name a group, such as commits, are not checked.
-  if (runEntry.transfer === null || transfer === null || transfer.group !== '') return false;
+  if (runEntry.transfer === null || transfer === null) return false;
+
+  const isCommitOrShareTransfer = transfer.group !== '';
+  if (isCommitOrShareTransfer) return false;
 
   const isSameProducer = transfer.kind === 'produce' && client === runEntry.client;
   for (const part of transfer.partitions.all) {
@@ -33,7 +34,7 @@ function hasOffsetJump(runEntry: TraceEntry, { transfer, client }: TraceEntry): 
     if (runTotal === undefined) continue;
 
     if (isSameProducer && beginsBelowEndOfRun(part, runTotal)) return true;
-    if (isOutsideRun(part.offset, runTotal)) return true;
+    if (fetchesOutsideRun(part, runTotal)) return true;
   }
   return false;
 }
@@ -47,11 +48,16 @@ function beginsBelowEndOfRun(write: PartitionTransfer, runTotal: PartitionTransf
  * Whether a Fetch starts before the start of the run or beyond its end. If the run has read offsets 100 to 149, a Fetch at 90 or 160
  * is a jump. One at 120 is not: its records are marked as fetched again, or another consumer with the same client id reads them.
  */
-function isOutsideRun(fetchOffset: number, runTotal: PartitionTransfer): boolean {
-  const runEnd = Math.max(runTotal.offset, runTotal.next);
-  if (!isKnown(fetchOffset) || !isKnown(runEnd)) return false;
+function fetchesOutsideRun({ offset: fetchOffset }: PartitionTransfer, runTotal: PartitionTransfer): boolean {
+  // A Produce has no fetch offset.
+  if (!isKnown(fetchOffset)) return false;
 
-  const runStart = isKnown(runTotal.first) ? Math.min(runTotal.first, runTotal.offset) : runTotal.offset;
+  // The run spans the records that it has read, if any, and the offset that it last asked for.
+  const { first, next, offset: lastFetchOffset } = runTotal;
+  const runStart = isKnown(first) ? Math.min(first, lastFetchOffset) : lastFetchOffset;
+  const runEnd = Math.max(next, lastFetchOffset);
+  if (!isKnown(runEnd)) return false;
+
   return fetchOffset < runStart || fetchOffset > runEnd;
 }
 

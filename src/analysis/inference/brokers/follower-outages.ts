@@ -34,12 +34,15 @@ export function followerOutages(model: Model, knownOutages: readonly Outage[]): 
   }
 
   const unexplainedWaits = unexplainedIsrWaits(model, indexByTime([...knownOutages, ...confirmedByIsr]));
-  const waitsByCluster = groupBy(unexplainedWaits, ({ broker }) => broker.clusterId);
-  const confirmedByDelay = remainingSuspects.filter((suspect) => {
+  return [...confirmedByIsr, ...confirmedByWaits(model, remainingSuspects, unexplainedWaits)];
+}
+
+function confirmedByWaits(model: Model, suspects: readonly Outage[], waits: readonly ResponseWait[]): Outage[] {
+  const waitsByCluster = groupBy(waits, ({ broker }) => broker.clusterId);
+  return suspects.filter((suspect) => {
     const waitsInCluster = waitsByCluster.get(clusterIdOf(model, suspect.observedServer)) ?? [];
     return causedWait(model, suspect, waitsInCluster);
   });
-  return [...confirmedByIsr, ...confirmedByDelay];
 }
 
 /** When a follower that closed its connection left the ISR; null unless that was at about the same time. */
@@ -47,13 +50,14 @@ function isrExitNearStop(model: Model, suspect: Outage): PacketPosition | null {
   if (suspect.kind !== 'stopped') return null;
 
   const exit = isrExitOf(model, suspect);
+  if (exit === null) return null;
+
   const stoppedAt = suspect.first;
   if (isKnownBefore(exit, stoppedAt)) {
     const fitsShutdown = elapsed(exit, stoppedAt) < SHUTDOWN_MILLIS;
     return fitsShutdown ? exit : null;
   }
 
-  // Without an exit, `elapsed` is NaN and the comparison is false.
   const fitsCrash = elapsed(stoppedAt, exit) < ISR_REMOVAL_MILLIS;
   return fitsCrash ? exit : null;
 }
@@ -73,7 +77,7 @@ function unexplainedIsrWaits(model: Model, knownOutages: IntervalIndex<Outage>):
     .filter((wait) => isProvenByCapture(model, wait) && !outageDelaying(model, knownOutages, wait));
 }
 
-/** Whether a suspect delayed a request. Only one wait is tested: the last that began before the suspect stopped blocking writes. */
+/** Whether a suspect caused the last of the waits that began before it stopped blocking writes. */
 function causedWait(model: Model, suspect: Outage, isrWaits: readonly ResponseWait[]): boolean {
   const blockingMillis = millisSilentInIsr(model, suspect);
   const wait = lastWhere(isrWaits, ({ request }) => elapsed(suspect.first, request.sentAt) < blockingMillis);

@@ -36,7 +36,7 @@ export function isDelayedBy(model: Model, outage: Outage, wait: ResponseWait): b
   return wait.needsIsr && mayStillBeInIsr(model, outage, sentAt) && mayHaveFollowers(model, wait);
 }
 
-/** This is later than the request if that was a long poll, or was queued on its connection. */
+/** A response is due at once, unless its request was a long poll or was queued on its connection. */
 function responseDueAt(wait: ResponseWait): Instant {
   if (wait.until === null) return wait.request.sentAt;
 
@@ -70,17 +70,16 @@ export function isrExitOf(model: Model, outage: Outage): PacketPosition | null {
   return getOrCreate(isrExitCache(model), outage, () => exitFromMostIsrs(model, brokerOf(model, outage), outage.first));
 }
 
-/**
- * Whether the capture proves that a client really waited, rather than having missed the response. In the middle of a TCP stream, a missed
- * response leaves a gap in the sequence numbers. At the start or the end it leaves none, and at the start the request may also be queued
- * behind a long poll that was not captured. So a wait there counts only if the capture is not known to lack any packets.
- */
+/** Whether the capture proves that a client really waited. Otherwise, the capture may just have missed the response. */
 export function isProvenByCapture(model: Model, { outcome, request, until }: ResponseWait): boolean {
+  // A missed response at the end of a TCP stream leaves no gap in the sequence numbers, so only a complete capture is proof.
+  const wasStillWaitingAtEnd = outcome === 'overdue';
+  if (wasStillWaitingAtEnd) return !lacksPackets(model);
+
+  // The same holds at the start of a stream, where the request may also be queued behind a long poll that was not captured.
   const connection = connectionOf(model, request);
-  // Neither a SYN nor any byte from the server was captured.
   const isAtStartOfStream = connection?.synCount === 0 && connection.serverBytes === 0;
-  const isAtEndOfStream = outcome === 'overdue';
-  if (isAtStartOfStream || isAtEndOfStream) return !lacksPackets(model);
+  if (isAtStartOfStream) return !lacksPackets(model);
 
   return wouldShowResponse(model, request, until);
 }

@@ -24,7 +24,7 @@ type ByEnding = Record<ConnectionEnding, CapturedConnection[]>;
 
 /** The groups of connections, one for each TCP peer and server, that repeatedly ended in this way. */
 export function shortConnections(model: Model, ending: ConnectionEnding): NonEmpty<CapturedConnection>[] {
-  return classifiedPaths(model)
+  return endingsPerPeerAndServer(model)
     .filter(({ byEnding, connectionCount }) => isRepeated(byEnding[ending], connectionCount))
     .map(({ byEnding }) => byEnding[ending])
     .filter(isNonEmpty);
@@ -43,26 +43,27 @@ function isRepeated(group: readonly CapturedConnection[], connectionCount: numbe
   return group.length >= MIN_REPEATS && (group.length === connectionCount || isFrequent(group, MIN_REPEATS));
 }
 
-/** One item for each TCP peer and server with enough connections for an ending to repeat. */
-const classifiedPaths = memoized((model) => {
+const endingsPerPeerAndServer = memoized((model) => {
   const kafkaConnections = tcpConnections(model).filter(({ server }) => carriesKafka(model, server));
   return groupByFields(kafkaConnections, (each) => [peerHost(each), each.server])
     .filter((connections) => connections.length >= MIN_REPEATS)
-    .map((connections) => ({ byEnding: withRefusedLoginsCorrected(classify(model, connections)), connectionCount: connections.length }));
+    .map((connections) => ({ byEnding: classify(model, connections), connectionCount: connections.length }));
 });
 
 /** `connections` are those of one TCP peer and server, in order of time. */
 function classify(model: Model, connections: readonly CapturedConnection[]): ByEnding {
   const byEnding: ByEnding = { rejected: [], 'handshake-aborted': [], 'login-refused': [], completed: [] };
-  // Of the connections so far on which the server sent data, the one that ends last. A new connection counts as `rejected` only if the
-  // server kept this one open, as it does at a connection limit.
+  // At its connection limit, a server rejects new connections while it keeps serving an earlier one.
   let longestKept: CapturedConnection | null = null;
   for (const connection of connections) {
     const ending = endingOf(model, connection, longestKept);
     if (ending !== null) byEnding[ending].push(connection);
-    if (connection.serverBytes > 0 && (longestKept === null || outlives(connection, longestKept))) longestKept = connection;
+
+    const wasServed = connection.serverBytes > 0;
+    if (!wasServed) continue;
+    if (longestKept === null || outlives(connection, longestKept)) longestKept = connection;
   }
-  return byEnding;
+  return withRefusedLoginsCorrected(byEnding);
 }
 
 function outlives(connection: CapturedConnection, other: CapturedConnection): boolean {
@@ -71,11 +72,8 @@ function outlives(connection: CapturedConnection, other: CapturedConnection): bo
 }
 
 /**
- * `endingOf` tells `login-refused` from `completed` by whether the server or the client closed first. But after a refused login, either may
- * be first. So the possible refusals also include the `completed` connections with about as many server bytes as a `login-refused` one.
- *
- * - If the server was first in enough of the possible refusals, all of them count as `login-refused`.
- * - Otherwise none of them does.
+ * After a refused login, either side may close first, but `endingOf` says `completed` whenever the client did. So if refusals repeat,
+ * the `completed` connections of a similar size are judged together with them: either all are refused logins, or none is.
  */
 function withRefusedLoginsCorrected(byEnding: ByEnding): ByEnding {
   const { 'login-refused': closedByServer, completed } = byEnding;
@@ -86,5 +84,7 @@ function withRefusedLoginsCorrected(byEnding: ByEnding): ByEnding {
   const possibleRefusals = [...closedByServer, ...completed.filter(hasSimilarSize)];
   const isServerRarelyFirst = closedByServer.length < MIN_SHARE_CLOSED_BY_SERVER * possibleRefusals.length;
   if (isServerRarelyFirst) return { ...byEnding, 'login-refused': [] };
-  return { ...byEnding, 'login-refused': possibleRefusals, completed: completed.filter((each) => !hasSimilarSize(each)) };
+
+  const reallyCompleted = completed.filter((each) => !hasSimilarSize(each));
+  return { ...byEnding, 'login-refused': possibleRefusals, completed: reallyCompleted };
 }

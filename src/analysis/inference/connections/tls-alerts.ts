@@ -18,18 +18,17 @@ export interface AlertedHandshakes extends WithServerAndHost<TlsFacts> {
  * complete ones in which the same two hosts exchanged the same alert.
  */
 export function alertedHandshakes(model: Model): AlertedHandshakes[] {
-  const handshakes = [...model.connections.tls.values()].flatMap(({ facts, connections: count, last, hasOtherHosts }) =>
-    facts.alert === null ? [] : { ...withServerAndHost(model, facts), alert: facts.alert, count, last, hasOtherHosts },
-  );
-  return groupByFields(handshakes, ({ host, server, alert }) => [host, server.address, alert.from, alert.name]).flatMap(
-    mergeThoseWithoutHello,
-  );
+  const handshakes: AlertedHandshakes[] = [];
+  for (const { facts, connections, last, hasOtherHosts } of model.connections.tls.values()) {
+    if (facts.alert === null) continue;
+    handshakes.push({ ...withServerAndHost(model, facts), alert: facts.alert, count: connections, last, hasOtherHosts });
+  }
+
+  const groups = groupByFields(handshakes, ({ host, server, alert }) => [host, server.address, alert.from, alert.name]);
+  return groups.flatMap(mergeThoseWithoutHello);
 }
 
-/**
- * Merges items with the same hosts and alert into the one item whose ClientHello was captured. If several items have a ClientHello, nothing
- * is merged, because it is unknown to which of them the items without one belong.
- */
+/** Merges a group only if exactly one of its entries has a ClientHello. With several, it is unknown to which one the rest belong. */
 function mergeThoseWithoutHello(handshakes: readonly AlertedHandshakes[]): readonly AlertedHandshakes[] {
   // A captured ClientHello either gives a server name, or is known to lack one.
   const hasClientHello = ({ serverName, lacksServerName }: AlertedHandshakes) => serverName !== null || lacksServerName;

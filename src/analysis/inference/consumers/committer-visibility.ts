@@ -13,16 +13,15 @@ import { ownerOf } from './consumers.ts';
 
 /** Until when the capture shows the client that would commit the offset; 0 if it never does. */
 export function committerVisibleUntil(model: Model, offset: CommittedOffset, end: number): number {
-  const member = ownerOf(model, offset) ?? possibleOwner(model, offset);
+  const owner = ownerOf(model, offset) ?? possibleOwner(model, offset);
 
-  // A gap is a period in which the member was sent to another coordinator, so that the capture lacks its commits. A gap no longer matters
-  // if the offset was seen after it.
-  const gap = member?.coordinatorGaps.find(({ last }) => secondsOf(last) > secondsAt(offset.committed.lastSeenAt));
+  // During a gap, the owner may have committed at a coordinator outside the capture. A gap no longer matters once the offset is seen again.
+  const gap = owner?.coordinatorGaps.find(({ last }) => secondsOf(last) > secondsAt(offset.committed.lastSeenAt));
   if (gap !== undefined) return secondsOf(gap.first);
-  if (member?.hasLostCoordinator) return secondsOf(member.lastRequest.answeredAt);
+  if (owner?.hasLostCoordinator) return secondsOf(owner.lastRequest.answeredAt);
 
   if (isCapturedAtCoordinator(model, offset)) return end;
-  if (member !== null) return memberVisibleUntil(member, end);
+  if (owner !== null) return memberVisibleUntil(owner, end);
 
   // A client that commits without joining the group is visible for as long as it fetches the topic.
   if (offset.member === null && offset.lastCommit !== null) return lastFetchTime(model, offset.lastCommit.client, offset.topic);
@@ -32,7 +31,8 @@ export function committerVisibleUntil(model: Model, offset: CommittedOffset, end
 /** For a partition that is in no known assignment: the member that committed it last, if that member's assignment is unknown. */
 function possibleOwner(model: Model, { member }: CommittedOffset): Member | null {
   if (member === null) return null;
-  return topicsOfMember(model, member)?.assignment === undefined ? member : null;
+  const isAssignmentKnown = topicsOfMember(model, member)?.assignment !== undefined;
+  return isAssignmentKnown ? null : member;
 }
 
 function memberVisibleUntil(member: Member, end: number): number {
@@ -44,7 +44,9 @@ function memberVisibleUntil(member: Member, end: number): number {
   const isStatic = member.instanceId !== null;
   const maxSilenceMillis = isStatic ? member.assumedSessionTimeoutMillis / HEARTBEATS_PER_SESSION : member.assumedSessionTimeoutMillis;
   const lastRequestAt = secondsOf(member.lastRequest.answeredAt);
-  return end - lastRequestAt <= maxSilenceMillis / 1000 ? end : lastRequestAt;
+  const silenceSeconds = end - lastRequestAt;
+  const isStillPresent = silenceSeconds <= maxSilenceMillis / 1000;
+  return isStillPresent ? end : lastRequestAt;
 }
 
 function lastFetchTime(model: Model, client: Client, topic: Topic): number {
