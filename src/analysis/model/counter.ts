@@ -36,7 +36,8 @@ export class Counter {
   }
 
   add(time: number, records: number, bytes: number): void {
-    this.#periods?.add(Math.floor(time), Math.floor(time), this.#resolution.maxPauses);
+    const second = Math.floor(time);
+    this.#periods?.add(second, second, this.#resolution.maxPauses);
     const isNewBucket = this.addToBucket(time, records, bytes);
     if (isNewBucket) this.widenToFit();
   }
@@ -94,6 +95,7 @@ export class Counter {
     // stored time is a whole second earlier.
     if (this.#periods?.hasEventWithin(from, to - PRECISION_SECONDS)) return true;
 
+    // No stored bucket is empty, so a bucket that lies wholly between the two times is proof too.
     return this.hasWholeBucketWithin(from, to);
   }
 
@@ -116,7 +118,7 @@ export class Counter {
   }
 
   private widenToFit(): void {
-    while (this.hasTooManyBuckets()) {
+    while (this.#resolution.recordSizeAndCheckLimit(this.bucketCount)) {
       // Wider buckets would hide the gaps in the traffic, so from here on the active periods are stored separately.
       if (this.#resolution.bucketSeconds === PRECISION_SECONDS) this.#periods = this.activePeriods();
       this.#resolution = this.#resolution.wider;
@@ -124,31 +126,30 @@ export class Counter {
     }
   }
 
-  private hasTooManyBuckets(): boolean {
-    const bucketCount = this.#data.length / BUCKET_LENGTH;
-    return this.#resolution.recordSizeAndCheckLimit(bucketCount);
+  private get bucketCount(): number {
+    return this.#data.length / BUCKET_LENGTH;
   }
 
   /** Merges, in place, the buckets that have the same start at the current resolution. */
   private mergeBuckets(): void {
     const data = this.#data;
-    // `mergedAt` is the index of the merged bucket that is being filled. It starts before the array, and never overtakes `at`.
-    let mergedAt = -BUCKET_LENGTH;
+    // The merged buckets overwrite the front of the array, which has already been read.
+    let mergedLength = 0;
     for (let at = 0; at < data.length; at += BUCKET_LENGTH) {
       const start = this.#resolution.bucketStartOf(data[at] as number);
       const records = data[at + RECORDS] as number;
       const bytes = data[at + BYTES] as number;
 
-      const beginsNewBucket = at === 0 || data[mergedAt] !== start;
+      const beginsNewBucket = mergedLength === 0 || data[mergedLength - BUCKET_LENGTH] !== start;
       if (beginsNewBucket) {
-        mergedAt += BUCKET_LENGTH;
-        data[mergedAt] = start;
-        data[mergedAt + RECORDS] = 0;
-        data[mergedAt + BYTES] = 0;
+        data[mergedLength] = start;
+        data[mergedLength + RECORDS] = 0;
+        data[mergedLength + BYTES] = 0;
+        mergedLength += BUCKET_LENGTH;
       }
-      this.increase(mergedAt, records, bytes);
+      this.increase(mergedLength - BUCKET_LENGTH, records, bytes);
     }
-    data.length = mergedAt + BUCKET_LENGTH;
+    data.length = mergedLength;
   }
 
   /** Returns whether a new bucket was needed. */
@@ -181,7 +182,7 @@ export class Counter {
     if (!hasLaterBucket) return data.length;
 
     let low = 0;
-    let high = data.length / BUCKET_LENGTH;
+    let high = this.bucketCount;
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((data[middle * BUCKET_LENGTH] as number) > time) high = middle;

@@ -11,10 +11,10 @@ import { MAX_SERIES_POINTS } from '../../limits.ts';
 const FINEST_SECONDS = 1 / 256;
 /** The precision to which the rules that diagnose problems need times. */
 export const PRECISION_SECONDS = 1;
-/** Stage 1: a series with more points than this widens its buckets. A gauge in stage 2 is limited by its capacity, which may be higher. */
+/** In stage 1, a series with more points than this always widens its buckets. */
 const MAX_POINTS_BEFORE_WIDENING = 512;
-/** A series never widens while it has at most this many points. Smaller series don't count towards the shared budget, MAX_SERIES_POINTS. */
-const SMALL_SERIES_POINTS = 4;
+/** A series gets a share of the budget, MAX_SERIES_POINTS, when it reaches this many points. It may always keep that many. */
+const GUARANTEED_POINTS = 4;
 /** The range of {@link Resolution.capacity}. Six points are a gauge's first and last point, both ends of one pause, and two new points. */
 const MIN_CAPACITY = 6;
 const MAX_CAPACITY = 1024;
@@ -54,7 +54,8 @@ export class Resolution {
 
   /** The number of points beyond which a gauge is thinned: an equal share of the budget, such as 524 points for each of 1000 series. */
   get capacity(): number {
-    return Math.max(MIN_CAPACITY, Math.min(MAX_CAPACITY, Math.floor(MAX_SERIES_POINTS / this.#shared.seriesCount)));
+    const equalShare = Math.floor(MAX_SERIES_POINTS / this.#shared.seriesCount);
+    return Math.max(MIN_CAPACITY, Math.min(MAX_CAPACITY, equalShare));
   }
 
   /** How many pauses may be stored beside a series. */
@@ -72,11 +73,13 @@ export class Resolution {
    * and again after each widening.
    */
   recordSizeAndCheckLimit(points: number): boolean {
-    // Each series must be counted once. Widening may shrink a series to this size again, but its resolution is then no longer the finest.
-    const joinsBudget = points === SMALL_SERIES_POINTS && this.isFinest;
-    if (joinsBudget) this.#shared.seriesCount++;
+    if (points < GUARANTEED_POINTS) return false;
+    if (points === GUARANTEED_POINTS) {
+      // A series with wider buckets was already counted, when it first grew to this size.
+      if (this.isFinest) this.#shared.seriesCount++;
+      return false;
+    }
 
-    if (points <= SMALL_SERIES_POINTS) return false;
     const exceedsEqualShare = points * this.#shared.seriesCount > MAX_SERIES_POINTS;
     return points > MAX_POINTS_BEFORE_WIDENING || exceedsEqualShare;
   }

@@ -21,13 +21,11 @@ export function recordsLostIn(model: Model, outage: Outage): number {
   const losses = listenersOf(model, outage).flatMap((server) => lossesByServer(model).get(server) ?? []);
   const lossesAtStop = losses.filter(({ request, proof }) => {
     const wasSentBeforeStop = elapsed(request.sentAt, stoppedAt(outage)) >= 0;
-    // A follower that lags by ISR_REMOVAL_MILLIS has left the ISR, so older records had reached all in-sync followers.
-    const ageAtOutageMillis = elapsed(request.answeredAt, outage.first);
-    const mayBeUnreplicated = ageAtOutageMillis < ISR_REMOVAL_MILLIS;
-    // A symptom may precede the first sign of its cause by up to EARLY_MILLIS. For a loss noticed after that sign, `elapsed` is negative.
-    const lossNoticedAt = proof.answeredAt;
-    const wasNoticedNearOrAfterOutage = elapsed(lossNoticedAt, outage.first) < EARLY_MILLIS;
-    return wasSentBeforeStop && mayBeUnreplicated && wasNoticedNearOrAfterOutage;
+    // Older records had reached all in-sync followers, since a follower that lags by ISR_REMOVAL_MILLIS leaves the ISR.
+    const mayBeUnreplicated = elapsed(request.answeredAt, outage.first) < ISR_REMOVAL_MILLIS;
+    // The outage can't explain a loss that was already proven EARLY_MILLIS before the outage began.
+    const isNewLoss = elapsed(proof.answeredAt, outage.first) < EARLY_MILLIS;
+    return wasSentBeforeStop && mayBeUnreplicated && isNewLoss;
   });
   return sumOf(lossesAtStop, ({ records }) => records);
 }
@@ -40,9 +38,8 @@ function listenersOf(model: Model, outage: Outage) {
 export function isSeenAgain(model: Model, outage: Outage): boolean {
   const registrationTimes = model.servers.announcements
     .all()
-    .filter(
-      ({ kind, nodeId, server }) => kind === 'start' && nodeId === outage.nodeId && mayBeOneCluster(model, server, outage.observedServer),
-    )
+    .filter(({ kind, nodeId }) => kind === 'start' && nodeId === outage.nodeId)
+    .filter(({ server }) => mayBeOneCluster(model, server, outage.observedServer))
     .map(({ at }) => at);
   const responseTimes = listenersOf(model, outage).map((server) => model.servers.of(server).lastResponse);
   return [...registrationTimes, ...responseTimes].some((at) => elapsed(stoppedAt(outage), at) > EARLY_MILLIS);
@@ -55,14 +52,16 @@ export function mayHaveFailedOver(model: Model, outage: Outage, failedAttemptCou
   if (failedAttemptCount > 0 && brokerCount(model) === 1) return false;
   if (outage.kind === 'shutdown') return true;
 
-  const isSeenOnlyAsFollower = outage.stops.length === 0;
-  if (isSeenOnlyAsFollower) {
-    const hasDelayedRequests = waitsByCause(model).has(outage);
-    return !hasDelayedRequests;
-  }
+  const areClosesCaptured = outage.stops.length > 0;
+  if (areClosesCaptured) return closesSuggestFailover(model, outage, failedAttemptCount);
 
-  const hasSignOfHarm = failedAttemptCount > 0 || outage.stops.some(({ isAbrupt }) => isAbrupt);
-  if (!hasSignOfHarm) return true;
+  const hasDelayedRequests = waitsByCause(model).has(outage);
+  return !hasDelayedRequests;
+}
+
+function closesSuggestFailover(model: Model, outage: Outage, failedAttemptCount: number): boolean {
+  const wasGraceful = outage.stops.every(({ isAbrupt }) => !isAbrupt);
+  if (wasGraceful && failedAttemptCount === 0) return true;
 
   // A broker that was idle when it stopped may have had no partitions left to hand over.
   const wasIdle = !outage.stops.some(({ wasBusy }) => wasBusy);

@@ -14,12 +14,10 @@ import { RESTART_MILLIS, STOP_MILLIS } from './stop-timings.ts';
 
 const silencesByServer = memoized((model) => groupBy(model.servers.silences(), ({ server }) => server));
 
-/**
- * The server's latest silence that began before `at` + STOP_MILLIS, even if it was over by `at`. The margin is there because a stopping
- * broker may still respond for that long.
- */
-export function silenceAt(model: Model, server: Server, at: PacketPosition): ResponseSilence | undefined {
-  return lastWhere(silencesByServer(model).get(server) ?? [], ({ from }) => from === null || elapsed(at, from) < STOP_MILLIS);
+/** The last silence that had begun by the end of a stop, which takes up to STOP_MILLIS. That silence may have ended before the stop. */
+export function silenceAt(model: Model, server: Server, stopBeganAt: PacketPosition): ResponseSilence | undefined {
+  const silences = silencesByServer(model).get(server) ?? [];
+  return lastWhere(silences, ({ from }) => from === null || elapsed(stopBeganAt, from) < STOP_MILLIS);
 }
 
 /** Whether a server that had been responding fell silent for longer than a restart takes. */
@@ -34,20 +32,25 @@ export function fellSilent(model: Model, server: Server, at: PacketPosition): bo
  * Whether a connection may have been ended by a stop that the capture can't prove because it lacks packets: the server fell silent while
  * the connection was open.
  */
-export function mayBeEndedByStop(model: Model, { server, first, ended, last }: CapturedConnection): boolean {
+export function mayBeEndedByStop(model: Model, connection: CapturedConnection): boolean {
   if (!lacksPackets(model)) return false;
 
-  const silentSince = silenceAt(model, server, ended ?? last)?.from ?? null;
-  if (silentSince === null) return false;
+  const openedAt = connection.first;
+  const closedAt = connection.ended ?? connection.last;
+  const silence = silenceAt(model, connection.server, closedAt);
+  if (silence === undefined || silence.from === null) return false;
 
-  // A broker that is stopping may still accept connections for STOP_MILLIS after its last response.
-  const openedBeforeStopEnded = elapsed(silentSince, first) < STOP_MILLIS;
-  return openedBeforeStopEnded;
+  // The connection must have opened before the silence, or so early in it that a stopping broker would still accept connections.
+  return elapsed(silence.from, openedAt) < STOP_MILLIS;
 }
 
 /** Whether a server sent no response between `start` + STOP_MILLIS and `end` - EARLY_MILLIS. A null `end` is the end of the capture. */
 export function isSilent(model: Model, server: Server, start: PacketPosition, end: PacketPosition | null): boolean {
   const silence = silenceAt(model, server, start);
   if (silence === undefined) return model.servers.of(server).lastResponse === null;
-  return silence.to === null || elapsed(silence.to, end ?? model.capture.end) < EARLY_MILLIS;
+
+  const respondedAgainAt = silence.to;
+  if (respondedAgainAt === null) return true;
+  const millisBeforeEnd = elapsed(respondedAgainAt, end ?? model.capture.end);
+  return millisBeforeEnd < EARLY_MILLIS;
 }

@@ -28,6 +28,7 @@ const outageErrors = errorCodesOf(
   // These last while replication is stalled: a transaction can't complete, and a new leader or coordinator can't start to serve.
   ...['CONCURRENT_TRANSACTIONS', 'COORDINATOR_LOAD_IN_PROGRESS', 'OFFSET_NOT_AVAILABLE', 'NOT_CONTROLLER'],
 );
+
 /** A failure that is worth a finding. */
 export interface ReportableError {
   readonly failure: Failure;
@@ -43,6 +44,7 @@ export const reportedErrors = memoized((model): ReportableError[] =>
     if (verdict === 'minor') return [];
 
     const causingChange = causingChanges(model).get(failure);
+    // It is routine for Kafka Streams to ask for an internal topic that the coordinator has yet to create.
     if (causingChange === undefined && isForAwaitedInternalTopic(model, failure)) return [];
 
     return {
@@ -68,11 +70,10 @@ export function outageBehindFailure(model: Model, failure: Failure): Outage | un
   const { code, effectiveCode, request, topic, first, longestRunStart } = failure;
   if (!outageErrors.has(code)) return undefined;
 
-  // An error about a topic's replicas needs the outage of a broker that hosts the topic. A transaction coordinator can be any broker.
-  // `effectiveCode` differs from `code` where Kafka sends one error in place of another.
-  const isPassedOnFromCoordinator = effectiveCode !== code;
-  const isAboutReplicas = topic !== null && recordApis.has(request.apiKey) && !isPassedOnFromCoordinator;
-  const mayBeCause = (outage: Outage) => !isAboutReplicas || mayHost(outage, topic);
+  // A leader passes on an error of the transaction coordinator under another code. That coordinator need not host the topic.
+  const isLeadersOwnError = effectiveCode === code;
+  const isAboutReplicas = topic !== null && recordApis.has(request.apiKey) && isLeadersOwnError;
+  const mayBeCause = (outage: Outage) => (isAboutReplicas ? mayHost(outage, topic) : true);
   const causeAt = (at: Instant) => outageAt(model, request.server, at, mayBeCause);
 
   // Prefer an outage at the start of the longest unbroken series of errors, then at the first error, then at the first failed request.

@@ -13,8 +13,9 @@ export interface SentRequest {
   readonly bytes: number;
   /** How long the connection had been silent before it; NaN for the first request. */
   readonly silenceMillis: number;
-  /** What a Produce or Fetch declared, and the topics that it or its response named. */
+  /** The settings in a Produce or Fetch. The caller of `recordRequest` fills in these and `topics`. */
   declared: { readonly acks: number | null; readonly maxWaitMs: number; readonly maxBytes: number | null } | null;
+  /** The topics that the request or its response named. */
   topics: readonly { readonly topic: string }[];
 }
 
@@ -34,12 +35,13 @@ export class ConnectionLog {
   readonly #inFlight: SentRequest[] = [];
 
   recordRequest(call: Call, usage: ApiUsage, bytes: number): void {
-    const { first, last, response, responseState } = call;
-    this.updateInFlight(first);
+    const { first: sentAt, response, responseState } = call;
+    this.updateInFlight(sentAt);
 
     this.requests++;
-    this.latest = { call, usage, bytes, silenceMillis: elapsed(this.#lastActivityAt, first), declared: null, topics: [] };
-    this.#lastActivityAt = response?.last ?? last ?? first;
+    this.latest = { call, usage, bytes, silenceMillis: elapsed(this.#lastActivityAt, sentAt), declared: null, topics: [] };
+    const requestEndedAt = call.last ?? sentAt;
+    this.#lastActivityAt = response?.last ?? requestEndedAt;
 
     if (responseState === 'answered') this.oldestUnanswered = null;
     else if (responseState === 'cut-short' || wasLeftWaiting(responseState)) this.oldestUnanswered ??= this.latest;
@@ -55,9 +57,11 @@ export class ConnectionLog {
     while (inFlight[0] !== undefined && !isAnsweredAfter(inFlight[0], nextSentAt)) inFlight.shift();
   }
 
-  /** The oldest request that had no whole response at the close, else the last request. A broker may still respond after a FIN. */
+  /** The request for which the client was waiting at the close, or else the latest request. */
   requestAt({ at }: Closing): SentRequest | null {
-    return this.#inFlight.find((sentRequest) => isAnsweredAfter(sentRequest, at)) ?? this.oldestUnanswered ?? this.latest;
+    // A broker may still respond after the client's FIN.
+    const oldestAnsweredAfterClose = this.#inFlight.find((sentRequest) => isAnsweredAfter(sentRequest, at));
+    return oldestAnsweredAfterClose ?? this.oldestUnanswered ?? this.latest;
   }
 }
 

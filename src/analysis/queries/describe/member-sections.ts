@@ -56,7 +56,7 @@ const outsideCommitsToGroups = indexedLookup(
   ({ group }) => [group],
 );
 
-/** The clients that committed offsets to the groups without being members. */
+/** The clients that committed offsets to one of the groups, and were not its members at any time in the capture. */
 function committersOutside(facts: ScopeFacts, groups: readonly Group[]): Client[] {
   const committedInWindow = (client: Client) => usagesAbout(facts, [client]).some(({ request }) => request.apiKey === OFFSET_COMMIT);
   return outsideCommitsToGroups(facts, groups)
@@ -68,6 +68,9 @@ function committersOutside(facts: ScopeFacts, groups: readonly Group[]): Client[
 function memberColumns(facts: ScopeFacts, groups: readonly Group[], members: readonly Member[]): (Column<Member> | false)[] {
   const nameOf = memberNames(facts, members);
   const isSubscriptionImplied = members.every((member) => readsAllItsTopics(facts, facts.topicsOf(member)));
+  const subscriptionNote = isSubscriptionImplied
+    ? () => literal('each subscribed to its assigned topics')
+    : prefixedWith('each subscribed to');
 
   return [
     groups.length > 1 && { heading: 'group', of: ({ groupId }) => name('group', groupId) },
@@ -78,9 +81,7 @@ function memberColumns(facts: ScopeFacts, groups: readonly Group[], members: rea
       of: orNotSeen(members, (member) => subscriptionOf(facts, facts.topicsOf(member))),
       omitIfNarrow: isSubscriptionImplied,
       nounIfUnseen: 'their subscriptions',
-      titleNoteIfAllEqual: isSubscriptionImplied
-        ? () => literal('each subscribed to its assigned topics')
-        : prefixedWith('each subscribed to'),
+      titleNoteIfAllEqual: subscriptionNote,
     },
     {
       heading: 'last assigned',
@@ -110,7 +111,8 @@ function weightOf({ end, fencedAt }: Member): number {
 
 /** For a static member (`group.instance.id`) whose last request came from another client than its first request. */
 function takeoverSentence(facts: ScopeFacts, { request: firstRequest, lastRequest, instanceId }: Member): Message | null {
-  if (instanceId === null || firstRequest.client === lastRequest.client || !facts.isBeforeWindowEnd(lastRequest.sentAt)) return null;
+  const wasTakenOver = instanceId !== null && firstRequest.client !== lastRequest.client;
+  if (!wasTakenOver || !facts.isBeforeWindowEnd(lastRequest.sentAt)) return null;
   return message`${say.clientOnHost(lastRequest.client)} took over instance id ${say.quoted(instanceId)} from ${say.clientOnHost(firstRequest.client)}`;
 }
 
@@ -122,7 +124,8 @@ function leaveReasonSentences(facts: ScopeFacts, members: readonly Member[]): Me
 
   return [...groupBy(leavesWithReason, ({ reason }) => reason)].map(([reason, leaves]) => {
     const who = say.clientOrCount(leaves.map(({ client }) => client));
-    return message`${who} left${leaves.length > 1 ? message` ${say.times(leaves.length)}` : ''} with the reason ${say.quoted(reason)}`;
+    const howOften = leaves.length > 1 ? message` ${say.times(leaves.length)}` : '';
+    return message`${who} left${howOften} with the reason ${say.quoted(reason)}`;
   });
 }
 

@@ -7,7 +7,7 @@ import type { RequestTimeBreakdown } from '../../model/time-breakdown.ts';
 /** A part of the request cycle with a smaller share is too small to mention. */
 const NOTABLE_SHARE = 0.1;
 
-/** The mean time from one request to the next. A part is null if it is unknown, or too small to mention. */
+/** The mean time from one request to the next. A part is null if it is unknown, or if {@link cycleOf} finds it too small to mention. */
 export interface Cycle {
   readonly totalMillis: number;
   /** A wait that the client asked for, with `fetch.max.wait.ms`. */
@@ -39,15 +39,14 @@ export function cycleOf(apiKey: number, breakdown: RequestTimeBreakdown, isTrans
   const ifNotable = (millis: number | null) => (millis !== null && millis > totalMillis * NOTABLE_SHARE ? millis : null);
 
   const countsTransitAsBrokerTime = !isTransitKnown && brokerMs !== null;
-  const brokerMillis = countsTransitAsBrokerTime ? brokerMs + (transitMs ?? 0) : brokerMs;
-  // If a Fetch waited for records, the broker's processing overlaps that wait, and `brokerMs` is only the time beyond it. That remainder is
-  // mentioned only if it is large.
+  const attributedToBroker = countsTransitAsBrokerTime ? brokerMs + (transitMs ?? 0) : brokerMs;
+  // In a long poll, the broker's processing overlaps the wait for records. Only the time beyond that wait is attributed to the broker.
   const isLongPoll = apiKey !== PRODUCE && Boolean(askedWaitMs);
 
   return {
     totalMillis,
     askedWaitMillis: ifNotable(askedWaitMs),
-    brokerMillis: isLongPoll ? ifNotable(brokerMillis) : brokerMillis,
+    brokerMillis: isLongPoll ? ifNotable(attributedToBroker) : attributedToBroker,
     transitMillis: countsTransitAsBrokerTime ? null : ifNotable(transitMs),
     throttledMillis: ifNotable(throttledMs),
     pauseMillis: pauseMs,

@@ -1,4 +1,5 @@
 import { isoTime } from '../../../contract/time.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Partition } from '../../entities/topics.ts';
@@ -23,19 +24,25 @@ export function logEndOf(facts: ScopeFacts, partition: Partition, committed?: Ga
   const { value, lastSeenAt } = log.highWatermark;
   if (value === null || lastSeenAt === null) return null;
 
-  const isOld = isLogEndOld(facts.model, log, secondsAt(facts.end));
-  const isBelowLaterCommit = committed?.lastSeenAt && (committed.value ?? 0) > value && isAfter(committed.lastSeenAt, lastSeenAt);
-  return { value, asOf: isOld || isBelowLaterCommit ? isoTime(lastSeenAt) : null };
+  const isOutOfDate = isLogEndOld(facts.model, log, secondsAt(facts.end)) || isBelowLaterCommit(value, lastSeenAt, committed);
+  return { value, asOf: isOutOfDate ? isoTime(lastSeenAt) : null };
+}
+
+function isBelowLaterCommit(offset: number, seenAt: PacketPosition, committed: Gauge | undefined): boolean {
+  if (committed === undefined || committed.lastSeenAt === null) return false;
+  return offset < (committed.value ?? 0) && isAfter(committed.lastSeenAt, seenAt);
 }
 
 /** An offset at the start of the time window, or else when it was first seen. */
 export function firstValueOf({ scope }: ScopeFacts, gauge: Gauge | undefined): Quantity | null {
+  if (gauge === undefined) return null;
+
   const start = secondsAt(scope.span.start);
-  const point = gauge?.points().findLast(({ time }) => time <= start) ?? gauge?.first;
+  const point = gauge.points().findLast(({ time }) => time <= start) ?? gauge.first;
   if (!point) return null;
 
   // A long series keeps only some of its points. If it kept offset 100 before the start and 200 after it, only "at least 100" is certain.
-  const interpolatedAtStart = gauge?.at(start) ?? 0;
+  const interpolatedAtStart = gauge.at(start) ?? 0;
   const mayHaveRisen = interpolatedAtStart > point.value;
   return { value: point.value, bound: mayHaveRisen ? 'lower' : undefined };
 }
@@ -44,5 +51,8 @@ export function firstValueOf({ scope }: ScopeFacts, gauge: Gauge | undefined): Q
 export function offsetMove(facts: ScopeFacts, first: Quantity | null, last: Quantity | null): Message | null {
   const from = quantityText(facts, first, offsetCell);
   const to = quantityText(facts, last, offsetCell);
-  return from === null || to === null || first?.value === last?.value ? to : message`${from} → ${to}`;
+  if (to === null) return null;
+
+  const hasMoved = from !== null && first?.value !== last?.value;
+  return hasMoved ? message`${from} → ${to}` : to;
 }

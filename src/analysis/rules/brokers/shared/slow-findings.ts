@@ -33,9 +33,10 @@ export function describeSlowGroup(model: Model, group: SlowGroup, responses: Cou
 }
 
 function delayedByNetwork(model: Model, fault: PathFault, allResponses: CountedResponses): Finding {
-  // A network fault doesn't explain the late responses of other clients.
+  // Of the other responses that were late at the same time, the fault explains only those to the same clients.
   const clients = new Set(allResponses.slow.map(({ request }) => request.client));
-  const responses = { ...allResponses, simultaneous: allResponses.simultaneous.filter(({ request }) => clients.has(request.client)) };
+  const simultaneous = allResponses.simultaneous.filter(({ request }) => clients.has(request.client));
+  const responses = { ...allResponses, simultaneous };
 
   const { words, fields } = describeLate(model, responses);
   return {
@@ -90,16 +91,15 @@ function slowServer(model: Model, server: Server, responses: CountedResponses, s
   const allNeedIsr = waits.every(({ needsIsr }) => needsIsr);
   const shrunkIsrs = allNeedIsr ? isrShrinksAround(model, waits[0]) : [];
   // A few slow responses are routine, unless a follower lagged so far that the leader removed it from the ISR.
-  const harm = isSustained(waits) || shrunkIsrs.length > 0 ? fields.harm : null;
+  const isHarmful = isSustained(waits) || shrunkIsrs.length > 0;
+  const harm = isHarmful ? fields.harm : null;
+  const whatElseMayBeSlow = lacksTcpEvidence(model, server) ? NO_TCP_EVIDENCE : isrSentence(model, waits, slowFollower);
 
   const finding: Finding = {
     ...fields,
     title: message`${words.responses} from ${words.titleBrokers} ${words.wereDelayed}`,
     impact: message`the delay affected ${words.clients}`,
-    seen: [
-      breakdownOf(responses, message`to ${words.apis} from ${words.listeners}`),
-      lacksTcpEvidence(model, server) ? NO_TCP_EVIDENCE : isrSentence(model, waits, slowFollower),
-    ],
+    seen: [breakdownOf(responses, message`to ${words.apis} from ${words.listeners}`), whatElseMayBeSlow],
     harm,
     series: server,
     subjects: subjectsOf(fields.about, harm),
@@ -116,8 +116,8 @@ function slowServer(model: Model, server: Server, responses: CountedResponses, s
 
   const minIsrCauses = allNeedIsr ? causesOfMinIsrErrors(model, waits[0]) : [];
   const outage = outageDuringMost(model, waits);
-  const isrCauses = [...shrunkIsrs, ...minIsrCauses];
-  return { ...finding, action: waitAdvice(model, waits), explainedBy: outage ? [outage, ...isrCauses] : isrCauses };
+  const outages = outage ? [outage] : [];
+  return { ...finding, action: waitAdvice(model, waits), explainedBy: [...outages, ...shrunkIsrs, ...minIsrCauses] };
 }
 
 /** A finding can be shown as the cause of other findings about its subjects. A harmless delay doesn't explain a broker's other trouble. */

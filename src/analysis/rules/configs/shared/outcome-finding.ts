@@ -31,16 +31,18 @@ export function findingWithOutcome(model: Model, changes: readonly ConfigChange[
   const isHarmful = words.harmful !== undefined;
   const isOrderUnknown = changes.some((change) => mayBeSwapped(model, change.previous, change) || mayBeSwapped(model, change, change.next));
 
-  const finding: Finding = {
+  const { title, action } = isOrderUnknown
+    ? { title: message`${words.title} (order uncertain)`, action: READ_AGAIN }
+    : titleAndAdvice(model, changes, words);
+
+  return {
     ...changeFinding(model, changes, { keys: words.keys ?? [], clients: isHarmful ? laterAuthors(changes) : [] }),
-    ...titleAndAdvice(model, changes, words),
+    title,
+    action,
     ...causeAndObservations(changes, words),
     impact: words.impact,
     outcome: joinSentences(...outcomeSentences(model, changes, isHarmful), isOrderUnknown && ORDER_UNKNOWN),
   };
-
-  if (isOrderUnknown) return { ...finding, title: message`${words.title} (order uncertain)`, action: READ_AGAIN };
-  return finding;
 }
 
 /**
@@ -51,13 +53,15 @@ function mayBeSwapped({ capture }: Model, earlier: ConfigChange | null, later: C
   if (earlier === null || later === null) return false;
 
   const gapMillis = elapsed(earlier.notAfter, later.notAfter);
-  const filesWithChanges = [earlier.notAfter.capture, later.notAfter.capture];
-  const sawEitherChange = (filesOfPoint: readonly number[]) => filesWithChanges.some((file) => filesOfPoint.includes(file));
+  const earlierFile = earlier.notAfter.capture;
+  const laterFile = later.notAfter.capture;
+  const hasEitherChange = (files: readonly number[]) => files.includes(earlierFile) || files.includes(laterFile);
 
   return capture.clockOffsetChanges.some((drift) => {
-    const isBetweenTheirCapturePoints = drift.capturesByClock.every(sawEitherChange);
+    const [filesOfOneClock, filesOfOtherClock] = drift.capturesByClock;
+    const eachClockTimedOneChange = hasEitherChange(filesOfOneClock) && hasEitherChange(filesOfOtherClock);
     const driftMillis = drift.highMillis - drift.lowMillis;
-    return isBetweenTheirCapturePoints && gapMillis < driftMillis;
+    return eachClockTimedOneChange && gapMillis < driftMillis;
   });
 }
 
@@ -83,7 +87,7 @@ function adviceOnLasting(lastingChanges: readonly ConfigChange[], undoAdvice: Fi
   return undoAdvice;
 }
 
-/** A request that no response confirms is not a proven cause, so its sentence moves from "Cause" to "Seen". */
+/** A request that no response confirms is not a proven cause, so its sentence is shown under "Seen", in place of the rule's `seen`. */
 function causeAndObservations(changes: readonly ConfigChange[], { cause, seen }: ChangeWords): Pick<Finding, 'cause' | 'seen'> {
   const isUnconfirmed = changes.some((change) => unconfirmedSentence(change) !== null);
   if (cause && isUnconfirmed) return { cause: null, seen: [cause] };

@@ -52,17 +52,22 @@ const failuresByClient = memoized((model) => groupBy(failuresOf(model), ({ reque
 /** A finding for the members of a Streams group whose coordinator said, in their last heartbeat, why it assigns no tasks. */
 export function blockedByStatus(model: Model, membership: Membership): Finding | null {
   const { group, members } = membership;
-  const status = members.map(blockingStatus).find(Boolean);
+  const status = members.map(blockingStatus).find((each) => each !== undefined);
   if (status === undefined) return null;
 
-  const { name, detail, since } = status;
+  const { name, detail, since: firstHeartbeat } = status;
   const { cause, action } = blockingStatuses.get(name) as Explanation;
   const blockedMembers = members.filter((member) => blockingStatus(member)?.name === name);
   const clients = unique(blockedMembers, ({ lastRequest }) => lastRequest.client);
 
-  const { first, last } = spanOf([since.answeredAt, ...blockedMembers.map(({ lastRequest }) => lastRequest.answeredAt)]);
+  const { first, last } = spanOf([firstHeartbeat.answeredAt, ...blockedMembers.map(({ lastRequest }) => lastRequest.answeredAt)]);
   const millis = elapsed(first, last);
-  const hasRecovered = members.some(({ assignment }) => assignment?.partitions && isAfter(assignment.since, last));
+  const hasRecovered = members.some(
+    ({ assignment }) => assignment !== null && assignment.partitions > 0 && isAfter(assignment.since, last),
+  );
+  const isHarmless = hasRecovered || millis < LASTING_MILLIS;
+
+  // These errors name the topics that the blocked clients could not find.
   const unknownTopicErrors = clients
     .flatMap((client) => failuresByClient(model).get(client) ?? [])
     .filter(({ code }) => code === UNKNOWN_TOPIC);
@@ -79,9 +84,9 @@ export function blockedByStatus(model: Model, membership: Membership): Finding |
     count: blockedMembers.length,
     first,
     last,
-    ...senderFields(since),
-    ...groupFields(membership, since.sentAt),
-    harm: hasRecovered || millis < LASTING_MILLIS ? null : { kind: 'blocked', clients: blockedMembers.length, millis },
+    ...senderFields(firstHeartbeat),
+    ...groupFields(membership, firstHeartbeat.sentAt),
+    harm: isHarmless ? null : { kind: 'blocked', clients: blockedMembers.length, millis },
     subjects: [group, ...unknownTopicErrors],
   };
 }

@@ -111,14 +111,10 @@ function evidenceOf({ topic, idChange }: Replacement): Finding['evidence'] {
 function whoDidIt({ topic, deletion, creation }: Replacement): Sentences {
   const deleter = deletion?.request;
   const creator = creation?.request;
-  const deleted = deleter && message`${say.actor(deleter)} deleted ${say.topic(topic)}`;
-  if (deleted && creator) {
-    const delay = say.duration(elapsed(deleter.sentAt, creator.sentAt));
-    return [message`${deleted}, and ${creatorMessage(deleter, creator)}created it again ${delay} later`];
-  }
+  if (deleter && creator) return [message`${say.actor(deleter)} deleted ${say.topic(topic)}, and ${createdAgainClause(deleter, creator)}`];
 
   return [
-    deleted,
+    deleter && message`${say.actor(deleter)} deleted ${say.topic(topic)}`,
     creator && message`${say.actor(creator)} created ${say.topic(topic)}`,
     message`the id of ${say.topic(topic)} changed, so it is a new topic with the same name`,
     message`the capture does not show who ${unseenAction(deleter, creator)}`,
@@ -131,10 +127,13 @@ function unseenAction(deleter: RequestInfo | undefined, creator: RequestInfo | u
   return 'deleted and created it';
 }
 
-/** Who created the topic again, with a trailing space; nothing if the deleter did. */
-function creatorMessage(deleter: RequestInfo, creator: RequestInfo): Message {
-  if (creator.client === deleter.client && creator.principal === deleter.principal) return [];
-  // A client is a client id on one host, so two clients with the same id are on different hosts.
-  const hasSameId = creator.client !== deleter.client && creator.client.id === deleter.client.id;
-  return message`${say.actor(creator)}${hasSameId ? ', from another host,' : ''} `;
+/** Names the creator only if it differs from the deleter. */
+function createdAgainClause(deleter: RequestInfo, creator: RequestInfo): Message {
+  const createdAgain = message`created it again ${say.duration(elapsed(deleter.sentAt, creator.sentAt))} later`;
+  const isSameClient = creator.client === deleter.client;
+  if (isSameClient && creator.principal === deleter.principal) return createdAgain;
+
+  // A client is a client id on one host.
+  const isSameIdOnOtherHost = !isSameClient && creator.client.id === deleter.client.id;
+  return message`${say.actor(creator)}${isSameIdOnOtherHost ? ', from another host,' : ''} ${createdAgain}`;
 }
