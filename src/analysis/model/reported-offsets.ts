@@ -1,7 +1,7 @@
 // Responses on different connections can overtake each other. These functions keep an outdated response from lowering a known offset.
 // An offset of -1 means that the response has none.
 
-import { elapsed } from '../../request/instants.ts';
+import { isKnownBefore } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Gauge } from './gauge.ts';
 import { secondsOf } from './series.ts';
@@ -10,7 +10,8 @@ import type { Watermarks } from './traffic-events.ts';
 
 /** Sets an offset that a response reports, unless it is lower than one that was seen while the request was in flight. */
 export function recordOffset(gauge: Gauge, { sentAt, answeredAt }: RequestInfo, offset: number): void {
-  const isStale = offset < (gauge.value ?? 0) && secondsOf(sentAt) <= (gauge.last?.time ?? 0);
+  const isLower = offset < (gauge.value ?? 0);
+  const isStale = isLower && secondsOf(sentAt) <= (gauge.last?.time ?? 0);
   if (offset >= 0 && !isStale) gauge.set(answeredAt, offset);
 }
 
@@ -18,7 +19,8 @@ export function recordOffset(gauge: Gauge, { sentAt, answeredAt }: RequestInfo, 
 export function recordLogStart(log: StoredPartitionLog, { sentAt }: RequestInfo, offset: number): void {
   if (offset < 0) return;
   // The response to an older request may have had to wait, and so have an offset from before a deletion.
-  const isStale = offset < (log.logStartOffset ?? 0) && elapsed(log.logStartSeen, sentAt) < 0;
+  const isLower = offset < (log.logStartOffset ?? 0);
+  const isStale = isLower && isKnownBefore(sentAt, log.logStartSeen);
   if (isStale) return;
 
   log.logStartOffset = offset;
@@ -28,8 +30,7 @@ export function recordLogStart(log: StoredPartitionLog, { sentAt }: RequestInfo,
 /** Call this after recording the high watermark of the same response. */
 export function recordLastStableOffset(log: StoredPartitionLog, event: Watermarks): void {
   // Only a response with the current high watermark may lower the last stable offset. Any other may be out of date.
-  const isCurrent = event.highWatermark === log.highWatermark.value;
-  const isReported = event.lastStableOffset >= 0;
   const isLower = event.lastStableOffset < (log.lastStableOffset ?? 0);
-  if (isReported && (isCurrent || !isLower)) log.lastStableOffset = event.lastStableOffset;
+  const isStale = isLower && event.highWatermark !== log.highWatermark.value;
+  if (event.lastStableOffset >= 0 && !isStale) log.lastStableOffset = event.lastStableOffset;
 }

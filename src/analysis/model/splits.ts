@@ -34,11 +34,11 @@ export class Splits {
 
     const key = `${event.request.endpoint} ${event.partition} ${event.topic}`;
     const splits = this.#openSplits.get(key) ?? [];
-    const split = splits.find((each) => isPartOf(event, each));
-    if (split !== undefined) {
-      split.hasBegun = true;
+    const parent = splits.find((each) => isPartOf(event, each));
+    if (parent !== undefined) {
+      parent.hasBegun = true;
       // A part that is still too large is split again, so its records remain to be sent.
-      if (!needsSplit) split.remainingRecords -= records;
+      if (!needsSplit) parent.remainingRecords -= records;
       if (splits.every(({ remainingRecords }) => remainingRecords === 0)) this.#openSplits.delete(key);
       return true;
     }
@@ -55,14 +55,20 @@ export class Splits {
 function isPartOf({ request, batches: part }: Produced, { refused, remainingRecords, hasBegun }: Split): boolean {
   const whole = refused.batches;
   const isSentBeforeRefusal = isBefore(request.sentAt, refused.request.answeredAt);
-  if (isSentBeforeRefusal || part.records > remainingRecords || part.maxTimestamp > whole.maxTimestamp) return false;
+  if (isSentBeforeRefusal) return false;
+
+  const exceedsWhole = part.records > remainingRecords || part.maxTimestamp > whole.maxTimestamp;
+  if (exceedsWhole) return false;
 
   // The first part begins with the first record of the whole batch.
   if (!hasBegun && part.baseTimestamp !== whole.baseTimestamp) return false;
 
-  // Without idempotence there are no sequence numbers, so the timestamps checked above are the only evidence. They count only if the
-  // refused batch spans more than one millisecond. Otherwise, new batches of the same millisecond would pass those checks too.
-  if (whole.producerId < 0) return whole.baseTimestamp < whole.maxTimestamp;
+  const lacksSequenceNumbers = whole.producerId < 0;
+  if (lacksSequenceNumbers) {
+    // Timestamps are the only evidence. If all refused records share one millisecond, a new batch of that millisecond would match too.
+    const areTimestampsConclusive = whole.baseTimestamp < whole.maxTimestamp;
+    return areTimestampsConclusive;
+  }
 
   const isSameProducer = part.producerId === whole.producerId && part.producerEpoch === whole.producerEpoch;
   const indexInWhole = part.baseSequence - whole.baseSequence;

@@ -24,11 +24,13 @@ export function headerMembers(scope: Scope, connections: readonly CapturedConnec
   const backToBackReplies = replies.filter(({ isBackToBack }) => isBackToBack);
   const otherReplies = replies.filter(({ isBackToBack }) => !isBackToBack);
 
-  // A silence is a period in which the server sent no data to any client. A long poll overstates it, since it would have waited for a part
-  // of that time anyway. So the waits of back-to-back connections count only for a silence in which no other connection waited.
-  const waitsPerSilence = waitsBySilence(scope, backToBackReplies);
-  for (const [silenceId, preferredWaits] of waitsBySilence(scope, otherReplies)) waitsPerSilence.set(silenceId, preferredWaits);
-  const [longestWait] = [...waitsPerSilence.values()].flat().sort((one, other) => other.millis - one.millis);
+  // A silence is a period in which the server sent no data to any client. It is measured by how long connections waited in it. Long polls
+  // are only the fallback, because they would have waited for a part of that time anyway.
+  const longPollWaits = waitsBySilence(scope, backToBackReplies);
+  const otherWaits = waitsBySilence(scope, otherReplies);
+  const silenceIds = new Set([...longPollWaits.keys(), ...otherWaits.keys()]);
+  const waits = [...silenceIds].flatMap((id) => otherWaits.get(id) ?? longPollWaits.get(id) ?? []);
+  const [longestWait] = waits.sort((one, other) => other.millis - one.millis);
 
   return {
     oldConnections: connectionCount(connections.filter((each) => !beganInCapture(each))),
@@ -36,7 +38,7 @@ export function headerMembers(scope: Scope, connections: readonly CapturedConnec
     ...(countConnections(connections).isLowerBound && { isLowerBound: true }),
     replyTime: replyTime(otherReplies),
     backToBack: replyTime(backToBackReplies),
-    silences: waitsPerSilence.size,
+    silences: silenceIds.size,
     longestSilenceMs: longestWait ? Math.round(longestWait.millis) : null,
     longestSilenceTime: longestWait ? isoTime(longestWait.first) : null,
   };
@@ -44,8 +46,10 @@ export function headerMembers(scope: Scope, connections: readonly CapturedConnec
 
 /** The waits of single connections, by the id of the server's silence in which they occurred. */
 function waitsBySilence(scope: Scope, replies: readonly Replies[]): Map<number, WaitInSilence[]> {
-  const isInWindow = ({ first, millis }: WaitInSilence) => scope.overlapsWindow(first, instantAt(secondsOf(first) + millis / 1000));
-  const waits = replies.flatMap(({ silences }) => silences).filter((wait) => notableSilences(scope.model).has(wait) && isInWindow(wait));
+  const endOf = ({ first, millis }: WaitInSilence) => instantAt(secondsOf(first) + millis / 1000);
+  const waits = replies
+    .flatMap(({ silences }) => silences)
+    .filter((wait) => notableSilences(scope.model).has(wait) && scope.overlapsWindow(wait.first, endOf(wait)));
   return groupBy(waits, ({ id }) => id);
 }
 

@@ -12,7 +12,7 @@ export class ReassignmentQuery {
   readonly byPartition: ReadonlyMap<Partition, Reassignment>;
   readonly #model: Model;
   readonly #leaders: LeaderQuery;
-  /** The exchanges that listed all running reassignments of a cluster. */
+  /** For each cluster, the latest exchange that listed all its running reassignments. */
   readonly #fullListings: ReplicaDetails['listings'];
 
   constructor(model: Model, details: ReplicaDetails, leaders: LeaderQuery) {
@@ -25,9 +25,13 @@ export class ReassignmentQuery {
   /** The partition's reassignment, unless the capture shows that it has ended. */
   runningIn(partition: Partition): Reassignment | null {
     const reassignment = this.byPartition.get(partition);
-    if (!reassignment?.target || mayBeOfDeletedTopic(this.#model, partition, reassignment.request)) return null;
+    if (reassignment === undefined) return null;
 
     const { request: lastMention, target } = reassignment;
+    const hasEnded = target === null;
+    if (hasEnded || mayBeOfDeletedTopic(this.#model, partition, lastMention)) return null;
+
+    // A listing that included this reassignment would itself be the last mention.
     const fullListing = this.#fullListings.get(lastMention.server, 'latest');
     const isMissingFromLaterListing = fullListing !== undefined && isAfter(fullListing.sentAt, lastMention.answeredAt);
     if (isMissingFromLaterListing) return null;
@@ -52,7 +56,8 @@ export class ReassignmentQuery {
     if (isRemoving) return true;
 
     // A reassignment that only adds replicas has the target list from its start. It ends when the new replicas are in sync.
-    return (adding ?? target).every((nodeId) => isr?.includes(nodeId));
+    const possiblyNewReplicas = adding ?? target;
+    return possiblyNewReplicas.every((nodeId) => isr?.includes(nodeId));
   }
 
   /** The replicas that a reassignment is adding. Empty if the partition is known to have no running reassignment; null if unknown. */

@@ -12,11 +12,7 @@ import type { ConnectionHistory, TracedRequest } from './connection-history.ts';
 import { connectionsText } from './connection-steps.ts';
 import { type ConnectionEvent, connectionEventEntry, mergeRules, type TraceEntry } from './step.ts';
 
-// Builds the entry of `trace` for a closed connection. Similar closes are later merged into one line, so the text is a function of their
-// count and of their notes. The note of a close says when it happened, such as `after Metadata`.
-//
-// A line of `trace` is called a step, and absorbs a client's similar entries until another entry ends it. An entry's merge rule gives the
-// `kind` of its step, and its `disruption`: which of the client's other steps it ends.
+// Builds the entry of `trace` for a closed connection. Similar closes are later merged into one line of `trace`, which is called a step.
 
 /** A request whose response was not complete when its connection was closed. */
 interface InFlight {
@@ -46,22 +42,22 @@ export function closeEntry(
 ): TraceEntry {
   const { by, at } = closing;
   const inFlight = inFlightAt(history, at);
-  const isAbandoned = inFlight !== null && (inFlight.waitedMillis > LATE_MILLIS || inFlight.hasPartialResponse);
-  const closeKind = by === 'client' && !isAbandoned ? plannedCloseKind(history, lifeCycle) : 'ordinary';
+  const abandonsRequest = inFlight !== null && (inFlight.waitedMillis > LATE_MILLIS || inFlight.hasPartialResponse);
+  const closeKind = by === 'client' && !abandonsRequest ? plannedCloseKind(history, lifeCycle) : 'ordinary';
   const mergeRule = rulesByCloseKind[closeKind];
 
   const moment = inFlight === null ? idleMoment(history) : inFlightMoment(inFlight, by);
   const text = closeText(closing, moment, closeKind);
 
   // Closes share a line only if they have the same key. `kind` and `disruption` together identify the merge rule.
-  const mergeKey = `${mergeRule.kind} ${mergeRule.disruption} ${by} ${closeVerb(closing)} ${isAbandoned}`;
-  return connectionEventEntry(
-    mergeKey,
-    mergeRule,
-    { client, server, first: at, last: at },
+  const mergeKey = `${mergeRule.kind} ${mergeRule.disruption} ${by} ${closeVerb(closing)} ${abandonsRequest}`;
+  const event: ConnectionEvent = {
+    text,
+    notes: [moment.note],
     // `memberStream` lets the step look up a group member that went away with this connection.
-    { text, notes: [moment.rounded], ...(history.hasMemberRequest && { memberStream: stream }) },
-  );
+    ...(history.hasMemberRequest && { memberStream: stream }),
+  };
+  return connectionEventEntry(mergeKey, mergeRule, { client, server, first: at, last: at }, event);
 }
 
 function inFlightAt({ oldestUnanswered, lastFinished }: ConnectionHistory, closedAt: PacketPosition): InFlight | null {
@@ -87,15 +83,15 @@ function plannedCloseKind(history: ConnectionHistory, lifeCycle: LifeCycle | nul
 
 /** When a connection was closed, such as `after Metadata` or `30 s into Fetch`. */
 interface CloseMoment {
-  /** The note of the close. Any duration in it is rounded to seconds, so that the closes after one timeout have the same note. */
-  readonly rounded: string;
-  /** For a single close, if its wait is known. */
+  /** For a line that merges several closes. A wait is rounded to seconds, so that the closes after one timeout have the same note. */
+  readonly note: string;
+  /** Replaces the note in a line with a single close, if the wait is known. */
   readonly exact?: string;
 }
 
 function idleMoment({ lastFinished, followsGap }: ConnectionHistory): CloseMoment {
-  if (lastFinished === null || followsGap) return { rounded: 'after unread data' };
-  return { rounded: `after ${codeName(apiNames, lastFinished.apiKey)}` };
+  if (lastFinished === null || followsGap) return { note: 'after unread data' };
+  return { note: `after ${codeName(apiNames, lastFinished.apiKey)}` };
 }
 
 function inFlightMoment({ request, waitedMillis, hasPartialResponse }: InFlight, closedBy: Closing['by']): CloseMoment {
@@ -103,15 +99,18 @@ function inFlightMoment({ request, waitedMillis, hasPartialResponse }: InFlight,
   const api = joined(' ', codeName(apiNames, request.apiKey), closedBy === 'server' && `v${request.apiVersion}`);
 
   const wasClosedBeforeRequest = waitedMillis < 0;
-  if (hasPartialResponse) return { rounded: `${wasClosedBeforeRequest ? 'before' : 'during'} the response to ${api}` };
-  if (wasClosedBeforeRequest) return { rounded: `before ${api}` };
-  if (Number.isNaN(waitedMillis)) return { rounded: `during ${api}` };
+  if (wasClosedBeforeRequest) return { note: hasPartialResponse ? `before the response to ${api}` : `before ${api}` };
+  if (hasPartialResponse) return { note: `during the response to ${api}` };
+  if (Number.isNaN(waitedMillis)) return { note: `during ${api}` };
 
   const exact = `${durationText(waitedMillis)} into ${api}`;
-  if (waitedMillis <= LATE_MILLIS) return { rounded: `during ${api}`, exact };
-  return { rounded: `${durationText(Math.round(waitedMillis / 1000) * 1000)} into ${api}`, exact };
+  if (waitedMillis <= LATE_MILLIS) return { note: `during ${api}`, exact };
+
+  const roundedMillis = Math.round(waitedMillis / 1000) * 1000;
+  return { note: `${durationText(roundedMillis)} into ${api}`, exact };
 }
 
+/** The text of a line, as a function of how many closes were merged into the line, and of their notes. */
 function closeText(closing: Closing, moment: CloseMoment, closeKind: CloseKind): ConnectionEvent['text'] {
   const { by, beganWithReset } = closing;
   const verb = closeVerb(closing);

@@ -36,22 +36,23 @@ export interface Override {
 export function overridesOf(change: ConfigChange, model: Model): NonEmpty<Override>[] {
   if (!isLastingBrokerWrite(change)) return [];
 
-  const topicKey = topicKeyOf(change.key);
+  // A broker's own value can hide only a cluster-wide default. A topic's own value can hide any broker value.
   const brokerOverrides = isClusterDefault(change.resource) ? overridesHiding(change, BROKER, change.key, model) : [];
+  const topicKey = topicKeyOf(change.key);
   const topicOverrides = topicKey !== null && !isCleanUp(change) ? overridesHiding(change, TOPIC, topicKey, model) : [];
   return [brokerOverrides, topicOverrides].filter(isNonEmpty);
 }
 
-/** Whether a change deleted a broker config or set it to a visible value, and is still in effect. */
-function isLastingBrokerWrite({ resource, writesToDefault, to, op, effect, next, isSecret, isUndo }: ConfigChange): boolean {
-  // `writesToDefault` lists the requests that changed a default which this config inherits. A direct write has none.
-  const onlyFollowsDefault = writesToDefault.length > 0;
-  const isWriteToBrokers = resource.type === BROKER && !onlyFollowsDefault;
-  const isInEffect = next === null && effect !== 'not-applied';
-  if (!isWriteToBrokers || !isInEffect || isSecret || isUndo) return false;
+/** Whether a change deleted or set a broker config, and is still in effect. Secrets, and undos of the previous change, don't count. */
+function isLastingBrokerWrite(change: ConfigChange): boolean {
+  if (change.resource.type !== BROKER || change.isSecret || change.isUndo) return false;
 
-  const setsValue = Boolean(to.isSet && to.value);
-  return setsValue || op === 'DELETE';
+  const isInheritedFromDefault = change.writesToDefault.length > 0;
+  const wasChangedAgain = change.next !== null;
+  if (isInheritedFromDefault || wasChangedAgain || change.effect === 'not-applied') return false;
+
+  const setsValue = Boolean(change.to.isSet && change.to.value);
+  return setsValue || change.op === 'DELETE';
 }
 
 /**

@@ -6,8 +6,11 @@ import { MAX_UNSEEN_MARKERS } from './consumers.ts';
 // Times are seconds since 1970.
 
 /**
- * How much of a span remained once the consumer had committed its backlog: the records that these partitions had at the span's start.
- * With `assumesBacklog`, a partition whose log end is unknown counts as having a backlog for the whole span.
+ * The seconds from when a consumer had committed its backlog to the end of a span; minus infinity if it never did. The backlog is the
+ * records that the partitions had at the span's start.
+ *
+ * A partition's log end may be unknown: its leader is outside the capture, or its records were fetched before the capture began. With
+ * `assumesBacklog`, such a partition catches up at the span's end, and otherwise at its start.
  */
 export function secondsAfterBacklog(
   offsets: readonly CommittedOffset[],
@@ -19,18 +22,17 @@ export function secondsAfterBacklog(
   return span.to - allCaughtUpAt;
 }
 
-/**
- * When the consumer had committed all records that a partition had at `time`; infinite if it never had. Null if the log end is unknown:
- * the leader may be outside the capture, or the records may be a backlog that was fetched before it.
- */
-function caughtUpAt({ committed, log }: CommittedOffset, time: number): number | null {
+/** When the consumer had committed all records that a partition had at `start`. Infinite if never; null if the log end is unknown. */
+function caughtUpAt({ committed, log }: CommittedOffset, start: number): number | null {
   if (!log?.highWatermark.first) return null;
 
+  const logEnd = log.highWatermark.at(start) ?? log.highWatermark.first.value;
   // The last offsets of the log may be transaction markers, which the consumer need not commit.
-  const targetOffset = (log.highWatermark.at(time) ?? log.highWatermark.first.value) - MAX_UNSEEN_MARKERS;
-  if ((committed.value ?? 0) < targetOffset) return Number.POSITIVE_INFINITY;
+  const backlogEnd = logEnd - MAX_UNSEEN_MARKERS;
+  const lastCommittedOffset = committed.value ?? 0;
+  if (lastCommittedOffset < backlogEnd) return Number.POSITIVE_INFINITY;
 
-  // The target was reached. If no commit after `time` shows that, the consumer had already caught up at `time`.
-  const nextMove = committed.samples().find((point) => point.time > time && point.value >= targetOffset);
-  return nextMove?.time ?? time;
+  const catchUpCommit = committed.samples().find(({ time, value }) => time > start && value >= backlogEnd);
+  // Without such a commit, the consumer had already caught up at `start`.
+  return catchUpCommit?.time ?? start;
 }

@@ -7,16 +7,17 @@ import { finalRequestOf } from './rejoin-chains.ts';
 
 /** The members that joined on each connection, the latest first. */
 const joinsByConnection = memoized((model) => {
-  const joined = [...model.groups.members()].filter(({ isNew }) => isNew);
-  return groupBy(joined.reverse(), ({ groupId, request: firstRequest }) => connectionKey(groupId, firstRequest));
+  const oldestFirst = [...model.groups.members()].filter(({ isNew: joinedInCapture }) => joinedInCapture);
+  return groupBy(oldestFirst.reverse(), ({ groupId, request: joinRequest }) => connectionKey(groupId, joinRequest));
 });
 
 /** The next membership on the same connection, which shows that the process kept running. */
 export function successorOf(model: Model, member: Member): Member | undefined {
-  const request = finalRequestOf(member);
-  const latestFirst = joinsByConnection(model).get(connectionKey(member.groupId, request)) ?? [];
-  // This is a binary search. The list is reversed, so its last match is the earliest in time.
-  return lastWhere(latestFirst, (each) => isAfter(each.request.sentAt, request.sentAt));
+  const finalRequest = finalRequestOf(member);
+  const latestFirst = joinsByConnection(model).get(connectionKey(member.groupId, finalRequest)) ?? [];
+  const joinedAfterwards = ({ request: joinRequest }: Member) => isAfter(joinRequest.sentAt, finalRequest.sentAt);
+  // A binary search for the earliest of the members that joined afterwards.
+  return lastWhere(latestFirst, joinedAfterwards);
 }
 
 function connectionKey(groupId: string, request: RequestInfo): string {

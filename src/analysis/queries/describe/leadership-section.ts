@@ -37,7 +37,8 @@ export function leadershipSection(facts: ScopeFacts, brokers: readonly Broker[],
 
   // Traffic shows a partition's leader, but only Metadata shows its replicas, and so its preferred leader.
   const knownLeaderCount = countInClusters(facts.brokers.ledPartitions, brokers);
-  const lacksPreferredLeaders = countPartitionsWithKnownReplicas(facts, brokers) < knownLeaderCount;
+  const knownPreferredLeaderCount = countPartitionsWithKnownReplicas(facts, brokers);
+  const lacksPreferredLeaders = knownPreferredLeaderCount < knownLeaderCount;
 
   const logsOf = ({ logs }: Row) => logs;
   const columns: (Column<Row> | false)[] = [
@@ -59,14 +60,14 @@ export function leadershipSection(facts: ScopeFacts, brokers: readonly Broker[],
     { heading: 'least free disk', of: ({ broker }) => sizeCell(leastFreeBytes(facts, broker)), isNumber: true, omitIfNarrow: true },
   ];
 
+  const hasUnconfirmedRecords = rows.flatMap(logsOf).some(({ recordsUnconfirmed }) => recordsUnconfirmed);
+  const minimumFootnote = hasUnconfirmedRecords && literal('"≥" marks a minimum: the capture lacks the responses to some requests');
+  const brokerFootnotes = pageBroker ? [replicaSentence(facts, pageBroker), ...preferredLeaderSentences(facts, pageBroker, brokers)] : [];
+
   return table(facts, TITLE, rows, columns, {
     note: knownLeadersNote(knownLeaderCount),
     weightOf: (row) => weightOf(row, pageBroker),
-    footnotes: [
-      rows.some(({ logs }) => logs.some(({ recordsUnconfirmed }) => recordsUnconfirmed)) &&
-        literal('"≥" marks a minimum: the capture lacks the responses to some requests'),
-      ...(pageBroker ? [replicaSentence(facts, pageBroker), ...preferredLeaderSentences(facts, pageBroker, brokers)] : []),
-    ],
+    footnotes: [minimumFootnote, ...brokerFootnotes],
   });
 }
 
@@ -81,7 +82,8 @@ function countInClusters(
   brokers: readonly Broker[],
 ): number {
   const clusterIds = new Set(brokers.map(({ clusterId }) => clusterId));
-  return sumOf([...partitionsByBroker], ([broker, partitions]) => (broker && clusterIds.has(broker.clusterId) ? partitions.length : 0));
+  const entriesInClusters = [...partitionsByBroker].filter(([broker]) => broker && clusterIds.has(broker.clusterId));
+  return sumOf(entriesInClusters, ([, partitions]) => partitions.length);
 }
 
 function leastFreeBytes({ brokers }: ScopeFacts, broker: Broker): number | null {

@@ -48,8 +48,8 @@ export function table<Item>(
   const { maxRows } = style;
   const columns = optionalColumns.filter((column) => column !== false);
   const rows = groupIntoRows(items, columns, maxRows);
-  const printedRows = mostImportant(rows, (row) => maxOf(row, weightOf), maxRows);
-  const filledColumns = columns.map((column) => ({ ...column, cells: printedRows.map((row) => cellOf(column, row)) })).filter(hasValues);
+  const printedRows = mostImportant(rows, (rowItems) => maxOf(rowItems, weightOf), maxRows);
+  const filledColumns = fillColumns(columns, printedRows);
 
   const width = availableWidth(style);
   // A column with the same cell in every row can become a note beside the title, except in a pipe, where grep needs complete rows.
@@ -60,7 +60,7 @@ export function table<Item>(
   const printedColumns = withItemCountsInFirstColumn(remainingColumns, printedRows);
   const textsByColumn = fitColumns(printedColumns, width);
 
-  const notes = [say.joined(', ', ...columnNotes.values()), note, unseenNote(columns, items)].filter(({ length }) => length > 0);
+  const titleNotes = [say.joined(', ', ...columnNotes.values()), note, unseenNote(columns, items)].filter(({ length }) => length > 0);
   const footnoteTexts = punctuated(footnotes);
   // `maxRows` limits the rows and the footnotes separately.
   const omittedRows = rows.length - printedRows.length;
@@ -68,17 +68,22 @@ export function table<Item>(
 
   return {
     title,
-    note: notes.length > 0 ? say.joined('; ', ...notes) : undefined,
+    note: titleNotes.length > 0 ? say.joined('; ', ...titleNotes) : undefined,
     columns: printedColumns.map(sectionColumnOf),
-    rows: printedRows.map((row, index) => ({
-      cells: textsByColumn.map((texts) => texts[index] ?? []),
-      tone: toneOf?.(row[0]),
-      isAbnormal: row.some((item) => weightOf(item) >= ABNORMAL_WEIGHT || toneOf?.(item) === 'bad'),
+    rows: printedRows.map((rowItems, rowIndex) => ({
+      cells: textsByColumn.map((columnTexts) => columnTexts[rowIndex] ?? []),
+      tone: toneOf?.(rowItems[0]),
+      isAbnormal: rowItems.some((item) => weightOf(item) >= ABNORMAL_WEIGHT || toneOf?.(item) === 'bad'),
     })),
     omittedLines: omittedRows + omittedFootnotes,
     facts: footnoteTexts.slice(0, maxRows),
     prose,
   };
+}
+
+/** Computes the cells, and drops the columns that have nothing to show. */
+function fillColumns<Item>(columns: readonly Column<Item>[], rows: readonly NonEmpty<Item>[]): FilledColumn<Item>[] {
+  return columns.map((column) => ({ ...column, cells: rows.map((rowItems) => cellOf(column, rowItems)) })).filter(hasValues);
 }
 
 function hasValues<Item>({ cells, omitIfAllZero }: FilledColumn<Item>): boolean {

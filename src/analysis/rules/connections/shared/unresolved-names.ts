@@ -15,8 +15,9 @@ import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { serversUsedBy } from './stuck-bootstraps.ts';
 
-/** Describes advertised names that DNS did not resolve. `bootstraps` are the clients that were waiting for those names. */
+/** Describes advertised names that DNS did not resolve. `bootstraps` are those of the clients that were waiting for the names. */
 export function describeUnresolved(model: Model, lookups: NonEmpty<FailedLookup>, bootstraps: readonly Bootstrap[]): Finding {
+  // Both a bootstrap and a lookup refer to the Metadata exchange that advertised a name.
   const { request } = bootstraps[0] ?? lookups[0];
   const { first, last } = spanOf(lookups);
   const count = sumOf(lookups, (each) => each.count);
@@ -32,9 +33,14 @@ export function describeUnresolved(model: Model, lookups: NonEmpty<FailedLookup>
   const errors = say.list(lookups.map(({ error }) => literal(error)));
   const briefNames =
     names.length === 1 ? message`the advertised name ${say.host(lookups[0].name)}` : say.pluralize(names.length, 'advertised name');
+  const listener = say.listener(model, request.server);
+  const allNames = say.list(names.map(say.host));
+  const spanWithMetadata = spanOf([request.answeredAt, first, last]);
+  const endpointFields = bootstraps.length > 0 ? senderFields(request) : { server: request.server };
+
   return {
     title: message`${say.hostsInBrief(hosts)} cannot resolve ${briefNames}`,
-    cause: message`${say.listener(model, request.server)} advertises ${say.list(names.map(say.host))} (advertised.listeners), for which DNS responded with ${errors} ${say.times(count)} (packet ${first.number})`,
+    cause: message`${listener} advertises ${allNames} (advertised.listeners), for which DNS responded with ${errors} ${say.times(count)} (packet ${first.number})`,
     impact: stuckClients.length > 0 && message`the capture has no Produce or Fetch from ${say.clients(stuckClients)}`,
     action: isHarmful
       ? message`make the ${say.plural(names.length, 'name')} resolve on ${say.hostsInBrief(hosts)}, or ${otherListenerAdvice(theClient(stuckClients))}`
@@ -42,18 +48,17 @@ export function describeUnresolved(model: Model, lookups: NonEmpty<FailedLookup>
     about: { servers: [request.server], clients: stuckClients, hosts },
     showValuesOf: decidingConfigs.addressUnreachable,
     count,
-    ...spanOf([request.answeredAt, first, last]),
-    ...(bootstraps.length > 0 ? senderFields(request) : { server: request.server }),
+    ...spanWithMetadata,
+    ...endpointFields,
     evidence: { view: 'lines', apis: [METADATA], clients: [request.client] },
     harm: isHarmful ? { kind: 'blocked', clients: stuckClients.length, millis: elapsed(first, model.capture.end) } : null,
   };
 }
 
-/** The clients of the bootstrap server whose host had a failed lookup, and sent no Produce or Fetch to the server's cluster. */
+/** The bootstrap server's clients on those `lookupHosts` that sent no Produce or Fetch to its cluster. */
 function clientsWithoutTraffic(model: Model, lookupHosts: readonly string[], { server, client }: RequestInfo): Client[] {
   // A client of a loopback server may send its DNS queries from another address than its requests.
   const hosts = server.isLoopback ? [...lookupHosts, client.host] : lookupHosts;
-  return hosts
-    .filter((host) => serversUsedBy(model, host, server).length === 0)
-    .flatMap((host) => model.network.useOf(host, server)?.clients ?? []);
+  const hostsWithoutTraffic = hosts.filter((host) => serversUsedBy(model, host, server).length === 0);
+  return hostsWithoutTraffic.flatMap((host) => model.network.useOf(host, server)?.clients ?? []);
 }

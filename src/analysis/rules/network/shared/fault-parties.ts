@@ -36,7 +36,8 @@ export function partiesOf(model: Model, fault: PathFault): Parties {
   const servers = unique(paths, ({ server }) => server);
 
   // Episodes are measured for a whole path. A cut path blocks all its clients, including those whose connections show no stall.
-  const affectsWholePaths = stalls.length === 0 || kind === 'cut';
+  const consistsOfEpisodes = stalls.length === 0;
+  const affectsWholePaths = consistsOfEpisodes || kind === 'cut';
   const pathClients = affectsWholePaths ? paths.flatMap((path) => clientsDuring(model, path, fault)) : [];
   const clients = [...new Set([...pathClients, ...clientsOf(model, stalls)])];
 
@@ -48,7 +49,8 @@ export function partiesOf(model: Model, fault: PathFault): Parties {
 function clientsDuring(model: Model, { clients, server }: NetworkPath, fault: PathFault): Client[] {
   return clients.filter((client) => {
     const connections = connectionsOf(model, client).filter((each) => each.server.address === server.address);
-    return connections.length === 0 || connections.some((each) => mayBeOpenDuring(each, fault));
+    const areConnectionsUnknown = connections.length === 0;
+    return areConnectionsUnknown || connections.some((each) => mayBeOpenDuring(each, fault));
   });
 }
 
@@ -76,9 +78,12 @@ function serverNames(model: Model, servers: readonly Server[]): EndNames {
   if (others.length === 0) return { short: say.listener(model, first, 'short'), full: say.listener(model, first) };
 
   const { brokers } = aboutServers(model, servers);
-  if (brokers.every(({ nodeId }) => nodeId !== null))
-    return { short: brokers.length > 2 ? say.pluralize(brokers.length, 'broker') : say.brokers(brokers), full: say.brokers(brokers) };
-  return { short: say.pluralize(servers.length, 'server'), full: message`servers ${say.list(servers.map(say.server))}` };
+  if (brokers.some(({ nodeId }) => nodeId === null)) {
+    return { short: say.pluralize(servers.length, 'server'), full: message`servers ${say.list(servers.map(say.server))}` };
+  }
+
+  const full = say.brokers(brokers);
+  return { short: brokers.length > 2 ? say.pluralize(brokers.length, 'broker') : full, full };
 }
 
 /** The sender's and the receiver's names. */
