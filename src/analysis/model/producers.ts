@@ -100,8 +100,11 @@ export class Producers extends PerClusterStore {
     // With acks=0 the broker sends no response, so the batch is assumed to be written.
     const isWritten = errorCode === 0 || acks === 0;
     if (isWritten && maxTimestamp > 0 && isSkewed(request, maxTimestamp)) this.#recordSkewedBatch(event);
-    if (errorCode !== 0) return;
+    if (errorCode === 0) this.#recordBacklog(stream, event, throttleMillis);
+  }
 
+  #recordBacklog(stream: number, event: Produced, throttleMillis: number): void {
+    const { request } = event;
     const connection = this.connections.ensure(stream, () => ({
       request,
       age: new Gauge(this.#resolution),
@@ -142,21 +145,15 @@ export class Producers extends PerClusterStore {
     connection.age.set(request.sentAt, ageMillis);
   }
 
-  #recordSkewedBatch({
-    request,
-    topic,
-    partition,
-    baseOffset,
-    logStartOffset,
-    batches: { maxTimestamp: timestamp, records },
-  }: Produced): void {
+  #recordSkewedBatch({ request, topic, partition, baseOffset, logStartOffset, batches }: Produced): void {
+    const { maxTimestamp: timestamp, records } = batches;
     const create = () => ({ request, topic, partition, baseOffset, timestamp, records: 0, lastRequest: request, isDeleted: false });
     const skewed = this.skewed.ensure(request.server, `${request.client.serial} ${topic}`, create);
     skewed.records += records;
     skewed.lastRequest = request;
 
-    const isFirstOffsetKnown = skewed.baseOffset >= 0;
-    if (partition === skewed.partition && isFirstOffsetKnown && logStartOffset > skewed.baseOffset) skewed.isDeleted = true;
+    const areOffsetsComparable = partition === skewed.partition && skewed.baseOffset >= 0;
+    if (areOffsetsComparable && logStartOffset > skewed.baseOffset) skewed.isDeleted = true;
   }
 
   /** Records the batches that a non-idempotent producer wrote twice, or may have written twice. */

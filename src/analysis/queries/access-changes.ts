@@ -36,11 +36,12 @@ export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
   const { scope } = options;
   const { model } = scope;
   const { operations } = model;
-  const accessFacts = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()];
-  const factsByCluster = groupBy(accessFacts, ({ request }) => clusterIdOf(model, request.server));
+  const requests = [...operations.all(), ...operations.aclListings.all(), ...operations.quotaListings.all()].map(({ request }) => request);
+  const requestsByCluster = groupBy(requests, ({ server }) => clusterIdOf(model, server));
 
-  const timedRows = [...factsByCluster].flatMap(([clusterId, facts]) => {
-    const { acls, quotas } = accessControlAt(model, facts[0].request.server);
+  const timedRows = [...requestsByCluster].flatMap(([clusterId, [anyRequest]]) => {
+    const { acls, quotas } = accessControlAt(model, anyRequest.server);
+    // Every cluster's history includes the servers whose cluster is unknown. Comparing cluster ids lists their changes only once.
     const hasMatchingRequest = ({ request }: Period<unknown, unknown>) =>
       clusterIdOf(model, request.server) === clusterId && scope.selectsRequest(request);
     const aclChanges = changesIn(acls, (acl) => matchesAcl(scope, acl)).filter(hasMatchingRequest);
@@ -81,14 +82,17 @@ function matchesAcl(scope: Scope, acl: Acl): boolean {
   const { key, topic, group, resource } = filter.options;
   if (key !== undefined) return false;
 
-  // For example, `topic:orders,audit` gives the names `orders` and `audit`. An ACL for the prefix `ord` covers the first.
+  const selectsName = (name: string) => scope.selectsResource(resourceOf({ typeName: acl.typeName, name }));
+  if (selectsName(acl.name)) return true;
+
+  // `--resource topic:orders,audit` has the names `orders` and `audit`. An ACL for the prefix `ord` covers the first.
   const resourceWithoutType = resource?.replace(/^\w+:/, '');
   const filterNames = [topic, group, resourceWithoutType].flatMap((names) => names?.split(',') ?? []);
   const coveredNames = filterNames.filter((name) => isForAnyResource(acl) || (acl.isPrefixed && name.startsWith(acl.name)));
-  return [acl.name, ...coveredNames].some((name) => scope.selectsResource(resourceOf({ typeName: acl.typeName, name })));
+  return coveredNames.some(selectsName);
 }
 
-/** A quota belongs to no resource, so a filter for resources matches none. */
+/** A quota belongs to no resource, so it never matches `--resource`, `--topic` or `--group`. Each of these sets `filter.topics`. */
 function matchesQuota(scope: Scope, { key }: QuotaTarget): boolean {
   const hasResourceFilter = Boolean(scope.filter?.topics);
   return !hasResourceFilter && scope.selectsKey(key);
@@ -107,13 +111,14 @@ function aclRow(change: AccessChange<Acl, Acl>, options: ConfigOptions): AclChan
 
 function quotaRow(change: AccessChange<QuotaTarget, Quota>, options: ConfigOptions): QuotaChangeRow {
   const { target, entry, oldEntry } = change;
-  const parts = [...memberNamesByEntityType].flatMap(([type, member]) =>
-    target.entity.filter((part) => part.type === type).map(({ name }) => [member, name]),
-  );
+  const entityMembers = [...memberNamesByEntityType].flatMap(([entityType, memberName]) => {
+    const parts = target.entity.filter(({ type }) => type === entityType);
+    return parts.map(({ name }) => [memberName, name]);
+  });
   const isUnchanged = oldEntry?.value === entry?.value;
   return {
     type: 'quotaChange',
-    entity: Object.fromEntries(parts),
+    entity: Object.fromEntries(entityMembers),
     key: target.key,
     from: quotaValue(oldEntry),
     to: quotaValue(entry),

@@ -31,7 +31,7 @@ const readDeletion: ExchangeHook<'DeleteTopics'> = ({ request, responseBody, dec
   for (const { name, topicId, errorCode } of responseBody?.responses ?? []) {
     if (errorCode !== 0) continue;
     const resource = { type: TOPIC, name: name ?? model.topics.name(topicId ?? '') };
-    // The current resource decides whether what is stored next is still admitted when memory is full.
+    // If this topic matches the user's filter, its write gets extra room when memory is full.
     model.configs.setCurrentResource(resource, request);
     const contents = { validateOnly: false, resource, edits: [], createdConfigs: null, layout: null, errorCode, errorMessage: null };
     model.configs.recordWrite(writeOf(request, decoded, model, contents));
@@ -44,29 +44,26 @@ function writeOf(request: RequestInfo, { forwarded, exchange }: DecodedExchange,
   const { client, endpoint, principal, server, apiKey, sentAt, answeredAt, responseState } = request;
   const { apiVersion, correlationId } = forwarded ?? exchange;
   const { validateOnly, resource, edits, createdConfigs, layout, errorCode, errorMessage } = contents;
+  const forwardingClientId = forwarded ? exchange.clientId : null;
   // biome-ignore format: named one by one, since an object made by spreading takes twice the memory
   return {
     client, endpoint, principal, server, apiKey, sentAt, answeredAt, responseState, apiVersion, correlationId, validateOnly,
     resource, edits, createdConfigs, layout, errorCode, errorMessage,
     stream: exchange.connection.stream,
-    // If a broker forwarded the request to the controller, these two are the Envelope's packet and that broker's client id; otherwise null.
-    forwardedIn: forwarded && sentAt,
-    forwarder: forwarded && exchange.clientId && utf8Text(exchange.clientId),
+    forwardedIn: forwarded ? sentAt : null,
+    forwarder: forwardingClientId ? utf8Text(forwardingClientId) : null,
     reportedClusterId: brokers.reportedClusterOf(server),
   };
 }
 
 /** Reads a request that writes configs. A truncated message is read as far as it was decoded. */
-function readWrite(
-  { request: requestInfo, decoded }: ReadExchange<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateTopics'>,
-  model: Model,
-): void {
-  const { request, response } = decoded.forwarded ?? decoded;
-  if (request === null) return;
+function readWrite({ request, decoded }: ReadExchange<'AlterConfigs' | 'IncrementalAlterConfigs' | 'CreateTopics'>, model: Model): void {
+  const { request: requestBody, response } = decoded.forwarded ?? decoded;
+  if (requestBody === null) return;
 
-  // The two alter APIs list `resources`, and CreateTopics lists `topics`.
-  const { resources, validateOnly = false } = partialViewOf<'IncrementalAlterConfigsRequest'>(request);
-  const { topics } = partialViewOf<'CreateTopicsRequest'>(request);
+  // The two alter APIs list `resources`, and CreateTopics lists `topics`. A field that the request lacks is undefined.
+  const { resources, validateOnly = false } = partialViewOf<'IncrementalAlterConfigsRequest'>(requestBody);
+  const { topics } = partialViewOf<'CreateTopicsRequest'>(requestBody);
   const entries = (resources ?? topics ?? []) as ConfigResourceFields[];
   const isCreation = topics !== undefined;
   const resultStacks = resultsByResource(response);
@@ -78,7 +75,7 @@ function readWrite(
     if (isTruncatedBeforeName) continue;
 
     const resource = resourceOf(entry);
-    model.configs.setCurrentResource(resource, requestInfo);
+    model.configs.setCurrentResource(resource, request);
     const result = resultStacks.get(resourceKeyOf(entry))?.pop();
     const layout: TopicLayout | null = isCreation ? layoutOf(entry, result, previousLayout) : null;
     previousLayout = layout;
@@ -92,7 +89,7 @@ function readWrite(
       errorCode: result?.errorCode ?? null,
       errorMessage: result?.errorMessage || null,
     };
-    model.configs.recordWrite(writeOf(requestInfo, decoded, model, contents));
+    model.configs.recordWrite(writeOf(request, decoded, model, contents));
   }
 }
 

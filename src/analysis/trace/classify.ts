@@ -7,7 +7,7 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { mergeRuleOf } from './merge-rule-choice.ts';
-import { type MergeRule, mergeRules, type TraceEntry } from './step.ts';
+import { mergeRules, type TraceEntry } from './step.ts';
 
 // `trace` merges similar exchanges into one step, which is one line of output. Exchanges can merge if they have the same key, and their
 // merge rule (see step.ts) says which other steps they end. A transfer is the summary of a Produce, Fetch, commit or acknowledgement.
@@ -29,15 +29,15 @@ export function entryOf(decoded: DecodedExchange, describer: Describer, clientKe
   const description = isSuccessfulTransfer ? null : describer.describe(decoded, transfer, clientKey);
 
   const ruleByContent = mergeRuleOf(decoded, errorCode, transfer, description);
-  const isLate = isComplete && isUneventful(ruleByContent) && serverDelayMillis(decoded) >= LATE_MILLIS;
+  const isUneventful = ruleByContent.kind === 'routine' || ruleByContent.kind === 'setup';
+  const isLate = isComplete && isUneventful && serverDelayMillis(decoded) >= LATE_MILLIS;
   const mergeRule = isLate ? mergeRules.anomaly : ruleByContent;
 
-  // Routine transfers, whose rule is `run`, merge if they have the same consumer group and settings, such as `acks=all`. Other exchanges
-  // must agree in more. `contentKey` gets `ruleByContent`, so exchanges that are only late need not have equal texts.
+  // Routine transfers merge if they have the same consumer group and settings, such as `acks=all`.
   const isRoutineTransfer = isSuccessfulTransfer && mergeRule === mergeRules.run;
   const key = isRoutineTransfer
     ? transfer.group + transfer.settings
-    : `${mergeRule.kind} ${errorCode} ${outcomeKey(decoded)} ${contentKey(ruleByContent, transfer, description)}`;
+    : `${mergeRule.kind} ${errorCode} ${outcomeKey(decoded)} ${contentKey(transfer, description, isUneventful)}`;
 
   return {
     key,
@@ -69,26 +69,21 @@ function firstErrorCode({ forwarded, response }: DecodedExchange): number {
   return errorField === NO_ENTRY ? 0 : auxAt(body, errorField);
 }
 
-function isUneventful({ kind }: MergeRule): boolean {
-  return kind === 'routine' || kind === 'setup';
-}
-
-/**
- * The part of the key that says how an exchange ended: normally the reason why it is incomplete, if any. Requests still pending at the end
- * of the capture have waited for different times, so they get their stream number, which keeps different connections apart.
- */
-function outcomeKey({ exchange, reason }: DecodedExchange): number | string | null {
-  return exchange.responseState === 'in-flight' ? exchange.connection.stream : reason;
+/** The part of the key for how an exchange ended. */
+function outcomeKey({ exchange, reason: whyIncomplete }: DecodedExchange): number | string | null {
+  // Pending requests merge only within one connection, because those of other connections have waited for different times.
+  if (exchange.responseState === 'in-flight') return exchange.connection.stream;
+  return whyIncomplete;
 }
 
 /** The part of the key for what the messages say. Uneventful exchanges of one API merge whatever they say; others need equal texts. */
-function contentKey(mergeRule: MergeRule, transfer: Transfer | null, description: ExchangePhrases | null): string {
+function contentKey(transfer: Transfer | null, description: ExchangePhrases | null, isUneventful: boolean): string {
   if (transfer !== null) {
     // `mark` is a remark such as "batch sent again". `overlap` says whether all or some of the records had been fetched before.
     const { group, settings, mark, overlap, isRefetch, throttleMillis, errors } = transfer;
     return `${group} ${settings} ${mark} ${overlap} ${isRefetch} ${throttleMillis > 0} ${errors?.text}`;
   }
   if (description === null) return '';
-  if (isUneventful(mergeRule)) return description.api;
+  if (isUneventful) return description.api;
   return `${description.api} ${phraseText(description.request)} ${description.response.text}`;
 }

@@ -43,13 +43,15 @@ function wouldShowLeaving(model: Model, { lastRequest }: Member, closedAt: Packe
   const { mayHaveLeftAfter, lastDisconnect } = lifeCycle;
   // After the packet `mayHaveLeftAfter`, the client sent bytes that the capture lacks, or a LeaveGroup of unknown effect. A later request
   // of the member proves that the member did not leave then.
-  const isUnseenLeaveRuledOut = mayHaveLeftAfter === null || isAfter(lastRequest.sentAt, mayHaveLeftAfter);
-  if (!isUnseenLeaveRuledOut) return false;
+  const mayHaveLeftUnseen = mayHaveLeftAfter !== null && !isAfter(lastRequest.sentAt, mayHaveLeftAfter);
+  if (mayHaveLeftUnseen) return false;
 
   const hasClosedAllConnections = lastDisconnect !== null && isAfter(lastDisconnect, lastRequest.sentAt);
   if (hasClosedAllConnections) return true;
 
   // The client still has other connections. If it gave up waiting for a response, it may have moved to a coordinator that isn't captured.
-  const isAnswered = lastRequest.responseState === 'answered';
-  return isAnswered && !lacksPackets(model) && elapsed(closedAt, model.capture.end) >= SHUTDOWN_MILLIS;
+  if (lastRequest.responseState !== 'answered') return false;
+
+  const hadTimeToLeave = elapsed(closedAt, model.capture.end) >= SHUTDOWN_MILLIS;
+  return hadTimeToLeave && !lacksPackets(model);
 }

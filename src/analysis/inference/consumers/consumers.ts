@@ -26,12 +26,12 @@ export function consumerKey({ request, partition }: ConsumerRead): string {
   return `${request.client.serial} ${partition.index} ${partition.topic.serial}`;
 }
 
-const assigneesByGroup = memoized(() => new Map<Group, Map<Partition, Member>>());
+const assigneeCache = memoized(() => new Map<Group, Map<Partition, Member>>());
 
 /** The member that is assigned a partition, or was last; null if the capture doesn't show one. */
 export function ownerOf(model: Model, offset: CommittedOffset): Member | null {
   const { member: committingMember, lastCommit, group, partition } = offset;
-  const assignees = getOrCreate(assigneesByGroup(model), group, () => assigneesOf(model, group));
+  const assignees = getOrCreate(assigneeCache(model), group, () => assigneesOf(model, group));
   const assignee = assignees.get(partition);
   // An assignment is out of date if the member that committed the offset has reached a later generation than the assignee.
   const isAssignmentCurrent = assignee !== undefined && assignee.generation >= (committingMember?.generation ?? 0);
@@ -66,14 +66,11 @@ export function lastRecordsTime({ fetchLag }: FetchPosition): number {
 }
 
 /**
- * Whether a partition's log grew during a span at the broker from which a consumer had been fetching it. Callers ask this when the
- * consumer's fetches have stopped. If the log grew there, that broker still served the partition, so the consumer had no reason to move to
- * a broker outside the capture.
- *
- * As a heuristic, only the middle third of the span counts. Growth near either end would not show that the broker served the partition in
- * between.
+ * Whether a partition's high watermark moved during a span, at the broker from which a consumer had been fetching. If so, that broker still
+ * served the partition, and the consumer had no reason to move to a broker outside the capture.
  */
 export function hasLogGrownAtBroker({ request, partition }: FetchPosition, span: SecondsSpan): boolean {
+  // A heuristic: growth near either end of the span would not show that the broker served the partition in between.
   const { from, to } = middleThirdOf(span);
   // Compare hosts, because producers may use another listener of the broker, and the capture may not show its node id.
   return partition.logsByServer.some(

@@ -22,8 +22,10 @@ export function spanWithWaitingRecords(history: CommittedOffset, offset: number,
   if (countWaitingRecords(history, offset, span) <= MAX_UNSEEN_MARKERS) return null;
 
   // Records that were written before the capture count from the time at which the lag became known.
-  const lagKnownFrom = Math.max(span.from, knownSince(history) ?? span.to);
-  const from = waitingSince(logEnd, offset, span.from, MAX_UNSEEN_MARKERS) ?? lagKnownFrom;
+  const firstWaitingAt = waitingSince(logEnd, offset, span.from, MAX_UNSEEN_MARKERS) ?? knownSince(history);
+  if (firstWaitingAt === null) return null;
+
+  const from = Math.max(span.from, firstWaitingAt);
   return span.to - from >= MIN_STALL_SECONDS ? { from, to: span.to } : null;
 }
 
@@ -37,29 +39,25 @@ export function countWaitingRecords(history: CommittedOffset, offset: number, sp
   if (!interval?.dropped) return estimatedLogEnd - offset;
 
   // The exact log end was dropped, so take the highest of three lower bounds.
-  // First, if the span ended with a commit, the log had reached the committed offset by then.
   const boundByCommit = offsetCommittedAt(history, span.to) ?? offset;
-
-  // Second, each write added at least one record: 60 s with at most 10 s between writes added at least 6. The log end still can't have
-  // exceeded its value at the end of the interval.
-  const overlapSeconds = span.to - Math.max(span.from, interval.from.time);
-  const minWrites = Math.floor(overlapSeconds / interval.dropped.longestSeconds);
-  const minLogEndBeforeWrites = Math.max(offset, interval.from.value);
-  const boundByWrites = Math.min(interval.to.value, minLogEndBeforeWrites + minWrites);
-
-  // Third, the interpolated value is too high by at most the interval's known error.
+  const boundByWrites = minLogEndAfterWrites(interval, interval.dropped.longestSeconds, offset, span);
   const boundByEstimate = Math.ceil(estimatedLogEnd - errorIn(interval));
   return Math.max(boundByCommit, boundByWrites, boundByEstimate) - offset;
+}
+
+/** Each write adds at least one record. So 60 s with at most 10 s between writes raise the log end by at least 6. */
+function minLogEndAfterWrites(interval: GaugeInterval, maxSecondsBetweenWrites: number, offset: number, span: SecondsSpan): number {
+  const overlapSeconds = span.to - Math.max(span.from, interval.from.time);
+  const minWrites = Math.floor(overlapSeconds / maxSecondsBetweenWrites);
+  const minLogEndBeforeWrites = Math.max(offset, interval.from.value);
+  return Math.min(minLogEndBeforeWrites + minWrites, interval.to.value);
 }
 
 function intervalContaining(series: Gauge, time: number): GaugeInterval | undefined {
   return series.intervals(time, time)[0];
 }
 
-/**
- * The offset that was committed at exactly this time, if that commit ended one of the `pauses`. These are selected long periods in which
- * the committed offset didn't change, and are stored apart from the time series.
- */
+/** The offset that was committed at exactly this time. Finds only the commits that ended a long pause in the group's progress. */
 function offsetCommittedAt({ pauses }: CommittedOffset, time: number): number | undefined {
   return pauses.find(({ endedBy }) => secondsOf(endedBy.answeredAt) === time)?.nextOffset;
 }
@@ -76,15 +74,12 @@ export function waitingSince(logEnd: Gauge, offset: number, reachedAt: number, i
   const estimatedTime = logEnd.roseAboveAt(offset + ignoredRecords) ?? to.time;
   if (dropped === null) return Math.max(reachedAt, estimatedTime);
 
-  // The time of the write was dropped, and `estimatedTime` assumes evenly spaced writes. Only a deadline for each write is certain: if
-  // writes were at most 20 s apart, the first came within 20 s and the third within 60 s. All had come by the end of the interval.
-  const countWritesFrom = Math.max(reachedAt, from.time);
-  const deadlineOfWrites = (count: number) => Math.min(to.time, countWritesFrom + count * dropped.longestSeconds);
-  const firstWriteDeadline = deadlineOfWrites(1);
-  const certainlyWaitingFrom = deadlineOfWrites(ignoredRecords + 1);
+  // The times of the writes were dropped, but each has a deadline: with at most 20 s between writes, the third came within 60 s.
+  const start = Math.max(reachedAt, from.time);
+  const deadlineOfWrite = (ordinal: number) => Math.min(start + ordinal * dropped.longestSeconds, to.time);
 
-  // Until the first deadline, the consumer may have had nothing to read. So an earlier estimate is moved there, which shortens the wait.
-  const clampedEstimate = Math.max(firstWriteDeadline, Math.min(estimatedTime, certainlyWaitingFrom));
-  // The deadlines are capped at the end of the interval, which may be before `reachedAt`.
-  return Math.max(reachedAt, clampedEstimate);
+  // Keep the estimate between two deadlines. Before the first write, the consumer may have had nothing to read.
+  const possiblyIdleUntil = deadlineOfWrite(1);
+  const certainlyWaitingFrom = deadlineOfWrite(ignoredRecords + 1);
+  return Math.max(reachedAt, possiblyIdleUntil, Math.min(estimatedTime, certainlyWaitingFrom));
 }

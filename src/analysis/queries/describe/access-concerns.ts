@@ -12,7 +12,7 @@ import type { Subjects } from '../shared/subjects.ts';
 /** Which ACLs and quotas concern the subjects of a page of `describe`: the clients, topics or groups that the page is about. */
 export class AccessConcerns {
   readonly #facts: ScopeFacts;
-  /** A request of each of the subjects' clients, with its principal. */
+  /** Each client is represented by its last request, with the client's first principal filled in. */
   readonly #requests: readonly RequestInfo[];
   readonly #principals: ReadonlySet<string | null>;
   /** The page's topics and groups, and the resources for which the page's clients got errors. */
@@ -26,7 +26,7 @@ export class AccessConcerns {
     this.#facts = facts;
     this.#requests = profiles.map(({ lifeCycle, principals }) => ({ ...lifeCycle.lastRequest, principal: principals[0] ?? null }));
     this.#principals = new Set(this.#requests.flatMap((request) => [ANY_PRINCIPAL, principalOf(model, request)]));
-    this.#resources = [...[...topics, ...groups].map(namedResource), ...refusedResources];
+    this.#resources = [...topics.map(namedResource), ...groups.map(namedResource), ...refusedResources];
   }
 
   /** Whether an ACL is for the principal of one of the clients, or covers one of the resources. */
@@ -34,13 +34,14 @@ export class AccessConcerns {
     return this.#principals.has(acl.principal) || this.#resources.some((resource) => coversResource(acl, resource));
   }
 
-  /** A request of one of the clients to which a quota may apply; undefined if there is no such client. */
+  /** Finds a client that the quota may apply to, and returns that client's request. */
   requestSubjectTo({ entity, key }: Pick<Quota, 'entity' | 'key'>): RequestInfo | undefined {
+    const wantedId = quotaId({ entity, key });
     return this.#requests.find((request) => {
       const { user, clientId } = quotaClientOf(this.#facts.model, request);
       // A client whose login the capture lacks may be any user, including the one that the quota names.
       const client = { user: user ?? userOfQuota({ entity }), clientId };
-      return quotaEntitiesOf(client).some((each) => quotaId({ entity: each, key }) === quotaId({ entity, key }));
+      return quotaEntitiesOf(client).some((clientEntity) => quotaId({ entity: clientEntity, key }) === wantedId);
     });
   }
 }

@@ -70,7 +70,7 @@ function changeText(changes: Changes): Message {
   return message`${actionMessage(changes[0], configsMessage(changes))}${effectSuffix(changes)}`;
 }
 
-/** ` from 2 to 1`, with the leading space; empty for the blind deletes of different keys. */
+/** ` from 2 to 1` or ` unchanged`, with the leading space. Empty if the changes have different keys. */
 function resultText(changes: Changes): Message {
   const [first] = changes;
   if (first.effect === 'none') return literal(' unchanged');
@@ -83,7 +83,8 @@ function effectSuffix(changes: Changes): Message {
 
 /** One event for each request and kind of operation. It is harmful if a problem cites its packet. */
 export function operationEvents({ scope, model }: ReportContext, findings: readonly ReportFinding[]): AdminEvent[] {
-  const problemPackets = new Set(findings.filter(({ severity }) => severity === 'problem').map(({ at }) => at && packetKey(at)));
+  const problems = findings.filter(({ severity }) => severity === 'problem');
+  const problemPackets = new Set(problems.map(({ at }) => at && packetKey(at)));
   const operations = adminOperations(model).filter(({ request }) => scope.selectsRequest(request));
   const operationsPerEvent = groupByFields(operations, ({ request, kind }) => [request.sentAt.capture, request.sentAt.number, kind]);
 

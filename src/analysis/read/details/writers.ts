@@ -33,8 +33,8 @@ export function writerDetails({ writers }: Details, choice: SubjectChoice, scope
 }
 
 /**
- * Samples the keys that producers write. The pipeline normally keeps only the batch headers of a large request. So each connection has a
- * schedule, which picks ever fewer requests whose records are kept for the sample.
+ * Samples the keys that producers write, in two stages. `readsRecords` picks ever fewer requests of a connection whose records the pipeline
+ * must keep: of a large request, it normally keeps only the batch headers. `produced` then picks among each writer's kept batches.
  */
 export function keySamples({ writers }: Details, _choice: SubjectChoice, scope: Scope): Handler {
   const budget = new SampleBudget();
@@ -42,7 +42,8 @@ export function keySamples({ writers }: Details, _choice: SubjectChoice, scope: 
   return {
     readsRecords(apiKey, connection) {
       if (apiKey !== PRODUCE || budget.isUsedUp) return false;
-      return getOrCreate(schedules, connection, () => new Schedule()).offerItem();
+      const schedule = getOrCreate(schedules, connection, () => new Schedule());
+      return schedule.offerItem();
     },
 
     partitions: {
@@ -55,9 +56,9 @@ export function keySamples({ writers }: Details, _choice: SubjectChoice, scope: 
         if (writer === null) return;
         writer.keys ??= new KeySample();
         writer.keys.countWritten(records);
+        if (!hasKeptRecords(exchange)) return;
 
-        // `offerBatch` advances a second schedule, of this writer, and returns whether that schedule picks the batch.
-        const isSampledBatch = hasKeptRecords(exchange) && writer.keys.offerBatch();
+        const isSampledBatch = writer.keys.offerBatch();
         if (isSampledBatch) sampleFirstBatch(event, exchange, writer.keys, budget);
       },
     },
@@ -76,7 +77,7 @@ function sampleFirstBatch(event: ProducedPartition, { decoded }: ReadExchange, s
   let uncompressedBytes = event.batches.bytes;
   let index = 0;
   for (const { decoded: record } of batch.records()) {
-    // `record.bytes` is the buffer into which the whole batch was decompressed, so its length is the size of all records together.
+    // All records of a compressed batch share one buffer, which holds the whole decompressed batch.
     if (isCompressed) uncompressedBytes = record.bytes.length;
     if (isSampled(index, sampledShare)) digests.push(keyDigestOf(record));
     if (digests.length === SAMPLED_RECORDS_PER_BATCH) break;

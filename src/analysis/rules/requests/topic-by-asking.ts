@@ -66,7 +66,8 @@ function findingKeyOf({ request, topic, replacement, history }: AppearedTopic): 
 /** Each topic is returned once, with the first request that found it missing. */
 function appearedTopics(model: Model): AppearedTopic[] {
   const appearances = failuresOf(model).flatMap((failure) => appearanceAfter(model, failure) ?? []);
-  return Array.from(groupBy(appearances, ({ topic }) => topic).values(), ([first]) => first);
+  const appearancesByTopic = groupBy(appearances, ({ topic }) => topic);
+  return [...appearancesByTopic.values()].map(([first]) => first);
 }
 
 function appearanceAfter(model: Model, failure: Failure): AppearedTopic | null {
@@ -77,6 +78,8 @@ function appearanceAfter(model: Model, failure: Failure): AppearedTopic | null {
 
   // The topic existed once the failed request succeeded, or else once the capture showed partition 0, which every topic has.
   const existedAt = recoveredAt ?? topic.stateOf(0)?.since ?? null;
+  if (existedAt === null) return null;
+
   const delayMillis = elapsed(first, existedAt);
   const appearedSoon = delayMillis >= 0 && delayMillis < CREATION_MILLIS;
   if (!appearedSoon) return null;
@@ -101,20 +104,20 @@ const produceAndFetchFailures = memoized((model) =>
 function historyOf(model: Model, missing: Failure): TopicHistory {
   if (hadConsumerWithOldOffset(model, missing)) return 'in-use';
 
-  // Some brokers learn of a new topic a little later than others, so only a use well before a report proves a deletion in between.
-  const uses = writesAndReadsOf(model, missing.topic);
-  const wasMissingWellAfterUse = uses.some((use) => elapsed(use.first, missing.last) > EARLY_MILLIS);
+  const { topic, first: firstMissingAt, last: lastMissingAt } = missing;
+  const uses = writesAndReadsOf(model, topic);
+  // A topic that is missing well after a use was deleted. Shortly after a use, a broker may just not have learned of the new topic yet.
+  const wasMissingWellAfterUse = uses.some((use) => elapsed(use.first, lastMissingAt) > EARLY_MILLIS);
   if (wasMissingWellAfterUse) return 'in-use';
 
-  const wasUsedJustBefore = uses.some((use) => isBefore(use.first, missing.first));
+  const wasUsedJustBefore = uses.some((use) => isBefore(use.first, firstMissingAt));
   return wasUsedJustBefore || mayHaveMissedUse(model, missing) ? 'unknown' : 'new';
 }
 
-/** A consumer of a new topic has no offset that could be out of range. */
-function hadConsumerWithOldOffset(model: Model, missing: Failure): boolean {
-  const failures = produceAndFetchFailures(model).get(missing.topic) ?? [];
-  const beganBeforeOrSoonAfterCreation = (failure: Failure) => elapsed(missing.last, failure.first) < CREATION_MILLIS;
-  return failures.some((failure) => outOfRange.has(failure.code) && beganBeforeOrSoonAfterCreation(failure));
+/** OFFSET_OUT_OF_RANGE before or soon after the topic appeared shows an old offset, which a consumer of a new topic can't have. */
+function hadConsumerWithOldOffset(model: Model, { topic, last: lastMissingAt }: Failure): boolean {
+  const failures = produceAndFetchFailures(model).get(topic) ?? [];
+  return failures.some(({ code, first: failedAt }) => outOfRange.has(code) && elapsed(lastMissingAt, failedAt) < CREATION_MILLIS);
 }
 
 /** Failed requests count too, because clients send Produce or Fetch only to partitions whose leader they have learned. */

@@ -2,7 +2,6 @@
 // A "static" value comes from a broker's properties file or from Kafka's default.
 
 import type { ResponseRun } from '../../../../configs/series.ts';
-import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, isBefore } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
 import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
@@ -14,10 +13,14 @@ export function areConcurrent(model: Model, one: BrokerRun, other: BrokerRun): b
   return overlapMillis(one, other) >= PROPAGATION_MILLIS || areConcurrentStaticValues(model, one, other);
 }
 
-/** From the later start to the earlier end. */
+/** The time from the later start to the earlier end, which is the shortest time from any start to any end. */
 function overlapMillis(one: ResponseRun, other: ResponseRun): number {
-  const millisSinceLaterStart = (end: PacketPosition) => Math.min(elapsed(one.first, end), elapsed(other.first, end));
-  return Math.min(millisSinceLaterStart(one.last), millisSinceLaterStart(other.last));
+  return Math.min(
+    elapsed(one.first, one.last),
+    elapsed(one.first, other.last),
+    elapsed(other.first, one.last),
+    elapsed(other.first, other.last),
+  );
 }
 
 /** Static values don't spread from broker to broker, so they can disagree without a long overlap. */
@@ -48,7 +51,10 @@ function beganDuring(run: ResponseRun, other: ResponseRun): boolean {
 /** The servers that are taken to run Apache Kafka, because they list every config key when they are asked for all. */
 const apacheKafkaServers = memoized(({ configs }) => {
   const servers = new Set<Server>();
-  for (const { descriptions } of configs.resources())
-    for (const { server, isComplete } of descriptions) if (isComplete) servers.add(server);
+  for (const { descriptions } of configs.resources()) {
+    for (const { server, isComplete: listsEveryKey } of descriptions) {
+      if (listsEveryKey) servers.add(server);
+    }
+  }
   return servers;
 });

@@ -1,3 +1,4 @@
+import type { ConfigChange } from '../../../../configs/facts.ts';
 import { isOneBroker } from '../../../../configs/values.ts';
 import { valuesMessage } from '../../../../configs/wording.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
@@ -17,6 +18,7 @@ interface Words {
   readonly titleOf: (brokers: Message) => Message;
   readonly consequence?: Message;
   readonly action?: Message;
+  /** Present if the new values are harmful. `adviceAfterUndo` replaces `action` if the old values are back. */
   readonly harmful?: { readonly adviceAfterUndo: string };
 }
 
@@ -24,36 +26,37 @@ interface Words {
  * A finding about new values in brokers' properties files. Each `StaticChange` is one new value of one key. Its `changes` are where that
  * value was seen: first in the brokers' own configs, then in the topics and groups that inherit it.
  */
-export function staticFinding(model: Model, staticChanges: readonly StaticChange[], { titleOf, consequence, ...advice }: Words): Finding {
-  const allChanges = staticChanges.flatMap(({ changes }) => changes);
-  const brokers = [...new Set(staticChanges.flatMap((each) => each.brokers))];
+export function staticFinding(model: Model, newValues: readonly StaticChange[], { titleOf, consequence, ...advice }: Words): Finding {
+  const brokers = [...new Set(newValues.flatMap((each) => each.brokers))];
+  const firstChanges = newValues.map(({ changes }) => changes[0]);
+  const allChanges = newValues.flatMap(({ changes }) => changes);
   const inheritedChanges = allChanges.filter(({ resource }) => !isOneBroker(resource));
   // A change names its broker only if other brokers keep another value.
   const doBrokersDiffer = allChanges.some(({ broker }) => broker !== null);
 
-  // The first change of each new value stands for all its changes.
-  const mainChanges = staticChanges.map(({ changes }) => changes[0]);
-  const detailedChanges = mainChanges.slice(0, MAX_KEYS_WITH_VALUES);
-  const furtherChanges = mainChanges.slice(MAX_KEYS_WITH_VALUES);
-  const details = detailedChanges.map((change) => message`${say.configKey(change.key)}${valuesMessage(change)}`);
-
-  const finding = findingWithOutcome(model, mainChanges, {
+  const finding = findingWithOutcome(model, firstChanges, {
     ...advice,
     title: titleOf(say.brokers(brokers)),
     seen: [
-      joinSentences(
-        message`${say.brokers(brokers)} changed ${say.list(details)}`,
-        furtherChanges.length > 0 && message`the values of ${keysMessage(furtherChanges)} changed too`,
-        literal('on Apache Kafka, a static value changes only when the broker restarts, with another properties file or release'),
-      ),
+      describeNewValues(say.brokers(brokers), firstChanges),
       joinSentences(
         inheritedChanges.length > 0 && message`this changed the value of ${resourcesMessage(inheritedChanges)}`,
         doBrokersDiffer && literal('another broker reported a different value afterwards'),
       ),
     ],
     impact: consequence,
-    // These are added to the keys of `mainChanges`. A topic may inherit a value under another key than the broker's.
+    // A topic may inherit a value under another key than the broker's, so the finding is about those keys too.
     keys: inheritedChanges.map(({ key }) => key),
   });
   return { ...finding, about: { ...finding.about, ...entitiesOfConfigs(model, allChanges), brokers } };
+}
+
+function describeNewValues(brokers: Message, changes: readonly ConfigChange[]) {
+  const keysWithValues = changes.slice(0, MAX_KEYS_WITH_VALUES).map((each) => message`${say.configKey(each.key)}${valuesMessage(each)}`);
+  const otherChanges = changes.slice(MAX_KEYS_WITH_VALUES);
+  return joinSentences(
+    message`${brokers} changed ${say.list(keysWithValues)}`,
+    otherChanges.length > 0 && message`the values of ${keysMessage(otherChanges)} changed too`,
+    literal('on Apache Kafka, a static value changes only when the broker restarts, with another properties file or release'),
+  );
 }
