@@ -22,8 +22,11 @@ export interface Replay {
 /** Whether a claim is accepted as the partition's next state. */
 export function replacesState(claim: LeaderState, current: LeaderState, replay: Replay): boolean {
   const { sign } = claim;
-  if (sign === undefined) return isListingAccepted(claim, current, replay);
+  const isListing = sign === undefined;
+  if (isListing) return isListingAccepted(claim, current, replay);
   if (hasEpoch(claim)) return claim.leaderEpoch > replay.highestEpoch;
+
+  // A sign without an epoch matters only if it shows a new leader. A message that names the leader needs no further proof.
   if (claim.leader === current.leader) return false;
   if (sign.kind === 'named') return true;
   return provesTakeover(sign, claim, current, replay);
@@ -44,7 +47,8 @@ function provesTakeover(period: ServingPeriod, claim: LeaderState, current: Lead
 function isListingAccepted(listing: LeaderState, current: LeaderState, { highestEpoch }: Replay): boolean {
   if (listing.leader === current.leader) return true;
 
-  if (hasEpoch(listing) && listing.leaderEpoch < highestEpoch) return false;
+  const hasOutdatedEpoch = hasEpoch(listing) && listing.leaderEpoch < highestEpoch;
+  if (hasOutdatedEpoch) return false;
 
   // Listings were already checked against each other while the capture was read.
   const isCurrentFromListing = current.sign === undefined;
@@ -58,9 +62,8 @@ function isListingAccepted(listing: LeaderState, current: LeaderState, { highest
 
 /** Whether a state's epoch was still listed, or its leader still served requests, well after `at`. */
 function isConfirmedLater({ leader, leaderEpoch }: LeaderState, at: PacketPosition, replay: Replay): boolean {
-  const listedUntil = replay.epochListedUntil.get(leaderEpoch) ?? null;
-  const servedUntil = replay.servedUntil.get(leader) ?? null;
-  return elapsed(at, listedUntil) > STALE_MILLIS || elapsed(at, servedUntil) > STALE_MILLIS;
+  const isWellAfter = (time: PacketPosition | undefined) => time !== undefined && elapsed(at, time) > STALE_MILLIS;
+  return isWellAfter(replay.epochListedUntil.get(leaderEpoch)) || isWellAfter(replay.servedUntil.get(leader));
 }
 
 /** Whether the server only responded late to requests that had queued up, as after a freeze that began before the capture. */
@@ -72,9 +75,7 @@ function isBacklog({ firstRequest, last }: ServingPeriod): boolean {
 
 /** Whether a former leader may have served these requests before it learned of its successor. */
 function mayBeUnawareOfSuccessor({ kind, firstRequest, last }: ServingPeriod, successor: LeaderState): boolean {
-  // A broker that resumes after a freeze acknowledges its queued acks=1 requests, however long ago it was replaced.
-  const mayHaveJustResumed = kind === 'acks=1';
-  const firstChanceToLearnAt = mayHaveJustResumed ? firstRequest.answeredAt : successor.since;
-  const keptServingMillis = elapsed(firstChanceToLearnAt, last);
-  return keptServingMillis < STALE_MILLIS;
+  // For acks=1, measure from the first response: after a freeze, a broker acknowledges queued requests however long ago it was replaced.
+  if (kind === 'acks=1') return elapsed(firstRequest.answeredAt, last) < STALE_MILLIS;
+  return elapsed(successor.since, last) < STALE_MILLIS;
 }

@@ -32,16 +32,16 @@ interface Run {
 /** How many runs are kept for each producer and partition. A late response, a lost packet or a new producer epoch begins a new run. */
 const KEPT_RUNS = 8;
 
-/** Recognises a batch that is sent again, even to another broker. `topicSerial` identifies the topic and its cluster. */
+/**
+ * Recognises a batch that is sent again, even to another broker. `Attempt` is what the caller stores about a failed attempt.
+ * `topicSerial` identifies the topic and its cluster.
+ */
 export class Retries<Attempt> {
   /** The newest run, by topic, partition and producer id. */
   readonly #runs = new Recent<string, Run>();
   readonly #failedAttempts = new Recent<string, Attempt>();
 
-  /**
-   * Returns whether a batch is a duplicate: a copy of an idempotent batch that an earlier call recorded as accepted. `isAccepted` says
-   * whether the broker accepted the present copy. An accepted batch that is no duplicate is recorded for later calls.
-   */
+  /** Returns whether an idempotent batch is a copy of one that was already accepted. Otherwise remembers the batch, if `isAccepted`. */
   trackDuplicate(topicSerial: number, event: Produced, isAccepted: boolean): boolean {
     const { producerId, baseSequence } = event.batches;
     if (producerId < 0 || baseSequence < 0) return false;
@@ -54,9 +54,9 @@ export class Retries<Attempt> {
       return false;
     }
 
-    // A failed attempt can get here after its accepted retry: only when its connection ends, or when a frozen broker finally responds.
-    if (!isAccepted) return true;
-    if (isAcceptedAgain(event, containingRun)) return true;
+    // A failed attempt is a copy too. It can get here after its accepted retry: when its connection ends, or a frozen broker responds.
+    const isDuplicate = !isAccepted || isAcceptedAgain(event, containingRun);
+    if (isDuplicate) return true;
 
     // A new batch reuses a sequence number. So the producer's numbering has started over, and the earlier runs no longer apply.
     this.#runs.delete(key);
@@ -123,21 +123,19 @@ function addToRuns(event: Produced, newestRun: Run | undefined): Run {
   return beginRun(event, newestRun);
 }
 
-function beginRun(event: Produced, previous?: Run): Run {
-  const { request, batches } = event;
-  const run: Run = {
+function beginRun({ request, batches, baseOffset }: Produced, previous?: Run): Run {
+  const recentSequences: number[] = Array(RETAINED_BATCHES).fill(-1);
+  recentSequences[0] = batches.baseSequence;
+  return {
     client: request.client,
     epoch: batches.producerEpoch,
     firstSequence: batches.baseSequence,
-    // `extendRun` sets these two members below.
-    nextSequence: 0,
-    lastBaseOffset: 0,
+    nextSequence: batches.baseSequence + batches.records,
+    lastBaseOffset: baseOffset,
     lastSentSeconds: secondsOf(request.sentAt),
-    recentSequences: Array(RETAINED_BATCHES).fill(-1),
+    recentSequences,
     previous,
   };
-  extendRun(run, event);
-  return run;
 }
 
 function extendRun(run: Run, { request, batches, baseOffset }: Produced): void {

@@ -52,11 +52,14 @@ export class Transaction {
   lastRequest: RequestInfo;
   /** The earliest evidence that the transaction has ended; null while it is open. */
   endedAt: PacketPosition | null = null;
+  /** Whether `endedAt` is the time at which a commit or abort marker was seen. */
   isEndFirstSeenInMarker = false;
   outcome: TransactionOutcome | null = null;
   /**
-   * `client`: by EndTxn. `new-instance`: by InitProducerId. `coordinator`: by neither, in a capture that would show both. Null if it isn't
-   * known.
+   * - `client`: the producer sent an EndTxn.
+   * - `new-instance`: a new instance of the producer sent an InitProducerId.
+   * - `coordinator`: it ended without these requests, although the capture would have shown them.
+   * - null: unknown.
    */
   endedBy: 'client' | 'new-instance' | 'coordinator' | null = null;
   /** The capture may lack an EndTxn, so in transactions v1 this object may cover several transactions. */
@@ -66,8 +69,7 @@ export class Transaction {
   refusals: Refusals | null = null;
   /** The flows whose transaction counts already include this transaction. */
   readonly #countedFlows = new Set<StoredFlow>();
-  /** {@link settle} has counted the outcome in all partitions. The writes to a single partition may be settled earlier. */
-  #isSettled = false;
+  #areAllPartitionsSettled = false;
 
   constructor(producer: TransactionalProducer, client: Client, request: RequestInfo, timeoutMillis: number | null) {
     this.producer = producer;
@@ -111,8 +113,8 @@ export class Transaction {
     const isFirstRequest = request === this.request;
     if (isFirstRequest) return true;
 
-    const nextOffset = this.writes.get(unfilteredLog)?.[0]?.nextOffset ?? -1;
-    return baseOffset <= nextOffset;
+    const unfilteredWrite = this.writes.get(unfilteredLog)?.[0];
+    return baseOffset <= (unfilteredWrite?.nextOffset ?? -1);
   }
 
   /** Records a batch whose outcome will be counted in `flow` and `log`, which may be filtered or unfiltered counters. */
@@ -132,15 +134,15 @@ export class Transaction {
     write.records += batches.records;
   }
 
-  /**
-   * Records the outcome, and counts it in the transaction's flows and partitions. An abort after a gap isn't counted, because some of the
-   * records may have been committed during the gap.
-   */
+  /** Records the outcome, and counts it for the writes to all partitions. */
   settle(outcome: TransactionOutcome): void {
     this.outcome ??= outcome;
-    if (this.#isSettled || (this.hasGap && outcome === 'aborted')) return;
+    if (this.#areAllPartitionsSettled) return;
 
-    this.#isSettled = true;
+    // An abort after a gap isn't counted, because some of the records may have been committed during the gap.
+    if (this.hasGap && outcome === 'aborted') return;
+
+    this.#areAllPartitionsSettled = true;
     for (const writes of this.writes.values()) this.settleWrites(writes, outcome);
   }
 
@@ -150,26 +152,32 @@ export class Transaction {
     this.settle('aborted');
   }
 
-  /** Counts the outcome for the writes to one partition. It also records the outcome, since an abort marker calls this without `settle`. */
+  /** Records the outcome, and counts it for the writes to one partition. */
   settleWrites(writes: readonly Write[], outcome: TransactionOutcome): void {
     this.outcome ??= outcome;
-    // Evidence that contradicts the outcome that was recorded first is ignored.
-    if (this.outcome !== outcome) return;
+    const contradictsEarlierOutcome = this.outcome !== outcome;
+    if (contradictsEarlierOutcome) return;
 
     for (const write of writes) {
       if (write.isSettled) continue;
       write.isSettled = true;
-
-      // A commit adds 0, which turns an unknown count (null) into a known one.
-      const { flow, log } = write;
-      const abortedRecords = outcome === 'aborted' ? write.records : 0;
-      flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
-      log.recordsAborted = (log.recordsAborted ?? 0) + abortedRecords;
-
-      if (this.#countedFlows.has(flow)) continue;
-      this.#countedFlows.add(flow);
-      if (outcome === 'aborted') flow.transactionsAborted++;
-      else flow.transactionsCommitted++;
+      countAbortedRecords(write, outcome);
+      this.#countTransactionOnce(write.flow, outcome);
     }
   }
+
+  #countTransactionOnce(flow: StoredFlow, outcome: TransactionOutcome): void {
+    if (this.#countedFlows.has(flow)) return;
+
+    this.#countedFlows.add(flow);
+    if (outcome === 'aborted') flow.transactionsAborted++;
+    else flow.transactionsCommitted++;
+  }
+}
+
+/** A commit adds 0, which turns an unknown count (null) into a known one. */
+function countAbortedRecords({ flow, log, records }: Write, outcome: TransactionOutcome): void {
+  const abortedRecords = outcome === 'aborted' ? records : 0;
+  flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
+  log.recordsAborted = (log.recordsAborted ?? 0) + abortedRecords;
 }

@@ -38,15 +38,13 @@ export function configSetOf(result: DescribedResult, resource: Resource, respons
   const cachedSet = memo.get(schemaNode, overrideSource, bytes, start, end);
   if (cachedSet !== null) return cachedSet;
 
-  // A list is cached only once it repeats. After a miss, `wasSeenBefore` says whether an earlier `get` had the same bytes.
-  const isRepeatedList = memo.wasSeenBefore;
-
-  // The decoder has skipped the list of configs, so it is decoded now.
   const { configs } = withDeferredConfigs(response, result);
   const entries = configs.map((config) => entryFrom(config, overrideSource));
   const set = sets.of(resource.type === BROKER ? unmasked(entries) : entries);
+  if (set === null) return null;
 
-  if (set !== null && isRepeatedList) memo.keep(schemaNode, overrideSource, bytes, start, end, set, EXTRA_BYTES_PER_SET);
+  // Cache a list only when it is looked up for the second time.
+  if (memo.wasSeenBefore) memo.keep(schemaNode, overrideSource, bytes, start, end, set, EXTRA_BYTES_PER_SET);
   return set;
 }
 
@@ -81,13 +79,13 @@ function fallbacksOf({ synonyms }: DescribedResult['configs'][number], overrideS
  * `log.retention.hours`, which masks the value in its properties file. The synonyms in the response may still show that value.
  */
 function unmasked(entries: readonly ConfigEntry[]): ConfigEntry[] {
+  const findEntry = (name: string) => entries.find(({ key }) => key === name);
   return entries.map((entry) => {
-    const correction = maskedValue(BROKER, entry, entry.fallbacks ?? [], (name) => entries.find(({ key }) => key === name));
+    const correction = maskedValue(BROKER, entry, entry.fallbacks ?? [], findEntry);
     if (correction === null) return entry;
 
-    // The file's value is null if the response doesn't show it. It replaces the reported value only if that is certainly wrong.
-    const fileValue = correction.value;
-    const isFileValueUnknown = fileValue === null;
-    return { ...entry, value: correction.isCertain ? fileValue : entry.value, isMasked: isFileValueUnknown };
+    const { value: valueInFile, isCertain: isReportedValueWrong } = correction;
+    if (valueInFile !== null) return { ...entry, value: valueInFile, isMasked: false };
+    return { ...entry, value: isReportedValueWrong ? null : entry.value, isMasked: true };
   });
 }

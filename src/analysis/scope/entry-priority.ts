@@ -13,6 +13,7 @@ interface FilterSelection {
   readonly filter: Filter | null;
   /** The filter without its resource and config options; null if it has no others. */
   readonly exchangeFilter: Filter | null;
+  /** Whether the filter selects resources, as `--topic` and `--group` do. */
   readonly hasResourceOptions: boolean;
   readonly matches: Matches;
   selectsPacket(at: PacketTime): boolean;
@@ -37,18 +38,23 @@ export function priorityOf(entry: PrioritizedEntry, scope: FilterSelection): Pri
     const hasOnlyResourceOptions = scope.exchangeFilter === null;
     return hasOnlyResourceOptions || hasMatchingRequest ? 'chosen' : 'context';
   }
-  return typeof topic === 'string' && mayMatchLater(topic, scope) ? 'context' : 'unrelated';
+
+  if (typeof topic === 'string' && mayMatchLater(topic, scope)) return 'context';
+  return 'unrelated';
 }
 
-/** The selected group may yet read this topic, or a topic id may yet turn out to have a selected name. */
 function mayMatchLater(topic: string, { filter, model }: FilterSelection): boolean {
+  // The selected group may yet read this topic.
   if (filter?.asksFor(GROUP)) return true;
+
+  // A topic that is known only by its id may yet turn out to have a selected name.
   return filter?.topics?.mayBeId(model.topics.name(topic)) ?? false;
 }
 
 function needsResource(resource: Resource, scope: FilterSelection): boolean {
+  if (scope.selectsResource(resource)) return true;
   // Broker configs are the defaults of the selected resources.
-  if (scope.selectsResource(resource) || resource.type === BROKER) return true;
+  if (resource.type === BROKER) return true;
   // A group's lag needs the topics that the group reads.
   return scope.filter?.asksFor(GROUP) === true && scope.matches.topics.has(resource.name);
 }

@@ -5,12 +5,16 @@ import { literal, type Message } from '../../../wording/message.ts';
 import { libraryOfClient } from '../../inference/groups/member-libraries.ts';
 import type { Model } from '../../model/model.ts';
 
-/** Null where a library has no such setting, or not in all versions. */
-type Names = Readonly<Record<'KafkaJS' | 'sarama' | 'franz-go', string | null> & Partial<Record<LibraryName, string | null>>>;
+/** A setting's name in each library. Null where a library has no such setting, or not in all versions. */
+interface Names extends Readonly<Partial<Record<LibraryName, string | null>>> {
+  readonly KafkaJS: string | null;
+  readonly sarama: string | null;
+  readonly 'franz-go': string | null;
+}
 
 /**
  * The client settings that advice names, keyed by their Java names. Unless an entry says otherwise, librdkafka uses the Java name, and the
- * Python libraries write it with underscores. An entry also names the settings without which the library would then refuse to start
+ * Python libraries write it with underscores. If a library accepts a setting only together with others, the entry names those too
  * (`Config.Validate` of Sarama, and the constructors of the Python libraries).
  * Sources: CONFIGURATION.md of librdkafka, types/index.d.ts of KafkaJS, and config.go of the Go libraries.
  */
@@ -88,7 +92,10 @@ export function lacksSetting(model: Model, clients: readonly Client[], setting: 
 
 function nameIn(library: LibraryName, setting: ClientSetting): string | null {
   const names: Names = SETTINGS[setting];
-  const name = names[library];
-  if (name !== undefined) return name;
-  return library === 'kafka-python' || library === 'aiokafka' ? setting.replaceAll('.', '_').replace('=true', '=True') : setting;
+  const listedName = names[library];
+  if (listedName !== undefined) return listedName;
+
+  const isPython = library === 'kafka-python' || library === 'aiokafka';
+  if (isPython) return setting.replaceAll('.', '_').replace('=true', '=True');
+  return setting;
 }

@@ -14,20 +14,26 @@ export const CHANGED_AGAIN = message`the config was changed again later. Check t
 
 /** For advice: `set retention.ms of topic "a" back to 604800000 (7 days)`. */
 export function undoMessage(changes: Readonly<NonEmpty<ConfigChange>>): Message {
-  const oldValueOf = ({ from, isSecret }: ConfigChange) => (isSecret ? null : from.value);
-  const byKeyAndOldValue = groupByFields(changes, (change) => [change.key, oldValueOf(change)]);
-  if (byKeyAndOldValue.length > MAX_UNDONE_VALUES || changes.every((change) => oldValueOf(change) === null))
+  const byKeyAndOldValue = groupByFields(changes, (change) => [change.key, printableOldValue(change)]);
+  const hasTooManyValues = byKeyAndOldValue.length > MAX_UNDONE_VALUES;
+  const hasNoPrintableValue = changes.every((change) => printableOldValue(change) === null);
+  if (hasTooManyValues || hasNoPrintableValue)
     return message`restore the old ${say.plural(changes.length, 'value')} of ${configsMessage(changes)}`;
 
   const isOneResource = groupByFields(changes, ({ resource }) => [resource.type, resource.name]).length === 1;
   const steps = byKeyAndOldValue.map((changesOfKey, index) => {
     const [{ key }] = changesOfKey;
-    const value = oldValueOf(changesOfKey[0]);
-    // A single resource is named only in the first step.
-    const config = isOneResource && index > 0 ? say.configKey(key) : configsMessage(changesOfKey);
+    const value = printableOldValue(changesOfKey[0]);
+    const isResourceAlreadyNamed = isOneResource && index > 0;
+    const config = isResourceAlreadyNamed ? say.configKey(key) : configsMessage(changesOfKey);
     return message`${config} back to ${value === null ? 'its old value' : valueMessage(key, value)}`;
   });
   return message`set ${say.list(steps, MAX_UNDONE_VALUES)}`;
+}
+
+/** Null if the value is secret or unknown. */
+function printableOldValue({ from, isSecret }: ConfigChange): string | null {
+  return isSecret ? null : from.value;
 }
 
 /** Whether another value of this topic or broker config may delete records, which advice must then say. */

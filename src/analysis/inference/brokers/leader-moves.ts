@@ -17,6 +17,7 @@ export interface LeaderMove {
   readonly oldLeader: Broker;
   /** Null if the partition went offline. */
   readonly newLeader: Broker | null;
+  /** When the move was first seen. */
   readonly first: PacketPosition;
   /** When the partition next had a leader. */
   readonly recoveredAt: PacketPosition | undefined;
@@ -42,22 +43,25 @@ function movesOf(model: Model, partition: Partition, states: readonly LeaderStat
 function isMove(from: LeaderState, to: LeaderState): boolean {
   if (!hasLeader(from) || from.leader === to.leader) return false;
 
-  // In Kafka only the leader accepts a Produce, but in WarpStream, a Kafka-compatible service, every node does. So if a Produce is the only
-  // evidence of a move, both leaders must be replicas of the partition.
-  const isBetweenReplicas = [from, to].filter(hasLeader).every(({ leader }) => to.replicas.includes(leader));
-  if (restsOnlyOnProduce(from, to) && !isBetweenReplicas) return false;
-
   // Epoch 0 is that of a new topic's first leader, so an earlier leader that was only inferred can't have led this topic.
   const isOldLeaderInferred = from.sign !== undefined;
   if (isOldLeaderInferred && to.leaderEpoch === 0) return false;
-  if (!hasLeader(to)) return true;
 
-  // Kafka gives each new leader a new epoch, whereas WarpStream names a different leader to each client under the same epoch.
-  const isSameEpoch = to.leaderEpoch >= 0 && to.leaderEpoch === from.leaderEpoch;
-  return !isSameEpoch;
+  return !looksLikeWarpStream(from, to);
 }
 
-/** Whether a leader was inferred from accepting a Produce, and neither leader was seen to serve a follower or was named in a message. */
+/** WarpStream is a Kafka-compatible service in which every node acts as the leader, so its leaders only seem to move. */
+function looksLikeWarpStream(from: LeaderState, to: LeaderState): boolean {
+  // Kafka gives each new leader a new epoch, whereas WarpStream names a different leader to each client under the same epoch.
+  const isSameEpoch = to.leaderEpoch >= 0 && to.leaderEpoch === from.leaderEpoch;
+  if (hasLeader(to) && isSameEpoch) return true;
+
+  // In WarpStream, even a node that is no replica of the partition accepts a Produce.
+  const hasLeaderOutsideReplicas = [from, to].some((state) => hasLeader(state) && !to.replicas.includes(state.leader));
+  return hasLeaderOutsideReplicas && restsOnlyOnProduce(from, to);
+}
+
+/** Whether an accepted Produce is the strongest sign of the move. */
 function restsOnlyOnProduce(from: LeaderState, to: LeaderState): boolean {
   const evidence = [from.sign?.kind, to.sign?.kind];
   const hasProduce = evidence.includes('acks=1') || evidence.includes('acks=all');
@@ -91,9 +95,11 @@ export function offlineFromTheStart(model: Model) {
 function isOffline(state: LeaderState): boolean {
   if (hasLeader(state) || state.replicas.length === 0) return false;
 
-  // A new partition is also without a leader for a moment, but its replicas are online.
-  if (state.offlineReplicas?.length === 0) return false;
-  return state.isr.every((nodeId) => state.offlineReplicas?.includes(nodeId));
+  const { isr, offlineReplicas } = state;
+  if (!offlineReplicas) return isr.length === 0;
+
+  // Some replica must be offline, because a new partition is also without a leader for a moment.
+  return offlineReplicas.length > 0 && isr.every((nodeId) => offlineReplicas.includes(nodeId));
 }
 
 export type OfflinePeriod = Pick<LeaderMove, 'partition' | 'first' | 'recoveredAt'>;

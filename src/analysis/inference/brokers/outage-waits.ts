@@ -10,25 +10,29 @@ import type { ResponseWait } from './waits.ts';
 
 // A wait is a request whose response was late or missing.
 
-/**
- * The waits, grouped by the outage that explains them or, if there is none, by their server. A wait that may only be due to packets missing
- * from the capture is left out, unless an outage confirms it.
- */
+/** The proven waits, grouped by the outage that explains them or, if there is none, by their server. */
 export const waitsByCause = memoized((model) => {
-  const outageOf = (wait: ResponseWait) => outageDelaying(model, outagesByTime(model), wait);
-  const isConfirmedByOutage = (wait: ResponseWait) => {
-    const outage = outageOf(wait);
-    if (outage === undefined) return false;
-    // Any outage confirms a late response, but only a freeze confirms a missing one.
-    return wait.outcome === 'late' || outage.kind === 'unresponsive';
-  };
-
-  const provenWaits = coveredWaits(model).filter((wait) => isProvenByCapture(model, wait) || isConfirmedByOutage(wait));
-  return groupBy(provenWaits, (wait) => outageOf(wait) ?? wait.request.server);
+  const provenWaits = coveredWaits(model).filter((wait) => isProvenByCapture(model, wait) || isProvenByOutage(model, wait));
+  return groupBy(provenWaits, (wait) => outageOf(model, wait) ?? wait.request.server);
 });
+
+/** Whether an outage shows that the client really waited, even if the capture may have missed packets. */
+function isProvenByOutage(model: Model, wait: ResponseWait): boolean {
+  const outage = outageOf(model, wait);
+  if (outage === undefined) return false;
+
+  // Any outage explains a late response, but only an unresponsive broker explains a missing one.
+  return wait.outcome === 'late' || outage.kind === 'unresponsive';
+}
+
+function outageOf(model: Model, wait: ResponseWait) {
+  return outageDelaying(model, outagesByTime(model), wait);
+}
 
 /** Whether the only long wait in a controlled shutdown was a Fetch without a response. Its client fetches from the new leader instead. */
 export function cutOffOnlyOneFetch(model: Model, outage: Outage): boolean {
-  const [wait, ...others] = (waitsByCause(model).get(outage) ?? []).filter(({ overdueMillis }) => overdueMillis >= SILENCE_MILLIS);
-  return outage.kind === 'shutdown' && others.length === 0 && wait?.request.apiKey === FETCH && wait.outcome !== 'late';
+  const waits = waitsByCause(model).get(outage) ?? [];
+  const longWaits = waits.filter(({ overdueMillis }) => overdueMillis >= SILENCE_MILLIS);
+  const isUnansweredFetch = ({ request, outcome }: ResponseWait) => request.apiKey === FETCH && outcome !== 'late';
+  return outage.kind === 'shutdown' && longWaits.length === 1 && longWaits.every(isUnansweredFetch);
 }

@@ -27,9 +27,12 @@ export const conflictingWrites = memoized((model): Changes[] => {
 /** The changes of a config from `first` on, for as long as their senders go A, B, A, B. Recreating the topic ends the series. */
 function alternatingSeriesFrom(first: ConfigChange): Changes {
   const series: NonEmpty<ConfigChange> = [first];
-  for (let change = first.next; change?.madeBy && change.op !== 'CREATE'; change = change.next) {
-    const isSameSenderAgain = senderOf(change) === senderOf(series.at(-1));
-    const isThirdSender = series.length > 1 && senderOf(change) !== senderOf(series.at(-2));
+  for (let change = first.next; change !== null; change = change.next) {
+    const sender = senderOf(change);
+    if (sender === null || change.op === 'CREATE') break;
+
+    const isSameSenderAgain = sender === senderOf(series.at(-1));
+    const isThirdSender = series.length > 1 && sender !== senderOf(series.at(-2));
     if (isSameSenderAgain || isThirdSender) break;
     series.push(change);
   }
@@ -43,8 +46,10 @@ function senderOf(change: ConfigChange | undefined): string | null {
 /** Whether, in a later turn, a sender repeats its previous value or deletes the override. */
 function restoresOwnValue(series: Changes): boolean {
   return series.some(({ to }, index) => {
-    const previousTurn = series[index - 2];
-    if (previousTurn === undefined) return false;
-    return to.isSet === false || isSameValue(to.value, previousTurn.to.value);
+    const ownPreviousChange = series[index - 2];
+    if (ownPreviousChange === undefined) return false;
+
+    const deletesOverride = to.isSet === false;
+    return deletesOverride || isSameValue(to.value, ownPreviousChange.to.value);
   });
 }

@@ -50,8 +50,9 @@ const openLocalPorts = memoized((model) => {
 /** A proxy refuses a client by accepting its connection and closing it without a reply. */
 function isClosedWithoutReply({ network }: Model, { outcome, synCount, serverBytes, stream }: CapturedConnection): boolean {
   const isClosed = outcome === 'closed-by-server' || outcome === 'reset-by-network';
+  const isCapturedFromStart = synCount > 0;
   const hasKafkaRequest = network.byStream.has(stream);
-  return isClosed && synCount > 0 && serverBytes === 0 && !hasKafkaRequest;
+  return isClosed && isCapturedFromStart && serverBytes === 0 && !hasKafkaRequest;
 }
 
 /** Whether the client timed out and closed the connection while waiting for a reply to its ClientHello. */
@@ -60,12 +61,14 @@ export function isHelloGivenUp(connection: CapturedConnection): boolean {
   const closedWhileWaiting = endedBy === 'client' && lastData?.sender === 'client';
   if (!closedWhileWaiting || !isHandshakeUnfinished(connection)) return false;
 
-  // The server's bytes may have arrived only after the close. That shows in the client sending nothing beyond its ClientHello.
-  const isUnanswered = connection.serverBytes === 0 || bytesAfterHello(connection) === 0;
-  // The client's timeout also covers the TCP handshake, so it is measured from the first packet. As a heuristic, at least half of the
-  // shortest timeout must have passed after the ClientHello.
-  const hasTimedOut = elapsed(first, ended) >= SHORTEST_TIMEOUT_MILLIS && lastData.millisBeforeEnd >= SHORTEST_TIMEOUT_MILLIS / 2;
-  return isUnanswered && hasTimedOut;
+  // A reply may arrive after the close. It came in time only if the client went on with the handshake.
+  const gotReplyInTime = connection.serverBytes !== 0 && bytesAfterHello(connection) !== 0;
+  if (gotReplyInTime) return false;
+
+  // The client's timeout includes the TCP handshake. As a heuristic, at least half of the timeout must have gone on waiting for the reply.
+  const connectionMillis = elapsed(first, ended);
+  const replyWaitMillis = lastData.millisBeforeEnd;
+  return connectionMillis >= SHORTEST_TIMEOUT_MILLIS && replyWaitMillis >= SHORTEST_TIMEOUT_MILLIS / 2;
 }
 
 /** Those of a server's failed connections that were probably meant for a broker or controller. */
@@ -73,7 +76,7 @@ function meantForKafka(model: Model, server: Server, failures: CapturedConnectio
   if (isExpectedToBeKafka(model, server) || hasKafkaPort(server.address)) return failures;
   if (hasSshOrHttpPort(server.address)) return [];
 
-  const isKafkaHost = (host: string) => clientHosts(model).has(host) || brokersOnHost(model, host).length > 0;
-  const attempts = failures.filter((each) => isNotAccepted(each) && isKafkaHost(each.host));
+  const isFromKafkaHost = ({ host }: CapturedConnection) => clientHosts(model).has(host) || brokersOnHost(model, host).length > 0;
+  const attempts = failures.filter((each) => isNotAccepted(each) && isFromKafkaHost(each));
   return isFrequent(attempts, MIN_ATTEMPTS_AT_UNKNOWN_PORT) ? attempts : [];
 }

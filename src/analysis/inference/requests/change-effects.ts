@@ -56,7 +56,8 @@ function newLimitExcludesBatch(oldLimit: string | null, newLimit: string, { smal
 
 /** A compacted topic refuses records without a key. */
 function compactionRefusesRecord(oldPolicy: string | null, newPolicy: string, { details }: Failure): boolean {
-  const isNewlyCompacted = !oldPolicy?.includes('compact') && newPolicy.includes('compact');
+  const wasCompacted = oldPolicy?.includes('compact') ?? false;
+  const isNewlyCompacted = newPolicy.includes('compact') && !wasCompacted;
   const mayBeAboutKey = details.message === null || /key/i.test(details.message);
   return isNewlyCompacted && mayBeAboutKey;
 }
@@ -84,7 +85,8 @@ export function configCauses(model: Model, change: ConfigChange, failure: Failur
 
 function newValueCauses({ from, to, at, isUndo }: ConfigChange, key: string, failure: Failure): boolean {
   const mechanism = mechanisms.get(key);
-  if (!mechanism?.errors.has(failure.effectiveCode) || to.value === null) return false;
+  if (mechanism === undefined || to.value === null) return false;
+  if (!mechanism.errors.has(failure.effectiveCode)) return false;
 
   // A redacted capture has pseudonyms instead of values, so it doesn't show whether a limit went up or down. The change is then blamed if
   // the errors began right after it, unless it only restored an earlier value.
@@ -98,22 +100,27 @@ function brokerValueApplies(model: Model, brokerName: string, key: string, failu
   const mayBeRefusingBroker = brokerName === '' || nodeId === null || brokerName === String(nodeId);
   if (!mayBeRefusingBroker) return false;
 
-  // A topic's own value overrides the broker's.
   const topic = { type: TOPIC, name: failure.topic?.name ?? '' };
-  return model.configs.valueAt(topic, key, failure.first, failure.request.server)?.source !== DYNAMIC_TOPIC_CONFIG;
+  const topicConfig = model.configs.valueAt(topic, key, failure.first, failure.request.server);
+  const isOverriddenByTopic = topicConfig?.source === DYNAMIC_TOPIC_CONFIG;
+  return !isOverriddenByTopic;
 }
 
 /** The same as {@link configCauses}, for a change of an ACL, a password or a quota, or the deletion of a topic. */
 export function operationCauses(model: Model, operation: AdminOperation, failure: Failure): boolean {
-  const { code, request, details } = failure;
+  const { code, details } = failure;
   if ('acl' in operation) return aclEffect(model, operation, failure) !== null;
   if ('user' in operation)
     return loginErrors.has(code) && details.login?.user === operation.user && details.login.mechanism === operation.mechanism;
   if (operation.kind === 'quota') return loweredQuota(model, operation, failure) !== null;
-  if (operation.kind !== 'topic-deleted') return false;
+  if (operation.kind === 'topic-deleted') return topicDeletionCauses(operation, failure);
+  return false;
+}
 
+function topicDeletionCauses(deletion: AdminOperation, { code, count, request }: Failure): boolean {
   // Ignore the client that deleted the topic, which checks that it is gone, and followers, which fetch until they learn of the deletion.
-  const isDeleter = request.client === operation.request.client;
+  const isDeleter = request.client === deletion.request.client;
   const isBroker = request.client.nodeId !== null;
-  return !isDeleter && !isBroker && unknownTopicErrors.has(code) && failure.count >= MIN_UNKNOWN_TOPIC_ERRORS;
+  if (isDeleter || isBroker) return false;
+  return unknownTopicErrors.has(code) && count >= MIN_UNKNOWN_TOPIC_ERRORS;
 }

@@ -42,19 +42,21 @@ function oldRecords(facts: ScopeFacts, configured: Configured): ConfigSymptom[] 
   const [oldest] = expiredRecords.sort((one, other) => other.ageMillis - one.ageMillis);
   if (oldest === undefined) return [];
 
-  const segmentMillis = Number(model.configs.undisputedValueAt(resource, 'segment.ms', AT_CAPTURE_END, server)?.value);
+  const segmentMs = model.configs.undisputedValueAt(resource, 'segment.ms', AT_CAPTURE_END, server)?.value;
+  const mayBeInActiveSegment = segmentMs !== undefined && oldest.ageMillis < Number(segmentMs);
   const sentences = [
     message`records with a timestamp ${say.duration(oldest.ageMillis)} old were read, although retention.ms was ${valueMessage('retention.ms', oldest.retention)}`,
     literal('a broker deletes only whole segments, and only when their newest record has expired'),
     literal('a segment takes new records until it reaches segment.ms or segment.bytes'),
-    segmentMillis > oldest.ageMillis && literal('these records are younger than segment.ms, so their segment may still be the active one'),
+    mayBeInActiveSegment && literal('these records are younger than segment.ms, so their segment may still be the active one'),
   ];
   return [{ keys: decidingConfigs.recordsOutliveRetention, sentences }];
 }
 
 function oldestExpiredRecord({ model }: ScopeFacts, { resource, server }: Configured, read: SeenOffsets): ExpiredRecord | null {
-  // Measuring from the client's first fetch in the time window doesn't overstate a record's age.
-  const readAt = (read.began?.request ?? read.request).sentAt;
+  // Take the earliest time at which the client may have read the record, so as not to overstate its age.
+  const firstFetch = read.began?.request;
+  const readAt = (firstFetch ?? read.request).sentAt;
   const configValue = (key: string) => model.configs.undisputedValueAt(resource, key, readAt, server)?.value;
 
   // Records expire only under the policy `delete`, which is the default. A negative retention means that they are kept forever.
@@ -75,10 +77,10 @@ function misplacedKeys({ scope }: ScopeFacts, { resource }: Configured): ConfigS
   const absentKeys = new Set(descriptions.flatMap((description) => description.absentKeys));
   const keysByReason = groupBy(absentKeys, (key) => misplacedText(resource.type, key));
 
-  return [...keysByReason].flatMap(([reason, keys]) => {
+  return [...keysByReason].flatMap(([reason, askedKeys]) => {
     if (reason === null) return [];
     // "a client asked for max.message.bytes, and got no value: it is a topic config, which brokers call message.max.bytes"
-    const asked = message`a client asked for ${say.list(keys.map(say.configKey))}, and got no value`;
-    return { keys: [], sentences: [message`${asked}: ${keys.length === 1 ? 'it' : 'each'} is ${literal(reason)}`] };
+    const asked = message`a client asked for ${say.list(askedKeys.map(say.configKey))}, and got no value`;
+    return { keys: [], sentences: [message`${asked}: ${askedKeys.length === 1 ? 'it' : 'each'} is ${literal(reason)}`] };
   });
 }

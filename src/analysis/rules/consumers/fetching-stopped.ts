@@ -42,14 +42,15 @@ function countUnreadRecords(stops: readonly FetchStop[]): number {
   return sumOf(stops, ({ records }) => records);
 }
 
-/**
- * Whether the topic is a changelog to which the consumer's host writes. A stream processor reads its changelog only to restore its state,
- * and then stops. Faust and Kafka Streams both end the topic's name in `-changelog` (`ProcessorStateManager.storeChangelogTopic`). Streams
- * restores with a separate client (`ClientUtils`), so the writer is matched by host and not by client.
- */
+/** Whether the consumer read its own application's changelog. A stream processor does that only to restore its state, and then stops. */
 function isOwnChangelog({ request: { client }, topic }: FetchPosition): boolean {
-  const isChangelog = topic.name.endsWith('-changelog') || Boolean(client.id?.endsWith('-restore-consumer'));
-  return isChangelog && topic.flows.some(({ role, request }) => role === 'producer' && request.client.host === client.host);
+  // Faust and Kafka Streams both use this suffix (`ProcessorStateManager.storeChangelogTopic`).
+  const hasChangelogName = topic.name.endsWith('-changelog');
+  const isRestoreConsumer = client.id?.endsWith('-restore-consumer');
+  if (!hasChangelogName && !isRestoreConsumer) return false;
+
+  // Match the producer by host, because Streams restores with a separate client (`ClientUtils`).
+  return topic.flows.some(({ role, request }) => role === 'producer' && request.client.host === client.host);
 }
 
 /**
@@ -64,27 +65,27 @@ function skipsOwnRecords(model: Model, stops: NonEmpty<FetchStop>): boolean {
   if (sumOf(writes, ({ records }) => records) < countUnreadRecords(stops)) return false;
 
   const otherReads = flows.filter((flow) => flow.role === 'consumer' && flow.topic !== topic);
-  const middleOfStop = maxOf(stops, ({ from, to }) => (from + to) / 2);
-  return otherReads.some((flow) => secondsAt(flow.request.answeredAt) > middleOfStop);
+  const middleOfStopSeconds = maxOf(stops, ({ from, to }) => (from + to) / 2);
+  return otherReads.some(({ request: lastFetch }) => secondsAt(lastFetch.answeredAt) > middleOfStopSeconds);
 }
 
 function describe(stops: NonEmpty<FetchStop>): Finding {
   const [{ position }] = stops;
-  const from = stops.reduce((earliest, stop) => Math.min(earliest, stop.from), Infinity);
-  const to = maxOf(stops, (stop) => stop.to);
+  const startSeconds = stops.reduce((earliest, stop) => Math.min(earliest, stop.from), Infinity);
+  const endSeconds = maxOf(stops, (stop) => stop.to);
+  const duration = say.duration((endSeconds - startSeconds) * 1000);
   const { client } = position.request;
   const { topic } = position;
   const partitions = stops.map((stop) => stop.position.partition);
 
   const records = countUnreadRecords(stops);
-  // In a long capture, the log end may be interpolated.
-  const isEstimate = stops.some((stop) => stop.position.partition.log?.highWatermark.maxInterpolationError(stop.to));
+  const isEstimate = stops.some(isLogEndInterpolated);
 
   return findingFromRequests([position.request], {
     title: message`${say.client(client)} stopped fetching ${countedPartitions(partitions)}`,
     text: [
       message`${fullNames([position])} stayed connected, but stopped fetching ${say.partitions(partitions)}`,
-      message`in the following ${say.duration((to - from) * 1000)}, ${isEstimate ? 'about ' : ''}${say.pluralize(records, 'record')} arrived that it did not read`,
+      message`in the following ${duration}, ${isEstimate ? 'about ' : ''}${say.pluralize(records, 'record')} arrived that it did not read`,
     ],
     doubt: stops.every((stop) => wasKeepingUp(stop.position))
       ? message`the capture cannot tell a hang from a pause or a reassignment`
@@ -93,8 +94,14 @@ function describe(stops: NonEmpty<FetchStop>): Finding {
     about: { ...aboutConsumers([position]), topics: [topic] },
     count: records,
     first: lastResponseWithRecords(position),
-    last: instantAt(to),
+    last: instantAt(endSeconds),
     resource: topic,
     subjects: [client, topic],
   });
+}
+
+/** In a long capture, the model keeps only some samples of the log end. */
+function isLogEndInterpolated({ position, to }: FetchStop): boolean {
+  const logEnd = position.partition.log?.highWatermark;
+  return logEnd !== undefined && logEnd.maxInterpolationError(to) > 0;
 }

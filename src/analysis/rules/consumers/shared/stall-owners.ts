@@ -13,18 +13,18 @@ export function possibleOwners(model: Model, stalls: NonEmpty<CommitStall>): Mem
   const [{ owner, committedOffset, group, state }] = stalls;
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
 
-  // The owner can be guessed only if it committed nothing. In an overtaken stall, it committed other partitions.
-  const mayOwnerHaveCommitted = committedOffset.lastCommit !== null || state === 'overtaken' || hasDroppedAtLimit(model, 'commits');
-  return mayOwnerHaveCommitted ? [] : membersWithoutCommits(model, group);
+  // The owner is unknown. Suspect the members without commits, but only if the owner can't have committed anything either.
+  const hasCommittedThisPartition = committedOffset.lastCommit !== null;
+  const hasCommittedOtherPartitions = state === 'overtaken';
+  if (hasCommittedThisPartition || hasCommittedOtherPartitions || hasDroppedAtLimit(model, 'commits')) return [];
+  return membersWithoutCommits(model, group);
 }
 
 /** The members with an unknown assignment that committed nothing, although the capture would have shown their commits. */
 function membersWithoutCommits(model: Model, group: Group): Member[] {
-  const committers = new Set(
-    offsetsByGroup(model)
-      .get(group)
-      ?.map(({ member }) => member),
-  );
-  const wouldShowCommit = (member: Member) => wouldShowTraffic(model, member.lastRequest, member.request.answeredAt, model.capture.end);
+  const committedOffsets = offsetsByGroup(model).get(group) ?? [];
+  const committers = new Set(committedOffsets.map(({ member }) => member));
+  const wouldShowCommit = ({ request: firstRequest, lastRequest }: Member) =>
+    wouldShowTraffic(model, lastRequest, firstRequest.answeredAt, model.capture.end);
   return membersOf(model, group).filter((member) => member.assignment === null && !committers.has(member) && wouldShowCommit(member));
 }

@@ -13,14 +13,14 @@ import type { Partition } from '../../../entities/topics.ts';
  * same `acks`, and the same `doubt`, which is the reason why a loss is not proven, if there is one.
  */
 export function lossEvents(allLosses: readonly RecordLoss[]): NonEmpty<RecordLoss>[] {
-  return [...groupBy(allLosses, ({ acknowledgedBy }) => acknowledgedBy).values()]
-    .flatMap(splitByTime)
-    .flatMap((losses) => groupByFields(losses, ({ acks, doubt }) => [acks, doubt]));
+  const byBroker = [...groupBy(allLosses, ({ acknowledgedBy }) => acknowledgedBy).values()];
+  const byBrokerAndTime = byBroker.flatMap(splitByTime);
+  return byBrokerAndTime.flatMap((losses) => groupByFields(losses, ({ acks, doubt }) => [acks, doubt]));
 }
 
 interface LossEvent {
   readonly losses: RecordLoss[];
-  readonly proofTimes: Map<Partition, PacketPosition>;
+  readonly proofTimeByPartition: Map<Partition, PacketPosition>;
   lastProofAt: PacketPosition;
 }
 
@@ -39,12 +39,12 @@ function splitByTime(losses: readonly RecordLoss[]): RecordLoss[][] {
 
     let event = events.at(-1);
     if (event === undefined || beginsNewEvent(loss, event)) {
-      event = { losses: [], proofTimes: new Map(), lastProofAt: proofAt };
+      event = { losses: [], proofTimeByPartition: new Map(), lastProofAt: proofAt };
       events.push(event);
     }
 
     event.losses.push(...lossesOfLeadership);
-    event.proofTimes.set(loss.partition, proofAt);
+    event.proofTimeByPartition.set(loss.partition, proofAt);
     if (isAfter(proofAt, event.lastProofAt)) event.lastProofAt = proofAt;
   }
   return events.map((event) => event.losses);
@@ -52,7 +52,7 @@ function splitByTime(losses: readonly RecordLoss[]): RecordLoss[][] {
 
 function beginsNewEvent({ partition, leadership }: RecordLoss, previousEvent: LossEvent): boolean {
   // If the broker began to lead the partition again after an earlier loss was proven, this loss comes from a second failure.
-  const earlierProofAt = previousEvent.proofTimes.get(partition);
+  const earlierProofAt = previousEvent.proofTimeByPartition.get(partition);
   const isNextLossOfPartition = earlierProofAt !== undefined && isAfter(leadership.firstRequest.answeredAt, earlierProofAt);
   const isMuchLater = elapsed(previousEvent.lastProofAt, leadership.lastRequest.sentAt) > RECOVERY_MILLIS;
   return isNextLossOfPartition || isMuchLater;
