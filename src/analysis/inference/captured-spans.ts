@@ -11,14 +11,22 @@ import { type EpochInterval, epochSeconds } from './intervals.ts';
 // Says from when until when each server was captured. The input may consist of several captures: rotated files that follow each other, or
 // simultaneous captures from several hosts.
 
+/** Where a server's capture is shorter than the input. Both are null for a single file, and for rotated files, which don't overlap. */
+interface ServerCapture {
+  /** The start of the first file with the server's traffic, if another capture was already running. */
+  readonly lateStart: PacketPosition | null;
+  /** The end of the last file with the server's traffic, if another capture was still running. */
+  readonly earlyEnd: PacketPosition | null;
+}
+
 /** When the capture of this server began. That is after the overall start if the captures of other hosts began earlier. */
 export function capturedSince(model: Model, server: Server): Instant | null {
-  return boundsByServer(model).get(server)?.first ?? model.capture.start;
+  return serverCaptures(model).get(server)?.lateStart ?? model.capture.start;
 }
 
 /** When the capture of this server ended. That is before the overall end if the captures of other hosts continue. */
 export function capturedUntil(model: Model, server: Server): Instant | null {
-  return boundsByServer(model).get(server)?.last ?? model.capture.end;
+  return serverCaptures(model).get(server)?.earlyEnd ?? model.capture.end;
 }
 
 /**
@@ -34,43 +42,37 @@ export function millisCapturedAfter(model: Model, server: Server, at: PacketTime
   return elapsed(at, capturedUntil(model, server));
 }
 
-/** Whether another capture was running at the time of one capture's first or last packet. */
+/** Given the start or end of one capture: whether another capture began before that time and ended after it. */
 export function isDuringAnotherCapture({ connections }: Model, at: PacketPosition): boolean {
   return connections.captureSpans.some(({ first, last }) => isKnownBefore(first, at) && isKnownBefore(at, last));
 }
 
 /**
- * The open-ended periods before and after the capture of a server. A capture may have run for a moment before its first packet and after
- * its last, so a margin of SILENCE_MILLIS (4 s) is allowed: packets from 100 to 200 s give "until 96 s" and "from 204 s".
- *
- * A period is returned only if another capture was running when this server's began or ended. So a single capture gives none.
+ * The open-ended periods before a server's late start and after its early end. The capture may have run for a moment without traffic, so a
+ * margin of SILENCE_MILLIS (4 s) is allowed: traffic from 100 to 200 s gives "until 96 s" and "from 204 s".
  */
 export function periodsOutsideCapture(model: Model, server: Server): EpochInterval[] {
-  const span = boundsByServer(model).get(server);
+  const capture = serverCaptures(model).get(server);
   const periods: EpochInterval[] = [];
   const marginSeconds = SILENCE_MILLIS / 1000;
-  if (span?.first) periods.push([Number.NEGATIVE_INFINITY, epochSeconds(span.first) - marginSeconds]);
-  if (span?.last) periods.push([epochSeconds(span.last) + marginSeconds, Number.POSITIVE_INFINITY]);
+  if (capture?.lateStart) periods.push([Number.NEGATIVE_INFINITY, epochSeconds(capture.lateStart) - marginSeconds]);
+  if (capture?.earlyEnd) periods.push([epochSeconds(capture.earlyEnd) + marginSeconds, Number.POSITIVE_INFINITY]);
   return periods;
 }
 
-/**
- * For each server, the start and end of the files that have its traffic. Each time is set only if a capture from another host was running
- * then. Otherwise it is null, and the start or end of the whole input applies: a rotated file without the server's traffic still covers
- * that server.
- */
-const boundsByServer = memoized((model) => {
+const serverCaptures = memoized((model) => {
   const { captureSpans } = model.connections;
-  const spans = new Map<Server, Record<'first' | 'last', PacketPosition | null>>();
+  const captures = new Map<Server, ServerCapture>();
   for (const [server, connections] of groupBy(tcpConnections(model), (each) => each.server)) {
     const traffic = spanOf(connections);
     const firstFile = captureSpans[traffic.first.capture] ?? traffic;
     const lastFile = captureSpans[traffic.last.capture] ?? traffic;
+    // A file's span covers only its requests, so the server's TCP traffic may reach beyond it.
     const { first, last } = spanOf([traffic, firstFile, lastFile]);
-    spans.set(server, {
-      first: isDuringAnotherCapture(model, first) ? first : null,
-      last: isDuringAnotherCapture(model, last) ? last : null,
+    captures.set(server, {
+      lateStart: isDuringAnotherCapture(model, first) ? first : null,
+      earlyEnd: isDuringAnotherCapture(model, last) ? last : null,
     });
   }
-  return spans;
+  return captures;
 });

@@ -46,13 +46,14 @@ function isSecretRewritten(resource: ConfigResource, history: ConfigHistory, run
   const { key, value, source, isSensitive } = run.entry;
   if (!isSensitive || value !== null) return false;
 
-  const causes = history.causesOf(resource, key, {
+  const { by: writesToResource } = history.causesOf(resource, key, {
     server: response.description.server,
     to: reported(resource, value, source),
     notBefore: run.last,
     notAfter: response.at,
   });
-  return causes.by.some(({ write }) => isAfter(write.answeredAt, run.last));
+  // `causesOf` also returns requests from shortly before `notBefore`, because brokers lag behind the controller.
+  return writesToResource.some(({ write }) => isAfter(write.answeredAt, run.last));
 }
 
 /**
@@ -63,18 +64,16 @@ function isSecretRewritten(resource: ConfigResource, history: ConfigHistory, run
 function withUnsetPeriods(runs: readonly ResponseRun[], changes: readonly ConfigChange[]): ResponseRun[] {
   const { first: firstResponse, entry } = runs[0] as ResponseRun;
   const { last: lastResponse } = runs.at(-1) as ResponseRun;
-  const precedesResponses = (change: ConfigChange) => !isAfter(change.at, firstResponse);
-  const mayFollowResponses = (change: ConfigChange) => isAfter(change.notAfter, lastResponse);
-  const changeBefore = changes.findLast((change) => mayHaveEffect(change) && precedesResponses(change));
-  const changeAfter = changes.find((change) => mayHaveEffect(change) && mayFollowResponses(change));
-
-  const settingRequest = changeBefore?.from.isSet === false ? changeBefore.madeBy : null;
-  const deletingRequest = changeAfter?.to.isSet === false ? changeAfter.madeBy : null;
-
   const unsetRunAt = (at: PacketPosition) => runAt(at, entry.key, NO_VALUE, DEFAULT_CONFIG);
   const periods = [...runs];
-  if (settingRequest) periods.unshift(unsetRunAt(settingRequest.sentAt));
-  if (deletingRequest) periods.push(unsetRunAt(deletingRequest.answeredAt));
+
+  const changeBefore = changes.findLast((change) => mayHaveEffect(change) && !isAfter(change.at, firstResponse));
+  if (changeBefore?.madeBy && changeBefore.from.isSet === false) periods.unshift(unsetRunAt(changeBefore.madeBy.sentAt));
+
+  // `notAfter` is the latest time at which a change can have happened.
+  const changeAfter = changes.find((change) => mayHaveEffect(change) && isAfter(change.notAfter, lastResponse));
+  if (changeAfter?.madeBy && changeAfter.to.isSet === false) periods.push(unsetRunAt(changeAfter.madeBy.answeredAt));
+
   return periods;
 }
 

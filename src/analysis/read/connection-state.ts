@@ -24,10 +24,10 @@ export class ConnectionState {
   software: Software | null = null;
   /** The client id of the latest request. */
   clientId: Uint8Array | null = null;
+  hasRequest = false;
 
   /** The capture lacks bytes from a time when the client may still have been logging in with SASL. */
   #mayHaveMissedLogin = false;
-  hasRequest = false;
   /** The capture lacks some bytes of this connection. */
   hasGap = false;
   /** The current period in which the capture is incomplete: from when bytes go missing until the next complete exchange. */
@@ -51,7 +51,7 @@ export class ConnectionState {
   unacknowledgedProduces = 0;
   largestUnacknowledgedBytes = 0;
 
-  /** The DescribeConfigs statistics whose number of connections already includes this one. */
+  /** The senders of DescribeConfigs that have already counted this connection in their `connections`. */
   countedInConfigClients: WeakSet<ConfigClient> | null = null;
   /** The connection's entry in `Model.network`, and the network delays on its path. Both are set when the first request finishes. */
   use: ConnectionUse | null = null;
@@ -131,19 +131,16 @@ export class ConnectionState {
       // A connected period is a time in which a client has at least one open connection.
       if (client.openConnections === 0) client.connectedPeriods++;
       client.openConnections++;
+      if (this.#sender !== null) this.#sender.client.openConnections--;
     }
-    this.#decrementSenderConnections();
     this.#sender = { clientId, client };
     return client;
   }
 
   recordClose(): void {
-    this.#decrementSenderConnections();
+    if (this.#isClosed) return;
     this.#isClosed = true;
-  }
-
-  #decrementSenderConnections(): void {
-    if (this.#sender !== null && !this.#isClosed) this.#sender.client.openConnections--;
+    if (this.#sender !== null) this.#sender.client.openConnections--;
   }
 
   /** Bytes of the connection are missing. */

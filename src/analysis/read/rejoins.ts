@@ -16,12 +16,13 @@ export function joinsWithoutRebalance({ request, requestBody, responseBody }: Re
   const { groupId } = requestBody;
   const { leader, memberId, generationId } = responseBody;
 
-  // From version 9, a restarted static leader is told to skip the assignment (KIP-814). Before that, it doesn't learn that it leads:
-  // `leader` is its former member id (`GroupMetadataManager.updateStaticMemberThenRebalanceOrCompleteJoin`).
+  // A leader's join causes a rebalance, unless it is a restarted static leader, which is told to skip the assignment (KIP-814). Before
+  // version 9, that member is not named as the leader (`GroupMetadataManager.updateStaticMemberThenRebalanceOrCompleteJoin`).
   const isNamedAsLeader = leader === memberId;
   if (isNamedAsLeader) return responseBody.skipAssignment === true;
 
   const mayBeStaticRestart = requestBody.memberId === '' && Boolean(requestBody.groupInstanceId);
+
   // A classic member may join a KIP-848 group, which has no leader (`classicGroupJoinToConsumerGroup`).
   const isKip848Group = leader === '';
   if (isKip848Group && !mayBeStaticRestart) {
@@ -30,8 +31,8 @@ export function joinsWithoutRebalance({ request, requestBody, responseBody }: Re
     return generationId === previousGeneration;
   }
 
-  const hadGeneration = groups.hadGeneration(request, groupId, generationId);
-  if (hadGeneration !== null) return hadGeneration;
+  const isExistingGeneration = groups.hadGeneration(request, groupId, generationId);
+  if (isExistingGeneration !== null) return isExistingGeneration;
 
   // The capture has shown no generation of this group so far, so only the response time can tell.
   return mayBeStaticRestart && elapsed(request.sentAt, request.answeredAt) < MIN_REBALANCE_MILLIS;

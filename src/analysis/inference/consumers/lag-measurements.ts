@@ -16,21 +16,8 @@ export function* topicLagsOf(model: Model): Generator<TopicLag> {
 
 /** Measures lag at each commit. The lag of any group rises between two commits, so only the lag that remains after a commit counts. */
 function* lagsFromCommits(model: Model): Generator<TopicLag> {
-  // A rise needs two measurements of a partition: its offset was committed twice, or was first and last seen at different times. A topic
-  // with such a partition is measured as a whole. Topics without one are skipped, since grouping them takes much memory in a large cluster.
-  const wasSeenTwice = ({ commits, committed }: CommittedOffset) =>
-    commits > 1 || committed.first?.time !== secondsAt(committed.lastSeenAt);
-  const measurableTopics = new Set(
-    committedOffsetsOf(model)
-      .filter(wasSeenTwice)
-      .map(({ topic }) => topic),
-  );
-  const offsets = committedOffsetsOf(model).filter(
-    (offset) => measurableTopics.has(offset.topic) && offset.commits > 0 && knownSince(offset) !== null,
-  );
-
   const offsetsPerTopicAndGroup = groupByFieldsWithin(
-    offsets,
+    offsetsToMeasure(model),
     ({ topic }) => topic,
     ({ group }) => group.serial,
   );
@@ -41,16 +28,28 @@ function* lagsFromCommits(model: Model): Generator<TopicLag> {
   }
 }
 
+/** Skips the topics in which no offset was seen twice. They can't show a rising lag, and would take much memory in a large cluster. */
+function offsetsToMeasure(model: Model): CommittedOffset[] {
+  const offsets = committedOffsetsOf(model);
+  const topics = new Set(offsets.filter(wasSeenTwice).map(({ topic }) => topic));
+  const hasKnownLag = (offset: CommittedOffset) => knownSince(offset) !== null;
+  return offsets.filter((offset) => topics.has(offset.topic) && offset.commits > 0 && hasKnownLag(offset));
+}
+
+function wasSeenTwice({ commits, committed }: CommittedOffset): boolean {
+  const firstSeenAt = committed.first?.time;
+  return commits > 1 || firstSeenAt !== secondsAt(committed.lastSeenAt);
+}
+
 function lagOfOffset(model: Model, offset: CommittedOffset): PartitionLag {
   const { log, committed } = offset;
-  const since = knownSince(offset) ?? 0;
-  const at = (time: number) => lagAt(offset, time);
+  const knownFrom = knownSince(offset) ?? 0;
 
-  const isLagKnownAt = (time: number) => time >= since && log !== undefined && !isLogEndOld(model, log, time, committed);
+  const isLagKnownAt = (time: number) => time >= knownFrom && log !== undefined && !isLogEndOld(model, log, time, committed);
   const measurements = commitTimes(offset)
     .filter(isLagKnownAt)
-    .map((time) => ({ time, value: at(time) }));
-  return { log, measurements, sources: [committed, log?.highWatermark], knownFrom: since, at };
+    .map((time) => ({ time, value: lagAt(offset, time) }));
+  return { log, measurements, sources: [committed, log?.highWatermark], knownFrom, at: (time) => lagAt(offset, time) };
 }
 
 /**
@@ -61,7 +60,7 @@ function splitAtReplacements(model: Model, topicLag: TopicLag): TopicLag[] {
   const replacements = replacementsOf(model, topicLag.topic);
   if (replacements.length === 0) return [topicLag];
 
-  // A replacement happened at some time between its `first` and `last`. One from second 40 to 45 gives the periods 0 to 40, and 45 onward.
+  // The periods are the gaps between replacements. A replacement between seconds 40 and 45 leaves the periods 0 to 40, and 45 onward.
   const periodStarts = [0, ...replacements.map(({ last }) => secondsOf(last))].sort((one, other) => one - other);
   const periodEnds = replacements.map(({ first }) => secondsOf(first)).sort((one, other) => one - other);
 

@@ -17,15 +17,6 @@ export interface MissingAcl {
   readonly name: string | null;
 }
 
-function requesterAndTopic({ request: { principal, client }, topic }: Failure): string {
-  return `${principal ?? client.serial} ${topic?.serial}`;
-}
-
-/** The pairs of requester and topic that got an unknown-topic error. That error proves that the requester may describe the topic. */
-const toldTopicIsUnknown = memoized(
-  (model) => new Set(failuresOf(model).flatMap((each) => (each.code === UNKNOWN_TOPIC ? requesterAndTopic(each) : []))),
-);
-
 /** The ACL that a failed request needed; null for other errors. */
 export function missingAcl(model: Model, failure: Failure): MissingAcl | null {
   const { request, code, resource, details } = failure;
@@ -57,6 +48,16 @@ function circumstanceOf(model: Model, failure: Failure) {
   if (failure.details.mayCreate && toldTopicIsUnknown(model).has(requesterAndTopic(failure))) return 'auto-create';
   const isBroker = failure.request.client.nodeId !== null;
   return isBroker ? 'follower' : 'operator';
+}
+
+/** The pairs of requester and topic that got an unknown-topic error. That error proves that the requester may describe the topic. */
+const toldTopicIsUnknown = memoized((model) => {
+  const unknownTopicFailures = failuresOf(model).filter(({ code }) => code === UNKNOWN_TOPIC);
+  return new Set(unknownTopicFailures.map(requesterAndTopic));
+});
+
+function requesterAndTopic({ request: { principal, client }, topic }: Failure): string {
+  return `${principal ?? client.serial} ${topic?.serial}`;
 }
 
 /** The access that a refused request needed; null for other errors, and if the resource's name is unknown. */

@@ -18,27 +18,26 @@ type AclChange = Extract<AdminOperation, { acl: Acl }>;
 
 /** How an ACL change caused a failure. Null unless the request would have been allowed before the change, and is refused after it. */
 export function aclEffect(model: Model, change: AclChange, failure: Failure): AclEffect | null {
-  const access = affectedAccess(model, change, failure);
-  if (access === null) return null;
+  const affected = affectedAccess(model, change, failure);
+  if (affected === null) return null;
+  const access = withAssumedPrincipal(model, change, failure, affected);
 
   const outcomeBefore = authorizationAt(model, change.request.server, access, { at: change.request.sentAt, isJustBefore: true });
   if (outcomeBefore === 'denied' || isAllowedAfter(model, change, failure, access)) return null;
 
-  // A change that is not aimed at this access can remove it in only one way: by being the first ACL of an open resource.
-  const restrictsClient = isRestriction(change) && mismatchesOf(change.acl, access).length === 0;
-  if (!restrictsClient) {
-    const isFirstAcl = change.kind === 'acl-created' && outcomeBefore === 'no-acls';
-    return isFirstAcl && wasOpenToEveryone(model, change, failure, access) ? 'first-acl' : null;
+  const matchesAccess = mismatchesOf(change.acl, access).length === 0;
+  if (matchesAccess && isRestriction(change)) {
+    if (isAllowedInAnotherWay(model, change, failure, access.principal)) return null;
+    if (change.kind === 'acl-deleted') return 'revoked';
+
+    // A new DENY is the cause, unless the client was already refused for lack of an ALLOW.
+    const lackedAllow = outcomeBefore === 'unmatched' && showsAllAclsOn(model, change.request.server, access);
+    const wasAlreadyRefused = lackedAllow && !workedBefore(model, change, failure, access);
+    return wasAlreadyRefused ? null : 'denied';
   }
 
-  // The change deleted a matching ALLOW or created a matching DENY.
-  if (isAllowedInAnotherWay(model, change, failure, access.principal)) return null;
-  if (change.kind === 'acl-deleted') return 'revoked';
-
-  // A new DENY is the cause, unless the client was already refused for lack of an ALLOW.
-  const certainlyHadNoAllow = outcomeBefore === 'unmatched' && showsAllAclsOn(model, change.request.server, access);
-  const wasRefusedBeforeDeny = certainlyHadNoAllow && !workedBefore(model, change, failure, access);
-  return wasRefusedBeforeDeny ? null : 'denied';
+  const isFirstAcl = change.kind === 'acl-created' && outcomeBefore === 'no-acls';
+  return isFirstAcl && wasOpenToEveryone(model, change, failure, access) ? 'first-acl' : null;
 }
 
 /**
@@ -46,28 +45,29 @@ export function aclEffect(model: Model, change: AclChange, failure: Failure): Ac
  * earlier success of the client shows that the resource was open.
  */
 function wasOpenToEveryone(model: Model, firstAcl: AclChange, failure: Failure, access: Access): boolean {
-  // An unseen ACL may have allowed just some other operation, so in that case the refused operation itself must have worked.
-  const mayHaveHadUnseenAcls = !showsAllAclsOn(model, firstAcl.request.server, access);
-  if (mayHaveHadUnseenAcls) return workedBefore(model, firstAcl, failure, access);
+  if (showsAllAclsOn(model, firstAcl.request.server, access)) {
+    // The resource certainly had no ACL, so any success is proof. DESCRIBE stands for any success, since READ and WRITE imply it.
+    return workedBefore(model, firstAcl, failure, { ...access, operation: 'DESCRIBE' });
+  }
 
-  // Without any ACL, every kind of success is proof. READ and WRITE both imply DESCRIBE.
-  const anyAccess = { ...access, operation: 'DESCRIBE' };
-  return workedBefore(model, firstAcl, failure, anyAccess);
+  // The refused operation itself must have worked, because an unseen ACL may have allowed the other operations.
+  return workedBefore(model, firstAcl, failure, access);
 }
 
 /** The access that would have permitted the failed request, and whose resource the changed ACL covers. */
-function affectedAccess(model: Model, change: AclChange, failure: Failure): Access | null {
-  const { acl, kind } = change;
+function affectedAccess(model: Model, { acl, kind }: AclChange, failure: Failure): Access | null {
   // A DENY or a first ACL blocks only the resource that it covers, but a deleted ALLOW may have been any of those that permit the request.
   const alternatives = kind === 'acl-deleted' ? alternativeAccesses(model, failure, [acl]) : [];
   const candidates = [refusedAccess(model, failure), ...alternatives].filter((candidate) => candidate !== null);
-  const access = candidates.find((candidate) => coversResource(acl, candidate));
-  if (access === undefined) return null;
+  return candidates.find((candidate) => coversResource(acl, candidate)) ?? null;
+}
 
-  // The principal is unknown if the capture lacks the client's login. If the client worked until the restriction, assume that its principal
-  // is the one that the ACL names.
-  const isPrincipalAssumed = access.principal === null && isRestriction(change) && workedBefore(model, change, failure, access);
-  return isPrincipalAssumed ? { ...access, principal: acl.principal } : access;
+/** If the capture lacks a client's login, and the client worked until a restriction, assumes that it has the principal in that ACL. */
+function withAssumedPrincipal(model: Model, change: AclChange, failure: Failure, access: Access): Access {
+  if (access.principal !== null) return access;
+
+  const workedUntilRestriction = isRestriction(change) && workedBefore(model, change, failure, access);
+  return workedUntilRestriction ? { ...access, principal: change.acl.principal } : access;
 }
 
 /** Whether a DENY was created or an ALLOW was deleted. */

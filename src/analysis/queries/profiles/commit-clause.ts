@@ -34,8 +34,8 @@ function commitCountClause({ profile }: ClientFacts, reads: readonly TopicRead[]
 function noCommitClause({ profile, members }: ClientFacts, reads: NonEmpty<TopicRead>): ProfileSentence | null {
   const [{ group }] = reads;
   const { firstDelivery, lifeCycle } = profile;
-  const areCommitsKnown = ({ commits }: TopicRead) => commits !== null;
-  const hasUncommittedRecords = reads.some((read) => read.flow.records > 0 && areCommitsKnown(read));
+  // `commits` is null if the capture may have missed a commit. Otherwise its counts are 0 here.
+  const hasUncommittedRecords = reads.some(({ flow, commits }) => flow.records > 0 && commits !== null);
   if (firstDelivery === null || !hasUncommittedRecords) return null;
 
   // A client that commits other topics in this group does commit. It may fetch those topics from brokers outside the capture.
@@ -51,10 +51,12 @@ function noCommitClause({ profile, members }: ClientFacts, reads: NonEmpty<Topic
   const lastMember = groupMembers.at(-1);
   if (lastMember === undefined) return null;
 
-  const uncommittedMillis = elapsed(firstDelivery.answeredAt, lastMember.lastRequest.answeredAt);
-  if (Number.isNaN(uncommittedMillis) || uncommittedMillis <= 0) return null;
-  return line(
-    message`no commit in the ${say.duration(uncommittedMillis)} after the first records`,
-    uncommittedMillis > COMMIT_DUE_MILLIS && 'no-commit',
-  );
+  return uncommittedTimeClause(elapsed(firstDelivery.answeredAt, lastMember.lastRequest.answeredAt));
+}
+
+function uncommittedTimeClause(millis: number): ProfileSentence | null {
+  if (Number.isNaN(millis) || millis <= 0) return null;
+
+  const isOverdue = millis > COMMIT_DUE_MILLIS;
+  return line(message`no commit in the ${say.duration(millis)} after the first records`, isOverdue && 'no-commit');
 }

@@ -33,7 +33,7 @@ export const packetLoss: Rule = {
 function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const { names, clientCount } = parties;
   const { lostSegments, capturedSegments, totalDelayMillis, longestDelayMillis } = packetLossTotals(fault);
-  // A segment that was lost before the capture point is not captured, but it was sent. So at least the lost segments count as sent.
+  // Segments that were lost before the capture point are not captured, so more may have been lost than captured.
   const sentSegments = Math.max(lostSegments, capturedSegments);
 
   const isHeavy = lostSegments / sentSegments >= HEAVY_LOSS_RATE;
@@ -60,7 +60,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
     action: message`check ${suspectLink(parties, losslessPaths.length > 0)} for errors, drops and a bandwidth limit. If a link is full, add bandwidth or send less, for example with compression`,
     count: lostSegments,
     harm: isHarmful ? { kind: 'blocked', clients: clientCount, millis: totalDelayMillis / clientCount } : null,
-    // The subjects of a fault's finding normally include its clients. Light loss replaces them, so that it can't be the cause of a lag.
+    // A finding can explain other findings about its `subjects`. Light loss must not explain a lag, so its subjects omit the clients.
     ...(!isHeavy && { subjects: [fault] }),
   };
 }

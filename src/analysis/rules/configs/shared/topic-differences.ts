@@ -34,28 +34,18 @@ export function configDifferences(write: ConfigWrite, model: Model): TopicDiffer
 }
 
 function configDifference(write: ConfigWrite, { key, value: requested }: ConfigEdit, model: Model): TopicDifference | null {
-  const { resource, client, sentAt, answeredAt, server } = write;
+  const { resource, answeredAt } = write;
   if (requested === null || isSecretConfig(resource.type, key)) return null;
 
-  // The actual value is normally that at the time of the response. If a new topic's response lacks it, a later description may supply it.
-  const laterDescription = isContradictedOnlyLater(write, key, model) ? firstDescriptionAfter(write, key, model) : null;
+  const laterDescription = descriptionInsteadOfResponse(write, key, model);
   const actual = laterDescription ? laterDescription.configs.get(key) : valueAtResponse(write, key, model);
   if (!actual?.value || isSameValue(actual.value, requested)) return null;
+  if (wasAlteredByRequester(write, key, model)) return null;
 
-  const lastChange = model.configs.history.changesOf(resource, key, server).at(-1);
-  // A reconciler first tries to create its topic and then alters it, so the difference is only temporary.
-  const wasAlteredByRequester = lastChange?.madeBy?.client === client && isAfter(lastChange.at, sentAt);
-  if (wasAlteredByRequester) return null;
-
-  // The remark warns that the value no longer applies, or may not have applied yet at the request. A value from `laterDescription`
-  // doesn't need the second warning, because the sentence gives its time.
+  const isDescribedLater = laterDescription !== null;
   let remark: Message | null = null;
-  if (lastChange !== undefined) {
-    const isCorrected = isAfter(lastChange.at, answeredAt) && isSameValue(lastChange.to.value, requested);
-    if (isCorrected) remark = message`corrected later`;
-  } else if (!laterDescription && mayHaveChangedBeforeFirstSeen(write, model)) {
-    remark = message`seen only later`;
-  }
+  if (wasCorrectedLater(write, key, requested, model)) remark = message`corrected later`;
+  else if (!isDescribedLater && mayHaveChangedUnseen(write, key, model)) remark = message`seen only later`;
 
   const actualValue = valueWithSourceMessage(resource, key, actual, remark);
   const when = laterDescription ? message`in a description ${say.duration(elapsed(answeredAt, laterDescription.first))} later, ` : [];
@@ -63,25 +53,24 @@ function configDifference(write: ConfigWrite, { key, value: requested }: ConfigE
   return {
     key,
     setting: say.configKey(key),
-    isDescribedLater: laterDescription !== null,
+    isDescribedLater,
     sentence: message`${when}the value of ${say.configKey(key)} was ${actualValue} instead of ${valueMessage(key, requested)}`,
     losesRecords: key === 'cleanup.policy' && deletesUnasked(write, { requested, actual: actual.value }, model),
   };
 }
 
-/** Whether the CreateTopics response doesn't list the key of the new topic, but later responses contradict the requested value. */
-function isContradictedOnlyLater(write: ConfigWrite, key: string, model: Model): boolean {
-  if (!isAccepted(write) || write.createdConfigs?.get(key)) return false;
+/** A new topic's first description with the key, if the CreateTopics response lacks the key and a broker later reported another value. */
+function descriptionInsteadOfResponse(write: ConfigWrite, key: string, model: Model): ResourceDescription | null {
+  if (!isAccepted(write) || write.createdConfigs?.get(key)) return null;
 
   const contradictedChanges = contradictedChangesByWrite(model).get(write) ?? [];
-  return contradictedChanges.some((change) => change.key === key);
-}
+  if (!contradictedChanges.some((change) => change.key === key)) return null;
 
-function firstDescriptionAfter(write: ConfigWrite, key: string, model: Model): ResourceDescription | null {
   const descriptions = model.configs.get(TOPIC, write.resource.name, write.server)?.descriptions;
   return descriptions?.find(({ first, configs }) => isAfter(first, write.answeredAt) && configs.get(key)) ?? null;
 }
 
+/** The requested changes after which a broker reported another value. */
 const contradictedChangesByWrite = memoized(({ configs }) => {
   const contradictedChanges = configs.changes().filter(({ contradictedAt }) => contradictedAt !== null);
   return groupBy(contradictedChanges, ({ madeBy }) => madeBy);
@@ -92,9 +81,27 @@ function valueAtResponse(write: ConfigWrite, key: string, { configs }: Model) {
   return isAccepted(write) ? write.createdConfigs?.get(key) : configs.valueAt(write.resource, key, write.answeredAt, write.server);
 }
 
-/** Whether the topic's configs were first seen so long after the request that they may have changed in between. */
-function mayHaveChangedBeforeFirstSeen({ resource, server, answeredAt }: ConfigWrite, { configs }: Model): boolean {
-  const [description] = allDescriptions(configs.get(resource.type, resource.name, server) as ConfigResource);
+function lastChangeOf({ resource, server }: ConfigWrite, key: string, { configs }: Model) {
+  return configs.history.changesOf(resource, key, server).at(-1);
+}
+
+/** A reconciler first tries to create its topic and then alters it, so the difference is only temporary. */
+function wasAlteredByRequester(write: ConfigWrite, key: string, model: Model): boolean {
+  const change = lastChangeOf(write, key, model);
+  return change !== undefined && change.madeBy?.client === write.client && isAfter(change.at, write.sentAt);
+}
+
+function wasCorrectedLater(write: ConfigWrite, key: string, requested: string, model: Model): boolean {
+  const change = lastChangeOf(write, key, model);
+  return change !== undefined && isAfter(change.at, write.answeredAt) && isSameValue(change.to.value, requested);
+}
+
+/** Whether no change of the key was captured, but the topic was first described so long after the request that there may have been one. */
+function mayHaveChangedUnseen(write: ConfigWrite, key: string, model: Model): boolean {
+  if (lastChangeOf(write, key, model) !== undefined) return false;
+
+  const { resource, server, answeredAt } = write;
+  const [description] = allDescriptions(model.configs.get(resource.type, resource.name, server) as ConfigResource);
   return description !== undefined && elapsed(answeredAt, description.first) > PROPAGATION_MILLIS;
 }
 

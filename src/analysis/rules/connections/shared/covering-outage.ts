@@ -5,18 +5,19 @@ import { outageAt } from '../../../inference/brokers/outages.ts';
 import type { Model } from '../../../model/model.ts';
 
 /** An outage of the server's broker, during which all these connections began. */
-export function outageCovering(model: Model, group: NonEmpty<CapturedConnection>): Outage | undefined {
-  const [{ server, first }] = group;
-  const coversAllConnections = (outage: Outage) => group.every((each) => isDuring(model, outage, server, each.first));
-  return outageAt(model, server, first, (outage) => affectsServerOf(outage, group[0]) && coversAllConnections(outage));
+export function outageCovering(model: Model, connections: NonEmpty<CapturedConnection>): Outage | undefined {
+  const [{ server, broker, first: beganAt }] = connections;
+  const coversAllConnections = (outage: Outage) => connections.every((each) => isDuring(model, outage, server, each.first));
+  return outageAt(model, server, beganAt, (outage) => isBrokerDown(outage, broker.nodeId, server.host) && coversAllConnections(outage));
 }
 
-function affectsServerOf(outage: Outage, { server, broker }: CapturedConnection): boolean {
-  const hasStoppedOnThisHost = outage.stops.some((stop) => stop.server.host === server.host);
-  const isBrokerKnown = broker.nodeId !== null;
-  if (!isBrokerKnown) return hasStoppedOnThisHost;
+/** Whether the outage keeps a broker from accepting connections. A broker without a known node id is matched by its host. */
+function isBrokerDown(outage: Outage, nodeId: number | null, host: string): boolean {
+  const hasListenerStoppedOnHost = outage.stops.some((stop) => stop.server.host === host);
+  if (nodeId === null) return hasListenerStoppedOnHost;
+  if (nodeId !== outage.nodeId) return false;
 
-  // A broker that is merely unresponsive still accepts connections.
-  const hasStopped = hasStoppedOnThisHost || outage.kind !== 'unresponsive';
-  return outage.nodeId === broker.nodeId && hasStopped;
+  // An unresponsive broker still accepts connections, unless its listener has stopped.
+  if (outage.kind === 'unresponsive') return hasListenerStoppedOnHost;
+  return true;
 }
