@@ -5,7 +5,7 @@ import type { Server } from '../../request/server.ts';
 import { Store } from './bounded.ts';
 import { MIN_PAUSE_SECONDS } from './gauge-intervals.ts';
 
-/** Once a connection has this many holes, two of its latest ones are merged for each new one. */
+/** A connection can always keep this many holes. Beyond that, holes may be merged to save memory. */
 const KEPT_HOLES = 8;
 
 /**
@@ -29,7 +29,7 @@ export class Holes extends Store {
   /** Begins a hole on the connection from `client`, an address and port. The caller sets `to` in the result when the hole ends. */
   open(client: string, server: Server, from: PacketPosition | null): Hole {
     const { holes } = this.#byConnection.ensure(`${client} ${server}`, () => ({ server, holes: [] }));
-    if (holes.length >= KEPT_HOLES) this.#joinClosest(holes);
+    if (holes.length >= KEPT_HOLES) this.#makeRoom(holes);
 
     const hole = { from, to: null };
     holes.push(hole);
@@ -44,22 +44,24 @@ export class Holes extends Store {
     return this.#byConnection.values();
   }
 
-  /** Merges the two neighbours among the latest holes that have the least time between them. */
-  #joinClosest(holes: Hole[]): void {
-    const latestHoles = holes.slice(-KEPT_HOLES);
-    const neighbours = latestHoles.slice(1).map((later, index) => {
-      const earlier = latestHoles[index] as Hole;
-      // An unknown distance is NaN, and counts as 0.
-      return { earlier, later, distanceMillis: elapsed(earlier.to, later.from) || 0 };
-    });
-    const closest = neighbours.reduce((one, other) => (other.distanceMillis < one.distanceMillis ? other : one));
+  /** Makes room for one more hole, either from the budget or by merging two recent holes. */
+  #makeRoom(holes: Hole[]): void {
+    const { earlier, later, distanceMillis } = closestNeighbours(holes.slice(-KEPT_HOLES));
 
-    // The capture is complete between the two holes. If that time is long enough to show that a client stalled, merging would lose the
-    // evidence. So such holes stay apart as long as the budget lasts.
-    const mayShowStall = closest.distanceMillis >= MIN_PAUSE_SECONDS * 1000;
+    // A long, fully captured time between the two holes may show that a client stalled. Merging would lose that evidence.
+    const mayShowStall = distanceMillis >= MIN_PAUSE_SECONDS * 1000;
     if (mayShowStall && this.#extraHoleBudget.take()) return;
 
-    closest.later.from = closest.earlier.from;
-    holes.splice(holes.lastIndexOf(closest.earlier), 1);
+    later.from = earlier.from;
+    holes.splice(holes.lastIndexOf(earlier), 1);
   }
+}
+
+/** The two consecutive holes with the least time between them. An unknown time counts as 0. */
+function closestNeighbours(holes: readonly Hole[]) {
+  const pairs = holes.slice(0, -1).map((earlier, index) => {
+    const later = holes[index + 1] as Hole;
+    return { earlier, later, distanceMillis: elapsed(earlier.to, later.from) || 0 };
+  });
+  return pairs.reduce((closest, pair) => (pair.distanceMillis < closest.distanceMillis ? pair : closest));
 }

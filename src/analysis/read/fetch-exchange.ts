@@ -1,6 +1,5 @@
-// A "flow" counts what one client read from one topic. An "outline" has the topics, partitions and offsets of a message, without its
-// records. A "round" is one Fetch request with its response. A "run" is an unbroken series of rounds in a fetch session, during which a
-// partition that the responses omit is known to be unchanged.
+// Records a Fetch request and its response. A "flow" counts what one client read from one topic. An "outline" has the topics, partitions
+// and offsets of a message, without its records.
 
 import { fetcherRole, type TopicOutline } from '../../protocol/decode/outline.ts';
 import type { CountingStores } from '../model/counts.ts';
@@ -39,7 +38,8 @@ export function readFetch(
 
   const isRequestIncomplete = Boolean(decoded.request?.error);
   const role = fetcherRole(requestOutline, isRequestIncomplete);
-  const fetcher = detail === 'volumes' ? null : readFetcher(exchange, model, role === 'consumer');
+  const isConsumer = role === 'consumer';
+  const fetcher = detail === 'volumes' ? null : readFetcher(exchange, model, isConsumer);
   const context: FetchContext = { exchange, model, counts, role, detail, fetcher, latencyNanos: latencyNanos(decoded), partitionHandler };
 
   for (const topic of requestOutline.topics) readRequestedTopic(context, topic);
@@ -49,10 +49,10 @@ export function readFetch(
 }
 
 /**
- * Counts the request in its client's flow for a topic, and returns that flow. A topic that is in both the request and the response is
- * counted once. Null if the client's role or the topic is unknown, or if the limit on flows has been reached.
+ * Counts the exchange in its client's flow for a topic, unless it is already counted there. Returns the flow; null if the client's role or
+ * the topic is unknown, or if the limit on flows has been reached.
  */
-function countRequest(context: FetchContext, { topic, isId }: TopicOutline): StoredFlow | null {
+function countOnceInFlow(context: FetchContext, { topic, isId }: TopicOutline): StoredFlow | null {
   if (context.role === null || topic === '') return null;
   return context.counts.traffic.recordRequest(context.exchange.request, context.role, topic, isId, context.latencyNanos);
 }
@@ -67,7 +67,7 @@ function readRequestedTopic(context: FetchContext, requestedTopic: TopicOutline)
   const { request, responseOutline } = exchange;
   const { topic, isId, partitions } = requestedTopic;
 
-  const flow = countRequest(context, requestedTopic);
+  const flow = countOnceInFlow(context, requestedTopic);
   // If the whole request failed, the response lists no topics, so its error counts for each requested one.
   if (flow && responseOutline?.errorCode && responseOutline.topics.length === 0)
     counts.traffic.recordError(flow, responseOutline.errorCode);
@@ -79,7 +79,7 @@ function readRequestedTopic(context: FetchContext, requestedTopic: TopicOutline)
   }
 }
 
-/** Records the partitions that a request removes from its fetch session. Later responses say nothing about them. */
+/** Takes partitions out of the session's run: the unbroken series of fetches in which an omitted partition is known to be unchanged. */
 function forgetPartitions(fetcher: Fetcher, forgottenTopics: readonly TopicOutline[]): void {
   for (const { topic, partitions } of forgottenTopics) {
     for (const { partition } of partitions) fetcher.position(topic, partition)?.leaveRun(fetcher.run);
@@ -91,7 +91,7 @@ function readFetchedTopic(context: FetchContext, fetchedTopic: TopicOutline): vo
   const { request, decoded } = exchange;
   const { topic, isId, partitions } = fetchedTopic;
 
-  const flow = countRequest(context, fetchedTopic);
+  const flow = countOnceInFlow(context, fetchedTopic);
   // `uncounted` marks the flow's record count as incomplete.
   if (flow && lacksPartitions(fetchedTopic)) flow.uncounted++;
 
@@ -116,8 +116,10 @@ function readFetchedTopic(context: FetchContext, fetchedTopic: TopicOutline): vo
       position,
     };
 
-    if (flow) recordFetchedPartition(context, outline, flow, event);
-    if (flow && fetcher) model.fetchers.recordPartition(fetcher, position, event);
+    if (flow) {
+      recordFetchedPartition(context, outline, flow, event);
+      if (fetcher) model.fetchers.recordPartition(fetcher, position, event);
+    }
     partitionHandler?.fetched?.(event, exchange, model);
   }
 }

@@ -2,11 +2,8 @@
 // `ZkMetadataCache`). This file takes from a listed partition only what is true of the partition itself. A broker "lacks the listener"
 // if it is running, but has no listener with the name of the one to which the client is connected.
 //
-// | what the broker does                                      | in which responses                                                 |
-// | --------------------------------------------------------- | ------------------------------------------------------------------ |
-// | It gives the leader as -1 if that lacks the listener.     | All. Only Metadata 6 and later say so, with LISTENER_NOT_FOUND.    |
-// | It calls a replica offline if that lacks the listener.    | All that have offline replicas.                                    |
-// | It omits the replicas that are down or lack the listener. | Metadata 0, with REPLICA_NOT_AVAILABLE if the leader is available. |
+// - A leader that lacks the listener is listed as -1. Only Metadata 6 and later say why, with LISTENER_NOT_FOUND.
+// - A replica that lacks the listener is listed as offline.
 
 import { METADATA } from '../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../protocol/schema/error-codes.ts';
@@ -47,6 +44,7 @@ function actualOfflineReplicas({ offlineReplicas, isrNodes }: ListedPartition, l
   return without(offlineReplicas, isrNodes);
 }
 
+/** Metadata 0 omits the replicas that are down or lack the listener. It says so only if the partition's leader is available. */
 function mayOmitReplicas({ errorCode, leaderId }: ListedPartition, { apiKey, apiVersion }: PartitionListing): boolean {
   if (errorCode === REPLICA_NOT_AVAILABLE) return true;
   return apiKey === METADATA && apiVersion === 0 && leaderId < 0;
@@ -56,11 +54,11 @@ function mayOmitReplicas({ errorCode, leaderId }: ListedPartition, { apiKey, api
 function withOmittedReplicas(state: ReplicationState, listing: PartitionListing, previous: ReplicationState | undefined): ReplicationState {
   if (previous === undefined) return { ...state, replicas: [] };
 
-  const omittedIsr = without(previous.isr, state.isr).filter((id) => staysInIsr(id, state.isr, listing));
+  const stillInSync = without(previous.isr, state.isr).filter((id) => staysInIsr(id, state.isr, listing));
 
   // A new replica means that the partition was reassigned, so the previous list of replicas no longer applies.
   const hasNewReplicas = without(state.replicas, previous.replicas).length > 0;
-  return { ...state, isr: [...state.isr, ...omittedIsr], replicas: hasNewReplicas ? [] : previous.replicas };
+  return { ...state, isr: [...state.isr, ...stillInSync], replicas: hasNewReplicas ? [] : previous.replicas };
 }
 
 /** Whether an in-sync replica is still in the ISR, although the response omits it. */

@@ -7,7 +7,7 @@ import type { Handler, ReadExchange } from './handler.ts';
 import { Hooks } from './hooks.ts';
 import { RequestCounter } from './request-counter.ts';
 
-/** The handlers of each of a scope's filtered counts. */
+/** The handlers for each kind of count that a command shows: `requests`, `volumes` and `offsets`. */
 export type CountHandlers = { readonly [Name in keyof Scope['filteredCounts']]?: readonly Handler[] };
 
 /**
@@ -26,13 +26,7 @@ export class SecondPass {
     this.#scope = scope;
     this.#offsetHooks = countingHooks(handlers.offsets, model, filteredCounts.offsets);
     this.#volumeHooks = countingHooks(handlers.volumes, model, filteredCounts.volumes);
-
-    // The counter is needed even without handlers, because it also records the matching clients and servers in `scope.matches`.
-    // The full `scope.filter` searches every exchange for resource names, which is slow. So it is used only for a command that shows
-    // request counts, that is, one with `handlers.requests`.
-    const filterWithoutResources = scope.exchangeFilter;
-    const filter = handlers.requests ? scope.filter : filterWithoutResources;
-    this.#requestCounter = filter && new RequestCounter(scope, filter, handlers.requests ?? []);
+    this.#requestCounter = requestCounterFor(scope, handlers.requests);
   }
 
   /** Offsets are a state, so they come from all exchanges up to `--until`, whether these match the filter or not. */
@@ -48,6 +42,15 @@ export class SecondPass {
     this.#volumeHooks?.exchange(exchange);
     this.#requestCounter?.countExchange(exchange);
   }
+}
+
+function requestCounterFor(scope: Scope, handlers: readonly Handler[] | undefined): RequestCounter | null {
+  const { filter, exchangeFilter } = scope;
+  if (handlers !== undefined) return filter === null ? null : new RequestCounter(scope, filter, handlers);
+
+  // The command shows no request counts, but a counter must still record the matching clients and servers in `scope.matches`.
+  // `exchangeFilter` is faster for that, because it doesn't search each exchange for resource names.
+  return exchangeFilter === null ? null : new RequestCounter(scope, exchangeFilter, []);
 }
 
 function countingHooks(handlers: readonly Handler[] | undefined, model: Model, counts: CountingStores): Hooks | null {

@@ -7,7 +7,7 @@ import { isUnconfirmed } from '../inference/network/path-faults.ts';
 
 // The words of `trace` for a stall: a time in which a TCP connection made no progress. Stalls with the same key share a step (one line).
 
-/** A FIN takes one sequence number, so a later segment of this size may have had no data. */
+/** A FIN takes one sequence number, so in a SACK it looks like a segment of one byte. */
 const FIN_BYTES = 1;
 
 /** Stalls are merged into one step if they lasted the same number of whole seconds, and have the same evidence. */
@@ -16,10 +16,11 @@ export function stallMergeKey({ kind, sender, outcome, millis, retransmissions, 
   const key: unknown[] = [kind, sender, outcome === 'recovered', seconds, ttls];
   if (evidence === null) return key;
 
-  // The key has the facts that `stallText` prints, since one text must be true of all merged stalls.
-  key.push(retransmissions, evidence.delivered === 'smaller-segments', evidence.repeatedSynAcks > 0, evidence.icmpMtu);
-  if (evidence.lostSegmentBytes >= FULL_SIZE_BYTES)
-    key.push(evidence.lostSegmentBytes, evidence.largestSackedSegmentBytes, evidence.arrivedRetransmissionBytes);
+  // One text must be true of all merged stalls, so they must agree on what `stallText` prints.
+  const { delivered, repeatedSynAcks, icmpMtu, lostSegmentBytes, largestSackedSegmentBytes, arrivedRetransmissionBytes } = evidence;
+  key.push(retransmissions, delivered === 'smaller-segments', repeatedSynAcks > 0, icmpMtu);
+  const areSizesPrinted = lostSegmentBytes >= FULL_SIZE_BYTES;
+  if (areSizesPrinted) key.push(lostSegmentBytes, largestSackedSegmentBytes, arrivedRetransmissionBytes);
   return key;
 }
 
@@ -45,22 +46,15 @@ export function stallText(stall: TcpStall, time: string): string {
 }
 
 /** Signs of an MTU problem, in which full-size segments are lost while smaller ones arrive. */
-function evidenceTexts({
-  lostSegmentBytes,
-  largestSackedSegmentBytes,
-  arrivedRetransmissionBytes,
-  delivered,
-  repeatedSynAcks,
-  icmpMtu,
-}: StallEvidence): (string | false)[] {
+function evidenceTexts(evidence: StallEvidence): (string | false)[] {
+  const { delivered, repeatedSynAcks, icmpMtu, lostSegmentBytes, largestSackedSegmentBytes, arrivedRetransmissionBytes } = evidence;
   const isFullSize = lostSegmentBytes >= FULL_SIZE_BYTES;
+  const didLaterDataArrive = largestSackedSegmentBytes > FIN_BYTES;
+  const didSmallerRetransmissionArrive = arrivedRetransmissionBytes > 0 && arrivedRetransmissionBytes < lostSegmentBytes;
   return [
     isFullSize && `segments of ${lostSegmentBytes} bytes were lost`,
-    isFullSize && largestSackedSegmentBytes > FIN_BYTES && `a later one of ${largestSackedSegmentBytes} bytes arrived`,
-    isFullSize &&
-      arrivedRetransmissionBytes > 0 &&
-      arrivedRetransmissionBytes < lostSegmentBytes &&
-      `a retransmission of ${arrivedRetransmissionBytes} bytes arrived`,
+    isFullSize && didLaterDataArrive && `a later one of ${largestSackedSegmentBytes} bytes arrived`,
+    isFullSize && didSmallerRetransmissionArrive && `a retransmission of ${arrivedRetransmissionBytes} bytes arrived`,
     delivered === 'smaller-segments' && 'smaller segments passed',
     repeatedSynAcks > 0 && 'the server repeated its SYN-ACK',
     icmpMtu !== null && `ICMP reported an MTU of ${icmpMtu}`,

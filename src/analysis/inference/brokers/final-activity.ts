@@ -17,7 +17,7 @@ import { SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
 
 /** What a broker did just before a listener closed its connections. */
 export interface FinalActivity {
-  /** It served Produce or Fetch until the end, and took writes even after any exit from an ISR. */
+  /** It served Produce or Fetch until the end, and had not handed over its partitions. */
   readonly wasBusy: boolean;
   /** The requests that were in flight when the connections closed. */
   readonly cutOff: readonly RequestInfo[];
@@ -42,19 +42,24 @@ export function finalActivityOf(model: Model, server: Server, { at, closedConnec
     .filter(({ sentAt }) => isBefore(sentAt, at));
   const cutOffRecordRequests = cutOff.filter(({ apiKey }) => recordApis.has(apiKey));
 
-  // A stop begins a period without responses, for which the model keeps the time of the last Produce response before it.
-  // Without that time, `elapsed` returns NaN, and both comparisons with `lastProduce` below are false.
+  // The time of the last Produce response before the broker fell silent.
   const lastProduce = silenceAt(model, server, at)?.lastProduce ?? null;
   const hasRedirected = endedWithRedirects(model, server, at, lastProduce);
-  const tookWritesUntilStop = !hasRedirected && elapsed(lastProduce, at) < STOP_MILLIS;
+  const tookWritesUntilStop = !hasRedirected && lastProduce !== null && elapsed(lastProduce, at) < STOP_MILLIS;
   const wasServing = cutOffRecordRequests.length > 0 || tookWritesUntilStop;
 
-  // After its handover a broker still gets Fetch requests: from consumers in its rack (KIP-392), and for partitions without a leader. So
-  // once it has left an ISR, only a later Produce shows that it was busy. EARLY_MILLIS allows for requests that were already in flight.
   const isrExits = isrExitsBefore(model, server, at);
-  const hadNoIsrExitAfterLastWrite = isrExits.every((exit) => elapsed(exit, lastProduce) > EARLY_MILLIS);
-  const wasBusy = wasServing && hadNoIsrExitAfterLastWrite;
+  const wasBusy = wasServing && !isrExits.some((exit) => isHandover(exit, lastProduce));
   return { cutOff, cutOffRecordRequests, hasRedirected, isrExits, wasBusy };
+}
+
+/**
+ * Leaving an ISR counts as a handover unless the broker kept taking writes, beyond those already in flight. Fetch requests prove nothing:
+ * they still come from consumers in the broker's rack (KIP-392), and for partitions without a leader.
+ */
+function isHandover(isrExit: PacketPosition, lastProduce: PacketPosition | null): boolean {
+  const keptTakingWrites = lastProduce !== null && elapsed(isrExit, lastProduce) > EARLY_MILLIS;
+  return !keptTakingWrites;
 }
 
 /** When the broker left ISRs shortly before it stopped, without rejoining them. */

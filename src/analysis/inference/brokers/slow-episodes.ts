@@ -34,8 +34,10 @@ export function slowEpisodes(model: Model, waits: readonly ResponseWait[]): Slow
 /** The shutdown that explains all of `selectedWaits`, which are some of the waits at a server; null if there is none. */
 export function shutdownBehind(model: Model, selectedWaits: NonEmpty<ResponseWait>, serverWaits: readonly ResponseWait[]): Outage | null {
   const episode = slowEpisodes(model, serverWaits).find(({ waits }) => waits.includes(selectedWaits[0]));
-  const inEpisode = new Set(episode?.waits);
-  return episode && selectedWaits.every((wait) => inEpisode.has(wait)) ? episode.shutdown : null;
+  if (episode === undefined) return null;
+
+  const inEpisode = new Set(episode.waits);
+  return selectedWaits.every((wait) => inEpisode.has(wait)) ? episode.shutdown : null;
 }
 
 /** Whether the waits of an episode are more than a few. Long waits in a row count even if they don't fit into one window. */
@@ -66,7 +68,8 @@ function splitAtPauses(model: Model, waits: readonly ResponseWait[]): NonEmpty<R
  * so its downtime must not count as a pause that ends the episode.
  */
 function millisWithDowntime(model: Model, { broker, request: { server, sentAt, answeredAt }, delayMillis }: ResponseWait): number {
-  const recoveredAt = outageAt(model, server, answeredAt, (outage) => brokerOf(model, outage) === broker)?.recoveredAt;
+  const isOfSameBroker = (outage: Outage) => brokerOf(model, outage) === broker;
+  const recoveredAt = outageAt(model, server, answeredAt, isOfSameBroker)?.recoveredAt;
   return recoveredAt ? Math.max(delayMillis, elapsed(sentAt, recoveredAt)) : delayMillis;
 }
 
@@ -82,10 +85,11 @@ function splitAtShutdowns(model: Model, run: NonEmpty<ResponseWait>): SlowEpisod
 }
 
 /** In the first seconds of a controlled shutdown, the other brokers take over the partitions and load the groups of the one that stops. */
-function shutdownDuring(model: Model, { broker, until, request: { server, sentAt } }: ResponseWait): Outage | null {
+function shutdownDuring(model: Model, { broker, until: waitEnd, request: { server, sentAt } }: ResponseWait): Outage | null {
   const isHandover = (outage: Outage) => {
-    const sinceStartMillis = elapsed(outage.first, until);
-    return outage.kind === 'shutdown' && brokerOf(model, outage) !== broker && sinceStartMillis > 0 && sinceStartMillis < SHUTDOWN_MILLIS;
+    const isShutdownOfOtherBroker = outage.kind === 'shutdown' && brokerOf(model, outage) !== broker;
+    const millisIntoShutdown = elapsed(outage.first, waitEnd);
+    return isShutdownOfOtherBroker && millisIntoShutdown > 0 && millisIntoShutdown < SHUTDOWN_MILLIS;
   };
   return outageAt(model, server, sentAt, isHandover) ?? null;
 }

@@ -54,7 +54,7 @@ export function pollTimeoutsOf(model: Model, { group, members }: Membership): Po
   // while the consumer doesn't fetch. So records that were waiting at the first or the last leave count for all leaves.
   if (mayHaveHadLag(model, offsets, first) || mayHaveHadLag(model, offsets, last)) return candidates;
 
-  // Without waiting records, a probable timeout counts only if the same client also had a certain one.
+  // No records were waiting, so only the clients with at least one certain timeout count.
   const certainClients = new Set(candidates.filter(({ isCertain }) => isCertain).map(({ request }) => request.client));
   return candidates.filter(({ request }) => certainClients.has(request.client));
 }
@@ -67,10 +67,10 @@ function pollTimeoutOf(model: Model, member: Member, offsets: readonly Committed
   if (limitKey === null) return null;
 
   const { request, reason } = member.end;
-  const hasStatedReason = reason !== null;
-  const mayBeTimeout = hasStatedReason ? /poll/i.test(reason) : keptRunning(model, member, request);
-  if (!mayBeTimeout) return null;
+  if (reason !== null && !/poll/i.test(reason)) return null;
+  if (reason === null && !keptRunning(model, member, request)) return null;
 
+  const hasStatedReason = reason !== null;
   const gaps = pollGapsUntil(member, request.sentAt);
   const intervalMillis = pollIntervalOf(model, member, { gaps, hasStatedReason });
   const timeout = { member, request, intervalMillis };
@@ -81,10 +81,10 @@ function pollTimeoutOf(model: Model, member: Member, offsets: readonly Committed
   const exactGap = gaps.find((gap) => intervalMillis !== null && equalsInterval(gap, intervalMillis));
   if (exactGap !== undefined) return { ...timeout, gap: exactGap, isCertain: true };
 
-  // No gap since records or partitions equals the interval. Unless the consumer stated its reason, a timeout is at most probable.
   const inactivity = { intervalMillis, longGap: firstLongGap(gaps, intervalMillis), commitGap: gapSinceCommit(member, request.sentAt) };
-  if (!hasStatedReason && !isProbableTimeout(model, member, inactivity, offsets)) return null;
-  return { ...timeout, gap: gapSinceLastPoll(inactivity), isCertain: hasStatedReason };
+  if (hasStatedReason) return { ...timeout, gap: gapSinceLastPoll(inactivity), isCertain: true };
+  if (isProbableTimeout(model, member, inactivity, offsets)) return { ...timeout, gap: gapSinceLastPoll(inactivity), isCertain: false };
+  return null;
 }
 
 function keptRunning(model: Model, member: Member, leave: RequestInfo): boolean {
@@ -98,14 +98,19 @@ function keptRunning(model: Model, member: Member, leave: RequestInfo): boolean 
 /** Whether the group may have had uncommitted records when a member left. */
 function mayHaveHadLag(model: Model, offsets: readonly CommittedOffset[], { member, request, gap }: PollTimeout): boolean {
   const offsetsWithKnownLag = offsets.filter((offset) => knownSince(offset) !== null);
-  const hasLagAt = (time: number) => maxOf(offsetsWithKnownLag, (offset) => lagAt(offset, time)) > MAX_UNSEEN_MARKERS;
-  if (offsetsWithKnownLag.length === 0 || hasLagAt(secondsOf(request.sentAt))) return true;
+  if (offsetsWithKnownLag.length === 0) return true;
 
-  // Records that were written while the consumer didn't fetch become visible only just after it rejoins. They count if it was back soon.
-  // For example, if it last fetched 60 s before the leave and rejoined 10 s after it, most of them were probably written before the leave.
+  const hasLagAt = (seconds: number) => maxOf(offsetsWithKnownLag, (offset) => lagAt(offset, seconds)) > MAX_UNSEEN_MARKERS;
+  if (hasLagAt(secondsOf(request.sentAt))) return true;
+
+  // Records that were written since the last Fetch show as lag only after the consumer has rejoined.
   const rejoinedAt = successorOf(model, member)?.request.answeredAt;
-  const isBackSoon = rejoinedAt !== undefined && gap?.since === 'fetch' && elapsed(request.sentAt, rejoinedAt) < gap.millis / 2;
-  return isBackSoon && hasLagAt(secondsOf(rejoinedAt) + POLL_TOLERANCE_MILLIS / 1000);
+  if (rejoinedAt === undefined || gap?.since !== 'fetch') return false;
+
+  const fetchToLeaveMillis = gap.millis;
+  const leaveToRejoinMillis = elapsed(request.sentAt, rejoinedAt);
+  const wereProbablyWrittenBeforeLeave = leaveToRejoinMillis < fetchToLeaveMillis / 2;
+  return wereProbablyWrittenBeforeLeave && hasLagAt(secondsOf(rejoinedAt) + POLL_TOLERANCE_MILLIS / 1000);
 }
 
 /**

@@ -31,7 +31,7 @@ export const changeWithoutEffect: Rule = {
       'service overrides it.',
   },
   *find(model) {
-    // topic-differs reports the values that a new topic did not get.
+    // The values that a new topic did not get are left to the rule `topic-differs`.
     const notApplied = model.configs.changes().filter(({ effect, op }) => effect === 'not-applied' && op !== 'CREATE');
     const reportedKeys = new Set(notApplied.map(({ key }) => key));
 
@@ -43,25 +43,28 @@ export const changeWithoutEffect: Rule = {
 
 /** Changes after which a broker kept the old value, and changes to keys that brokers are known to ignore. */
 function* notAppliedFindings(model: Model, notApplied: readonly ConfigChange[]): Generator<Finding> {
-  const groups = groupByFields(notApplied, (change) => [
-    senderKeyOf(model, change),
-    change.key,
-    // A finding names either where the key belongs or the old value, so its changes must agree on that.
-    misplacementOf(change) ?? change.from.value,
-    change.to.isSet,
-  ]);
+  const groups = groupByFields(notApplied, (change) => {
+    // A finding names where a misplaced key belongs, such as "a topic config". For any other key, it names the old value.
+    const namedDetail = misplacementOf(change) ?? change.from.value;
+    return [senderKeyOf(model, change), change.key, namedDetail, change.to.isSet];
+  });
 
   for (const changes of groups) {
     const [first] = changes;
     const wasOldValueSeenLater = first.contradictedAt !== null;
-    // A change without a request is an old entry in the metadata log, and nobody is waiting for it to take effect.
-    const isFailedRequest = first.madeBy !== null && !mayBeUndoneUnseen(model, first);
     yield {
       ...changeFinding(model, changes),
       ...(wasOldValueSeenLater ? describeContradicted(changes, model) : describeIgnored(changes)),
-      harm: isFailedRequest ? { kind: 'failed', count: changes.length } : null,
+      harm: countsAsFailure(model, first) ? { kind: 'failed', count: changes.length } : null,
     };
   }
+}
+
+function countsAsFailure(model: Model, change: ConfigChange): boolean {
+  // A change without a request is an old entry in the metadata log, and nobody is waiting for it to take effect.
+  if (change.madeBy === null) return false;
+  // The change may have worked, and been undone while the capture was interrupted.
+  return !mayBeUndoneUnseen(model, change);
 }
 
 /** Accepted keys that a later DescribeConfigs response lacks. */

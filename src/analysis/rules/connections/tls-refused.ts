@@ -36,8 +36,8 @@ export const tlsRefused: Rule = {
  * default certificate instead of the broker's.
  */
 function mayGetDefaultCertificate({ network }: Model, { stream, server }: Pick<CapturedConnection, 'stream' | 'server'>): boolean {
-  const didOthersSendName = server.name !== null;
-  const mayBeProxy = server.isShared || didOthersSendName;
+  const { name: nameFromOtherClients, isShared: sharesAddressWithOtherServers } = server;
+  const mayBeProxy = sharesAddressWithOtherServers || nameFromOtherClients !== null;
   return mayBeProxy && network.withoutServerName.has(stream);
 }
 
@@ -61,11 +61,11 @@ function lacksServerHello({ version }: AlertedHandshakes): boolean {
 
 function describeAlert(model: Model, handshakes: AlertedHandshakes): Finding {
   const { host, server, alert, first, last, stream, count, hasOtherHosts } = handshakes;
-  const { certificateSentence, ...diagnosis } = diagnoseAlert(model, handshakes);
+  const { certificateSentence, ...causeAndAction } = diagnoseAlert(model, handshakes);
 
-  const mayBeMisrouted = mayGetDefaultCertificate(model, handshakes);
-  const isServerNameRelevant = lacksServerHello(handshakes) || mayBeMisrouted;
-  const causeAndAdvice = alert.from === 'client' && mayBeMisrouted ? { action: SEND_SERVER_NAME } : diagnosis;
+  const mayBeDefaultCertificate = mayGetDefaultCertificate(model, handshakes);
+  const mayHaveRefusedDefaultCertificate = alert.from === 'client' && mayBeDefaultCertificate;
+  const isServerNameRelevant = lacksServerHello(handshakes) || mayBeDefaultCertificate;
   // The model doesn't record which other hosts failed, so no host can be presented as a working peer.
   const comparison = hasOtherHosts ? [] : comparedConnections(model, [{ host, server, stream, first, last }]);
 
@@ -80,7 +80,7 @@ function describeAlert(model: Model, handshakes: AlertedHandshakes): Finding {
       isServerNameRelevant && serverNameSentence(model, [{ stream }]),
       ...comparison,
     ],
-    ...causeAndAdvice,
+    ...(mayHaveRefusedDefaultCertificate ? { action: SEND_SERVER_NAME } : causeAndAction),
     variant: `${alert.from} ${alert.name}`,
     about: { ...aboutServers(model, [server]), hosts: hasOtherHosts ? [] : [host] },
     count,
@@ -96,16 +96,17 @@ function describeAlert(model: Model, handshakes: AlertedHandshakes): Finding {
 function encryptedAlerts(model: Model): Finding[] {
   const abortedHandshakes = unexplainedTls(model, 'handshake-aborted');
   return perServer(model, abortedHandshakes, ({ server, briefServer, clients, briefHosts, connections }, group) => {
+    const mayNeedServerName = (connection: Pick<CapturedConnection, 'stream' | 'server'>) => mayGetDefaultCertificate(model, connection);
     return {
       title: message`${briefHosts} aborted ${say.connections(group, 'TLS handshake')} with ${briefServer}`,
       text: [
         message`TLS failed on ${connections} from ${clients} to ${server}`,
         message`the client ended each handshake with an encrypted message that has the size of an alert`,
-        group.some((each) => mayGetDefaultCertificate(model, each)) && serverNameSentence(model, group),
+        group.some(mayNeedServerName) && serverNameSentence(model, group),
         ...comparedConnections(model, group),
       ],
       probableCause: message`the client rejected the server's certificate`,
-      action: group.every((each) => mayGetDefaultCertificate(model, each)) ? SEND_SERVER_NAME : CHECK_SERVER_CERTIFICATE,
+      action: group.every(mayNeedServerName) ? SEND_SERVER_NAME : CHECK_SERVER_CERTIFICATE,
       harm: { kind: 'failed', count: connectionCount(group) },
     };
   });

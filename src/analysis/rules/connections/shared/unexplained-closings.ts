@@ -63,14 +63,14 @@ function diagnoseExpiredSessions(model: Model, closings: readonly UnansweredClos
   if (closings.length === 0 || closings.some(({ loginProblem }) => loginProblem !== 'lifetime-unknown')) return null;
   if (!recursAfterReconnect(model, closings)) return null;
 
-  const closedAgesMillis = closings.map((each) => elapsed(openedAt(model, each), each.request.sentAt));
+  const connectionAgesMillis = closings.map((each) => elapsed(openedAt(model, each), each.request.sentAt));
   const minLifetimeMillis = minSessionLifetimeMillis(model, closings);
-  const mayAllHaveExpired = closedAgesMillis.every((age) => age >= minLifetimeMillis);
+  const mayAllHaveExpired = connectionAgesMillis.every((age) => age >= minLifetimeMillis);
   if (!mayAllHaveExpired) return null;
 
   return {
     cause: [
-      message`each had been open for ${say.atLeast(closedAgesMillis, say.duration)}`,
+      message`each had been open for ${say.atLeast(connectionAgesMillis, say.duration)}`,
       message`the client logs in with a request version that is too old for re-authentication`,
     ],
     probableCause: message`the SASL sessions had expired (connections.max.reauth.ms)`,
@@ -100,16 +100,14 @@ function diagnoseVersion(model: Model, closings: readonly UnansweredClose[]): Di
   const successfulVersions = [...model.profiles.all()].flatMap((profile) => profile.servedVersions?.get(server)?.get(apiKey) ?? []);
   if (successfulVersions.some((version) => version >= first.apiVersion)) return NO_DIAGNOSIS;
 
-  // The versions of requests that got an error are not recorded, so they may include this one.
-  const hasAnsweredOnlyWithErrors = model.servers.of(server).apis.has(apiKey) && successfulVersions.length === 0;
-  const closedWorkingConnectionsAtOnce = closings.every(
-    ({ lastResponseAt, closedAfterMillis }) => lastResponseAt !== null && closedAfterMillis < PROMPT_MILLIS,
-  );
-  const isVersionSuspect = recursAfterReconnect(model, closings) && closedWorkingConnectionsAtOnce && !hasAnsweredOnlyWithErrors;
-
   const versionName = message`${say.api(apiKey)} version ${first.apiVersion}`;
   const observation = message`${closings.length === 1 ? 'the' : 'each'} request was ${versionName}`;
-  if (!isVersionSuspect) return { cause: [observation] };
+  if (!closings.every(isPromptCloseOfWorkingConnection) || !recursAfterReconnect(model, closings)) return { cause: [observation] };
+
+  // A server that answered this API only with errors may support the version: the model keeps only the versions that succeeded.
+  const hasAnsweredApi = model.servers.of(server).apis.has(apiKey);
+  if (hasAnsweredApi && successfulVersions.length === 0) return { cause: [observation] };
+
   return {
     cause: [
       observation,
@@ -118,6 +116,10 @@ function diagnoseVersion(model: Model, closings: readonly UnansweredClose[]): Di
     probableCause: message`the broker does not support ${versionName}`,
     action: olderVersionAdvice(closings.map(({ request }) => request.client)),
   };
+}
+
+function isPromptCloseOfWorkingConnection({ lastResponseAt, closedAfterMillis }: UnansweredClose): boolean {
+  return lastResponseAt !== null && closedAfterMillis < PROMPT_MILLIS;
 }
 
 /** Also true if the capture truncated the response, so that the offered versions are unknown. */

@@ -45,14 +45,15 @@ export function missingData(model: Model, record: SummaryRecord): Defect[] {
 
   const lossesBetweenFiles = breaks?.explainsGaps ? gaps : [];
   const lossesWithinFiles = unread.filter((each) => !lossesBetweenFiles.includes(each));
-  return [breaks && separateFiles(breaks, lossesBetweenFiles), missingPackets(record, lossesWithinFiles)].filter(
-    (defect) => defect !== null,
-  );
+  const betweenFiles = breaks === null ? null : separateFiles(breaks, lossesBetweenFiles);
+  const withinFiles = missingPackets(record, lossesWithinFiles);
+  return [betweenFiles, withinFiles].filter((defect) => defect !== null);
 }
 
 function separateFiles({ periods }: FileBreaks, gaps: readonly Unread[]): Defect {
   const distancesMillis = periods.map(([fromSeconds, toSeconds]) => (toSeconds - fromSeconds) * 1000);
   const distance = rangeMessage(distancesMillis, say.duration);
+  const gapCount = totalOf(gaps).count;
   return {
     title: message`the capture files are ${distance} apart, and the traffic between them is missing`,
     seen: [gaps.length > 0 && message`that leaves ${say.list(unreadPhrases(gaps).map(literal))}`],
@@ -60,16 +61,17 @@ function separateFiles({ periods }: FileBreaks, gaps: readonly Unread[]): Defect
     action:
       'Read each file alone, for example to see whether a fix worked. If they are parts of one rotated capture, add the missing files.',
     variant: 'separate-files',
-    count: totalOf(gaps).count || periods.length,
+    count: gapCount > 0 ? gapCount : periods.length,
     ...(gaps.length === 0 && { harm: null }),
   };
 }
 
 function missingPackets({ connections, frames }: SummaryRecord, unread: readonly Unread[]): Defect | null {
-  const losses = LOSS_WORDINGS.flatMap(({ diagnostic }) => unread.filter((each) => each.diagnostic === diagnostic));
-  const wording = LOSS_WORDINGS.find(({ diagnostic }) => diagnostic === losses[0]?.diagnostic);
+  const unreadDueTo = (diagnostic: Unread['diagnostic']) => unread.filter((each) => each.diagnostic === diagnostic);
+  const wording = LOSS_WORDINGS.find(({ diagnostic }) => unreadDueTo(diagnostic).length > 0);
   if (wording === undefined) return null;
 
+  const losses = LOSS_WORDINGS.flatMap(({ diagnostic }) => unreadDueTo(diagnostic));
   // A Kafka connection is recognised despite TCP gaps. So if none was found, the gaps are in other traffic.
   const hasNoKafka = connections.kafka === 0 && frames.responses === 0;
   const affectsOnlyOtherProtocols = hasNoKafka && losses.every(({ diagnostic }) => diagnostic === 'tcp-gap');
