@@ -25,22 +25,19 @@ export function pendingUntil(model: Model, request: RequestInfo): Instant | null
   const { server, sentAt } = request;
   const lastSeen = connectionOf(model, request)?.last ?? sentAt;
 
-  // The result is cached, since a connection may have thousands of pending requests.
-  const endsByCapture = getOrCreate(endsOfWaits(model), lastSeen, () => []);
-  endsByCapture[sentAt.capture] ??= endOfWait(model, server, lastSeen, sentAt.capture);
-  return endsByCapture[sentAt.capture] ?? null;
+  const endsByCapture = getOrCreate(cachedEndsByLastPacket(model), lastSeen, () => new Map<number, Instant | null>());
+  return getOrCreate(endsByCapture, sentAt.capture, () => endOfWait(model, server, lastSeen, sentAt.capture));
 }
 
-/** A cache of {@link endOfWait}: by a connection's last packet, and then by the index of the capture file. */
-const endsOfWaits = memoized(() => new Map<PacketTime, (Instant | null)[]>());
+/** The results of {@link endOfWait} are cached, since a connection may have thousands of pending requests. */
+const cachedEndsByLastPacket = memoized(() => new Map<PacketTime, Map<number, Instant | null>>());
 
 function endOfWait(model: Model, server: Server, lastSeen: PacketTime, capture: number): Instant | null {
-  const interruptions = nextProvenInterruptions(model, server, lastSeen);
-
-  // A likely interruption counts too, but only if the server responds afterwards. Otherwise a frozen server may have caused the pause.
-  const likelyInterruption = firstEndingAfter(likelyInterruptions(model), lastSeen);
-  if (likelyInterruption && respondsAfter(model, server, likelyInterruption)) interruptions.push(likelyInterruption);
-  if (interruptions.length > 0) return earliestStart(interruptions);
+  const proven = nextProvenInterruptions(model, server, lastSeen);
+  const likely = firstEndingAfter(likelyInterruptions(model), lastSeen);
+  // A likely interruption counts only if the server responds afterwards. Otherwise a frozen server may have caused the pause.
+  if (likely && respondsAfter(model, server, likely)) return earliestStart([...proven, likely]);
+  if (proven.length > 0) return earliestStart(proven);
 
   // The end of the request's own file counts only among simultaneous captures. A rotated file is continued by the next one.
   const fileEnd = model.connections.captureSpans[capture]?.last;
@@ -77,9 +74,9 @@ const provenInterruptions = memoized((model) => {
     byServer.set(server, innerPeriods);
   }
 
-  // If one server's traffic was missed while nothing at all was captured, the capture of every server was interrupted.
-  // So a pause counts for all servers if its midpoint lies in an interruption of any server.
-  const ofAnyServer = new IntervalIndex([...byServer.values()].flat(), (period) => period);
-  const ofAllServers = model.connections.watched.pauses().filter((pause) => ofAnyServer.hasOverlap(middleOf(pause)));
+  // A pause in which some server's traffic was missed shows that capturing itself had stopped, which affects all servers.
+  const missedTraffic = new IntervalIndex([...byServer.values()].flat(), (period) => period);
+  const pauses = model.connections.watched.pauses();
+  const ofAllServers = pauses.filter((pause) => missedTraffic.hasOverlap(middleOf(pause)));
   return { byServer, ofAllServers };
 });

@@ -41,8 +41,10 @@ export class Brokers extends Store implements Topology {
 
   /** Records the listeners of one message. Most messages repeat those of the one before. */
   recordListeners(listeners: readonly BrokerListener[]): void {
-    const last = this.#lastAdvertised;
-    if (listeners.length === last.length && listeners.every((each, index) => isSameListener(each, last[index] as BrokerListener))) return;
+    const previous = this.#lastAdvertised;
+    const isRepeat =
+      listeners.length === previous.length && listeners.every((each, index) => isSameListener(each, previous[index] as BrokerListener));
+    if (isRepeat) return;
 
     this.#lastAdvertised = listeners;
     for (const listener of listeners) this.#addListener(listener);
@@ -57,8 +59,8 @@ export class Brokers extends Store implements Topology {
   }
 
   /**
-   * A Metadata response lists the brokers' addresses for one listener name, so responses that share an address are for the same name.
-   * Records the brokers of one response, and returns the node ids from it and from such earlier responses.
+   * Records the brokers of a Metadata response, which lists their addresses for one listener name, such as EXTERNAL. Returns all nodes
+   * known to have that listener: those in this response, and those in earlier responses that share an address with it.
    */
   recordListedTogether(addresses: readonly string[], nodeIds: readonly number[]): ReadonlySet<number> {
     return this.#advertised.recordListedTogether(addresses, nodeIds);
@@ -147,8 +149,8 @@ export class Brokers extends Store implements Topology {
 
   /** The node with this id, if it advertises the server's port under a host name, or any port on the server's host. */
   #nodeAdvertisingPortOrHost(server: Server, nodeId: number): BrokerIdentity | null {
-    const node =
-      this.#advertised.byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#advertised.byNodeAndHost.get(`${nodeId} ${server.host}`);
+    const { byNodeAndPort: advertisedByHostName, byNodeAndHost } = this.#advertised;
+    const node = advertisedByHostName.get(`${nodeId}:${server.port}`) ?? byNodeAndHost.get(`${nodeId} ${server.host}`);
     if (node === undefined) return null;
     // Several clusters may advertise the same node id and port, so the cluster id that the server itself reported takes precedence.
     return nodeOf(this.#clusterIdByServer.get(server) ?? node.clusterId, nodeId);
@@ -159,11 +161,14 @@ export class Brokers extends Store implements Topology {
     const identity = this.#identifyWithoutProxy(server);
     if (identity.nodeId !== null) return identity;
 
-    // The first address is that of the real server, and any others are those of local proxies that forward to it.
     const addresses = this.proxies.addressesOf(server);
     const hasProxy = addresses.length > 1;
     if (!hasProxy) return identity;
-    return addresses.map((each) => this.#identifyWithoutProxy(each)).find(({ nodeId }) => nodeId !== null) ?? unidentified(addresses[0]);
+
+    // A server and its local proxies share one identity.
+    const serverBehindProxies = addresses[0];
+    const identities = addresses.map((address) => this.#identifyWithoutProxy(address));
+    return identities.find(({ nodeId }) => nodeId !== null) ?? unidentified(serverBehindProxies);
   }
 
   #identifyWithoutProxy(server: Server): BrokerIdentity {
@@ -184,6 +189,7 @@ export class Brokers extends Store implements Topology {
 
   /** The ports of all advertised listeners. */
   ports(): string[] {
+    // The keys of both maps end in `:port`.
     return [...this.#advertised.byAddress.keys(), ...this.#advertised.byNodeAndPort.keys()].map(portOf);
   }
 

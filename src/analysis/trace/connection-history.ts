@@ -5,10 +5,6 @@ import { API_VERSIONS, apiKeysOf, FIND_COORDINATOR } from '../../protocol/schema
 import { heartbeatApis } from './api-classes.ts';
 import { mergeRules, type TraceEntry } from './step.ts';
 
-// An entry's `mergeRule` also classifies its exchange: `setup` is preparation such as ApiVersions, `background` is housekeeping such as a
-// metadata refresh, `run` is steady work (writes, fetches, commits and heartbeats), and `error` is a failure.
-// An exchange's `reason` says why it is incomplete, and is null if it is complete.
-
 const joinApis = apiKeysOf('JoinGroup', 'SyncGroup');
 
 export interface TracedRequest extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
@@ -37,7 +33,7 @@ export class ConnectionHistory {
   /** Whether bytes of the connection have been missing since the last complete exchange. */
   followsGap = false;
 
-  recordExchange(entry: TraceEntry, { apiKey, apiVersion, correlationId, request, response, reason }: Exchange): void {
+  recordExchange(entry: TraceEntry, { apiKey, apiVersion, correlationId, request, response, reason: whyIncomplete }: Exchange): void {
     this.lastFinished = {
       apiKey,
       apiVersion,
@@ -47,13 +43,14 @@ export class ConnectionHistory {
       responseStart: response?.first ?? null,
       responseEnd: response?.last ?? null,
     };
-    if (isClosed(reason)) this.oldestUnanswered ??= this.lastFinished;
-    this.followsGap = reason === 'gap' || reason === 'snaplen';
+    if (isClosed(whyIncomplete)) this.oldestUnanswered ??= this.lastFinished;
+    this.followsGap = whyIncomplete === 'gap' || whyIncomplete === 'snaplen';
 
     this.isPastBootstrap ||= isWork(entry, apiKey);
     this.hasMemberRequest ||= isMemberRequest(entry, apiKey);
     this.hasOnlyAdminSuccesses &&= isSuccessfulAdminRequest(entry, apiKey);
-    if (apiKey === API_VERSIONS && reason === null) this.software ||= entry.description?.request.text ?? '';
+    const isComplete = whyIncomplete === null;
+    if (apiKey === API_VERSIONS && isComplete) this.software ||= entry.description?.request.text ?? '';
   }
 
   /** Whether the exchange that was just recorded is the oldest that the close left without a response. */
@@ -65,18 +62,20 @@ export class ConnectionHistory {
    * The correlation id of a request that was sent after the given one but answered before it; null if there is none. Kafka brokers respond
    * in order, so this reveals a faulty server or proxy. Call this before passing the exchange to {@link recordExchange}.
    */
-  overtakerOf({ request, reason }: Exchange): number | null {
-    const previous = this.lastFinished;
+  overtakerOf({ request, reason: whyIncomplete }: Exchange): number | null {
     // With data missing, the order of the responses is uncertain.
-    const isDataComplete = reason === null && !this.followsGap;
-    if (!isDataComplete || !previous?.responseEnd) return null;
+    if (whyIncomplete !== null || this.followsGap) return null;
+
+    const previous = this.lastFinished;
+    const wasPreviousAnswered = previous !== null && previous.responseEnd !== null;
+    if (!wasPreviousAnswered) return null;
 
     const wasPreviousSentLater = previous.streamOffset > request.streamOffset;
     return wasPreviousSentLater ? previous.correlationId : null;
   }
 }
 
-/** Whether an exchange goes beyond bootstrapping. FindCoordinator never does, even if it failed and so has the rule `error`. */
+/** Anything but FindCoordinator (even a failed one), setup such as ApiVersions, and background requests such as a metadata refresh. */
 function isWork({ mergeRule }: TraceEntry, apiKey: number): boolean {
   return apiKey !== FIND_COORDINATOR && mergeRule !== mergeRules.setup && mergeRule !== mergeRules.background;
 }
@@ -89,6 +88,8 @@ function isMemberRequest({ transfer }: TraceEntry, apiKey: number): boolean {
 
 /** Any request counts as an admin request unless it is typical of a producer or a consumer. */
 function isSuccessfulAdminRequest({ transfer, mergeRule }: TraceEntry, apiKey: number): boolean {
-  const isOfProducerOrConsumer = transfer !== null || joinApis.has(apiKey) || mergeRule === mergeRules.run;
+  // Steady work is writes, fetches, commits and heartbeats.
+  const isSteadyWork = mergeRule === mergeRules.run;
+  const isOfProducerOrConsumer = transfer !== null || joinApis.has(apiKey) || isSteadyWork;
   return !isOfProducerOrConsumer && mergeRule.kind !== 'error';
 }

@@ -45,10 +45,14 @@ export function byService<Item>(model: Model, items: Iterable<Item>, clientOf: (
 
 /** Like {@link byService}, for the users of one topic. There, clients with one generic id are told apart only if their groups differ. */
 export function byServiceInTopic<Item>(model: Model, items: Iterable<Item>, clientOf: (item: Item) => Client): ClientService<Item>[] {
-  return byServiceKey(items, (item) => clientOf(item).id).flatMap((itemsOfKey) => {
-    const groups = itemsOfKey.map((item) => workOf(model, clientOf(item))).filter((work) => work?.kind === 'group');
-    const hasSeveralGroups = unique(groups, (group) => group?.name).length > 1;
-    return hasSeveralGroups ? byService(model, itemsOfKey, clientOf) : [serviceFrom(model, itemsOfKey, clientOf)];
+  const servicesByIdAlone = byServiceKey(items, (item) => clientOf(item).id);
+  return servicesByIdAlone.flatMap((serviceItems) => {
+    const groupNames = serviceItems.flatMap((item) => {
+      const work = workOf(model, clientOf(item));
+      return work?.kind === 'group' ? [work.name] : [];
+    });
+    const hasSeveralGroups = new Set(groupNames).size > 1;
+    return hasSeveralGroups ? byService(model, serviceItems, clientOf) : [serviceFrom(model, serviceItems, clientOf)];
   });
 }
 
@@ -101,8 +105,12 @@ export function serviceCell(
   return withoutQuotes(repeatsRow ? serviceName(clients, knownIds(model)) : name);
 }
 
+/** A captured value is shown in quotes by default. This shows the bare value instead. */
 function withoutQuotes(words: Message): Message {
-  return words.map((part) => (typeof part !== 'string' && 'value' in part ? { ...part, shown: visibleText(part.value) } : part));
+  return words.map((part) => {
+    const isCapturedValue = typeof part !== 'string' && 'value' in part;
+    return isCapturedValue ? { ...part, shown: visibleText(part.value) } : part;
+  });
 }
 
 /**
@@ -111,8 +119,10 @@ function withoutQuotes(words: Message): Message {
  */
 export function consumerName(model: Model, { clients, name }: ClientService<unknown>): Message {
   const [first] = clients;
-  if (workOf(model, first)?.kind !== 'topic') return name;
+  const isNamedAfterTopic = workOf(model, first)?.kind === 'topic';
+  if (!isNamedAfterTopic) return name;
 
   const hasOtherHosts = clients.some(({ host }) => host !== first.host);
-  return message`${serviceName(clients, knownIds(model))}${hasOtherHosts ? message`, such as ${say.host(first.host)}` : ''}`;
+  const exampleHost = hasOtherHosts ? message`, such as ${say.host(first.host)}` : '';
+  return message`${serviceName(clients, knownIds(model))}${exampleHost}`;
 }

@@ -24,17 +24,17 @@ export function signsOfStops(model: Model): OutageSign[] {
   });
 }
 
-/** A freeze's silence lasts `from` the listener's last response. The outage begins at `first`, once a request was waiting too. */
 export function signsOfFreezes(model: Model): OutageSign[] {
-  return Array.from(freezes(model), ({ server, first, from, to, isProven }) => {
-    return { ...placeOf(model, server), kind: 'unresponsive', first, recoveredAt: to, stops: [], isProven, lastResponse: from };
+  return Array.from(freezes(model), ({ server, first, from: lastResponse, to: recoveredAt, isProven }) => {
+    return { ...placeOf(model, server), kind: 'unresponsive', first, recoveredAt, stops: [], isProven, lastResponse };
   });
 }
 
 /** If a listener's traffic can't be decoded, as under TLS, only TCP shows a freeze. That is never proof. */
 export function signsOfUndecodedFreezes(model: Model): OutageSign[] {
+  const isUndecoded = (server: Server) => model.servers.of(server).apis.size === 0;
   return stalls(model)
-    .filter(({ kind, server, millis }) => kind === 'unanswered' && millis >= SILENCE_MILLIS && model.servers.of(server).apis.size === 0)
+    .filter(({ kind, server, millis }) => kind === 'unanswered' && millis >= SILENCE_MILLIS && isUndecoded(server))
     .map(({ server, first, last }) => {
       return { ...placeOf(model, server), kind: 'unresponsive', first, recoveredAt: last, stops: [], isProven: false, lastResponse: null };
     });

@@ -11,15 +11,17 @@ import { secondsAt, secondsOf } from '../../model/series.ts';
 const CURRENT_LOG_END_SECONDS = 30;
 
 /** Whether the known log end may be out of date at a time. */
-export function isLogEndOld(model: Model, log: PartitionLog, time: number, committed?: Gauge): boolean {
+export function isLogEndOld(model: Model, log: PartitionLog, time: number, committedOffset?: Gauge): boolean {
   // A fetch session also confirms the high watermarks that its responses omit (KIP-227).
-  const confirmedAt = Math.max(secondsAt(log.highWatermark.lastSeenAt), lastSessionResponses(model).get(log.partition) ?? 0);
+  const lastSessionResponseAt = lastSessionResponses(model).get(log.partition) ?? 0;
+  const confirmedAt = Math.max(secondsAt(log.highWatermark.lastSeenAt), lastSessionResponseAt);
   if (time - confirmedAt > CURRENT_LOG_END_SECONDS) return true;
+  if (!committedOffset) return false;
 
-  // The records up to the known log end should be committed within one commit interval. If the committed offset still moves after that, the
-  // group is taken to be fetching newer records from a broker that the capture doesn't show.
+  // The known records should be committed within one commit interval. If the committed offset still moves after that, the log has grown:
+  // the group is presumably fetching from a broker outside the capture.
   const commitsDueAt = confirmedAt + AUTO_COMMIT_MILLIS / 1000;
-  return time > commitsDueAt && committed?.at(time) !== committed?.at(commitsDueAt);
+  return time > commitsDueAt && committedOffset.at(time) !== committedOffset.at(commitsDueAt);
 }
 
 /** For each partition, the time of the last response in any fetch session that includes it. */

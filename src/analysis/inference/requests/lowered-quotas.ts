@@ -18,33 +18,39 @@ const quotaErrors = new Set([THROTTLED, ...errorCodesOf('THROTTLING_QUOTA_EXCEED
  * quota applied by the time of the throttling.
  */
 export function loweredQuota(model: Model, change: Extract<AdminOperation, { kind: 'quota' }>, failure: Failure): Quota | null {
-  const { key, value, request } = change;
+  const { entity, key, value, request } = change;
   if (!quotaErrors.has(failure.code) || !quotaKeysOf(failure.request.apiKey).includes(key)) return null;
 
   const { user, clientId } = quotaClientOf(model, failure.request);
   // A client whose login the capture lacks may be the user that the change names.
   const client = { user: user ?? userOfQuota(change), clientId };
   const { quotas } = accessControlAt(model, request.server);
-  const effectiveQuotaAt = (moment: EntryMoment) => quotasInOrder(client, key, (target) => quotas.entryAt(target, moment))[0];
+  const effectiveQuotaAt = (moment: EntryMoment) => {
+    const [highestPrecedence] = quotasInOrder(client, key, (target) => quotas.entryAt(target, moment));
+    return highestPrecedence;
+  };
 
   const newQuota = effectiveQuotaAt({ at: request.sentAt });
-  if (newQuota === undefined || effectiveQuotaAt({ at: failure.first }) !== newQuota) return null;
-  if (!affectsClient(change, client, newQuota)) return null;
+  if (newQuota === undefined || !affectsClient(change, client, newQuota)) return null;
+  const quotaWhenThrottled = effectiveQuotaAt({ at: failure.first });
+  if (quotaWhenThrottled !== newQuota) return null;
 
-  // After a quota is removed, the next one in order of precedence applies. If the removed value is unknown, it may have been higher.
+  // Removing a quota of unknown value counts as lowering, since that value may have been higher than the one that applies now.
   const beforeChange = { at: request.sentAt, isJustBefore: true };
   const isRemoval = value === null;
-  const removesUnknownValue = isRemoval && quotas.entryAt(change, beforeChange) === undefined;
+  const removesUnknownValue = isRemoval && quotas.entryAt({ entity, key }, beforeChange) === undefined;
   if (removesUnknownValue) return newQuota;
 
   const oldQuota = effectiveQuotaAt(beforeChange);
-  return oldQuota === undefined || newQuota.value < oldQuota.value ? newQuota : null;
+  const isFirstQuota = oldQuota === undefined;
+  return isFirstQuota || newQuota.value < oldQuota.value ? newQuota : null;
 }
 
 /** Whether a change set the quota that is now effective for a client, or removed one that had overridden it. */
 function affectsClient({ entity: changedEntity, key }: Pick<Quota, 'entity' | 'key'>, client: QuotaClient, effectiveQuota: Quota): boolean {
   const idsByFallingPrecedence = quotaEntitiesOf(client).map((entity) => quotaId({ entity, key }));
   const effectiveIndex = idsByFallingPrecedence.indexOf(quotaId({ entity: effectiveQuota.entity, key }));
-  const overridingOrEffectiveIds = idsByFallingPrecedence.slice(0, effectiveIndex + 1);
-  return overridingOrEffectiveIds.includes(quotaId({ entity: changedEntity, key }));
+  const changedIndex = idsByFallingPrecedence.indexOf(quotaId({ entity: changedEntity, key }));
+  const matchesClient = changedIndex >= 0;
+  return matchesClient && changedIndex <= effectiveIndex;
 }

@@ -16,6 +16,8 @@ import { millisCell } from '../shared/cells.ts';
 import { type Quantity, quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 
+const MILLIS_PER_SECOND = 1000;
+
 /** Where the time of some clients goes, and what they ask for. `usages` are the counters of all their requests. */
 export function behaviourSentences(facts: ScopeFacts, usages: readonly ApiUsage[]): Sentences {
   const clients = unique(usages, ({ request }) => request.client);
@@ -44,8 +46,7 @@ function waitingSentence(facts: ScopeFacts, usages: readonly ApiUsage[], behavio
 
   const shares = unique(usages, ({ request }) => request.apiKey).map((apiKey) => {
     const waitSeconds = sumOf(behaviours, ({ waits }) => waits.get(apiKey)?.seconds ?? 0);
-    // The factor 100 gives a percentage, and 1000 converts the seconds to milliseconds.
-    return { apiKey, percent: (100 * 1000 * waitSeconds) / activeMillis };
+    return { apiKey, percent: (100 * MILLIS_PER_SECOND * waitSeconds) / activeMillis };
   });
   const notableShares = shares.filter(({ percent }) => percent >= 1).sort((one, other) => other.percent - one.percent);
   if (notableShares.length === 0) return null;
@@ -69,8 +70,9 @@ export function activeSpanOf(usages: readonly ApiUsage[]): Span {
  * that the true age may be higher.
  */
 function ageSentence({ p50, max }: Percentiles): Message {
-  const oldest = isOffScale(max) ? [] : message`; at most ${millisCell(max) ?? ''}`;
-  return message`when sent, a batch's first record was ${isOffScale(p50) ? 'at least ' : ''}${millisCell(p50) ?? ''} old (median${oldest})`;
+  const atLeast = isOffScale(p50) ? 'at least ' : '';
+  const maximumClause: Message = isOffScale(max) ? [] : message`; at most ${millisCell(max) ?? ''}`;
+  return message`when sent, a batch's first record was ${atLeast}${millisCell(p50) ?? ''} old (median${maximumClause})`;
 }
 
 /** A broker answers the requests of a connection in order, so a long poll delays a Produce on the same connection. */

@@ -10,25 +10,28 @@ import * as say from '../../wording/say.ts';
 import { clientNames, listOf, name, numberRanges, type ShortenableList, topicName } from '../shared/cells.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 
-/** Returns a function that names a member by its client. Members that share a client id are told apart by their connections. */
+/** Returns a function that names a member by its client. Members that share a client id are told apart by their address and port. */
 export function memberNames(facts: ScopeFacts, members: readonly Member[]): (member: Member) => Message {
-  // An endpoint is the client's address and port. If all members with an id used the same endpoint, printing it would not tell them apart.
-  const byId = groupBy(members, ({ lastRequest }) => lastRequest.client.id);
-  const hasOneEndpoint = (namesakes: readonly Member[]) => unique(namesakes, ({ lastRequest }) => lastRequest.endpoint).length === 1;
-  const idsWithOneEndpoint = new Set([...byId].filter(([, namesakes]) => hasOneEndpoint(namesakes)).map(([id]) => id));
   const nameOf = clientNames(members.flatMap(({ request: firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client]));
+  const endpointCountById = new Map<string | null, number>();
+  for (const [clientId, membersWithId] of groupBy(members, ({ lastRequest }) => lastRequest.client.id)) {
+    endpointCountById.set(clientId, unique(membersWithId, ({ lastRequest }) => lastRequest.endpoint).length);
+  }
 
   return (member) => {
     const { client, endpoint } = facts.requestOf(member);
-    const needsEndpoint = membersWithSharedId(facts.model).has(member) && !idsWithOneEndpoint.has(client.id);
-    return needsEndpoint ? message`${name('client', client.id ?? '')} at ${say.endpoint(endpoint)}` : nameOf(client);
+    if (!membersWithSharedId(facts.model).has(member)) return nameOf(client);
+
+    const isEndpointSharedToo = endpointCountById.get(client.id) === 1;
+    return isEndpointSharedToo ? nameOf(client) : message`${name('client', client.id ?? '')} at ${say.endpoint(endpoint)}`;
   };
 }
 
-/** When a member joined. `isNew` means that its first request in the capture was its join. */
-export function joinedText(facts: ScopeFacts, { isNew, generation, request: firstRequest, assumedSessionTimeoutMillis }: Member): Message {
-  const hasCompletedJoin = generation > 0;
-  if (isNew) return message`${hasCompletedJoin ? '' : 'tried at '}${facts.timeText(firstRequest.sentAt)}`;
+/** When a member joined. */
+export function joinedText(facts: ScopeFacts, member: Member): Message {
+  const { isNew: beganWithJoin, request: firstRequest, assumedSessionTimeoutMillis } = member;
+  const hasCompletedJoin = member.generation > 0;
+  if (beganWithJoin) return message`${hasCompletedJoin ? '' : 'tried at '}${facts.timeText(firstRequest.sentAt)}`;
 
   // The join is not in the capture. A member sends a heartbeat at least once per session timeout, so one that joined before the capture
   // appears within that time. A member that appears later may have joined meanwhile, at a coordinator outside the capture.
@@ -36,10 +39,7 @@ export function joinedText(facts: ScopeFacts, { isNew, generation, request: firs
   return appearedInFirstSession ? literal('before the capture') : message`before ${facts.timeText(firstRequest.sentAt)}`;
 }
 
-/**
- * Whether a member is assigned a partition of each topic that it subscribes to, so that printing the subscription would add nothing. That
- * is also true of an unknown subscription, but never of a pattern.
- */
+/** Whether a member is assigned a partition of each topic that it is known to subscribe to. Always false for a pattern subscription. */
 export function readsAllItsTopics(facts: ScopeFacts, memberTopics: MemberTopics | undefined): boolean {
   if (memberTopics === undefined) return true;
   if (memberTopics.pattern) return false;

@@ -49,8 +49,9 @@ export function closeSection(
   const candidates = connections.filter(
     (each) => closeMatchesFilter(scope, each) && !failedConnections(model).has(each) && !outageConnections(model).has(each),
   );
-  // A row is a set of similar closes. It is dropped only if all of them are explained elsewhere.
-  const rows = recurringCloses(model, candidates).filter((closes) => closes.some(({ connection }) => !isCloseExplained(model, connection)));
+  // A row is a set of similar closes, of which at least one is unexplained.
+  const isUnexplained = ({ connection }: TimedClose) => !isCloseExplained(model, connection);
+  const rows = recurringCloses(model, candidates).filter((closes) => closes.some(isUnexplained));
 
   return table(
     { style: { maxRows } },
@@ -60,7 +61,7 @@ export function closeSection(
       { heading: 'count', of: countCell, isNumber: true },
       { heading: 'client', of: (closes) => hostsCell(closes.map(({ connection }) => connection)) },
       { heading: 'server', of: ([{ connection }]) => say.endpoint(connection.server.address) },
-      { heading: 'closed by', of: ([{ closer }]) => closer && literal(closer === 'network' ? 'firewall or proxy' : closer) },
+      { heading: 'closed by', of: closerCell },
       { heading: 'when', of: whenClosed },
     ],
     { prose: true },
@@ -104,14 +105,18 @@ function countCell(closes: readonly TimedClose[]): Message {
   return say.atLeastIf(isLowerBound, message`${say.number(closes.length)} ×`);
 }
 
+function closerCell([{ closer }]: NonEmpty<TimedClose>): Message | null {
+  if (closer === null) return null;
+  return literal(closer === 'network' ? 'firewall or proxy' : closer);
+}
+
 function whenClosed(closes: NonEmpty<TimedClose>): Message {
   const time = rangeMessage(
     closes.map(({ millis }) => millis),
     say.duration,
   );
-  return {
-    idle: message`when idle for ${time}`,
-    unanswered: message`${time} after the client's last data, without a reply`,
-    age: message`${time} after they opened`,
-  }[closes[0].measure];
+  const [{ measure }] = closes;
+  if (measure === 'idle') return message`when idle for ${time}`;
+  if (measure === 'unanswered') return message`${time} after the client's last data, without a reply`;
+  return message`${time} after they opened`;
 }

@@ -54,7 +54,7 @@ function* dynamicCuts(model: Model): Generator<Finding> {
         action: adviceTo(undoMessage(changes)),
         harmful: { adviceAfterUndo: AFTER_UNDO },
       }),
-      ...harmOf(changes),
+      ...deletionFields(changes),
     };
   }
 }
@@ -72,7 +72,7 @@ function* staticCuts(model: Model): Generator<Finding> {
       action: stopDeletionAdvice(staticChange),
       harmful: { adviceAfterUndo: AFTER_UNDO },
     });
-    yield { ...finding, ...harmOf(changes) };
+    yield { ...finding, ...deletionFields(changes) };
   }
 }
 
@@ -81,15 +81,16 @@ function adviceTo(undo: Message): Message {
 }
 
 function consequenceOf(changes: Changes): Message {
-  const areChangedAgain = changes.every(({ next }) => next !== null);
+  const areChangedAgain = changes.every(({ next: nextChange }) => nextChange !== null);
   return areChangedAgain
     ? literal('brokers deleted any records beyond that limit if a retention check ran while it applied')
     : literal('brokers delete any records beyond the new limit at their next retention check');
 }
 
 /** `until` lets the cut explain other findings for as long as the brokers may take to delete the records. */
-function harmOf(changes: Changes): Pick<Finding, 'until' | 'harm'> {
-  return { until: instantAt(secondsOf(changes[0].at) + DELETION_MILLIS / 1000), harm: { kind: 'records-lost', count: changes.length } };
+function deletionFields(changes: Changes): Pick<Finding, 'until' | 'harm'> {
+  const deletionDeadline = instantAt(secondsOf(changes[0].at) + DELETION_MILLIS / 1000);
+  return { until: deletionDeadline, harm: { kind: 'records-lost', count: changes.length } };
 }
 
 function titleOf({ changes, changesOfOneRequest }: Batch): Message {
@@ -100,17 +101,19 @@ function titleOf({ changes, changesOfOneRequest }: Batch): Message {
   return isOneLimit ? message`${cut}${limitsMessage(changes[0])}` : cut;
 }
 
-/**
- * The end of a title, as in `retention of … was cut from 7 days to 1 hour`; it may be empty. The title doesn't name the config key, so a
- * raw value such as 3600000 would have no unit. Values are therefore shown as durations or sizes.
- */
+/** The end of a title, as in `retention of … was cut from 7 days to 1 hour`; it may be empty. */
 function limitsMessage({ key, from, to }: ConfigChange): Message {
-  const quantityOf = (value: string) => typed('value', value, configQuantity(key, canonical(value)) ?? undefined);
   if (!to.value) return [];
-  if (!from.value) return message` to ${quantityOf(to.value)}`;
+  const after = valueWithUnit(key, to.value);
+  if (!from.value) return message` to ${after}`;
 
-  const before = quantityOf(from.value);
-  const after = quantityOf(to.value);
+  const before = valueWithUnit(key, from.value);
   // After a small cut both values may be rounded to the same text, and "from 7 days to 7 days" is left out.
   return messageText(before) === messageText(after) ? [] : message` from ${before} to ${after}`;
+}
+
+/** `1 hour` instead of 3600000, since a title doesn't name the config key that would give the unit. */
+function valueWithUnit(key: string, value: string): Message {
+  const durationOrSize = configQuantity(key, canonical(value));
+  return typed('value', value, durationOrSize ?? undefined);
 }
