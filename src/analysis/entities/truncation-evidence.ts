@@ -19,8 +19,10 @@ export interface TruncationEvidence {
   readonly successor: Leadership | null;
 }
 
-export function evidenceOfTruncation(leadership: Leadership, nearby: readonly Leadership[]): TruncationEvidence[] {
-  const successors = nearby.filter((each) => each.from < leadership.to && isLater(each, leadership));
+/** `neighbours` are the leaderships around `leadership` in the partition's history. */
+export function evidenceOfTruncation(leadership: Leadership, neighbours: readonly Leadership[]): TruncationEvidence[] {
+  const startingBelowEnd = neighbours.filter(({ from }) => from < leadership.to);
+  const successors = startingBelowEnd.filter((each) => isLater(each, leadership));
   const evidenceOfSuccessors = successors.flatMap((each) => [firstAppendBelowEnd(leadership, each), firstOverwrite(leadership, each)]);
   return [reportedEpochEnd(leadership), ...evidenceOfSuccessors].filter((each) => each !== null);
 }
@@ -41,13 +43,14 @@ export function isLater(one: Leadership, other: Leadership): boolean {
 }
 
 function canOrderByEpoch(one: Leadership, other: Leadership): boolean {
-  // A Produce response has no epoch, so a leadership's epoch may be too low. At one server, the order of the writes is more reliable.
-  // That doesn't apply if `one` is known from Fetch responses: it has no captured writes, and its batches state their epoch.
-  const isWrittenToSameServer = one.firstRequest.server === other.firstRequest.server && !one.isKnownFromFetches;
-  if (isWrittenToSameServer) return false;
-
   const areEpochsKnown = one.epoch >= 0 && other.epoch >= 0;
-  return areEpochsKnown && one.epoch !== other.epoch;
+  if (!areEpochsKnown || one.epoch === other.epoch) return false;
+
+  // Fetched batches state their epoch.
+  if (one.isKnownFromFetches) return true;
+
+  // A Produce response has no epoch, so the assumed epoch may be too low. At a single server, the order of the writes is more reliable.
+  return one.firstRequest.server !== other.firstRequest.server;
 }
 
 function reportedEpochEnd({ truncation }: Leadership): TruncationEvidence | null {
@@ -59,17 +62,19 @@ function firstAppendBelowEnd(leadership: Leadership, successor: Leadership): Tru
   // A write that was sent before the old leader acknowledged its highest offset may have a lower offset without any truncation.
   if (!isSentAfterResponse(successor.firstRequest, leadership.highestOffsetRequest)) return null;
 
-  // A low offset alone is no proof: the record timestamps must also agree that the batch is the later one. So the lowest range may fail.
   const ranges = successor.ranges.toSorted(byOffset);
   const provingRange = ranges.find((range) => showsTruncation(range, leadership));
   if (provingRange === undefined) return null;
 
-  // Once a truncation is proven, it reaches down to the successor's lowest append. Idempotent batches are skipped, since a retry of one
-  // gets the low offset of its original without being appended.
-  const isIdempotent = ({ producerId }: BatchRange) => producerId >= 0;
+  // The truncation reaches down to the successor's lowest append, which may be below the range that proves it.
   const lowerRanges = ranges.slice(0, ranges.indexOf(provingRange));
-  const lowestRange = lowerRanges.find((range) => !isIdempotent(range)) ?? provingRange;
-  return { offset: lowestRange.from, proof: lowestRange.request, successor };
+  const lowestAppend = lowerRanges.find(wasCertainlyAppended) ?? provingRange;
+  return { offset: lowestAppend.from, proof: lowestAppend.request, successor };
+}
+
+/** False for an idempotent batch: it may be a retry, which only gets the offset of its original. */
+function wasCertainlyAppended({ producerId }: BatchRange): boolean {
+  return producerId < 0;
 }
 
 /** The lowest offset at which the successor has other records than a leadership. */

@@ -29,6 +29,7 @@ export interface RepeatedCommit {
   readonly transaction: Transaction;
 }
 
+/** Who holds an id. A holder is represented by a request, which gives its client and its connection. */
 interface Holding {
   /** The first request with the id on the latest connection that used it. */
   readonly holder: RequestInfo;
@@ -48,9 +49,11 @@ export class ExclusiveIds extends PerClusterStore {
   recordHolder(holder: RequestInfo, exclusiveId: ExclusiveId): void {
     const key = keyOf(exclusiveId);
     const holding = this.#holders.get(holder.server, key);
-    if (holding?.holder.endpoint === holder.endpoint) return;
+    const isSameConnection = holding?.holder.endpoint === holder.endpoint;
+    if (isSameConnection) return;
 
-    const since = holding?.holder.client === holder.client ? holding.since : holder.sentAt;
+    const isSameClient = holding !== undefined && holding.holder.client === holder.client;
+    const since = isSameClient ? holding.since : holder.sentAt;
     this.#holders.set(holder.server, key, { holder, previousHolder: holding?.holder, since });
   }
 
@@ -61,17 +64,14 @@ export class ExclusiveIds extends PerClusterStore {
     const rival = holding?.holder ?? null;
     const { client, answeredAt } = request;
 
-    let takenAt = holding?.since ?? null;
-    if (rival?.client === client) {
-      // The sender and the holder have the same client id and host, but may be two processes. They count as two if the fenced request came
-      // on the connection that held the id before. The takeover is then the first request on the holder's connection.
-      const isFromPreviousProcess = holding?.previousHolder?.endpoint === request.endpoint;
-      if (!isFromPreviousProcess) return;
-      takenAt = rival.sentAt;
-    }
+    // Two processes with the same client id and host look like one client. Only their connections tell them apart.
+    const isSameClient = rival !== null && rival.client === client;
+    const isFromReplacedConnection = holding?.previousHolder?.endpoint === request.endpoint;
+    if (isSameClient && !isFromReplacedConnection) return;
 
-    // A client's fencings by a known rival are counted separately from those without one.
-    const fencingKey = `${client.serial} ${rival === null} ${key}`;
+    const takenAt = isSameClient ? rival.sentAt : (holding?.since ?? null);
+    const isRivalUnknown = rival === null;
+    const fencingKey = `${client.serial} ${isRivalUnknown} ${key}`;
     const create = () => ({ group, id, request, rival, takenAt, errorCode, count: 0, last: answeredAt });
     const fencing = this.fencings.ensure(request.server, fencingKey, create);
     fencing.count++;

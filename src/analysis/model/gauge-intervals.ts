@@ -1,7 +1,7 @@
 // A gauge (gauge.ts) stores a value over time, such as an offset, as one point for each change. When it has too many points, it drops
 // some. The interval between two remaining points then summarises what was dropped in it.
 
-/** A time without a change is a pause if it is at least this long: longer than a rebalance or a quick restart takes. */
+/** A standstill (a time without a change) is a pause if it is at least this long: longer than a rebalance or a quick restart takes. */
 export const MIN_PAUSE_SECONDS = 15;
 
 export interface Point {
@@ -11,7 +11,7 @@ export interface Point {
 
 /** What is known of the changes that were dropped between two points. */
 export interface Dropped {
-  /** The longest time from one change to the next. */
+  /** The longest standstill. */
   readonly longestSeconds: number;
   /** The total length of the pauses. */
   readonly pausedSeconds: number;
@@ -70,14 +70,17 @@ export function joinIntervals(intervals: readonly GaugeInterval[], start: number
   let deviation = 0;
   for (let at = start; at < end; at++) {
     const part = intervals[at] as GaugeInterval;
-    const distance = Math.max(distanceFromLine(from, to, part.from), distanceFromLine(from, to, part.to));
     longestSeconds = Math.max(longestSeconds, longestUnchangedSeconds(part));
     pausedSeconds += pausedSecondsIn(part);
-    // Points that were dropped earlier are within the part's deviation of the part's own line, and that line is within `distance` of the
-    // new line.
-    deviation = Math.max(deviation, distance + (part.dropped?.deviation ?? 0));
+    deviation = Math.max(deviation, maxDistanceFromLine(from, to, part));
   }
   return { from, to, dropped: { longestSeconds, pausedSeconds, deviation } };
+}
+
+/** How far any point of `part`, even a dropped one, can be from the line between `from` and `to`. */
+function maxDistanceFromLine(from: Point, to: Point, part: GaugeInterval): number {
+  const distanceOfEnds = Math.max(distanceFromLine(from, to, part.from), distanceFromLine(from, to, part.to));
+  return distanceOfEnds + (part.dropped?.deviation ?? 0);
 }
 
 function pausedSecondsIn(interval: GaugeInterval): number {
@@ -90,16 +93,16 @@ function pausedSecondsIn(interval: GaugeInterval): number {
  * Estimates what was dropped in an interval after gauges of the same offset were merged. The merged gauge has the points of all originals,
  * so its interval `part` lies within one interval of each original. Those intervals are the `sources`.
  *
- * The estimate comes from the source with the shortest standstills. It is null if no source dropped anything.
+ * Sources with shorter standstills are preferred. The result is null if no source dropped anything.
  */
 export function droppedIn(part: GaugeInterval, sources: readonly (GaugeInterval | null)[]): Dropped | null {
   let estimate: Dropped | null = null;
   for (const source of sources) {
     // A source without dropped changes doesn't prove that the offset stood still: perhaps no request asked for the offset in that time.
     if (!source?.dropped) continue;
+    if (estimate !== null && source.dropped.longestSeconds > estimate.longestSeconds) continue;
 
-    const hasLongerStandstill: boolean = estimate !== null && source.dropped.longestSeconds > estimate.longestSeconds;
-    if (!hasLongerStandstill) estimate = scaleToPart(source.dropped, secondsIn(source), part);
+    estimate = scaleToPart(source.dropped, secondsIn(source), part);
   }
   return estimate;
 }

@@ -12,7 +12,9 @@ import { bytesOverTime } from './over-time.ts';
 /** One row for each network path, which is all traffic between one client host and one server. */
 export function* pathRows(scope: Scope): Generator<PathRow> {
   const { model } = scope;
-  const headerOnlyByPath = groupBy(chosenHeaderOnly(scope, tcpConnections(model)), (each) => paths(model).get(pathKey(each)));
+  // The connections that are known only from their TCP headers.
+  const headerOnly = chosenHeaderOnly(scope, tcpConnections(model));
+  const headerOnlyByPath = groupBy(headerOnly, (connection) => paths(model).get(pathKey(connection)));
 
   for (const { path, kinds } of worstPathsFirst(scope)) {
     const { host, server, clients, connections, resets, rttMillis, toServer, toClient } = path;
@@ -41,8 +43,9 @@ function worstPathsFirst(scope: Scope) {
   const faultsByPath = groupBy(faults, ({ path }) => path);
 
   const rankedPaths = chosenPaths(scope).map((path) => {
-    // `faultKinds` has the most severe kind first.
-    const kinds = faultKinds.filter((kind) => faultsByPath.get(path)?.some((fault) => fault.kind === kind));
+    const kindsOnPath = faultsByPath.get(path)?.map(({ kind }) => kind) ?? [];
+    // `faultKinds` has the most severe kind first. A path without faults ranks last.
+    const kinds = faultKinds.filter((kind) => kindsOnPath.includes(kind));
     const [worstKind] = kinds;
     const faultRank = worstKind === undefined ? faultKinds.length : faultKinds.indexOf(worstKind);
     return { path, kinds, faultRank, lossShare: lossShareOf(path), bytes: bothWays(path, 'bytes') };
@@ -79,9 +82,10 @@ export function chosenPaths(scope: Scope): NetworkPath[] {
   const candidates = [...paths(model)].filter(([key]) => matchingKeys.has(key)).map(([, path]) => path);
   if (filter.isNetworkOnly) return candidates;
 
-  // The filter also tests Kafka fields, so only the paths of clients with a matching request are kept. If no request matched, a filter by
-  // client id or principal selects no path, while other filters, such as one by topic, keep all the candidates.
-  const asksForClient = Boolean(filter.head.clientId || filter.head.principal);
-  if (!asksForClient && matches.clients.size === 0) return candidates;
-  return candidates.filter(({ clients }) => clients.some((client) => matches.clients.has(client)));
+  const hasMatchingClient = ({ clients }: NetworkPath) => clients.some((client) => matches.clients.has(client));
+  if (matches.clients.size > 0) return candidates.filter(hasMatchingClient);
+
+  // No request matched. A filter by client then selects nothing, but other filters, such as one by topic, keep the paths.
+  const filtersByClient = Boolean(filter.head.clientId || filter.head.principal);
+  return filtersByClient ? [] : candidates;
 }

@@ -10,31 +10,34 @@ import type { ResponseWait } from './waits.ts';
 
 /** Records that just miss a Fetch response wait for its confirmation, and then for their own. */
 const CONFIRMATIONS_PER_WRITE = 2;
+/** A slow follower explains the waits of a period if it causes at least this share of the median wait. */
+const MIN_EXPLAINED_SHARE = 0.5;
 
-/**
- * Groups the waits for responses at one server by the slow follower that explains them, or by null. A follower explains the waits for the
- * ISR during its slow period if it accounts for at least half of their median. For example, a delay of 300 ms accounts for 600 ms of each
- * write, and so explains a median of up to 1.2 s.
- */
+/** Groups the waits for responses at one server by the slow follower that explains them. Unexplained waits have the key null. */
 export function waitsByFollower(model: Model, waits: readonly ResponseWait[]) {
+  const waitsByPeriod = groupBy(waits, (wait) => slowFollowerDuring(model, wait));
   const followerByWait = new Map<ResponseWait, Broker>();
-  for (const [period, waitsInPeriod] of groupBy(waits, (wait) => slowFollowerDuring(model, wait))) {
-    if (period === undefined) continue;
-
-    const explainedMillis = CONFIRMATIONS_PER_WRITE * period.delayMillis;
-    if (explainedMillis < medianMillis(waitsInPeriod) / 2) continue;
+  for (const [period, waitsInPeriod] of waitsByPeriod) {
+    if (period === undefined || isDelayTooShortToExplain(period, waitsInPeriod)) continue;
     for (const wait of waitsInPeriod) followerByWait.set(wait, period.broker);
   }
   return groupBy(waits, (wait) => followerByWait.get(wait) ?? null);
 }
 
+function isDelayTooShortToExplain({ delayMillis }: SlowFollowerPeriod, waits: readonly ResponseWait[]): boolean {
+  const millisPerWrite = CONFIRMATIONS_PER_WRITE * delayMillis;
+  return millisPerWrite < MIN_EXPLAINED_SHARE * medianMillis(waits);
+}
+
+/** Each period is extended backwards, because a write may wait before the first sign of the slow follower. */
 const slowFollowersByTime = memoized(
   (model) => new IntervalIndex(slowFollowers(model), ({ first, last }) => interval(first, last, { millisBefore: EARLY_MILLIS })),
 );
 
 function slowFollowerDuring(model: Model, { needsIsr, request, until }: ResponseWait): SlowFollowerPeriod | undefined {
   if (!needsIsr) return undefined;
-  return slowFollowersByTime(model).findLast(interval(request.sentAt, until), (period) => isLeader(period, request.server));
+  const followsThisServer = (period: SlowFollowerPeriod) => isLeader(period, request.server);
+  return slowFollowersByTime(model).findLast(interval(request.sentAt, until), followsThisServer);
 }
 
 function medianMillis(waits: readonly ResponseWait[]): number {

@@ -15,11 +15,13 @@ const choicesByGroup = memoized((model) => {
 /** The assignor that the coordinator had last chosen for a group by a time. A null time is the end of the capture. */
 export function latestAssignor(model: Model, group: Group, until: Instant | null): string | null {
   const choices = choicesByGroup(model).get(group) ?? [];
-  const isTooLate = (time: PacketPosition) => until !== null && isKnownBefore(until, time);
+  if (until === null) return choices.at(-1)?.assignor ?? null;
+
+  const isTooLate = (time: PacketPosition) => isKnownBefore(until, time);
   return choices.findLast(({ request }) => !isTooLate(request.answeredAt))?.assignor ?? null;
 }
 
-/** Like {@link latestAssignor}, but if the capture shows no choice until `at`, falls back to the first later one, and sets `isLater`. */
+/** The assignor in use at a packet. If the capture shows only later choices, this is the first of them, and `isLater` is true. */
 export function assignorOf(model: Model, group: Group, at: PacketPosition): { name: string; isLater: boolean } | null {
   const choices = choicesByGroup(model).get(group) ?? [];
   const earlierChoice = choices.findLast(({ request }) => !isAfter(request.answeredAt, at));

@@ -12,18 +12,11 @@ import { type Rebalance, rebalancesOf } from './rebalances.ts';
  * so it is inferred. Members that expired while a rebalance was already waiting for them are in {@link Rebalance.absentMembers} instead.
  */
 export const expiriesOf = memoized((model): ReadonlyMap<Rebalance, readonly Expiry[]> => {
-  const awaitedMembers = new Set(rebalancesOf(model).flatMap((rebalance) => rebalance.absentMembers));
-  const rebalancesByGroup = groupBy(completedRebalances(model), ({ group }) => group);
-
-  const candidates = [...rebalancesByGroup].flatMap(([group, rebalances]) => {
-    const silentMembers = membersOf(model, group).filter(
-      (member) => fellSilentBefore(member, rebalances.at(-1)) && !awaitedMembers.has(member),
-    );
-    return possibleExpiries(model, silentMembers, rebalances);
-  });
-
-  const byRebalance = groupBy(candidates, ({ rebalance }) => rebalance);
-  return new Map(Array.from(byRebalance, ([rebalance, expiries]) => [rebalance, certainExpiries(model, rebalance, expiries)]));
+  const expiries = new Map<Rebalance, Expiry[]>();
+  for (const [rebalance, candidates] of groupBy(candidateExpiries(model), (each) => each.rebalance)) {
+    expiries.set(rebalance, certainExpiries(model, rebalance, candidates));
+  }
+  return expiries;
 });
 
 /** For each member that was gone without leaving, the rebalance in which its group went on without it. */
@@ -40,15 +33,30 @@ function completedRebalances(model: Model): Rebalance[] {
   return rebalancesOf(model).filter(({ generation }) => generation !== null);
 }
 
-/** Leaves out the members that may have gone on sending heartbeats that the capture lacks. */
-function certainExpiries(model: Model, rebalance: Rebalance, expiries: readonly Expiry[]): Expiry[] {
-  // If all participants may be new, the group may have been empty for long, and the rebalance says nothing about when a session expired.
+function candidateExpiries(model: Model): Expiry[] {
+  const absentMembers = new Set(rebalancesOf(model).flatMap((rebalance) => rebalance.absentMembers));
+  const rebalancesByGroup = groupBy(completedRebalances(model), ({ group }) => group);
+
+  return [...rebalancesByGroup].flatMap(([group, rebalances]) => {
+    const lastRebalance = rebalances.at(-1);
+    const isCandidate = (member: Member) => fellSilentBefore(member, lastRebalance) && !absentMembers.has(member);
+    return possibleExpiries(model, membersOf(model, group).filter(isCandidate), rebalances);
+  });
+}
+
+function certainExpiries(model: Model, rebalance: Rebalance, candidates: readonly Expiry[]): Expiry[] {
+  // A rebalance dates an expiry only if an old member took part. Otherwise the group may have been empty for a long time.
   const hasKnownOldMember = rebalance.participants.some(({ isNew }) => isNew === false);
   if (!hasKnownOldMember) return [];
 
-  const remainingIds = new Set(rebalance.participants.map(({ memberId }) => memberId));
-  return expiries.filter(({ member: { id, lastRequest, hasLostCoordinator } }) => {
-    const hasSameCoordinator = !hasLostCoordinator && brokerAt(model, lastRequest.server) === brokerAt(model, rebalance.server);
-    return hasSameCoordinator && !remainingIds.has(id) && wouldShowTraffic(model, lastRequest, lastRequest.answeredAt, rebalance.first);
-  });
+  const participantIds = new Set(rebalance.participants.map(({ memberId }) => memberId));
+  return candidates.filter(({ member }) => !participantIds.has(member.id) && wouldShowHeartbeats(model, member, rebalance));
+}
+
+/** Whether the capture would show any heartbeat that the member sent before the rebalance. */
+function wouldShowHeartbeats(model: Model, { lastRequest, hasLostCoordinator }: Member, rebalance: Rebalance): boolean {
+  if (hasLostCoordinator) return false;
+
+  const hasSameCoordinator = brokerAt(model, lastRequest.server) === brokerAt(model, rebalance.server);
+  return hasSameCoordinator && wouldShowTraffic(model, lastRequest, lastRequest.answeredAt, rebalance.first);
 }

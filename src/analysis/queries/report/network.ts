@@ -1,5 +1,5 @@
-// A lane is a row of the report's timeline, and a band is a coloured period in it; the tone `down` is red. Layers are bands that may still
-// overlap. A path is all traffic between one client host and one server.
+// A lane is a row of the report's timeline, and a band is a coloured period in it; the tone `down` is red. A path is all traffic between
+// one client host and one server.
 
 import { groupByFields, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { durationText } from '../../../base/text/quantities.ts';
@@ -27,22 +27,25 @@ export function networkLanes(context: ReportContext, harmfulSubjects: ReadonlySe
 
   const matchingPaths = new Set(chosenPaths(scope));
   const incidentsMostSevereFirst = networkIncidents(model, harmfulSubjects, span);
-  const layers = incidentsMostSevereFirst.flatMap((incident) => {
+  const visibleIncidents: { path: NetworkPath; band: Band }[] = [];
+  for (const incident of incidentsMostSevereFirst) {
     const { path } = incident;
-    const layer = visibleBand(incident, span);
-    return layer && path && matchingPaths.has(path) ? { path, layer } : [];
-  });
+    if (!path || !matchingPaths.has(path)) continue;
+
+    const incidentBand = visibleBand(incident, span);
+    if (incidentBand !== null) visibleIncidents.push({ path, band: incidentBand });
+  }
 
   const background = band('up', 'no fault seen', span.start, span.end);
-  if (layers.length === 0) return faultlessLanes([...matchingPaths], background);
+  if (visibleIncidents.length === 0) return faultlessLanes([...matchingPaths], background);
 
-  const layersPerHost = groupByFields(layers, ({ path }) => path.host);
-  return context.takeAndCountOmitted(layersPerHost, NETWORK_LANES, 'network lane').map((hostLayers) => {
-    const serverNames = unique(hostLayers, ({ path }) => context.brokerLabelAt(path.server).name);
+  const incidentsPerHost = groupByFields(visibleIncidents, ({ path }) => path.host);
+  return context.takeAndCountOmitted(incidentsPerHost, NETWORK_LANES, 'network lane').map((incidents) => {
+    const serverNames = unique(incidents, ({ path }) => context.brokerLabelAt(path.server).name);
     // Where red bands overlap, `flattened` shows the last one.
-    const mostSevereLast = hostLayers.map(({ layer }) => layer).reverse();
+    const mostSevereLast = incidents.map((each) => each.band).reverse();
     return {
-      ...context.label('host', hostLayers[0].path.host),
+      ...context.label('host', incidents[0].path.host),
       detail: `↔ ${serverNames.join(', ')}`,
       bands: flattened(mostSevereLast, background),
     };
@@ -53,7 +56,8 @@ export function networkLanes(context: ReportContext, harmfulSubjects: ReadonlySe
 function visibleBand({ first, millis, text, isHarmful }: NetworkIncident, axisSpan: TimeSpan): Band | null {
   const minWidthMillis = MIN_BAND_SHARE * (axisSpan.end - axisSpan.start);
   const start = millisOf(first) ?? axisSpan.start;
-  const widthMillis = Number.isNaN(millis) ? minWidthMillis : Math.max(millis, minWidthMillis);
+  const isDurationUnknown = Number.isNaN(millis);
+  const widthMillis = isDurationUnknown ? minWidthMillis : Math.max(millis, minWidthMillis);
   const end = start + widthMillis;
   if (start >= axisSpan.end || end <= axisSpan.start) return null;
   return band(isHarmful ? 'down' : 'notice', text, start, end);

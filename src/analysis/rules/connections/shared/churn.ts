@@ -25,12 +25,17 @@ export function churningConnections(model: Model): CapturedConnection[] {
 
 /** `connections` go from one host to one server. All connections whose client is unknown are treated as belonging to one client. */
 function churningAmong(model: Model, connections: readonly CapturedConnection[]): CapturedConnection[] {
-  const barelyUsed = connections.filter((each) => isShortLived(model, each) || (isLeftOpen(model, each) && hasOneProduce(model, each)));
+  const barelyUsed = connections.filter((each) => isBarelyUsed(model, each));
   const isHighRate = isFrequent(barelyUsed, MIN_CONNECTIONS_PER_MINUTE, MINUTE_MILLIS);
-  const churn = isHighRate ? barelyUsed : barelyUsed.filter((each) => isOfClientConnectingPerWrite(model, each));
+  const evidenceOfChurn = barelyUsed.filter((each) => isHighRate || isOfClientConnectingPerWrite(model, each));
 
-  const churningClients = new Set(churn.map((each) => clientOf(model, each)));
+  const churningClients = new Set(evidenceOfChurn.map((each) => clientOf(model, each)));
   return connections.filter((each) => churningClients.has(clientOf(model, each)));
+}
+
+function isBarelyUsed(model: Model, connection: CapturedConnection): boolean {
+  if (isShortLived(model, connection)) return true;
+  return isLeftOpen(model, connection) && hasOneProduce(model, connection);
 }
 
 /** What some churning connections were used for, and how they ended. */
@@ -51,7 +56,7 @@ export function usageOf(model: Model, connections: readonly CapturedConnection[]
   const isCommon = (subset: readonly CapturedConnection[]) => connectionCount(subset) >= connectionCount(connections) / 3;
 
   const withOneProduce = connections.filter((each) => hasOneProduce(model, each));
-  // A producer also reconnects when the server or the network ends its connection, which is not the application's doing.
+  // The application is to blame only for connections that it closed or left open. The server or the network may have ended the others.
   const abandonedByClient = withOneProduce.filter((each) => isShortLived(model, each) || isLeftOpen(model, each));
 
   return {

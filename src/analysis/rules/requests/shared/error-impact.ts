@@ -31,7 +31,8 @@ function shortEffectSentence(summary: ErrorSummary, title: TitleContent): Messag
   const gotError = message`${clients} got ${error}`;
 
   if (!title.hasCount) return message`${gotError} ${frequencyMessage(summary)}`;
-  return summary.millis >= MIN_MENTIONED_MILLIS ? message`${gotError} over a period of ${say.duration(summary.millis)}` : gotError;
+  if (isDurationWorthMentioning(summary)) return message`${gotError} over a period of ${say.duration(summary.millis)}`;
+  return gotError;
 }
 
 /** A sentence on who was affected, how, and how often. */
@@ -56,12 +57,20 @@ export function effectSentence(summary: ErrorSummary): Message {
  */
 export function brokersAsSenders({ clients, failure }: ErrorSummary): Message | null {
   const nodeIds = unique(clients, ({ nodeId }) => nodeId);
-  if (nodeIds.includes(null)) return null;
+  const areAllNodes = nodeIds.every((nodeId) => nodeId !== null);
+  if (!areAllNodes) return null;
+
   const noun = say.plural(nodeIds.length, failure.broker.isController ? 'node' : 'broker');
-  return message`${noun} ${say.list(nodeIds.map((nodeId) => message`${Number(nodeId)}`))}`;
+  const numbers = nodeIds.map((nodeId) => message`${nodeId}`);
+  return message`${noun} ${say.list(numbers)}`;
 }
 
 /** `once`, `24 times in 11 s` */
-export function frequencyMessage({ responses, millis }: ErrorSummary): Message {
-  return message`${say.times(responses)}${millis >= MIN_MENTIONED_MILLIS ? message` in ${say.duration(millis)}` : ''}`;
+export function frequencyMessage(summary: ErrorSummary): Message {
+  const duration = isDurationWorthMentioning(summary) ? message` in ${say.duration(summary.millis)}` : '';
+  return message`${say.times(summary.responses)}${duration}`;
+}
+
+function isDurationWorthMentioning({ millis }: ErrorSummary): boolean {
+  return millis >= MIN_MENTIONED_MILLIS;
 }
