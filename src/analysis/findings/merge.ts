@@ -24,6 +24,7 @@ export function mergeFindings(model: Model, members: NonEmpty<LinkedFinding>): F
   const others = members.slice(1).map(({ finding }) => finding);
   const findings: NonEmpty<Finding> = [worst, ...others];
   const proofs = findings.map(({ proof }) => proof ?? null);
+  const allHaveProof = proofs.every((proof) => proof !== null);
   const otherEvidence = others.map(({ evidence }) => evidence).filter((evidence) => evidence !== null);
 
   return {
@@ -32,7 +33,7 @@ export function mergeFindings(model: Model, members: NonEmpty<LinkedFinding>): F
     count: sumOf(findings, ({ count }) => count),
     first: earliest(findings.map(({ first }) => first)),
     last: latest(findings.map(({ last }) => last)),
-    proof: proofs.includes(null) ? null : earliest(proofs),
+    proof: allHaveProof ? earliest(proofs) : null,
     evidence: worst.evidence && mergeEvidence([worst.evidence, ...otherEvidence]),
     ...summarize(model, rule, findings),
   };
@@ -100,8 +101,12 @@ function summarize(model: Model, rule: Rule, findings: NonEmpty<Finding>): Parti
   // Findings with the same `series` are episodes of one recurring event.
   const isOneSeries = series !== undefined && findings.every((finding) => finding.series === series);
 
-  if (isOneSeries) return tryRule(model, rule, () => rule.sumUpSeries?.(findings, model)) ?? worstEpisode(model, findings);
-  return tryRule(model, rule, () => rule.sumUp?.(findings, model)) ?? firstAndOthers(findings);
+  if (isOneSeries) {
+    const seriesSummary = tryRule(model, rule, () => rule.sumUpSeries?.(findings, model));
+    return seriesSummary ?? worstEpisode(model, findings);
+  }
+  const summary = tryRule(model, rule, () => rule.sumUp?.(findings, model));
+  return summary ?? firstAndOthers(findings);
 }
 
 /** Keeps only the times, counts and subjects of the worst episode. Those of all episodes together would read as one long fault. */
@@ -121,7 +126,8 @@ function firstAndOthers([first, ...others]: NonEmpty<Finding>): PartialFinding {
   const titleSuffix = subjects ? message`similar findings for ${subjects}` : message`and ${countSimilar(others)}`;
 
   // Counting a single finding would take as much room as quoting it.
-  const quoted = others.length > MAX_QUOTED_TITLES + 1 ? others.slice(0, MAX_QUOTED_TITLES) : others;
+  const excessCount = others.length - MAX_QUOTED_TITLES;
+  const quoted = excessCount > 1 ? others.slice(0, MAX_QUOTED_TITLES) : others;
   const quotedTitles = quoted.map(({ title }, index) => (index === 0 ? message`similarly, ${title}` : title));
 
   return {

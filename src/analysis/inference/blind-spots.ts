@@ -46,7 +46,7 @@ export interface ActivitySubject {
  * Why the model may lack an activity that took place.
  *
  * - `limit`: a store has dropped entries.
- * - `topic-id`: there is such activity in what may be the same topic: one has only a name, and the other only an id.
+ * - `topic-id`: the activity may be recorded under another topic, since no message relates the topic's name to its id.
  * - `group`: there are reads that may be the group's, since a Fetch names no group.
  * - `fetch-session`: a session began before the capture, so its messages name only the partitions that have changed (KIP-227).
  * - `unread`: some of the traffic is missing or unreadable.
@@ -62,8 +62,7 @@ export function blindSpotOf(model: Model, activity: ActivityKind, subject: Activ
 
   const { group, topics = [] } = subject;
   const clients = clientsOfSubject(model, subject);
-  const role = activity === 'writes' ? 'producer' : 'consumer';
-  const flows = clients === 'anybody' ? (representativeFlowsByRole(model).get(role) ?? []) : flowsOfClients(model, clients, role);
+  const flows = flowsToCheck(model, clients, activity === 'writes' ? 'producer' : 'consumer');
   if (hasPossibleAlias(topics, flows)) return 'topic-id';
 
   if (activity === 'reads') {
@@ -78,7 +77,9 @@ function clientsOfSubject(model: Model, { clients, group }: ActivitySubject): re
   return group ? clientsOfGroup(model, group) : 'anybody';
 }
 
-function flowsOfClients(model: Model, clients: readonly Client[], role: 'producer' | 'consumer'): readonly Flow[] {
+function flowsToCheck(model: Model, clients: readonly Client[] | 'anybody', role: 'producer' | 'consumer'): readonly Flow[] {
+  // For `hasPossibleAlias`, these few flows give the same result as all flows of the capture.
+  if (clients === 'anybody') return representativeFlowsByRole(model).get(role) ?? [];
   return clients.flatMap((client) => flowsByClient(model).get(client) ?? []).filter((flow) => flow.role === role);
 }
 
@@ -120,9 +121,9 @@ const readsWithoutGroup = memoized((model) => {
 
 /** Whether some reads of the topics may be the group's, although they could not be attributed to it alone. */
 function mayHaveUnattributedReads(model: Model, group: Group, topics: readonly Topic[], readsOfItsClients: readonly Flow[]): boolean {
-  const isOfTopics = (flow: Flow) => topics.length === 0 || topics.includes(flow.topic);
-  const isOnlyOfGroup = (flow: Flow) => flow.group === group && groupsOfFlow(model, flow).length === 1;
-  if (readsOfItsClients.some((flow) => isOfTopics(flow) && !isOnlyOfGroup(flow))) return true;
+  const readsOfTopics = topics.length === 0 ? readsOfItsClients : readsOfItsClients.filter(({ topic }) => topics.includes(topic));
+  const areAllAttributed = readsOfTopics.every((flow) => flow.group === group && groupsOfFlow(model, flow).length === 1);
+  if (!areAllAttributed) return true;
 
   const areMembersKnown = membersOf(model, group).length > 0 && !hasDroppedAtLimit(model, 'members');
   if (areMembersKnown) return false;

@@ -22,6 +22,11 @@ export function mergeIfCopy(write: ConfigWrite, copy: ConfigWrite, isCopy: CopyT
   return true;
 }
 
+/** `forwardedIn` is the packet of a write's Envelope. If that is also the write's own packet, the write was read from the Envelope. */
+function isEnvelope({ forwardedIn, sentAt }: ConfigWrite): boolean {
+  return forwardedIn === sentAt;
+}
+
 function isForwarded(write: ConfigWrite, copy: ConfigWrite): boolean {
   return write.client === copy.client && isEnvelopeDuring(write, copy);
 }
@@ -54,20 +59,17 @@ function isCapturedTwice(write: ConfigWrite, copy: ConfigWrite): boolean {
  * response, so it is enough that the two are equal in content and close in time.
  */
 function isForwardedOnOtherClock(write: ConfigWrite, copy: ConfigWrite, brokers: Brokers): boolean {
-  // A write is matched with at most one Envelope from the same capture.
-  const hasEnvelopeInThatCapture = write.forwardedIn?.capture === copy.sentAt.capture;
-  if (!isEnvelope(copy) || hasEnvelopeInThatCapture || write.client !== copy.client) return false;
+  if (!isEnvelope(copy) || write.client !== copy.client) return false;
+
+  // A write is matched with at most one Envelope from each capture.
+  if (write.forwardedIn?.capture === copy.sentAt.capture) return false;
 
   // If `write` was itself read from an Envelope, it names the forwarder. Otherwise the broker that received it must be the forwarder.
   const expectedForwarder = write.forwarder ?? receiverNodeId(write, brokers);
-  if (expectedForwarder !== undefined && copy.forwarder !== expectedForwarder) return false;
+  const isFromOtherBroker = expectedForwarder !== undefined && copy.forwarder !== expectedForwarder;
+  if (isFromOtherBroker) return false;
 
   return brokers.mayBeOneCluster(write.server, copy.server) && isEqualAndNear(write, copy);
-}
-
-/** `forwardedIn` is the packet of a write's Envelope. If that is also the write's own packet, the write was read from the Envelope. */
-function isEnvelope({ forwardedIn, sentAt }: ConfigWrite): boolean {
-  return forwardedIn === sentAt;
 }
 
 /** Whether `copy` is an Envelope that was sent while the client's request `write` awaited its response. */

@@ -7,8 +7,7 @@ import { asCaptured } from '../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { exactPattern } from '../../wording/exact-pattern.ts';
 import type { Evidence } from '../findings/evidence.ts';
-import type { ResponseWait } from '../inference/brokers/waits.ts';
-import { requestsByOutcome } from '../inference/brokers/waits.ts';
+import { type ResponseWait, requestsByOutcome } from '../inference/brokers/waits.ts';
 import { type Model, maxShiftMillis } from '../model/model.ts';
 import { epochMillis, rangeOfRequests } from './suggested-times.ts';
 
@@ -34,11 +33,13 @@ export function narrowSelection(evidence: Evidence & { readonly view: 'lines' },
   if (server !== undefined) uncounted = uncounted.filter((request) => request.server.address === server.address);
 
   const narrower = new Narrower(counted, uncounted);
-  const canSelectIds = clientIdPattern(unique(counted, (request) => request.client.id)) !== undefined;
   const servers = narrower.narrowBy((request) => request.server.address);
-  // Whether a request is overdue depends on the request before it on its connection, which may be of any API. So the command must read all
-  // APIs.
-  const apis = outcome === 'overdue' ? ALL_APIS : [...givenApis, ...narrower.narrowBy((request) => request.apiKey)];
+
+  // Whether a request is overdue depends on the previous request of its connection, which may be of any API.
+  const needsAllApis = outcome === 'overdue';
+  const apis = needsAllApis ? ALL_APIS : [...givenApis, ...narrower.narrowBy((request) => request.apiKey)];
+
+  const canSelectIds = clientIdPattern(unique(counted, (request) => request.client.id)) !== undefined;
   const clientIds = canSelectIds ? narrower.narrowBy((request) => request.client.id) : [];
   const hosts = narrower.narrowBy((request) => request.client.host);
 
@@ -75,18 +76,20 @@ class Narrower {
 /** The other requests with this outcome that were sent between the first and the last counted one. */
 function uncountedRequests(model: Model, outcome: ResponseWait['outcome'], counted: readonly RequestInfo[]): RequestInfo[] {
   const { since, until } = rangeOfRequests(counted);
-
-  // The requests are sorted by aligned time: if one file's clock is 2 s ahead of the others, its request at 12 s is sorted in at 10 s. But
-  // `since` and `until` refer to the times in the files. So the binary search begins earlier by the largest such shift, and the filter
-  // below tests the time in the file.
-  const requests = requestsByOutcome(model)[outcome];
-  const indexAt = (millis: number) => countWhile(requests, ({ sentAt }) => epochMillis(sentAt) < millis);
-  const candidates = requests.slice(indexAt(since - maxShiftMillis(model.capture)), indexAt(until));
-
   const countedSet = new Set(counted);
-  return candidates.filter((request) => {
-    const sentMillis = epochMillis(asCaptured(request.sentAt));
-    return sentMillis >= since && sentMillis < until && !countedSet.has(request);
+  return sentBetween(model, requestsByOutcome(model)[outcome], since, until).filter((request) => !countedSet.has(request));
+}
+
+/** `since` and `until` are times as the capture files have them, but `requests` are sorted by their times after clock alignment. */
+function sentBetween(model: Model, requests: readonly RequestInfo[], since: number, until: number): RequestInfo[] {
+  // Alignment moves requests back in time: from 12 s to 10 s, if their file's clock is 2 s ahead.
+  const earliestAligned = since - maxShiftMillis(model.capture);
+  const start = countWhile(requests, ({ sentAt }) => epochMillis(sentAt) < earliestAligned);
+  const end = countWhile(requests, ({ sentAt }) => epochMillis(sentAt) < until);
+
+  return requests.slice(start, end).filter(({ sentAt }) => {
+    const timeInFile = epochMillis(asCaptured(sentAt));
+    return timeInFile >= since && timeInFile < until;
   });
 }
 

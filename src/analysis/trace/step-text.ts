@@ -10,11 +10,11 @@ import { elapsed } from '../../request/instants.ts';
 import type { Member } from '../model/members.ts';
 import { abortsText } from './aborts.ts';
 import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
-import type { TraceStep } from './step.ts';
-import { isSuccessfulTransfer } from './step.ts';
+import { isSuccessfulTransfer, type TraceStep } from './step.ts';
 
 const UNKNOWN_API_KEY = -1;
-const SHOWN_REQUESTS = 2;
+const SHOWN_RESPONSES = 2;
+const SHOWN_REQUESTS_PER_RESPONSE = 2;
 /** A trace shows times in whole seconds. */
 const SAME_TIME_MILLIS = 1000;
 /** If a run of fetches ends with no records for longer than this, the text says so. */
@@ -30,7 +30,7 @@ export interface TraceFacts {
   readonly departed: Member | undefined;
   /** For an OffsetFetch: an earlier step of the client found no committed offset either. */
   readonly lacksOffsetAgain: boolean;
-  /** The node id of the only broker whose requests from this client the capture has; null if it may have all. */
+  /** For a pause: if the capture has this client's requests to just one broker, the node id of that broker. */
   readonly onlyBroker: number | null;
 }
 
@@ -98,16 +98,18 @@ function requestsText({ descriptions, hasVaried }: TraceStep, lacksOffsetAgain: 
   const byResponse = groupByFields(descriptions.values(), ({ response }) => phraseText(response));
   const firstDetail = byResponse[0]?.[0].response.detail;
 
-  const texts = byResponse.slice(0, SHOWN_REQUESTS).map((exchanges, index) => {
+  const texts = byResponse.slice(0, SHOWN_RESPONSES).map((exchanges, index) => {
+    const requests = shortList(exchanges, ({ request }: ExchangePhrases) => phraseText(request), ' | ', SHOWN_REQUESTS_PER_RESPONSE);
+
     const [{ response }] = exchanges;
     const repeatsDetail = index > 0 && response.detail === firstDetail;
-    const result = repeatsDetail ? response.text : phraseText(response);
-    const isStillWithoutOffset = lacksOffsetAgain && response.lacksOffset;
-    const requests = shortList(exchanges, ({ request }: ExchangePhrases) => phraseText(request), ' | ', SHOWN_REQUESTS);
-    return arrow(requests, joined(' ', hasVaried && 'last:', result, isStillWithoutOffset && 'again'));
+    const responseText = repeatsDetail ? response.text : phraseText(response);
+    const prefix = hasVaried && 'last:';
+    const suffix = lacksOffsetAgain && response.lacksOffset && 'again';
+    return arrow(requests, joined(' ', prefix, responseText, suffix));
   });
 
-  const otherCount = byResponse.slice(SHOWN_REQUESTS).flat().length;
+  const otherCount = byResponse.slice(SHOWN_RESPONSES).flat().length;
   return joined('; ', ...texts, otherCount > 0 && pluralize(otherCount, 'other request'));
 }
 
@@ -131,5 +133,6 @@ function hasNotableGap({ entry, count, first, last, longestGapMillis, isRecurrin
   if (isRecurring || entry.mergeRule.kind !== 'routine' || !isSuccessfulTransfer(entry)) return false;
 
   // For example, 20 requests in 100 s are about 5 s apart, so a gap of more than 15 s is notable.
-  return longestGapMillis > Math.max(PAUSE_MILLIS, (PAUSE_FACTOR * elapsed(first, last)) / count);
+  const notableGapMillis = (PAUSE_FACTOR * elapsed(first, last)) / count;
+  return longestGapMillis > notableGapMillis && longestGapMillis > PAUSE_MILLIS;
 }

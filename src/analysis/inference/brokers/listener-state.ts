@@ -5,22 +5,22 @@ import type { CapturedConnection } from '../../entities/connections.ts';
 import { isServed, provesListenerRan } from './connection-outcomes.ts';
 import { SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
 
-// A connection is "served" if the listener accepted it and did not just drop it. That proves that the listener was running at its first
-// captured packet, unless it is an idle connection from before the capture, whose first packet may be the FIN of a stopping broker.
+// A connection is "served" if the listener accepted it and did not just drop it.
 
 /** What the connections of a listener show about it at one time. That time only moves forward, so all closures are found in one pass. */
 export class ListenerState {
   /** Sorted by start time. */
   readonly #connections: readonly CapturedConnection[];
   readonly #refused: readonly CapturedConnection[];
-  /** The server may have closed these even if the client's FIN was captured first, since a network outage may have held up its own. */
+  /** Connections that the server may have closed although the client's FIN came first: a network outage can delay the server's FIN. */
   readonly #mayHaveDelayedFin: ReadonlySet<CapturedConnection>;
   /** The number of connections that have begun. */
   #begunCount = 0;
-  /** The indexes of the last and the next connection that prove that the listener was running. */
+  /** The index of the latest connection so far that proves that the listener was running; -1 if there is none. */
   #lastProofIndex = -1;
+  /** The index of the next such connection; past the end if there is none. */
   #nextProofIndex = 0;
-  /** The latest end of the served connections that have begun. Null if there are none, which makes comparisons of `elapsed` false. */
+  /** The latest end of the served connections that have begun. */
   #lastEnd: PacketPosition | null = null;
   /** The same, but only of the connections that the server didn't close. */
   #lastEndNotByServer: PacketPosition | null = null;
@@ -35,9 +35,11 @@ export class ListenerState {
   advanceTo(time: PacketPosition): void {
     const begunCount = skipWhile(this.#connections, this.#begunCount, ({ first }) => !isAfter(first, time));
     for (let index = this.#begunCount; index < begunCount; index++) this.#recordConnection(index);
-
     this.#begunCount = begunCount;
-    this.#nextProofIndex = skipWhile(this.#connections, Math.max(this.#nextProofIndex, begunCount), (each) => !provesListenerRan(each));
+
+    // Resume the previous search, so that the same connections are not scanned again.
+    const searchStart = Math.max(this.#nextProofIndex, begunCount);
+    this.#nextProofIndex = skipWhile(this.#connections, searchStart, (each) => !provesListenerRan(each));
   }
 
   #recordConnection(index: number): void {
@@ -69,7 +71,7 @@ export class ListenerState {
 
   /** Whether no connection survived a stop that began at this time. */
   hasClosedAll(stopAt: PacketPosition): boolean {
-    return elapsed(stopAt, this.#lastEnd) < STOP_MILLIS;
+    return this.#lastEnd !== null && elapsed(stopAt, this.#lastEnd) < STOP_MILLIS;
   }
 
   /**
@@ -78,7 +80,7 @@ export class ListenerState {
    * and must have closed all remaining connections itself, within SHUTDOWN_MILLIS and before it ran again.
    */
   hasLateFins(stopAt: PacketPosition): boolean {
-    const keptOneOpen = elapsed(stopAt, this.#lastEndNotByServer) >= STOP_MILLIS;
+    const keptOneOpen = this.#lastEndNotByServer !== null && elapsed(stopAt, this.#lastEndNotByServer) >= STOP_MILLIS;
     const ranBeforeLastClose = isKnownBefore(this.nextSeenRunningAt, this.#lastEnd);
     const closedAllInTime = elapsed(stopAt, this.#lastEnd) < SHUTDOWN_MILLIS;
     return this.#refusedRightAfter(stopAt) && closedAllInTime && !keptOneOpen && !ranBeforeLastClose;

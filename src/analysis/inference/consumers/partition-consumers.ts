@@ -17,12 +17,25 @@ import { MAX_SCANNED_ITEMS } from '../../model/small-index.ts';
 
 const positionsByPartition = memoized((model) => groupBy(positionsOf(model), ({ partition }) => partition));
 const offsetsByPartition = memoized((model) => groupBy(committedOffsetsOf(model), ({ partition }) => partition));
-const positionsOfClientIn = createLookup(positionsByPartition, ({ request }) => request.client);
-const offsetsOfGroupIn = createLookup(offsetsByPartition, ({ group }) => group);
+
+/** Returns a function that finds the items of a partition that have a given key. A partition with many items is indexed on first use. */
+function createLookup<Item, Key>(byPartition: (model: Model) => ReadonlyMap<Partition, readonly Item[]>, keyOf: (item: Item) => Key) {
+  const indexes = memoized(() => new Map<Partition, Map<Key, readonly Item[]>>());
+  return (model: Model, partition: Partition, key: Key): readonly Item[] => {
+    const items = byPartition(model).get(partition) ?? [];
+    if (items.length <= MAX_SCANNED_ITEMS) return items.filter((item) => keyOf(item) === key);
+
+    const itemsByKey = getOrCreate(indexes(model), partition, () => groupBy(items, keyOf));
+    return itemsByKey.get(key) ?? [];
+  };
+}
+
+const positionsOfClient = createLookup(positionsByPartition, ({ request }) => request.client);
+const offsetsOfGroup = createLookup(offsetsByPartition, ({ group }) => group);
 
 /** The fetch positions in a partition of all connections with the same client id and host. */
 export function positionsOfConsumer(model: Model, { request, partition }: ConsumerRead): readonly FetchPosition[] {
-  return positionsOfClientIn(model, partition, request.client);
+  return positionsOfClient(model, partition, request.client);
 }
 
 /** The fetch positions, in the offset's partition, of the connections that may fetch for the offset's group. */
@@ -31,8 +44,9 @@ export function positionsOfGroup(model: Model, offset: CommittedOffset): FetchPo
   let candidates: readonly FetchPosition[] = positionsByPartition(model).get(partition) ?? [];
 
   if (candidates.length > MAX_SCANNED_ITEMS) {
-    const clients = groupClients(model).byGroup.get(group) ?? [];
-    if (clients.length < candidates.length) candidates = clients.flatMap(({ client }) => positionsOfClientIn(model, partition, client));
+    const pairs = groupClientPairs(model).byGroup.get(group) ?? [];
+    const isIndexFaster = pairs.length < candidates.length;
+    if (isIndexFaster) candidates = pairs.flatMap(({ client }) => positionsOfClient(model, partition, client));
   }
   return candidates.filter(({ request }) => mayFetchFor(model, request.client, offset));
 }
@@ -42,8 +56,9 @@ export function committedOffsetsOfConsumer(model: Model, { request: { client }, 
   let candidates: readonly CommittedOffset[] = offsetsByPartition(model).get(partition) ?? [];
 
   if (candidates.length > MAX_SCANNED_ITEMS) {
-    const groups = groupClients(model).byClient.get(client) ?? [];
-    if (groups.length < candidates.length) candidates = groups.flatMap(({ group }) => offsetsOfGroupIn(model, partition, group));
+    const pairs = groupClientPairs(model).byClient.get(client) ?? [];
+    const isIndexFaster = pairs.length < candidates.length;
+    if (isIndexFaster) candidates = pairs.flatMap(({ group }) => offsetsOfGroup(model, partition, group));
   }
   return candidates.filter((offset) => mayFetchFor(model, client, offset));
 }
@@ -53,7 +68,7 @@ function mayFetchFor(model: Model, client: Client, { group, lastCommit }: Commit
 }
 
 /** Each pair of a group and a client that is its member or commits for it. */
-const groupClients = memoized((model) => {
+const groupClientPairs = memoized((model) => {
   const pairs = new Map<string, { readonly group: Group; readonly client: Client }>();
   const add = (group: Group, client: Client) => pairs.set(`${client.serial} ${group.serial}`, { group, client });
 
@@ -71,7 +86,7 @@ const groupClients = memoized((model) => {
   return { byGroup: groupBy(pairs.values(), ({ group }) => group), byClient: groupBy(pairs.values(), ({ client }) => client) };
 });
 
-/** When a connection last began to read a partition, in seconds since 1970; 0 if none did. */
+/** When a connection last began to read a partition, or resumed after skipping offsets. In seconds since 1970; 0 if none did. */
 interface LatestStarts {
   readonly latest: number;
   /** The same, counting only consumers whose group is unknown. */
@@ -87,14 +102,4 @@ export function startsIn(model: Model, partition: Partition): LatestStarts {
     const startOf = ({ readsWithoutSkipSince }: FetchPosition) => secondsOf(readsWithoutSkipSince);
     return { latest: maxOf(positions, startOf), latestWithoutGroup: maxOf(withoutGroup, startOf) };
   });
-}
-
-/** Returns a function that finds the items of a partition that have a given key. A partition with many items is indexed on first use. */
-function createLookup<Item, Key>(byPartition: (model: Model) => ReadonlyMap<Partition, readonly Item[]>, keyOf: (item: Item) => Key) {
-  const indexes = memoized(() => new Map<Partition, Map<Key, readonly Item[]>>());
-  return (model: Model, partition: Partition, key: Key): readonly Item[] => {
-    const items = byPartition(model).get(partition) ?? [];
-    if (items.length <= MAX_SCANNED_ITEMS) return items.filter((item) => keyOf(item) === key);
-    return getOrCreate(indexes(model), partition, () => groupBy(items, keyOf)).get(key) ?? [];
-  };
 }

@@ -9,9 +9,11 @@ import { movedAt } from './commit-rhythm.ts';
 import { MIN_READS, type RereadLoop, soleOffsetWithValue } from './loop-criteria.ts';
 import { committedOffsetsOfConsumer } from './partition-consumers.ts';
 
-// A `FetchPosition` describes the reads of one partition on one connection.
+// A "start" is the `FetchPosition` of one connection in one partition. A consumer that restarts opens a new connection each time.
 
-/** A loop normally takes `MIN_READS` starts at one offset. This lower number is enough if the group's other partitions advance. */
+/** This many starts at one offset are a loop, whatever happens in other partitions. */
+const CONCLUSIVE_STARTS = MIN_READS;
+/** This many starts are a loop only if the group advanced in another partition meanwhile. */
 const MIN_STARTS = 3;
 
 /** A consumer that crashes on a record starts at its group's committed offset on each new connection, whatever its client id. */
@@ -30,24 +32,26 @@ export function* restartLoops(model: Model): Generator<RereadLoop> {
 
 /** Each list has the connections that began at the same offset of one partition, and got records. */
 function repeatedStarts(model: Model): NonEmpty<FetchPosition>[] {
-  const gotRecords = ({ fetchLag }: FetchPosition) => fetchLag !== null;
-  const isFirstOffsetKnown = ({ firstOffset }: FetchPosition) => firstOffset >= 0;
-  const positionsWithRecords = positionsOf(model).filter((position) => gotRecords(position) && isFirstOffsetKnown(position));
-  const hasEnoughStarts = (positions: readonly FetchPosition[]) => positions.length >= MIN_STARTS;
+  // `fetchLag` is null until records arrive, and `firstOffset` is negative if it is unknown.
+  const starts = positionsOf(model).filter(({ fetchLag, firstOffset }) => fetchLag !== null && firstOffset >= 0);
 
-  return [...groupBy(positionsWithRecords, ({ topic }) => topic).values()]
-    .filter(hasEnoughStarts)
-    .flatMap((positions) => groupByFields(positions, ({ partition, firstOffset }) => [partition, firstOffset]))
-    .filter(hasEnoughStarts);
+  const repeated: NonEmpty<FetchPosition>[] = [];
+  for (const startsInTopic of groupBy(starts, ({ topic }) => topic).values()) {
+    if (startsInTopic.length < MIN_STARTS) continue;
+    for (const startsAtOffset of groupByFields(startsInTopic, ({ partition, firstOffset }) => [partition, firstOffset])) {
+      if (startsAtOffset.length >= MIN_STARTS) repeated.push(startsAtOffset);
+    }
+  }
+  return repeated;
 }
 
 function restartLoopOf(model: Model, committedOffset: CommittedOffset, starts: NonEmpty<FetchPosition>): RereadLoop | null {
   const count = starts.length;
   const span = spanOf(starts.map(({ request }) => request.answeredAt));
   if (count < MIN_STARTS) return null;
-  if (count < MIN_READS && !advancedOnlyElsewhere(model, committedOffset, span)) return null;
+  if (count < CONCLUSIVE_STARTS && !advancedOnlyElsewhere(model, committedOffset, span)) return null;
 
-  const { group, committed, lastCommit, log } = committedOffset;
+  const { group, committed, log } = committedOffset;
   const position = starts.at(-1) ?? starts[0];
   const offset = position.firstOffset;
   const isOver = committed.value !== offset;
@@ -57,11 +61,14 @@ function restartLoopOf(model: Model, committedOffset: CommittedOffset, starts: N
 
   // A consumer that commits the offset of its last record, instead of the next offset, gets that one record again at each start. If it
   // repeats the commit after a restart, it has processed the record and is not stuck.
-  const secondStart = starts[1] ?? position;
-  const isCommittedAgain = !isOver && lastCommit !== null && isAfter(lastCommit.sentAt, secondStart.request.answeredAt);
-  if (deliveredCount === 1 && isCommittedAgain) return null;
+  if (deliveredCount === 1 && !isOver && hasCommittedAfterRestart(committedOffset, starts)) return null;
 
   return { offset, count, ...span, position, group, isRestart: true, isOver };
+}
+
+function hasCommittedAfterRestart({ lastCommit }: CommittedOffset, starts: readonly FetchPosition[]): boolean {
+  const firstRestart = starts[1];
+  return lastCommit !== null && firstRestart !== undefined && isAfter(lastCommit.sentAt, firstRestart.request.answeredAt);
 }
 
 /** Whether a group is still at one offset, although it advanced in another partition during a span. */

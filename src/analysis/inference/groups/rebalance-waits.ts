@@ -73,8 +73,8 @@ function waitsOf(model: Model, rebalance: Rebalance): RebalanceWait[] {
 }
 
 function waitForJoins(model: Model, rebalance: Rebalance): RebalanceWait | null {
-  const { first, joinPhaseEnd, participants, lateMembers, absentMembers, absentStatic } = rebalance;
-  const wait = { rebalance, millis: elapsed(first, joinPhaseEnd) };
+  const { first: beganAt, joinPhaseEnd, participants, lateMembers, absentMembers, absentStatic } = rebalance;
+  const wait = { rebalance, millis: elapsed(beganAt, joinPhaseEnd) };
 
   if (absentStatic.length > 0) {
     const ids = new Set(absentStatic.map(({ id }) => id));
@@ -83,7 +83,7 @@ function waitForJoins(model: Model, rebalance: Rebalance): RebalanceWait | null 
   }
   if (lateMembers.length > 0) return { ...wait, reason: 'rejoined-late', awaitedMembers: lateMembers };
 
-  const aliveMembers = absentMembers.filter(({ lastRequest }) => isAfter(lastRequest.sentAt, first));
+  const aliveMembers = absentMembers.filter(({ lastRequest }) => isAfter(lastRequest.sentAt, beganAt));
   if (aliveMembers.length > 0) return { ...wait, reason: 'alive-without-rejoin', awaitedMembers: aliveMembers };
   if (absentMembers.length > 0) return { ...wait, reason: 'gone-without-leave', awaitedMembers: absentMembers };
   return waitForCoordinator(model, rebalance);
@@ -101,12 +101,12 @@ function waitForCoordinator(model: Model, rebalance: Rebalance): RebalanceWait |
   const wait = { rebalance, awaitedMembers: [], millis: elapsed(lastJoinAt, joinPhaseEnd) };
   const hasOldMember = participants.some(({ isNew }) => isNew === false);
   if (!hasOldMember) return { ...wait, reason: 'only-new-members' };
+  if (!isCapturedAtServer(model, server)) return { ...wait, reason: 'unseen-member' };
 
-  // The coordinator is blamed only if it can't have waited for a member that the capture lacks. Even a capture at the coordinator lacks a
-  // member that fell silent before capturing began, and such a member stays in the group for up to one session timeout.
+  // A member that fell silent before the capture began stays in the group, unseen, for up to one session timeout.
   const sessionMillis = maxOf(participants, ({ member }) => member?.assumedSessionTimeoutMillis ?? 0);
-  const mayLackMember = !isCapturedAtServer(model, server) || elapsed(model.capture.start, first) < sessionMillis;
-  return { ...wait, reason: mayLackMember ? 'unseen-member' : 'coordinator' };
+  const mayHaveSilentMember = elapsed(model.capture.start, first) < sessionMillis;
+  return { ...wait, reason: mayHaveSilentMember ? 'unseen-member' : 'coordinator' };
 }
 
 /** In the consumer protocol (KIP-848), a partition is reassigned only after its old owner confirms that it has given the partition up. */
@@ -144,8 +144,10 @@ function waitForSync(model: Model, rebalance: Rebalance): RebalanceWait | null {
 function followersWaitedUntil(model: Model, { group, generation, participants, last }: Rebalance): Instant {
   const { members, lastRequest } = memberships(model).get(group) as Membership;
   const hasUnansweredSync = participants.some(({ sync }) => sync !== undefined && wasLeftWaiting(sync.responseState));
-  const isStillWaiting = hasUnansweredSync && members.every((member) => member.generation <= (generation ?? 0));
-  return isStillWaiting ? lastRequest.answeredAt : last;
+  if (!hasUnansweredSync) return last;
+
+  const isLatestGeneration = members.every((member) => member.generation <= (generation ?? 0));
+  return isLatestGeneration ? lastRequest.answeredAt : last;
 }
 
 /** The time from a member's last activity until the others went on without it. */

@@ -20,7 +20,7 @@ export const Rank = {
   own: 4,
   /** It is inherited from a dynamic broker config. */
   inherited: 3,
-  /** It is listed even if it has its default value. */
+  /** It matters to any topic or group, so it is listed even at its default. */
   pinned: 2,
   static: 1,
   default: 0,
@@ -32,8 +32,8 @@ export interface RankedRow extends PageConfigRow {
 
 interface NotableKeys {
   readonly explaining: readonly string[];
-  /** The keys that are listed even at their default: first the explaining keys, then those that matter to any topic or group. */
-  readonly pinned: readonly string[];
+  /** The explaining keys, and then those that matter to any topic or group. */
+  readonly alwaysListed: readonly string[];
 }
 
 interface ConfigSelection {
@@ -53,13 +53,13 @@ export function selectConfigs(
   const { resource } = configured;
   const keys = notableKeysOf(resource, values, symptoms);
   const isDefault = (config: LastValue) => !isNonDefault(resource.type, config);
-  const isListedAnyway = (config: LastValue) => keys.pinned.includes(config.key) || (facts.isFull && isDefault(config));
+  const isListedAnyway = (config: LastValue) => keys.alwaysListed.includes(config.key) || (facts.isFull && isDefault(config));
 
   const configs = listedValues(facts, configured, values, isListedAnyway);
   const rows = configs.map((config) => ({ config, rank: rankOf(resource, config, keys) }));
   return {
     rows,
-    sortedRows: sortByRank(rows, keys.pinned),
+    sortedRows: sortByRank(rows, keys.alwaysListed),
     omittedDefaults: values.filter((config) => isDefault(config) && !isListedAnyway(config)).length,
   };
 }
@@ -67,7 +67,7 @@ export function selectConfigs(
 function notableKeysOf({ type }: Resource, values: readonly LastValue[], symptoms: readonly ConfigSymptom[]): NotableKeys {
   const conflictingKeys = values.filter(({ conflictsWith }) => conflictsWith).map(({ key }) => key);
   const explaining = [...symptoms.flatMap(({ keys }) => keys), ...conflictingKeys];
-  return { explaining, pinned: [...explaining, ...decidingKeysOf(type)] };
+  return { explaining, alwaysListed: [...explaining, ...decidingKeysOf(type)] };
 }
 
 /** The keys that matter so much to any topic or group that they are always listed. */
@@ -77,16 +77,16 @@ function decidingKeysOf(resourceType: number): readonly string[] {
   return [];
 }
 
-function rankOf(resource: Resource, config: LastValue, { explaining, pinned }: NotableKeys): number {
+function rankOf(resource: Resource, config: LastValue, { explaining, alwaysListed }: NotableKeys): number {
   if (explaining.includes(config.key)) return Rank.explaining;
   if (config.source === ownSource(resource)) return Rank.own;
   if (config.origin === 'dynamic') return Rank.inherited;
-  if (pinned.includes(config.key)) return Rank.pinned;
+  if (alwaysListed.includes(config.key)) return Rank.pinned;
   return isNonDefault(resource.type, config) ? Rank.static : Rank.default;
 }
 
-/** The highest rank comes first. Within a rank, the pinned keys come last, in the order of `pinnedKeys`. */
-function sortByRank(rows: readonly RankedRow[], pinnedKeys: readonly string[]): RankedRow[] {
-  const pinnedIndexOf = ({ config }: RankedRow) => pinnedKeys.indexOf(config.key);
-  return rows.toSorted((one, other) => other.rank - one.rank || pinnedIndexOf(one) - pinnedIndexOf(other));
+/** The highest rank comes first. Rows of one rank are sorted by their index in `keyOrder`, so keys that it lacks (-1) come first. */
+function sortByRank(rows: readonly RankedRow[], keyOrder: readonly string[]): RankedRow[] {
+  const indexOf = ({ config }: RankedRow) => keyOrder.indexOf(config.key);
+  return rows.toSorted((one, other) => other.rank - one.rank || indexOf(one) - indexOf(other));
 }

@@ -55,7 +55,8 @@ function listedFindings(facts: ScopeFacts, subjects: Subjects | null, dependenci
   if (subjects === null) return findings;
 
   // A subject's page has a section on changes, which says more than the notice of a change does.
-  return findings.filter(({ row }) => row.code !== 'config-changed' || row.severity === 'problem');
+  const isChangeNotice = ({ row }: RenderedFinding) => row.code === 'config-changed' && row.severity !== 'problem';
+  return findings.filter((finding) => !isChangeNotice(finding));
 }
 
 /** A line for each finding. Routine events share the last line, unless all findings are to be listed. */
@@ -79,13 +80,18 @@ function markOf(row: RenderedFinding['row']): Mark {
   return row.severity === 'problem' ? '✖' : '•';
 }
 
+const allFindings = ({ findings }: ScopeFacts) => findings;
+
+// Each of these lookups takes a list of keys, and returns the findings that have any of the keys, in the order of `facts.findings`.
+const findingsNaming = indexedLookup(allFindings, ({ linked }) => keysNamedBy(linked));
+const findingsAffecting = indexedLookup(allFindings, ({ linked }) => lookupKeysOf(affectedIn(linked)));
+const renderedFindingsOf = indexedLookup(allFindings, ({ linked }) => [linked]);
+
 /** The findings that name some subjects or affect what they depend on, and the causes of those findings. */
 export function findingsAbout(facts: ScopeFacts, subjects: Subjects, dependencies = NO_SUBJECTS): readonly RenderedFinding[] {
-  const keys = [
-    ...lookupKeysOf(subjects),
-    ...subjects.brokers.flatMap(({ servers }) => servers),
-    ...subjects.clients.map(({ id }) => idKey(id)),
-  ];
+  const servers = subjects.brokers.flatMap((broker) => broker.servers);
+  const clientIds = subjects.clients.map(({ id }) => id);
+  const keys = [...lookupKeysOf(subjects), ...servers, ...clientIds.map(idKey)];
   const directFindings = [...findingsNaming(facts, keys), ...findingsAffecting(facts, lookupKeysOf(dependencies))];
 
   const withCauses = new Set<LinkedFinding>();
@@ -98,29 +104,15 @@ export function findingsAbout(facts: ScopeFacts, subjects: Subjects, dependencie
 /** The lookup key for a client id on any host. Some findings have only the id, because a quota names no host. */
 const idKey = (id: string | null) => `id ${JSON.stringify(id)}`;
 
-/** Looks up findings by the subjects that they name. */
-const findingsNaming = indexedLookup(
-  ({ findings }) => findings,
-  ({ linked: { rule, finding } }) => {
-    // A caveat says that other findings may be missing, so it belongs on every page.
-    if (isCaveat(rule)) return [ANY_SUBJECT];
+function keysNamedBy({ rule, finding: { about } }: LinkedFinding): unknown[] {
+  // A caveat says that other findings may be missing, so it belongs on every page.
+  if (isCaveat(rule)) return [ANY_SUBJECT];
 
-    const { servers = [], clientIds = [], clients, hosts } = finding.about;
-    // A host may run many unrelated clients, so a finding is indexed by its hosts only if it names no client.
-    return [...lookupKeysOf({ ...finding.about, hosts: clients?.length ? [] : hosts }), ...servers, ...clientIds.map(idKey)];
-  },
-);
-
-const findingsAffecting = indexedLookup(
-  ({ findings }) => findings,
-  ({ linked }) => lookupKeysOf(affectedIn(linked)),
-);
-
-/** Looks up the rendered form of linked findings. The result is in the order of `facts.findings`. */
-const renderedFindingsOf = indexedLookup(
-  ({ findings }) => findings,
-  ({ linked }) => [linked],
-);
+  const { servers = [], clientIds = [], clients = [] } = about;
+  // A host may run many unrelated clients, so a finding is indexed by its hosts only if it names no client.
+  const subjects = clients.length > 0 ? { ...about, hosts: [] } : about;
+  return [...lookupKeysOf(subjects), ...servers, ...clientIds.map(idKey)];
+}
 
 /** The topics or brokers whose fault affects everyone who uses them, including clients and groups that the finding doesn't name. */
 function affectedIn({ rule: { code }, finding: { about } }: LinkedFinding): Mentioned {

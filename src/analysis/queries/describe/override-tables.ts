@@ -32,15 +32,14 @@ export function sectionByResource(facts: ScopeFacts, title: string, entries: rea
   const withValues = entries.filter(({ values }) => values.length > 0);
   if (withValues.length > FEW_RESOURCES) return sectionByValue(facts, title, withValues, note);
 
-  const groups = groupByValues(facts, withValues);
-  const hasLongList = groups.some(
-    (resources) => resources.length > 1 && messageText(resourceNames(facts, resources)).length > MAX_NAMES_LENGTH,
-  );
-  if (hasLongList) return sectionByValue(facts, title, withValues, note);
+  // Resources with the same values share one block of rows.
+  const blocks = groupByValues(facts, withValues);
+  const nameLists = blocks.filter((resources) => resources.length > 1).map((resources) => resourceNames(facts, resources));
+  if (nameLists.some((names) => messageText(names).length > MAX_NAMES_LENGTH)) return sectionByValue(facts, title, withValues, note);
 
-  const rows = groups.flatMap((resources) => {
+  const rows = blocks.flatMap((resources) => {
     const [{ values }] = resources;
-    // Only the first row of a group names its resources.
+    // Only the first row of a block names its resources.
     return values.map((config, index) => ({ config, names: index === 0 ? resourceNames(facts, resources) : [] }));
   });
   return configTable(facts, title, rows, [{ heading: 'resource', of: ({ names }) => names }, ...valueColumns(facts)], { note });
@@ -48,10 +47,10 @@ export function sectionByResource(facts: ScopeFacts, title: string, entries: rea
 
 /** Groups the resources of one cluster and type that have the same values. */
 export function groupByValues(facts: ScopeFacts, entries: readonly ResourceOverrides[]): NonEmpty<ResourceOverrides>[] {
-  return groupByFields(entries, (entry) => groupingFieldsOf(facts, entry));
+  return groupByFields(entries, ({ configured, values }) => groupingFieldsOf(facts, configured, values));
 }
 
-function groupingFieldsOf({ model }: ScopeFacts, { configured: { resource, server }, values }: ResourceOverrides): unknown[] {
+function groupingFieldsOf({ model }: ScopeFacts, { resource, server }: Configured, values: readonly NotedValue[]): unknown[] {
   return [resource.type, clusterIdOf(model, server), values.map((config) => [config.key, config.value, sourceOf(config), config.caveat])];
 }
 
@@ -77,16 +76,15 @@ export function sectionByValue(facts: ScopeFacts, title: string, entries: readon
 
 /** Sorted by key, and for each key with the most common value first. */
 function valueRowsOf(facts: ScopeFacts, entries: readonly ResourceOverrides[]): ValueRow[] {
-  const occurrences = entries.flatMap(({ configured, values }) => values.map((config) => ({ configured, config })));
-  const occurrencesByValue = groupByFields(occurrences, ({ configured, config }) =>
-    groupingFieldsOf(facts, { configured, values: [config] }),
-  );
-  const rows = occurrencesByValue.map((equalOccurrences) => ({ config: equalOccurrences[0].config, resources: equalOccurrences }));
+  const settings = entries.flatMap(({ configured, values }) => values.map((config) => ({ configured, config })));
+  const byKey = [...groupBy(settings, ({ config }) => config.key)];
+  byKey.sort(([oneKey], [otherKey]) => (oneKey < otherKey ? -1 : 1));
 
-  const commonestFirst = rows.sort((one, other) => other.resources.length - one.resources.length);
-  return [...groupBy(commonestFirst, ({ config }) => config.key)]
-    .sort(([oneKey], [otherKey]) => (oneKey < otherKey ? -1 : 1))
-    .flatMap(([, rowsOfKey]) => rowsOfKey.map((row, rank) => ({ ...row, rank })));
+  return byKey.flatMap(([, settingsOfKey]) => {
+    const byValue = groupByFields(settingsOfKey, ({ configured, config }) => groupingFieldsOf(facts, configured, [config]));
+    byValue.sort((one, other) => other.length - one.length);
+    return byValue.map((resources, rank) => ({ config: resources[0].config, resources, rank }));
+  });
 }
 
 /** A table with a higher row limit than usual, which prints the caveat of a value below its row. */
@@ -97,7 +95,7 @@ export function configTable<Item extends PageConfigRow>(
   columns: readonly Column<NoInfer<Item>>[],
   options: TableOptions<Item>,
 ): Section {
-  const { column, prose } = remarksBelow(rows, ({ config }) => config.caveat);
-  const style = { ...facts.style, maxRows: facts.style.maxRows * ROWS_FACTOR };
-  return table({ style }, title, rows, [...columns, column], { ...options, prose });
+  const caveats = remarksBelow(rows, ({ config }) => config.caveat);
+  const styleWithMoreRows = { ...facts.style, maxRows: facts.style.maxRows * ROWS_FACTOR };
+  return table({ style: styleWithMoreRows }, title, rows, [...columns, caveats.column], { ...options, prose: caveats.prose });
 }

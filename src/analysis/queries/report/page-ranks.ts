@@ -24,10 +24,8 @@ interface RankedCandidate {
  * that the report names elsewhere are kept.
  */
 export function rankCandidates(facts: ScopeFacts, labels: Labels, analysis: ReportAnalysis, isFiltered: boolean): RankedCandidate[] {
-  const unusualClients = analysis.clients.filter(({ traits }) => traits.length > 0);
-  const featuredKeys = new Set([...analysis.findings.flatMap(({ subjects }) => subjects), ...keysOf(unusualClients)]);
+  const featuredKeys = featuredKeysOf(analysis);
   const featuredRanks = new Map(Array.from(featuredKeys, (key, rank) => [key, rank]));
-  const firstOrdinaryRank = featuredKeys.size;
   const keysInReport = new Set([...featuredKeys, ...keysInTables(analysis)]);
 
   const rankedCandidates: RankedCandidate[] = [];
@@ -38,12 +36,19 @@ export function rankCandidates(facts: ScopeFacts, labels: Labels, analysis: Repo
       const keys = [...new Set([candidate.label.subject, ...candidate.aliases])] as NonEmpty<SubjectKey>;
       if (isFiltered && !keys.some((key) => keysInReport.has(key))) continue;
 
-      const ordinaryRank = firstOrdinaryRank + rankInKind + (candidate.isMinor ? MINOR_PAGE_PENALTY : 0);
-      const rank = Math.min(...keys.map((key) => featuredRanks.get(key) ?? ordinaryRank));
+      // The busiest subjects of all kinds share one rank, the second busiest share the next, and so on.
+      const ordinaryRank = featuredKeys.size + rankInKind + (candidate.isMinor ? MINOR_PAGE_PENALTY : 0);
+      const ranksAsFeatured = keys.flatMap((key) => featuredRanks.get(key) ?? []);
+      const rank = Math.min(ordinaryRank, ...ranksAsFeatured);
       rankedCandidates.push({ candidate, keys, rank });
     }
   }
   return rankedCandidates.sort((one, other) => one.rank - other.rank);
+}
+
+function featuredKeysOf({ findings, clients }: ReportAnalysis): Set<SubjectKey> {
+  const unusualClients = clients.filter(({ traits }) => traits.length > 0);
+  return new Set([...findings.flatMap(({ subjects }) => subjects), ...keysOf(unusualClients)]);
 }
 
 function keysInTables({ topics, clients, brokers }: ReportAnalysis): SubjectKey[] {

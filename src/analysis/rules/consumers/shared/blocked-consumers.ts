@@ -40,12 +40,7 @@ export function* blockedConsumers(model: Model): Generator<BlockedConsumer> {
   for (const position of positionsOf(model)) {
     for (const wait of longWaitsOf(position)) {
       const owner = writerAt(model, position, wait.offset);
-      // A writer is one producer in one partition. A known owner is active if it writes to any partition. If the owner is unknown, it may
-      // be any writer of this partition.
-      const writersToCheck = owner
-        ? writersByTransactionalId(model).get(owner.transactionalId)
-        : writersByPartition(model).get(position.partition);
-      const ownerActivity = activityOf(model, writersToCheck ?? [], wait);
+      const ownerActivity = activityOf(model, possibleWritersOfOwner(model, owner, position), wait);
 
       // The end of the transaction may be visible only on another connection.
       const lastStableOffset = position.partition.log?.lastStableOffset ?? 0;
@@ -53,6 +48,12 @@ export function* blockedConsumers(model: Model): Generator<BlockedConsumer> {
       yield { position, wait: { ...wait, isOver }, owner, ownerActivity };
     }
   }
+}
+
+/** A known owner has a writer for each partition that it writes to. An unknown owner may be any writer of the consumer's partition. */
+function possibleWritersOfOwner(model: Model, owner: PartitionWriter | undefined, position: FetchPosition): readonly PartitionWriter[] {
+  if (owner) return writersByTransactionalId(model).get(owner.transactionalId) ?? [];
+  return writersByPartition(model).get(position.partition) ?? [];
 }
 
 function longWaitsOf({ transactionWait, longestPastWait }: FetchPosition): StableOffsetWait[] {
@@ -85,13 +86,15 @@ export function certainOwnerOf({ owner, position }: BlockedConsumer): PartitionW
   return isGuessed ? null : owner;
 }
 
-/** Whether any writer was still writing near `until.last`, the end of the wait so far. A writer's `request` is its latest write. */
+/** Whether any writer was still writing near the end of the wait so far. */
 function activityOf(model: Model, writers: readonly PartitionWriter[], { until }: StableOffsetWait): WriterActivity {
   if (writers.length === 0) return 'unknown';
 
-  const areAllSilent = writers.every(({ request }) => elapsed(request.answeredAt, until.last) >= LONG_MILLIS);
+  const waitEnd = until.last;
+  const lastWrites = writers.map(({ request }) => request);
+  const areAllSilent = lastWrites.every((write) => elapsed(write.answeredAt, waitEnd) >= LONG_MILLIS);
   if (!areAllSilent) return 'writing';
 
-  const wouldShowWrites = writers.every(({ request }) => wouldShowTraffic(model, request, request.answeredAt, until.last));
+  const wouldShowWrites = lastWrites.every((write) => wouldShowTraffic(model, write, write.answeredAt, waitEnd));
   return wouldShowWrites ? 'stopped' : 'unknown';
 }

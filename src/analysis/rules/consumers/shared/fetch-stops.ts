@@ -50,30 +50,33 @@ export function fetchStopOf(model: Model, position: FetchPosition): FetchStop | 
   return { position, ...span, records: (logEnd.at(span.to) ?? 0) - deliveredTo };
 }
 
-/** The lag is sampled at each response with records. */
+/** When the connection last got records. The lag is sampled only at responses with records, so its last sample has that time. */
 export function lastResponseWithRecords({ fetchLag }: FetchPosition) {
   return fetchLag?.lastSeenAt ?? null;
 }
 
 /** The time in which unread records were waiting and the connection was open; null unless it is unusually long. */
 function longUnreadSpan(model: Model, position: FetchPosition, logEnd: Gauge): SecondsSpan | null {
-  const lastRecordsSeconds = lastRecordsTime(position);
+  const lastRecordsAt = lastRecordsTime(position);
+  const logEndSeenAt = secondsAt(logEnd.lastSeenAt);
   const minSeconds = minStopSeconds(position);
-  const logEndSeenSeconds = secondsAt(logEnd.lastSeenAt);
-  const longestPossibleSeconds = Math.min(secondsAt(model.capture.end), logEndSeenSeconds) - lastRecordsSeconds;
-  if (longestPossibleSeconds < minSeconds) return null;
+
+  const secondsWithoutRecords = Math.min(secondsAt(model.capture.end), logEndSeenAt) - lastRecordsAt;
+  if (secondsWithoutRecords < minSeconds) return null;
+
+  const firstUnreadOffset = Math.max(position.deliveredTo, position.offset);
+  const from = waitingSince(logEnd, firstUnreadOffset, lastRecordsAt);
+  if (from === null) return null;
 
   const closedAt = connectionOf(model, position.request)?.ended;
-  const to = closedAt ? Math.min(logEndSeenSeconds, secondsAt(closedAt)) : logEndSeenSeconds;
-  const firstUnreadOffset = Math.max(position.deliveredTo, position.offset);
-  const from = waitingSince(logEnd, firstUnreadOffset, lastRecordsSeconds);
-  return from === null || to - from < minSeconds ? null : { from, to };
+  const to = closedAt ? Math.min(logEndSeenAt, secondsAt(closedAt)) : logEndSeenAt;
+  return to - from < minSeconds ? null : { from, to };
 }
 
 /** How long a stop must last to be unusual, given the earlier pauses in which this consumer got no records. */
 function minStopSeconds(position: FetchPosition): number {
-  const { request, longestPauseMillis, pausedMillis } = position;
-  const activeSeconds = lastRecordsTime(position) - secondsAt(request.sentAt);
+  const { request: firstFetch, longestPauseMillis, pausedMillis } = position;
+  const activeSeconds = lastRecordsTime(position) - secondsAt(firstFetch.sentAt);
   const usualPauseSeconds = usualSilenceSeconds(longestPauseMillis / 1000, pausedMillis / 1000, activeSeconds);
 
   // A consumer that was not keeping up stops fetching whenever its buffer is full, so only a long stop counts.
@@ -83,7 +86,8 @@ function minStopSeconds(position: FetchPosition): number {
 
 /** Whether several responses took the consumer to the log end. */
 export function wasKeepingUp({ catchUps }: FetchPosition): boolean {
-  return catchUps > MIN_INTERVALS;
+  const intervalsBetweenCatchUps = catchUps - 1;
+  return intervalsBetweenCatchUps >= MIN_INTERVALS;
 }
 
 const unansweredByEndpoint = memoized(({ connections }) => groupBy(connections.unanswered.values(), ({ request }) => request.endpoint));
@@ -98,5 +102,8 @@ function hasUnansweredFetchBefore(model: Model, { request: firstFetch }: FetchPo
 /** Whether, after `since`, another connection began to read the partition or the consumer's group rebalanced. */
 function mayBeReassigned(model: Model, { group, partition }: FetchPosition, since: number): boolean {
   if (startsIn(model, partition).latest > since) return true;
-  return group !== null && secondsAt(memberships(model).get(group)?.rebalances?.last) > since;
+  if (group === null) return false;
+
+  const lastRebalanceAt = memberships(model).get(group)?.rebalances?.last;
+  return secondsAt(lastRebalanceAt) > since;
 }
