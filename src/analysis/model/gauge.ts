@@ -7,6 +7,8 @@ import { thin } from './thinning.ts';
 
 /** The most points that {@link Gauge.samples} returns for one interval. */
 const MAX_SAMPLES = 16;
+/** How many numbers {@link Thinning.dropped} has for each interval. */
+const NUMBERS_PER_INTERVAL = 3;
 
 /** What a gauge stores about the points that it has dropped. */
 interface Thinning {
@@ -69,7 +71,8 @@ export class Gauge {
     const isNewPoint = this.storeChange(secondsOf(at), value);
     if (!isNewPoint) return;
     this.widenToFit();
-    if (this.#resolution.bucketSeconds === PRECISION_SECONDS) this.thinToFit();
+    const hasWidestBuckets = this.#resolution.bucketSeconds === PRECISION_SECONDS;
+    if (hasWidestBuckets) this.thinToFit();
   }
 
   points(): Point[] {
@@ -140,17 +143,19 @@ export class Gauge {
     const maxError = this.maxInterpolationError(time) + other.maxInterpolationError(time);
     if (maxError === 0) return difference;
 
-    // Interpolation can invent a difference. Suppose that both gauges jumped by 1,000 at once, but only this gauge kept that point. The
-    // other one seems to rise slowly, and so to be up to 1,000 behind. But thinning keeps a gauge exact at each multiple of its
-    // `gridSeconds`, and both are exact on the wider grid. So the result is capped at the larger of two exact differences: those at the
-    // grid times before and after `time`.
-    const gridSeconds = Math.max(this.gridSeconds, other.gridSeconds);
-    const cellStart = Math.floor(time / gridSeconds) * gridSeconds;
-    const differenceOnGrid = maxOf([cellStart, cellStart + gridSeconds], (edge) => this.keptValueAt(edge) - other.keptValueAt(edge));
+    // Interpolation can invent a difference: if both gauges jumped at once, but the other gauge dropped that point, it seems to lag.
+    // So the exact difference nearby caps the result, unless the excess is too large to be an interpolation error.
+    const cap = this.exactDifferenceNear(other, time);
+    const isRealPeak = difference > cap + maxError;
+    return isRealPeak ? difference : Math.min(difference, cap);
+  }
 
-    // With a cap of 10 and a possible error of 1,000, a difference of 800 becomes 10. One of 5,000 must be a real peak, and is kept.
-    const isRealPeak = difference > differenceOnGrid + maxError;
-    return isRealPeak ? difference : Math.min(difference, differenceOnGrid);
+  /** The larger of the differences at the grid times before and after `time`, where both gauges are exact. At least 0. */
+  private exactDifferenceNear(other: Gauge, time: number): number {
+    const gridSeconds = Math.max(this.gridSeconds, other.gridSeconds);
+    const before = Math.floor(time / gridSeconds) * gridSeconds;
+    const after = before + gridSeconds;
+    return maxOf([before, after], (gridTime) => this.keptValueAt(gridTime) - other.keptValueAt(gridTime));
   }
 
   /** The interval that contains {@link roseAboveAt}. */
@@ -232,7 +237,10 @@ export class Gauge {
 
   /** Reports the gauge's size to the budget of points that the series share, and doubles the bucket width while it has too many. */
   private widenToFit(): void {
-    while (this.#resolution.bucketSeconds < PRECISION_SECONDS && this.#resolution.recordSizeAndCheckLimit(this.pointCount)) {
+    while (this.#resolution.bucketSeconds < PRECISION_SECONDS) {
+      const hasTooManyPoints = this.#resolution.recordSizeAndCheckLimit(this.pointCount);
+      if (!hasTooManyPoints) return;
+
       this.#resolution = this.#resolution.wider;
       this.keepLastChangeOfEachBucket();
     }
@@ -257,7 +265,8 @@ export class Gauge {
     // The points must stay in order even if a change is reported late.
     const pointTime = Math.max(time, lastTime);
 
-    const replacesLastChange = lastIndex > 0 && this.#resolution.bucketStartOf(pointTime) <= lastTime;
+    const hasEarlierChange = lastIndex > 0;
+    const replacesLastChange = hasEarlierChange && lastTime >= this.#resolution.bucketStartOf(pointTime);
     if (replacesLastChange) {
       this.overwritePoint(lastIndex, pointTime, value);
       return false;
@@ -313,7 +322,7 @@ export class Gauge {
     if (this.#thinning === null) return null;
 
     const { dropped } = this.#thinning;
-    const at = 3 * (index - 1);
+    const at = NUMBERS_PER_INTERVAL * (index - 1);
     if (at >= dropped.length || dropped[at] === 0) return null;
     return { longestSeconds: dropped[at] as number, pausedSeconds: dropped[at + 1] as number, deviation: dropped[at + 2] as number };
   }

@@ -18,10 +18,7 @@ export interface GroupOffset {
   /** The topic, as the messages give it. */
   readonly nameOrId: string;
   readonly index: number;
-  /**
-   * These four are null until entities/ fills them in for a query. It does so in place, because copying each stored object to add them
-   * would nearly double the memory of a large model.
-   */
+  // entities/ fills in the next four for a query, in place: copying each object would nearly double the memory of a large model.
   group: unknown;
   topic: unknown;
   partition: unknown;
@@ -60,8 +57,8 @@ export interface CommitPause {
   /** The client and member that had committed before the pause. */
   readonly before: Pick<GroupOffset, 'lastCommit' | 'member'>;
   /**
-   * Whether the member that ended the pause has owned the partition since `lastConfirmedAt`. That is inferred if it was already connected
-   * then: had it got the partition later, it would have sent an OffsetFetch, and `lastConfirmedAt` would be later too.
+   * Whether the member that ended the pause has owned the partition since `lastConfirmedAt`. It is enough that the member was connected
+   * by then, because a new owner sends an OffsetFetch, which updates `lastConfirmedAt`.
    */
   readonly hadOneOwner: boolean;
 }
@@ -117,8 +114,9 @@ function likeliestStalls(pauses: CommitPause[], count: number): CommitPause[] {
   const seconds = ({ from, endedBy }: CommitPause) => secondsOf(endedBy.answeredAt) - from;
   const weight = (pause: CommitPause) => seconds(pause) * (pause.nextOffset - pause.offset);
 
-  const half = Math.ceil(count / 2);
-  const longestFirst = pauses.sort((one, other) => seconds(other) - seconds(one));
-  const restByWeight = longestFirst.slice(half).sort((one, other) => weight(other) - weight(one));
-  return longestFirst.slice(0, half).concat(restByWeight.slice(0, count - half));
+  const byLength = pauses.sort((one, other) => seconds(other) - seconds(one));
+  const longest = byLength.slice(0, Math.ceil(count / 2));
+  const restByWeight = byLength.slice(longest.length).sort((one, other) => weight(other) - weight(one));
+  const heaviest = restByWeight.slice(0, count - longest.length);
+  return longest.concat(heaviest);
 }

@@ -31,7 +31,8 @@ export class StatedNodes extends Store {
   /** Records a controller that DescribeCluster lists (KIP-919). */
   recordController({ clusterId, nodeId, host, port }: BrokerListener): void {
     const addresses = ipAddressesOf(host).map((ip) => endpointOf(ip, port));
-    for (const key of [...addresses, `${nodeId}:${port}`]) this.#controllers.set(key, nodeOf(clusterId, nodeId));
+    const nodeAndPort = `${nodeId}:${port}`;
+    for (const key of [...addresses, nodeAndPort]) this.#controllers.set(key, nodeOf(clusterId, nodeId));
   }
 
   isListedAsController({ address }: Server): boolean {
@@ -40,11 +41,12 @@ export class StatedNodes extends Store {
 
   /** Records that a server returned the configs of a broker. A broker describes only its own configs (`ConfigHelper`). */
   recordDescribedConfigs(server: Server, nodeId: string): void {
-    const node = this.#advertised.byNodeAndPort.get(`${nodeId}:${server.port}`) ?? this.#controllers.get(`${nodeId}:${server.port}`);
+    const nodeAndPort = `${nodeId}:${server.port}`;
+    const node = this.#advertised.byNodeAndPort.get(nodeAndPort) ?? this.#controllers.get(nodeAndPort);
     if (node !== undefined && !this.#byDescribedConfigs.has(server)) this.#byDescribedConfigs.set(server, node);
   }
 
-  /** The node that is advertised at a server's address or under its TLS name, or whose configs it described. */
+  /** The node that is advertised at a server's address or TLS name, or listed there as a controller, or whose configs it described. */
   nodeOf(server: Server): BrokerIdentity | undefined {
     return (
       this.#advertised.byAddress.get(server.address) ??
@@ -55,15 +57,17 @@ export class StatedNodes extends Store {
   }
 
   #nodeByTlsName(server: Server): BrokerIdentity | null {
-    if (server.name === null) return null;
-
-    // A load balancer may route one address to several brokers by TLS name. If the capture shows several names there, each has its own
-    // `Server` (`isShared`). If it shows only one, that `Server` also gets the connections whose handshake is missing, which may have gone
-    // to other brokers. The name is then not trusted if the server acted for several partition leaders, or for one advertised elsewhere.
-    const isOnlyNameAtAddress = !server.isShared;
-    const mayIncludeOtherBrokers = isOnlyNameAtAddress && this.#leaders.hasUnidentifiableLeader(server);
-    if (mayIncludeOtherBrokers) return null;
-
+    if (server.name === null || this.#mayBeSeveralBrokers(server)) return null;
     return this.#advertised.byName.get(`${server.name}:${server.port}`) ?? null;
+  }
+
+  /** A load balancer may route one address to several brokers by TLS name. */
+  #mayBeSeveralBrokers(server: Server): boolean {
+    const hasOneServerPerTlsName = server.isShared;
+    if (hasOneServerPerTlsName) return false;
+
+    // The server also has the connections without a captured handshake. Those may have gone to other brokers if it acted for several
+    // partition leaders, or for a leader that is advertised elsewhere.
+    return this.#leaders.hasUnidentifiableLeader(server);
   }
 }

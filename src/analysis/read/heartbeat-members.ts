@@ -18,6 +18,7 @@ export function readHeartbeat(
   changes: HeartbeatChanges,
 ): Member | null {
   const { request, requestBody, responseBody } = exchange;
+  // A member that joins with an empty id gets its id from the response.
   const memberId = requestBody?.memberId || responseBody?.memberId;
   if (requestBody === null || !memberId) return null;
 
@@ -35,8 +36,12 @@ export function readHeartbeat(
   recordMemberResponse(groups, member, responseBody?.errorCode, instanceId);
 
   const isLeaving = sentEpoch < 0;
-  if (isLeaving && !responseBody?.errorCode) groups.endMembership(member, 'left');
-  if (isLeaving || member.end !== null) return null;
+  if (isLeaving) {
+    const isRefused = Boolean(responseBody?.errorCode);
+    if (!isRefused) groups.endMembership(member, 'left');
+    return null;
+  }
+  if (member.end !== null) return null;
 
   if ('rebalanceTimeoutMs' in requestBody && requestBody.rebalanceTimeoutMs > 0) {
     member.assumedPollIntervalMillis = requestBody.rebalanceTimeoutMs;
@@ -48,17 +53,16 @@ export function readHeartbeat(
   return member;
 }
 
-/** Tells the kinds of join apart by whether the member got an epoch that the group had before this heartbeat. */
+/** A join normally raises the group's epoch. The two exceptions are a static member's rejoin, and a join whose assignment is deferred. */
 function joinKindOf(groups: Groups, { request, groupId, instanceId, sentEpoch, epochAfterResponse, changes }: Heartbeat): JoinKind {
   if (sentEpoch !== JOIN_EPOCH) return 'no-join';
 
-  // A new member would have raised the group's epoch.
+  // A static member that takes its former place gets the epoch (generation) that the group had before the request.
   const tookFormerPlace = instanceId && groups.hadGeneration(request, groupId, epochAfterResponse);
   if (tookFormerPlace) return 'static-rejoin';
 
-  // Since Kafka 4.3 a coordinator computes at most one assignment per second. Until then a new member gets the previous epoch, and no
-  // partitions (`GroupMetadataManager.canComputeNextTargetAssignment`).
-  // Unlike `hadGeneration`, `isExistingEpoch` also accepts an epoch that another member's join began while this one was in flight.
+  // Since Kafka 4.3 a coordinator computes at most one assignment per second (`GroupMetadataManager.canComputeNextTargetAssignment`).
+  // Until then a new member gets no partitions and the existing epoch, which a concurrent join may only just have begun.
   const awaitsAssignment = !changes.assignedCount && groups.isExistingEpoch(request, groupId, epochAfterResponse);
   return awaitsAssignment ? 'deferred' : 'new';
 }

@@ -13,21 +13,20 @@ export function advanceSession(
   { memberId, shareSessionEpoch: epoch }: ShareRequest,
   request: RequestInfo,
 ): ShareSession {
+  const nextEpoch = epoch + 1;
   const openSession = openSessions.get(connectionState);
-  // A request with an unexpected epoch begins a new session, or follows requests that the capture lacks.
-  const isExpectedEpoch = epoch === openSession?.nextEpoch || epoch === FINAL_EPOCH;
-  if (openSession?.memberId !== memberId || !isExpectedEpoch) endSession(connectionState, 'interrupted');
+  if (openSession !== undefined) {
+    const isExpectedEpoch = epoch === openSession.nextEpoch || epoch === FINAL_EPOCH;
+    if (openSession.memberId === memberId && isExpectedEpoch) {
+      openSession.lastRequest = request;
+      openSession.nextEpoch = nextEpoch;
+      return openSession;
+    }
+    // The request begins a new session, or follows requests that the capture lacks.
+    endSession(connectionState, 'interrupted');
+  }
 
-  // The session is looked up again, because `endSession` may just have removed it.
-  const session = openSessions.get(connectionState) ?? {
-    memberId,
-    lastRequest: request,
-    knownUntil: Number.POSITIVE_INFINITY,
-    isClosed: false,
-    nextEpoch: 0,
-  };
-  session.lastRequest = request;
-  session.nextEpoch = epoch + 1;
+  const session = { memberId, lastRequest: request, knownUntil: Number.POSITIVE_INFINITY, isClosed: false, nextEpoch };
   openSessions.set(connectionState, session);
   return session;
 }

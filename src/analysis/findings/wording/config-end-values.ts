@@ -15,10 +15,8 @@ const MAX_LISTED = 2;
 
 /** The sentence on the values that changed configs had at the end of the capture. */
 export function valuesAtEnd(model: Model, outcomes: NonEmpty<ConfigOutcome>): Message {
-  // Many resources may end with the same value of a key. One outcome represents each such group.
-  const distinctEnds = groupByFields(outcomes, ({ change, endState, isRestored }) => [change.key, endState.value, isRestored]).map(
-    ([first]) => first,
-  );
+  const outcomesBySameEnd = groupByFields(outcomes, ({ change, endState, isRestored }) => [change.key, endState.value, isRestored]);
+  const distinctEnds = outcomesBySameEnd.map(([first]) => first);
 
   if (outcomes.every(keptNewValue)) {
     const times = outcomes.map(({ change }) => change.at);
@@ -42,8 +40,10 @@ function keptNewValue(outcome: ConfigOutcome): boolean {
 /** Says only that no later change was seen, and not that the changes still hold: a request outside the capture may have undone them. */
 export function noFurtherChange({ capture }: Model, changes: readonly PacketPosition[]): Message {
   const millis = elapsed(spanOf(changes).last, capture.end);
+  const hasTimestamps = !Number.isNaN(millis);
   const remainingTime = millis < 1000 ? literal('less than 1 s') : say.duration(millis);
-  return message`no further change was seen before the capture ended${Number.isNaN(millis) ? '' : message` ${remainingTime} later`}`;
+  const timeClause = hasTimestamps ? message` ${remainingTime} later` : '';
+  return message`no further change was seen before the capture ended${timeClause}`;
 }
 
 /** `; last value: 1 hour`, if there is only one. */
@@ -93,16 +93,19 @@ function keyAndEndValue(outcome: ConfigOutcome): Message {
   return message`${say.configKey(outcome.change.key)} was ${endMessage(outcome)}${isRestoredEverywhere ? ' again' : ''}`;
 }
 
-/** The final value, or a phrase in its place if it is unset, unknown or hidden. `isSecret` marks every value that must be hidden. */
+/** The final value, or a phrase in its place if it is unset, hidden or unknown. */
 function endMessage({ lastChange, endState, endValuesByBroker }: ConfigOutcome): Message {
   if (endValuesByBroker.length > 0) return valuesByBroker(lastChange.key, endValuesByBroker);
   if (endState.value !== null && !lastChange.isSecret) return valueMessage(lastChange.key, endState.value);
   if (endState.isSet === false) return fallbackMessage(lastChange.resource, endState);
+  if (lastChange.isSecret) return hiddenValueMessage(lastChange);
   // The key is set to an unknown value, for example after an item was appended to a list that the capture doesn't show.
-  if (!lastChange.isSecret) return literal('the result of that edit');
+  return literal('the result of that edit');
+}
 
-  // Only hidden values are left. Besides real secrets, they include those of misspelt keys, such as a known key with underscores.
-  const isMisspeltKey = dottedKeyOf(lastChange.resource.type, lastChange.key) !== null;
+/** The value of a misspelt key, such as a known key with underscores, is hidden too, but is not called a secret. */
+function hiddenValueMessage({ resource, key }: ConfigOutcome['lastChange']): Message {
+  const isMisspeltKey = dottedKeyOf(resource.type, key) !== null;
   return literal(isMisspeltKey ? 'hidden' : 'a secret');
 }
 

@@ -30,9 +30,12 @@ export const causingChanges = memoized((model) => {
   }
   if (changeByFailure.size === 0) return changeByFailure;
 
-  // A failure that has only a topic id inherits the cause of the same errors that have the topic's name.
-  for (const failure of failures.filter((each) => each.isForUnnamedTopic && !changeByFailure.has(each))) {
-    const [cause] = sameErrorsByName(model, failure).flatMap((other) => changeByFailure.get(other) ?? []);
+  // A consumer may fetch a topic by id, and commit by name. The failure with only the id then inherits the cause of the one with the name.
+  for (const failure of failures) {
+    if (!failure.isForUnnamedTopic || changeByFailure.has(failure)) continue;
+
+    const namedFailures = sameErrorsByName(model, failure);
+    const cause = namedFailures.map((named) => changeByFailure.get(named)).find(Boolean);
     if (cause !== undefined && wasInEffect(model, cause, failure)) changeByFailure.set(failure, cause);
   }
   return changeByFailure;
@@ -43,13 +46,12 @@ function causesOfSameError(model: Model, failuresByTime: NonEmpty<Failure>): Map
   const changeByFailure = new Map<Failure, CausingChange>();
   for (const failure of failuresByTime) {
     const cause = suspects.find((suspect) => suspect.causes(failure) && wasInEffect(model, suspect, failure));
-    if (cause !== undefined) changeByFailure.set(failure, cause);
-
-    // If no suspect explains this failure, its unknown cause may explain the later ones too, so no change is blamed for them.
-    // The exception is an unknown topic, which may simply have been created later.
-    const mayPrecedeTopicCreation = unknownTopicErrors.has(failure.code);
-    const hasOtherLastingCause = cause === undefined && !mayPrecedeTopicCreation;
-    if (hasOtherLastingCause) break;
+    if (cause !== undefined) {
+      changeByFailure.set(failure, cause);
+    } else if (!unknownTopicErrors.has(failure.code)) {
+      // Whatever caused this failure may have caused the later ones too. An unknown topic is exempt: it may have been created since.
+      break;
+    }
   }
   return changeByFailure;
 }
@@ -69,12 +71,11 @@ function suspectsBestFirst(model: Model, firstFailure: Failure): CausingChange[]
   // `suspects` has the general changes and then those to the topic, each oldest first. Reversed, the most specific and latest come first.
   const certainSuspects = suspects.filter(isCertain).reverse();
 
-  // A doubtful suspect counts only if the errors began right after it, and right after no other doubtful one.
   const suspectsOfPossibleTopics = firstFailure.isForUnnamedTopic ? suspectsWithUnknownIds(model) : [];
-  const doubtfulAtOnset = [...suspects, ...suspectsOfPossibleTopics].filter(
-    (suspect) => !isCertain(suspect) && errorsBeganRightAfter(model, suspect, firstFailure),
-  );
-  return doubtfulAtOnset.length === 1 ? [...certainSuspects, ...doubtfulAtOnset] : certainSuspects;
+  const doubtfulSuspects = [...suspects, ...suspectsOfPossibleTopics].filter((suspect) => !isCertain(suspect));
+  // Only timing points to a doubtful suspect, so it must be the only one that came right before the errors.
+  const rightBeforeErrors = doubtfulSuspects.filter((suspect) => errorsBeganRightAfter(model, suspect, firstFailure));
+  return rightBeforeErrors.length === 1 ? [...certainSuspects, ...rightBeforeErrors] : certainSuspects;
 }
 
 /** Why the capture can't prove that a change applies to a failure; null if it can. */
@@ -84,8 +85,8 @@ export function doubtAbout(model: Model, { change }: CausingChange, failure: Fai
   const isQuotaChange = 'entity' in change;
   if (!isQuotaChange) return null;
 
-  const isOfUser = change.entity.some(({ type, name }) => type === 'user' && name !== null);
-  if (isOfUser && failure.request.principal === null) return 'the login is not in the capture';
+  const isForNamedUser = change.entity.some(({ type, name }) => type === 'user' && name !== null);
+  if (isForNamedUser && failure.request.principal === null) return 'the login is not in the capture';
 
   const quota = loweredQuota(model, change, failure);
   return quota !== null && sentFarLessThan(model, quota, failure) ? 'the captured producers sent far less than this quota' : null;

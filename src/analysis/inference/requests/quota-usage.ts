@@ -12,10 +12,10 @@ const WINDOW_SECONDS = 11;
 /** Producers that sent less than this fraction of a quota can't have caused the throttling. */
 const FAR_BELOW_FRACTION = 0.1;
 /**
- * Sent bytes are stored in time buckets. If a bucket is wider than the quota window, only a share of its bytes counts. They may all have
- * been sent in one burst, so the share is at least 1/8. A bucket with 80 % of what a window allows is then never far below the quota.
+ * At least this fraction of a time bucket's bytes counts, however wide the bucket is, because they may all have been sent in one burst.
+ * A burst of 80 % of the quota then still reaches {@link FAR_BELOW_FRACTION}.
  */
-const MIN_BUCKET_SHARE = FAR_BELOW_FRACTION / 0.8;
+const MIN_BUCKET_FRACTION = 1 / 8;
 
 /** A producer's flow is what one client wrote to one topic. */
 const producerFlows = memoized((model) => flowsOf(model).filter(({ role }) => role === 'producer'));
@@ -30,23 +30,23 @@ export function sentFarLessThan(model: Model, { entity, key, value }: Quota, { r
 
   // For a quota of 1 MB/s and a fully captured window, the threshold is 0.1 × 1 MB/s × 11 s = 1.1 MB.
   const thresholdBytes = FAR_BELOW_FRACTION * value * capturedSeconds;
-  let bytesUntilThreshold = thresholdBytes;
+  let sentBytes = 0;
   for (const { request: produce, principal, volume } of producerFlows(model)) {
     const sharesQuota = isByClientId ? produce.client.id === request.client.id : principal === request.principal;
     if (!sharesQuota || !mayBeOneCluster(model, produce.server, request.server)) continue;
 
     const windowStart = volume.resolution.bucketStartOf(windowEnd - WINDOW_SECONDS);
-    const share = shareInWindow(volume.resolution.bucketSeconds);
+    const fraction = fractionInWindow(volume.resolution.bucketSeconds);
     for (const { time, bytes } of volume.buckets()) {
-      if (time >= windowStart && time <= windowEnd) bytesUntilThreshold -= share * bytes;
+      if (time >= windowStart && time <= windowEnd) sentBytes += fraction * bytes;
     }
-    if (bytesUntilThreshold <= 0) break;
+    if (sentBytes >= thresholdBytes) break;
   }
-  return bytesUntilThreshold > 0;
+  return sentBytes < thresholdBytes;
 }
 
-/** The share of a time bucket's bytes that counts as sent within the quota window: 11/32 for a bucket of 32 s. */
-function shareInWindow(bucketSeconds: number): number {
-  const shareAtEvenRate = Math.min(1, WINDOW_SECONDS / bucketSeconds);
-  return Math.max(MIN_BUCKET_SHARE, shareAtEvenRate);
+/** The fraction of a time bucket's bytes that counts as sent within the quota window: 11/32 for a bucket of 32 s. */
+function fractionInWindow(bucketSeconds: number): number {
+  if (bucketSeconds <= WINDOW_SECONDS) return 1;
+  return Math.max(MIN_BUCKET_FRACTION, WINDOW_SECONDS / bucketSeconds);
 }

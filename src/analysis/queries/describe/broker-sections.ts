@@ -22,16 +22,16 @@ const WEIGHTS = { outage: 1, outOfSync: 2 };
 /** A broker's rack, and whether its cluster still lists it: `rack r1, listed in the latest Metadata response, at 12:03:10`. */
 export function brokerIntroduction(facts: ScopeFacts, broker: Broker): Message {
   const { rack, isListed } = facts.brokers.row(broker);
-  const latestListAt = facts.brokers.latestListingOf(broker.clusterId);
+  const latestMetadataAt = facts.brokers.latestListingOf(broker.clusterId);
   const lastListedAt = facts.brokers.lastListedAt(broker);
-  const hasPeers = facts.brokers.clusterMembers.length > 1;
+  const hasSeveralBrokers = facts.brokers.clusterMembers.length > 1;
   const listing = isListed ? 'listed in the latest Metadata response,' : 'last listed';
 
   return say.joined(
     ', ',
     rack !== null && message`rack ${name('text', rack)}`,
-    isListed === false && message`not in the latest list of brokers (${facts.timeText(latestListAt)})`,
-    hasPeers && lastListedAt && message`${listing} at ${facts.timeText(lastListedAt)}`,
+    isListed === false && message`not in the latest list of brokers (${facts.timeText(latestMetadataAt)})`,
+    hasSeveralBrokers && lastListedAt && message`${listing} at ${facts.timeText(lastListedAt)}`,
   );
 }
 
@@ -91,20 +91,19 @@ function isrReturnSentence(openPeriods: number, allPeriods: number): Message {
 export function listenerSection(facts: ScopeFacts, broker: Broker): Section {
   const { model, details } = facts;
   const clusterListeners = [...details.nodes.listeners.values()].filter(({ server }) => clusterIdOf(model, server) === broker.clusterId);
-  const listeners = clusterListeners.filter(({ nodeId, server }) => brokerWithId(model, nodeId, server) === broker);
+  const ownListeners = clusterListeners.filter(({ nodeId, server }) => brokerWithId(model, nodeId, server) === broker);
+  const otherListeners = clusterListeners.filter(({ nodeId }) => nodeId !== broker.nodeId);
   const reachedServers = broker.servers.filter((server) => facts.connections.some((each) => each.server === server));
 
-  const sharedAddressSentences = listeners.map((listener) => {
-    const otherBrokers = clusterListeners
-      .filter(({ host, port, nodeId }) => host === listener.host && port === listener.port && nodeId !== broker.nodeId)
-      .map(({ nodeId, server }) => brokerWithId(model, nodeId, server));
+  const sharedAddressSentences = ownListeners.map((listener) => {
+    const atSameAddress = otherListeners.filter(({ host, port }) => host === listener.host && port === listener.port);
+    const otherBrokers = atSameAddress.map(({ nodeId, server }) => brokerWithId(model, nodeId, server));
     return otherBrokers.length > 0 && message`the address ${addressOf(listener)} is also advertised for ${say.brokers(otherBrokers)}`;
   });
 
-  return textSection(facts, 'Listeners', addressNote(facts, listeners.map(addressOf), reachedServers), [
-    ...sharedAddressSentences,
-    ...reachedServers.map((server) => missingApisSentence(facts, server)),
-  ]);
+  const note = addressNote(facts, ownListeners.map(addressOf), reachedServers);
+  const missingApisSentences = reachedServers.map((server) => missingApisSentence(facts, server));
+  return textSection(facts, 'Listeners', note, [...sharedAddressSentences, ...missingApisSentences]);
 }
 
 function addressOf({ host, port }: { readonly host: string; readonly port: number }): Message {

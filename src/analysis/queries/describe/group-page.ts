@@ -31,8 +31,10 @@ import { writeSection } from './write-section.ts';
 
 export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
   const members = facts.membersOf(group);
-  const clients = [...new Set(members.flatMap(({ request: firstRequest, lastRequest }) => [firstRequest.client, lastRequest.client]))];
+  const firstAndLastRequests = members.flatMap(({ request, lastRequest }) => [request, lastRequest]);
+  const clients = unique(firstAndLastRequests, ({ client }) => client);
   const flows = flowsAbout(facts, [group]);
+  const relatedClients = [...clients, ...flows.map(({ request }) => request.client)];
   const offsets = offsetsAbout(facts, [group]);
   const topics = topicsOfGroup(facts, group, flows, offsets);
   const writes = flowsAbout(facts, clients).filter(({ role }) => role === 'producer');
@@ -66,7 +68,7 @@ export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
       ...(writes.length > 0 ? [writeSection(facts, 'Writes of its members', { flows: writes, about: 'group' })] : []),
       rebalanceSection(facts, group),
     ],
-    related: [...topics.map(topicOption), ...[...clients, ...flows.map(({ request }) => request.client)].map(clientOption)],
+    related: [...topics.map(topicOption), ...relatedClients.map(clientOption)],
   };
 }
 
@@ -116,7 +118,7 @@ function settingsText({ model, end }: ScopeFacts, group: Group, members: readonl
   const isOnlyClassic = protocols.length === 1 && protocols[0] === 'classic';
   const assignor = latestAssignor(model, group, end);
 
-  // A join's rebalance timeout is always stored under this key, although only some libraries send their poll interval in that field.
+  // Only some libraries send their poll interval as a join's rebalance timeout. The value has this key either way, but another label.
   const rebalanceTimeoutKey = 'max.poll.interval.ms';
   const pollingClients = clientsWithPollInterval(model, group, clients);
   const otherClients = clients.filter((client) => !pollingClients.has(client));

@@ -80,8 +80,9 @@ function perPartition({ indexes }: PartitionTableRow, amount: Message | null): M
 
 function unconfirmedCell(row: PartitionTableRow): CellValue {
   if (row.unconfirmed !== 0) return perPartition(row, say.number(row.unconfirmed));
-  // If the writes are unknown, so is this count. Otherwise the cell is the number 0, not text, so that `omitIfAllZero` recognises it.
-  return row.written === null ? null : 0;
+  const areWritesKnown = row.written !== null;
+  // `omitIfAllZero` needs the number 0, not text.
+  return areWritesKnown ? 0 : null;
 }
 
 /** Partitions without a leader matter most, then those that are under-replicated or held back, and then the busiest. */
@@ -91,6 +92,7 @@ function weightOf({ leader, isr, replicas, lastStableOffset, written }: Partitio
   if (isLeaderless) return records + 2 * ABNORMAL_WEIGHT;
 
   const isUnderReplicated = (isr?.length ?? 0) < (replicas?.length ?? 0);
+  // A row has a last stable offset only if that is below the high watermark.
   const hasOpenTransaction = lastStableOffset !== null;
   return isUnderReplicated || hasOpenTransaction ? records + ABNORMAL_WEIGHT : records;
 }
@@ -108,11 +110,9 @@ function diskTotalSentence(replicaSizes: ReplicaSizes): Message | null {
 
 /** When the replicas and ISRs in the table were seen. That doesn't matter for a partition with a single replica. */
 function stateTimeSentence(facts: ScopeFacts, partitions: readonly Partition[]): Message | null {
-  const times = partitions.flatMap((partition) => {
-    const { replicas, stateTime } = facts.leaders.stateMembers(partition);
-    if (replicas?.length === 1 || stateTime === null) return [];
-    return facts.leaders.stateSeenAt(partition) ?? [];
-  });
+  const replicatedPartitions = partitions.filter((partition) => facts.leaders.stateOf(partition)?.replicas.length !== 1);
+  const datedPartitions = replicatedPartitions.filter((partition) => facts.leaders.stateMembers(partition).stateTime !== null);
+  const times = datedPartitions.flatMap((partition) => facts.leaders.stateSeenAt(partition) ?? []);
   if (times.length === 0) return null;
 
   const { first, last } = spanOf(times);

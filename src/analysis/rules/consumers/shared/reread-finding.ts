@@ -64,11 +64,13 @@ export function describeRereadLoops(model: Model, loops: NonEmpty<RereadLoop>, s
 function diagnose(model: Model, loops: NonEmpty<RereadLoop>): StuckConsumer {
   const [loop] = loops;
   const offsetByPartition = new Map(loops.map(({ position, offset }) => [position.partition, offset]));
+  const isDueToRebalances = !loop.isRestart && isExplainedByRebalances(model, loop.group, loop.count);
+  const millisSinceLastReread = elapsed(loop.last, model.capture.end);
   return {
     loop,
     stuckOffsets: Array.from(offsetByPartition, ([partition, offset]) => ({ partition, offset })),
-    cause: !loop.isRestart && isExplainedByRebalances(model, loop.group, loop.count) ? 'rebalances' : 'record',
-    haveRereadsStopped: loop.isOver || elapsed(loop.last, model.capture.end) > maxRetryGapMillis(loop),
+    cause: isDueToRebalances ? 'rebalances' : 'record',
+    haveRereadsStopped: loop.isOver || millisSinceLastReread > maxRetryGapMillis(loop),
   };
 }
 
@@ -84,7 +86,10 @@ function rereadSentence({ loop, stuckOffsets }: StuckConsumer): Message {
 function consequencesOf({ loop, stuckOffsets }: StuckConsumer): Pick<Finding, 'impact' | 'outcome' | 'stalled'> {
   if (loop.isOver) return { outcome: message`the consumer then moved on`, stalled: [] };
 
-  const waitingRecords = sumOf(stuckOffsets, ({ partition, offset }) => (partition.log?.highWatermark.value ?? offset) - offset);
+  const waitingRecords = sumOf(stuckOffsets, ({ partition, offset }) => {
+    const logEnd = partition.log?.highWatermark.value ?? null;
+    return logEnd === null ? 0 : logEnd - offset;
+  });
   return {
     impact: waitingRecords > 1 && message`${say.pluralize(waitingRecords, 'record')} are waiting`,
     stalled: stuckOffsets.map(({ partition }) => partition),
@@ -107,9 +112,11 @@ function probableCauseOf({ loop, stuckOffsets, cause, haveRereadsStopped }: Stuc
   if (!loop.isRestart) return failure;
 
   // This sentence may also be printed in a finding about rebalances, so it must say where the record is.
-  // A consumer restarts at its committed offset, which may lie before the failing record.
   const orElsewhere = hasOtherSuspects ? ' or in another partition' : '';
-  if (stuckOffsets.length === 1) return message`${failure} at or soon after ${offsetsInPartitions(stuckOffsets)}${orElsewhere}`;
+  if (stuckOffsets.length === 1) {
+    // A consumer restarts at its committed offset, which may lie before the failing record.
+    return message`${failure} at or soon after ${offsetsInPartitions(stuckOffsets)}${orElsewhere}`;
+  }
   return message`${failure} in one of ${countedPartitions(stuckOffsets.map(({ partition }) => partition))}${orElsewhere}`;
 }
 

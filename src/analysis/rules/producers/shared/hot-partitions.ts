@@ -18,6 +18,8 @@ const HOT_FACTOR = 3;
 const STICKY_BYTES = 256 * 1024;
 /** Writes over a shorter time say nothing about how records are spread. */
 const MIN_SECONDS = 5;
+/** Two partitions were written at the same time if both got records in at least this many of the same seconds. */
+const MIN_SHARED_SECONDS = 5;
 
 export interface HotPartition {
   readonly log: PartitionLog;
@@ -53,7 +55,10 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, capturedBrokers: Readon
   const flows = topic.flows.filter(({ role, records }) => role === 'producer' && records > 0);
   if (lastProduce === null || flows.length === 0 || !isHot(busiest, others)) return null;
 
+  // With the sticky partitioner, each producer writes to one partition at a time.
   const isWrittenAlone = !isWrittenAlongside(busiest, others);
+  const hasSeveralProducers = flows.length > 1;
+  const mayBeSticky = isWrittenAlone || hasSeveralProducers;
   const isOneStickyRun = isWrittenAlone && estimatedBytesOf(busiest, flows) <= STICKY_BYTES;
   if (isOneStickyRun) return null;
 
@@ -65,8 +70,6 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, capturedBrokers: Readon
   const isRealLoad = seconds >= MIN_SECONDS && hasBusyMinute(busiest, seconds);
   if (!isRealLoad) return null;
 
-  // Each of several producers can stick to another partition at the same time.
-  const mayBeSticky = isWrittenAlone || flows.length > 1;
   return { log: busiest, lastProduce, flows, span, topicRecords: sumOf(logs, recordsWritten), visiblePartitions, mayBeSticky };
 }
 
@@ -86,14 +89,12 @@ function growthOf(log: PartitionLog): number {
   return Math.max(recordsWritten(log), lastOffset - firstOffset);
 }
 
-/**
- * Whether another partition was written at the same time. That rules out the sticky partitioner, which writes to one partition at a time.
- */
+/** Whether another partition was written at the same time as the hot one. */
 function isWrittenAlongside(hot: PartitionLog, others: readonly PartitionLog[]): boolean {
   const hotSeconds = secondsWithWrites(hot);
   return others.some((log) => {
     const sharedSeconds = [...secondsWithWrites(log)].filter((second) => hotSeconds.has(second));
-    return sharedSeconds.length >= MIN_SECONDS;
+    return sharedSeconds.length >= MIN_SHARED_SECONDS;
   });
 }
 
@@ -114,10 +115,12 @@ function countVisiblePartitions(topic: Topic, logs: readonly PartitionLog[], cap
   return Math.max(logsWithTraffic.length, countLedBy(topic, capturedBrokers));
 }
 
-/** How many partitions of a topic these brokers lead. */
+/** How many partitions of a topic these brokers lead. Counting stops at the first partition whose state is unknown. */
 function countLedBy(topic: Topic, brokers: ReadonlySet<Broker | null>): number {
   let count = 0;
-  for (let index = 0; topic.stateOf(index) !== undefined; index++) if (brokers.has(topic.partition(index).leader)) count++;
+  for (let index = 0; topic.stateOf(index) !== undefined; index++) {
+    if (brokers.has(topic.partition(index).leader)) count++;
+  }
   return count;
 }
 
