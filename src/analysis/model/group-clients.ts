@@ -9,6 +9,9 @@ import type { Limits } from './store-limits.ts';
 import { STORE_NAMES } from './store-names.ts';
 import type { Topics } from './topics.ts';
 
+/** Replaces a client's fallback group for good, once the client is seen in a second group or with a subscription. */
+const NO_FALLBACK = null;
+
 /** A topic, by name or id, that a client reads as a member of a group. */
 export interface Subscription {
   readonly client: Client;
@@ -28,10 +31,7 @@ export class GroupClients extends PerClusterStore {
   readonly #subscriptions = this.perCluster<string, Subscription>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS).keepWhile(({ client }) =>
     isConnected(client),
   );
-  /**
-   * The fallback of {@link groupOf}: a client that is seen in just one group, but with no topic, is assumed to read all its topics in that
-   * group. A client has no entry at first, then the id of its first group, and null for good once it shows a second group or subscribes.
-   */
+  /** The only group of a client whose subscriptions are unknown. {@link groupOf} assumes that the client reads all its topics there. */
   readonly #fallbackGroup = this.perCluster<Client, string | null>(STORE_NAMES.groupClients, MAX_GROUP_MEMBERS).keepWhile((_, client) =>
     isConnected(client),
   );
@@ -43,7 +43,7 @@ export class GroupClients extends PerClusterStore {
 
   recordMembership({ client, server }: RequestInfo, groupId: string): void {
     const fallbackGroupId = this.#fallbackGroup.ensure(server, client, () => groupId);
-    if (fallbackGroupId !== groupId) this.#fallbackGroup.set(server, client, null);
+    if (fallbackGroupId !== groupId) this.#fallbackGroup.set(server, client, NO_FALLBACK);
     this.#groupClients.set(server, `${client.serial} ${groupId}`, client);
   }
 
@@ -52,8 +52,7 @@ export class GroupClients extends PerClusterStore {
    * a consumer group.
    */
   recordSubscription({ groupId, lastRequest: { client, server } }: Member, topic: string | null): void {
-    // The client's subscriptions are known from now on, so `groupOf` must no longer fall back on its only group.
-    if (this.#fallbackGroup.get(server, client) !== null) this.#fallbackGroup.set(server, client, null);
+    if (this.#fallbackGroup.get(server, client) !== NO_FALLBACK) this.#fallbackGroup.set(server, client, NO_FALLBACK);
     if (topic === null) return;
 
     const subscription = this.#subscriptions.ensure(server, `${client.serial} ${topic}`, () => ({ client, topic, groupId, server }));

@@ -17,7 +17,8 @@ export function suggestedPage(finding: Finding, scope: Scope): SuggestedPage | n
   // A page takes no other filter than a time window, which is kept if the whole finding lies within it.
   const { since, until, localTime } = scope.filter?.options ?? {};
   const isInWindow = scope.isInWindow(first) && scope.isInWindow(last);
-  const options = filterWords({ ...subjectFilter(...subject), ...(isInWindow && { since, until }), localTime });
+  const timeWindow = isInWindow ? { since, until } : {};
+  const options = filterWords({ ...subjectFilter(subject.kind, subject.name), ...timeWindow, localTime });
 
   // Whether the page shows the finding's evidence, so that no second command is needed. It does if the evidence is itself a page, offsets
   // (`traffic`) or config changes (`timeline`). A page has neither single exchanges nor packets.
@@ -26,10 +27,10 @@ export function suggestedPage(finding: Finding, scope: Scope): SuggestedPage | n
 }
 
 /** The first topic, group, client or broker in the title that is the only one of its kind in the finding. */
-function subjectOf({ title, about }: Finding, resourcesWithoutPage: ReadonlySet<unknown>): [SubjectKind, string] | null {
+function subjectOf({ title, about }: Finding, resourcesWithoutPage: ReadonlySet<unknown>): { kind: SubjectKind; name: string } | null {
   const { topics = [], groups = [], clients = [], brokers = [] } = about;
-  // Null stands for an entity without a page. It is never chosen, but keeps another entity from being the only one of its kind.
-  const names = {
+  // An entity without a page has the name null. It still counts: a finding with the topics ['a', null] has no single topic.
+  const namesByKind = {
     topic: topics.map((topic) => (resourcesWithoutPage.has(topic) ? null : topic.name)),
     group: groups.map((group) => (resourcesWithoutPage.has(group) ? null : group.id)),
     client: clients.map(({ id }) => id),
@@ -43,8 +44,8 @@ function subjectOf({ title, about }: Finding, resourcesWithoutPage: ReadonlySet<
     const name = 'value' in part ? part.value : part.name;
     if (kind === undefined || name === '') continue;
 
-    const isOnlyOfKind = names[kind].length > 0 && names[kind].every((each) => each === name);
-    if (isOnlyOfKind) return [kind, name];
+    const names = new Set(namesByKind[kind]);
+    if (names.size === 1 && names.has(name)) return { kind, name };
   }
   return null;
 }

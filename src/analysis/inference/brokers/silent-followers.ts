@@ -30,25 +30,29 @@ export function* suspectedOutages(model: Model, knownOutages: IntervalIndex<Outa
     if (!isLongEnough || !wouldShowTraffic(model, { server: leader }, silentSince, resumedAt)) continue;
     if (isWaitingForLeader(model, lastFetch)) continue;
 
-    const connection = connectionOf(model, lastFetch);
-    const hasClosedConnection = connection?.endedBy === 'client' && elapsed(silentSince, connection.ended) < EARLY_MILLIS;
-    if (!hasClosedConnection) {
-      yield suspect;
-      continue;
-    }
-
-    // A healthy follower also closes its connection once the leader has lost its partitions. So the close is no evidence against the
-    // follower if the leader had an outage at that time.
-    const aroundClose = interval(silentSince, connection.ended, { millisBefore: EARLY_MILLIS, millisAfter: EARLY_MILLIS });
-    const outageOfLeader = knownOutages.findLast(aroundClose, (outage) => brokerOf(model, outage) === brokerAt(model, leader));
-    if (outageOfLeader === undefined) yield { ...suspect, kind: 'stopped' };
+    const kind = outageKindAfter(model, lastFetch, knownOutages);
+    if (kind !== null) yield { ...suspect, kind };
   }
 }
 
+/** A silent follower has stopped if it closed its connection right after its last Fetch. Null if the leader's outage explains the close. */
+function outageKindAfter(model: Model, lastFetch: RequestInfo, knownOutages: IntervalIndex<Outage>): 'unresponsive' | 'stopped' | null {
+  const { server: leader, answeredAt: silentSince } = lastFetch;
+  const connection = connectionOf(model, lastFetch);
+  const hasClosedConnection = connection?.endedBy === 'client' && elapsed(silentSince, connection.ended) < EARLY_MILLIS;
+  if (!hasClosedConnection) return 'unresponsive';
+
+  // A healthy follower also closes its connection once the leader has lost its partitions.
+  const aroundClose = interval(silentSince, connection.ended, { millisBefore: EARLY_MILLIS, millisAfter: EARLY_MILLIS });
+  const outageOfLeader = knownOutages.findLast(aroundClose, (outage) => brokerOf(model, outage) === brokerAt(model, leader));
+  return outageOfLeader ? null : 'stopped';
+}
+
+/** Whether a known outage of the follower explains its silence. The outage's first sign may come up to EARLY_MILLIS into the silence. */
 function wasAlreadyDown(model: Model, suspect: Outage, knownOutages: IntervalIndex<Outage>): boolean {
-  const beganLater = (outage: Outage) => elapsed(suspect.first, outage.first) > EARLY_MILLIS;
-  const silence = interval(suspect.first, suspect.recoveredAt);
-  return knownOutages.findLast(silence, (outage) => isSameNode(model, outage, suspect) && !beganLater(outage)) !== undefined;
+  const beganTooLate = (outage: Outage) => elapsed(suspect.first, outage.first) > EARLY_MILLIS;
+  const explainsSilence = (outage: Outage) => isSameNode(model, outage, suspect) && !beganTooLate(outage);
+  return knownOutages.findLast(interval(suspect.first, suspect.recoveredAt), explainsSilence) !== undefined;
 }
 
 export function isSameNode(model: Model, one: Outage, other: Outage): boolean {

@@ -46,8 +46,7 @@ export const NAGLE_SIGNS = {
     isPresent: ({ delayedWrites, delayedAcks }) => delayedWrites >= Math.max(MIN_DELAYED_ROUND_TRIPS, delayedAcks / 2),
   },
   smallWithoutWaiting: {
-    // Nagle's algorithm would hold such a segment back. `delayedWritesWithoutNagle` are those of the `delayedWrites` whose connection
-    // mostly sends small segments without waiting. If they are the majority, something else caused the delays.
+    // Nagle's algorithm would hold such a segment back, so it is not the cause if most delayed writes were on connections like these.
     shows: 'These connections sent a small segment while another was unacknowledged, more than half as often as they waited.',
     rulesOut: ['nagle'],
     isPresent: ({ delayedWrites, delayedWritesWithoutNagle }) => delayedWritesWithoutNagle > delayedWrites / 2,

@@ -1,7 +1,7 @@
 import { groupBy, lastWhere, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import { type Episode, STALL_MILLIS, type StallEvidence } from '../../../pipeline/tcp/connection-facts.ts';
 import { elapsed } from '../../../request/instants.ts';
-import { IDLE_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
+import { IDLE_MILLIS as MIN_FIREWALL_TIMEOUT_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { peerHost, type TcpStall } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { runsBetweenPauses, type Timed } from '../episodes.ts';
@@ -13,6 +13,8 @@ import { hasDataWithin, type NetworkPath, stalls } from './paths.ts';
 
 /** Random loss explains a stall if it would produce one of that length in at least about one of 100 such episodes. */
 const MIN_EXPECTED_STALLS = 0.01;
+/** A connection counts as idle if it had been silent this long before its stall, and otherwise as active. */
+const MIN_IDLE_MILLIS = STALL_MILLIS;
 
 /**
  * Simultaneous stalls on one path, with their circumstances. The evidence is that of the longest stall, which had most time to collect it.
@@ -50,8 +52,8 @@ export function stallCaseOf(
     ...(evidence as StallEvidence),
     isIpv6: path.server.isIpv6,
     isLikelyByLoss,
-    wereIdleAndNeverRecovered: simultaneousStalls.every(({ idleMillis, outcome }) => idleMillis >= STALL_MILLIS && outcome !== 'recovered'),
-    wasIdleLong: simultaneousStalls[0].idleMillis >= IDLE_MILLIS,
+    wereIdleAndNeverRecovered: simultaneousStalls.every((stall) => stall.idleMillis >= MIN_IDLE_MILLIS && stall.outcome !== 'recovered'),
+    wasIdleLong: simultaneousStalls[0].idleMillis >= MIN_FIREWALL_TIMEOUT_MILLIS,
     isPathWorking: hasDataWithin(directionFromReceiver, span.first, span.millis + RECOVERY_MILLIS),
     didActiveConnectionsFail: overlapsAny(span, failuresOfHost) || overlapsAny(span, failuresOfServer),
   };
@@ -59,7 +61,7 @@ export function stallCaseOf(
 
 /** The periods in which active (not idle) connections stalled on a path that delivered nothing. */
 const activeFailures = memoized((model) => {
-  const activeStalls = stalls(model).filter(({ evidence, idleMillis }) => evidence?.delivered === 'nothing' && idleMillis < STALL_MILLIS);
+  const activeStalls = stalls(model).filter((stall) => stall.evidence?.delivered === 'nothing' && stall.idleMillis < MIN_IDLE_MILLIS);
   return { byHost: periodsBy(activeStalls, peerHost), byServer: periodsBy(activeStalls, ({ server }) => server.address) };
 });
 
@@ -75,12 +77,10 @@ function periodsBy(sortedStalls: readonly TcpStall[], keyOf: (stall: TcpStall) =
 
 /** `periods` are sorted and disjoint, so only the last one that begins before the span's end needs to be checked. */
 function overlapsAny(span: Timed, periods: readonly Timed[]): boolean {
-  const lastPeriod = lastWhere(periods, (period) => beginsByEndOf(period, span));
-  return lastPeriod !== undefined && beginsByEndOf(span, lastPeriod);
-}
-
-function beginsByEndOf(one: Timed, other: Timed): boolean {
-  return elapsed(other.first, one.first) <= other.millis;
+  const beginsBySpanEnd = (period: Timed) => elapsed(span.first, period.first) <= span.millis;
+  const lastsUntilSpanStart = (period: Timed) => period.millis >= elapsed(period.first, span.first);
+  const candidate = lastWhere(periods, beginsBySpanEnd);
+  return candidate !== undefined && lastsUntilSpanStart(candidate);
 }
 
 /** Whether an episode of random packet loss is likely to have produced a stall of this length. */
@@ -89,16 +89,17 @@ export function isExplainedByLoss(stall: TcpStall, episode: Episode): boolean {
   const millisBeforeEpisode = elapsed(stall.first, episode.first);
   const millisAfterEpisode = elapsed(episode.last, stall.first);
   const isNearEpisode = millisBeforeEpisode < STALL_MILLIS && millisAfterEpisode < STALL_MILLIS;
-  if (episode.kind !== 'loss' || !isNearEpisode) return false;
+  return episode.kind === 'loss' && isNearEpisode && expectedStallCount(episode, stall.maxPossibleMillis) >= MIN_EXPECTED_STALLS;
+}
 
-  // Each retransmission timeout (RTO) doubles the wait, so a stall of 3.2 s takes about log2(3200 / 200) = 4 timeouts in a row. A timeout
-  // happens if either the segment or its ACK is lost, which is about twice as likely as one loss. If 50 of 1000 segments were lost, that
-  // probability is 0.1, and 1000 * 0.1 ** 4 = 0.1 such stalls are expected.
+/** How many stalls of this length the episode's loss rate would produce by chance. */
+function expectedStallCount(episode: Episode, stallMillis: number): number {
   const { lostSegments, sentSegments } = lossCountsOf(episode);
-  const timeoutsInARow = Math.log2(stall.maxPossibleMillis / MIN_RTO_MILLIS);
+  // Each retransmission timeout (RTO) doubles the wait, so a stall of 3.2 s takes about log2(3200 / 200) = 4 timeouts in a row.
+  const timeoutsInARow = Math.log2(stallMillis / MIN_RTO_MILLIS);
+  // A timeout happens if either the segment or its ACK is lost, which is about twice as likely as one loss.
   const timeoutProbability = (2 * lostSegments) / sentSegments;
-  const expectedStalls = sentSegments * timeoutProbability ** timeoutsInARow;
-  return expectedStalls >= MIN_EXPECTED_STALLS;
+  return sentSegments * timeoutProbability ** timeoutsInARow;
 }
 
 /** Groups the stalls that overlap or are at most STALL_MILLIS apart. `stalls` must be sorted by time. */

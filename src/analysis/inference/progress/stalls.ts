@@ -28,13 +28,12 @@ export function stalledPartitions(
   end: number,
   hasUndecodedTraffic: boolean,
 ): PartitionProgress[] {
-  const partitionsByConsumer = groupBy(partitions, ({ consumer }) => consumer);
   const stalled = new Map<Partition, PartitionProgress>();
-  for (const [consumer, consumerPartitions] of partitionsByConsumer) {
-    for (const progress of stalledAtConsumer(consumer, consumerPartitions, end, hasUndecodedTraffic))
-      stalled.set(progress.partition, progress);
+  for (const [consumer, itsPartitions] of groupBy(partitions, ({ consumer }) => consumer)) {
+    for (const progress of stalledAtConsumer(consumer, itsPartitions, end, hasUndecodedTraffic)) stalled.set(progress.partition, progress);
   }
 
+  // If a partition is found both ways, the entry with the retried offset wins.
   for (const progress of partitions) {
     const retried = stallAtRetriedOffset(progress, end);
     if (retried !== null) stalled.set(progress.partition, retried);
@@ -84,8 +83,8 @@ export function pollSecondsOf(member: Member | null): number {
 }
 
 /**
- * A consumer that seeks back to a failing record may auto-commit its position in between, so that its offset goes up and down, as in 150,
- * 100, 150, 100. If the last two rewinds went to the same offset (100), returns a copy of the partition with that offset; otherwise null.
+ * The partition, with `offset` set to the record that its consumer keeps retrying; null if there is no such stall. A consumer that seeks
+ * back to a failing record at 100 may auto-commit in between, so that its commits go 150, 100, 150, 100.
  */
 function stallAtRetriedOffset(partition: PartitionProgress, end: number): PartitionProgress | null {
   const points = partition.committed?.points() ?? [];
@@ -94,10 +93,9 @@ function stallAtRetriedOffset(partition: PartitionProgress, end: number): Partit
   const previousRewind = rewinds.at(-2);
   if (lastRewind === undefined || previousRewind?.value !== lastRewind.value) return null;
 
-  const isStillThere = lastRewind === points.at(-1);
-  const hasAdvancedOnlyOnce = lastRewind === points.at(-2);
-  const mayRewindAgain = hasAdvancedOnlyOnce && end - lastRewind.time < MIN_STALL_SECONDS;
-  if (!isStillThere && !mayRewindAgain) return null;
+  const advancesSinceRewind = points.length - 1 - points.lastIndexOf(lastRewind);
+  const mayRewindAgain = advancesSinceRewind === 1 && end - lastRewind.time < MIN_STALL_SECONDS;
+  if (advancesSinceRewind > 0 && !mayRewindAgain) return null;
 
   const retried = { ...partition, offset: lastRewind.value };
   return hasWaitedSince(retried, end - MIN_STALL_SECONDS) ? retried : null;
@@ -110,13 +108,12 @@ function isStalledSince(partition: PartitionProgress, time: number): boolean {
 
 /** Whether the same offset was committed again, although records were waiting or the consumer didn't even ask for any. */
 function repeatsItsCommit(partition: PartitionProgress): boolean {
-  const { committed, committedAt, consumer, status } = partition;
-  if (committedAt === null || status === 'up-to-date') return false;
+  const { committedAt: lastCommitAt, consumer, status } = partition;
+  const lastChange = partition.committed?.last;
+  if (lastCommitAt === null || status === 'up-to-date') return false;
 
-  const since = committedAt - MIN_STALL_SECONDS;
-  const lastChangeAt = committed?.last?.time ?? committedAt;
-  const hasChangedRecently = lastChangeAt > since;
-  if (hasChangedRecently) return false;
+  const since = lastCommitAt - MIN_STALL_SECONDS;
+  if (!lastChange || lastChange.time > since) return false;
 
   return hasWaitedSince(partition, since) || consumer.fetches === 'none';
 }
@@ -125,13 +122,13 @@ function repeatsItsCommit(partition: PartitionProgress): boolean {
 function starvedPartitions(partitions: readonly PartitionProgress[], end: number): PartitionProgress[] {
   const since = end - STARVED_SECONDS;
   const worksOnBacklog = partitions.some((each) => each.status === 'behind' && offsetChangedAt(each) > since);
-  const keepsUpElsewhere = partitions.some((each) => each.status === 'up-to-date' && committedRecordsNewerThan(each, since));
+  const keepsUpElsewhere = partitions.some((each) => each.status === 'up-to-date' && hasCommittedRecordWrittenAfter(each, since));
   if (worksOnBacklog || !keepsUpElsewhere) return [];
 
   return partitions.filter((each) => each.status === 'behind' && isStalledSince(each, since));
 }
 
-function committedRecordsNewerThan({ offset, logEnd }: PartitionProgress, time: number): boolean {
+function hasCommittedRecordWrittenAfter({ offset, logEnd }: PartitionProgress, time: number): boolean {
   const logEndAtTime = logEnd?.at(time) ?? null;
   return logEndAtTime !== null && offset > logEndAtTime + MAX_UNSEEN_MARKERS;
 }

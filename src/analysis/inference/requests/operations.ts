@@ -37,17 +37,17 @@ export const creations = memoized((model) =>
   ),
 );
 
-/**
- * For each operation that creates, changes or deletes a topic, ACL, quota or password: the previous and the next operation on the same
- * target.
- */
-export const adjacentOperations = memoized((model) => {
-  const histories = groupByFields(
-    adminOperations(model).filter((each) => targetOf(each) !== null),
-    (each) => [clusterIdOf(model, each.request.server), targetOf(each)],
-  );
+interface Neighbors {
+  readonly previous: AdminOperation | undefined;
+  readonly next: AdminOperation | undefined;
+}
 
-  const neighbors = new Map<AdminOperation, { readonly previous: AdminOperation | undefined; readonly next: AdminOperation | undefined }>();
+/** For each operation, the previous and the next one on the same topic, ACL, quota or password. */
+export const adjacentOperations = memoized((model) => {
+  const operations = adminOperations(model).filter((each) => historyKeyOf(each) !== null);
+  const histories = groupByFields(operations, (each) => [clusterIdOf(model, each.request.server), historyKeyOf(each)]);
+
+  const neighbors = new Map<AdminOperation, Neighbors>();
   for (const history of histories) {
     for (const [index, operation] of history.entries())
       neighbors.set(operation, { previous: history[index - 1], next: history[index + 1] });
@@ -55,8 +55,8 @@ export const adjacentOperations = memoized((model) => {
   return neighbors;
 });
 
-/** A grouping key for the quota, password, ACL or topic that an operation changes; null for other operations. */
-function targetOf(operation: AdminOperation): unknown {
+/** Identifies the quota, password or ACL that an operation changes, or the topic that it creates or deletes. Otherwise null. */
+function historyKeyOf(operation: AdminOperation): unknown {
   if (operation.kind === 'quota') return [operation.entity, operation.key];
   if ('user' in operation) return [operation.user, operation.mechanism];
   if ('acl' in operation) return operation.acl;

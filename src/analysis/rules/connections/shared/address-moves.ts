@@ -26,8 +26,8 @@ export interface AddressMove {
 /** The evidence that the failed `attempts` went to an address that the broker has left; null if there is too little. */
 export function addressMoveOf(model: Model, attempts: NonEmpty<CapturedConnection>): AddressMove | null {
   const [{ server: oldServer }] = attempts;
-  // This is set if an attempt failed although the broker had already come back from an outage.
-  const endedOutage = attempts.map((each) => attemptsAfterReturn(model).get(each)).find(Boolean);
+  const endedOutageByAttempt = attemptsAfterReturn(model);
+  const endedOutage = attempts.map((attempt) => endedOutageByAttempt.get(attempt)).find((outage) => outage !== undefined);
   const broker = endedOutage ? brokerOf(model, endedOutage) : attempts[0].broker;
   const failureSpan = spanOf(attempts);
 
@@ -39,23 +39,17 @@ export function addressMoveOf(model: Model, attempts: NonEmpty<CapturedConnectio
   const beganBeforeLastFailure = ({ first }: Pick<CapturedConnection, 'first'>) => isBefore(first, failureSpan.last);
   const newServer = laterServersOf(model, oldServer, broker).findLast(beganBeforeLastFailure)?.server ?? null;
 
-  // This finds the broker that once advertised `oldServer`, and gives its latest address. So null means that none advertised `oldServer`.
-  const advertisedAddress = latestAdvertisedAddress(model, oldServer);
-  const wasOldAddressAdvertised = advertisedAddress !== null;
-  const isOldAddressStillAdvertised = advertisedAddress === oldServer.address;
-  const move: AddressMove = {
-    broker,
-    oldServer,
-    newServer,
-    newAdvertisedAddress: isOldAddressStillAdvertised ? null : advertisedAddress,
-    isOldAddressFromDns: !wasOldAddressAdvertised,
-  };
-  // A newly advertised address is enough evidence by itself.
-  if (move.newAdvertisedAddress !== null) return move;
-
   const isBackFromOutage = endedOutage !== undefined;
-  const respondsElsewhere = move.newServer !== null;
-  // It takes more evidence to conclude that a broker has left an address that it still advertises.
-  const hasMoved = isOldAddressStillAdvertised ? isBackFromOutage && respondsElsewhere : isBackFromOutage || respondsElsewhere;
-  return hasMoved ? move : null;
+  const respondsElsewhere = newServer !== null;
+  const move: AddressMove = { broker, oldServer, newServer, newAdvertisedAddress: null, isOldAddressFromDns: false };
+
+  // How much evidence it takes depends on whether the old address was never advertised, is still advertised, or was replaced.
+  const advertisedAddress = latestAdvertisedAddress(model, oldServer);
+  const wasNeverAdvertised = advertisedAddress === null;
+  if (wasNeverAdvertised) return isBackFromOutage || respondsElsewhere ? { ...move, isOldAddressFromDns: true } : null;
+
+  const isStillAdvertised = advertisedAddress === oldServer.address;
+  if (isStillAdvertised) return isBackFromOutage && respondsElsewhere ? move : null;
+
+  return { ...move, newAdvertisedAddress: advertisedAddress };
 }

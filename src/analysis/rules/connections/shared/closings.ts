@@ -43,10 +43,12 @@ function reportableReason(model: Model, unanswered: Unanswered, connection: Capt
   const why = whyClosed(model, unanswered, connection);
   if (why === 'unknown' && isQueuedBehindCause(model, unanswered, connection)) return null;
 
-  // The broker may have been shutting down, or the capture may have missed the response. Such a close is reported only if something was
-  // wrong with the request itself.
-  const isDoubtful = mayBeEndedByStop(model, connection) || !wouldShowResponse(model, request, connection.ended);
-  return isDoubtful && NOT_CAUSED_BY_REQUEST.includes(why) ? null : why;
+  const isCausedByRequest = !NOT_CAUSED_BY_REQUEST.includes(why);
+  if (isCausedByRequest) return why;
+
+  // The broker may just have been shutting down, or the capture may have missed the response.
+  if (mayBeEndedByStop(model, connection)) return null;
+  return wouldShowResponse(model, request, connection.ended) ? why : null;
 }
 
 /** Whether an earlier pending request of the connection already explains the close. */
@@ -84,10 +86,8 @@ function isPassedOnByProxy(model: Model, clientRequest: RequestInfo, connection:
   if (peerHost(connection) === server.host) return false;
 
   const proxyRequests = closedRequestsByHost(model).get(server.host) ?? [];
-  const isTooLate = (proxyRequest: RequestInfo) => elapsed(ended, proxyRequest.sentAt) > EARLY_MILLIS;
-  const latestCandidate = lastWhere(proxyRequests, (proxyRequest) => !isTooLate(proxyRequest));
-  if (latestCandidate === undefined) return false;
-
-  const isTooEarly = elapsed(latestCandidate.sentAt, clientRequest.sentAt) > EARLY_MILLIS;
-  return !isTooEarly;
+  const isAfterClientWait = ({ sentAt }: RequestInfo) => elapsed(ended, sentAt) > EARLY_MILLIS;
+  const isBeforeClientWait = ({ sentAt }: RequestInfo) => elapsed(sentAt, clientRequest.sentAt) > EARLY_MILLIS;
+  const candidate = lastWhere(proxyRequests, (request) => !isAfterClientWait(request));
+  return candidate !== undefined && !isBeforeClientWait(candidate);
 }

@@ -36,7 +36,8 @@ export function describeOpenTransaction(model: Model, consumers: NonEmpty<Blocke
   const clients = owner ? [owner.request.client, ...consumerClients] : consumerClients;
 
   // A consumer that stops fetching the partition doesn't learn when the transaction ends.
-  const isPast = wait.isOver || elapsed(wait.until.last, model.capture.end) >= LONG_MILLIS;
+  const hasStoppedFetching = elapsed(wait.until.last, model.capture.end) >= LONG_MILLIS;
+  const isPast = wait.isOver || hasStoppedFetching;
   const verbs = isPast ? PAST_VERBS : PRESENT_VERBS;
   const isTooEarlyToTell = !isPast && !hasComparableWait(wait);
   const isOwnerGuessed = owner !== undefined && certainOwnerOf(longest) === null;
@@ -45,7 +46,7 @@ export function describeOpenTransaction(model: Model, consumers: NonEmpty<Blocke
     title: message`an open transaction ${verbs.hasBlocked} consumers of ${say.topic(topic)} for ${say.duration(waitMillis(wait))}`,
     text: [
       ...blockingSentences(consumers, verbs),
-      isPast && !wait.isOver && message`the capture does not show when the transaction ended`,
+      hasStoppedFetching && !wait.isOver && message`the capture does not show when the transaction ended`,
       repetitionSentence(longest),
     ],
     probableCause: isOwnerGuessed && message`it ${verbs.is} ${transactionName(owner)}`,
@@ -87,7 +88,8 @@ function blockingSentences(consumers: NonEmpty<BlockedConsumer>, verbs: Verbs): 
 /** Each partition counts once, with its longest wait. */
 function countWithheldOffsets(consumers: readonly BlockedConsumer[]): number {
   const byPartition = groupBy(consumers, ({ position }) => position.partition);
-  return sumOf([...byPartition.values()], ([{ wait }]) => wait.highWatermark - wait.offset);
+  const longestWaits = Array.from(byPartition.values(), ([longest]) => longest.wait);
+  return sumOf(longestWaits, ({ highWatermark, offset }) => highWatermark - offset);
 }
 
 function repetitionSentence(consumer: BlockedConsumer): Message | null {
@@ -105,7 +107,7 @@ function senderAndEvidence({ position, wait, owner }: BlockedConsumer): Pick<Fin
   }
 
   const { request } = owner;
-  // The evidence begins with the wait, unless `proof` names an earlier packet.
+  // The evidence must include a write of the producer. If none came during the wait, `proof` points to the last one before the wait.
   const wroteSinceWaitBegan = isAfter(request.sentAt, wait.first);
   const proof = wroteSinceWaitBegan ? null : request.sentAt;
   return { ...senderFields(request), proof, evidence: { view: 'lines', apis: apiKeysOf('Produce', 'EndTxn'), clients: [request.client] } };

@@ -18,14 +18,17 @@ import { peerSentences } from './error-peers.ts';
 export function aclTitle(diagnosis: AclDiagnosis): Message {
   const { summary, neededAcls, isGrantUseless } = diagnosis;
   const clientIdCount = unique(summary.clients, ({ id }) => id).length;
-  const wasRefused = message`${say.clientsInBrief(summary.clients)} ${verbOf(diagnosis, clientIdCount)}`;
-  if (isGrantUseless) return message`${wasRefused} ${briefAccess(neededAcls)}`;
+  const clientsAndVerb = message`${say.clientsInBrief(summary.clients)} ${verbOf(diagnosis, clientIdCount)}`;
+  if (isGrantUseless) return message`${clientsAndVerb} ${briefAccess(neededAcls)}`;
+  return message`${clientsAndVerb} ${accessToGrant(diagnosis)} (ACL)`;
+}
 
-  // The title names no operation if granting that one may not be enough.
-  const [acl] = neededAcls;
-  const namesOnlyResource = acl !== undefined && acl.name !== null && mayNeedFurtherAcls(diagnosis);
-  const access = namesOnlyResource ? message`access to ${aclResourceMessage(acl)}` : briefAccess(neededAcls);
-  return message`${wasRefused} ${access} (ACL)`;
+/** `WRITE on topic "b"`, or just `access to topic "b"` if granting that one operation may not be enough. */
+function accessToGrant(diagnosis: AclDiagnosis): Message {
+  const [acl] = diagnosis.neededAcls;
+  const hasResourceName = acl !== undefined && acl.name !== null;
+  if (hasResourceName && mayNeedFurtherAcls(diagnosis)) return message`access to ${aclResourceMessage(acl)}`;
+  return briefAccess(diagnosis.neededAcls);
 }
 
 /**
@@ -54,23 +57,21 @@ function furtherNeedSentence({ summary, neededAcls }: AclDiagnosis): Message | n
   return acl !== undefined && otherAcls.length === 0 ? furtherAclSentence(summary.failure.request.apiKey, acl) : null;
 }
 
-/**
- * If a grant may help, the cause is the refusal: who lacks which access. If a DENY is proven, the cause is the explanation of that refusal.
- * Otherwise no cause is named, and both are only observations (`seen`).
- */
+/** Divides the sentences among the finding's cause, its observations (`seen`) and its details (`more`). */
 export function causeAndObservations(model: Model, diagnosis: AclDiagnosis): Slots {
-  const explanationText = explanationMessage(diagnosis);
+  // A captured ACL that almost matches is the better lead, so the hint about CREATE then moves to the details.
+  const hint = autoCreationHintOf(diagnosis);
+  const isHintInDetails = Boolean(diagnosis.explanation?.acl);
+
+  const whoWasRefused = joinSentences(refusalSentence(diagnosis), isHintInDetails ? null : hint);
+  const whyRefused = explanationMessage(diagnosis);
   const peers = joinSentences(...peerSentences(model, diagnosis.summary));
 
-  // A captured ACL that almost matches is the better lead, so the hint about CREATE then moves to the details.
-  const autoCreationHint = autoCreationHintOf(diagnosis);
-  const namesCapturedAcl = Boolean(diagnosis.explanation?.acl);
-  const refusal = joinSentences(refusalSentence(diagnosis), !namesCapturedAcl && autoCreationHint);
-  if (!diagnosis.isGrantUseless)
-    return { cause: refusal, seen: [explanationText, peers], more: [furtherNeedSentence(diagnosis), namesCapturedAcl && autoCreationHint] };
-
-  if (diagnosis.isDenyProven) return { cause: explanationText, seen: [refusal, peers] };
-  return { seen: [joinSentences(refusal, explanationText), peers] };
+  if (diagnosis.isGrantUseless) {
+    if (diagnosis.isDenyProven) return { cause: whyRefused, seen: [whoWasRefused, peers] };
+    return { seen: [joinSentences(whoWasRefused, whyRefused), peers] };
+  }
+  return { cause: whoWasRefused, seen: [whyRefused, peers], more: [furtherNeedSentence(diagnosis), isHintInDetails && hint] };
 }
 
 /** The explanation covers only one refusal. If the finding has several, it begins by naming the access: `for WRITE on topic "b", ...`. */

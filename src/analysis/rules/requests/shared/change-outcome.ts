@@ -15,6 +15,8 @@ import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import type { ErrorSummary } from './error-summary.ts';
 
+type Change = CausingChange['change'];
+
 /** What became of a change that made requests fail, and of those failures. */
 export interface ChangeOutcome {
   /** How the failures ended or, if the capture doesn't show that, what became of the change. */
@@ -30,20 +32,15 @@ export function changeOutcome(model: Model, cause: CausingChange, summary: Error
   const endOfFailures = fix ? fixSentence(fix, cause) : successSentence(model, summary.failures);
   const laterHistory = historySentences(model, cause, fix);
 
-  const fixer = fix?.request ? [fix.request.client] : [];
-  const authors = isConfigChange(cause.change) ? laterAuthors([cause.change]) : [];
-  return {
-    sentence: endOfFailures ?? joinSentences(...laterHistory),
-    furtherSentences: endOfFailures ? laterHistory : [],
-    clients: [...fixer, ...authors],
-    isUndone: isUndone(model, cause, summary.failures),
-  };
+  const fixAuthors = fix?.request ? [fix.request.client] : [];
+  const configAuthors = isConfigChange(cause.change) ? laterAuthors([cause.change]) : [];
+  const facts = { clients: [...fixAuthors, ...configAuthors], isUndone: isUndone(model, cause, summary.failures) };
+
+  if (endOfFailures) return { sentence: endOfFailures, furtherSentences: laterHistory, ...facts };
+  return { sentence: joinSentences(...laterHistory), furtherSentences: [], ...facts };
 }
 
-/**
- * The change that ended the failures. `fixOf` returns the next change to the same config, ACL, quota or topic, if the failures didn't go on
- * after it. To be effective, that change must also have come before the clients recovered or gave up.
- */
+/** The later change that ended the failures, unless the clients had already recovered or given up by then. */
 function effectiveFix(cause: CausingChange, { failures, last }: ErrorSummary): CausingChange | undefined {
   const fix = fixOf(cause, failures);
   if (fix === undefined) return undefined;
@@ -54,10 +51,9 @@ function effectiveFix(cause: CausingChange, { failures, last }: ErrorSummary): C
 }
 
 function fixSentence(fix: CausingChange, cause: CausingChange): Message {
-  // Only a change of kind 'quota' has an `entity`, to which the quota applies.
-  const isQuotaChange = 'entity' in cause.change;
+  const symptom = isQuotaChange(cause.change) ? 'throttling' : 'failures';
   const actor = fix.request ? say.actor(fix.request) : 'somebody';
-  const sentence = message`the ${isQuotaChange ? 'throttling' : 'failures'} lasted until ${actor} ${literal(fixText(fix.change, cause.change))}`;
+  const sentence = message`the ${symptom} lasted until ${actor} ${literal(fixText(fix.change, cause.change))}`;
 
   // The exact time of a config change is known only from its request.
   const showsDuration = isConfigChange(cause.change) && cause.request !== null && fix.request !== null;
@@ -65,19 +61,22 @@ function fixSentence(fix: CausingChange, cause: CausingChange): Message {
 }
 
 /** Completes the sentence `the failures lasted until somebody ...`. */
-function fixText(change: CausingChange['change'], originalChange: CausingChange['change']): string {
-  if (isConfigChange(change)) {
-    if (change.op === 'DELETE') return 'removed the override';
-    return change.isUndo ? 'undid the change' : 'changed the value again';
+function fixText(fix: Change, cause: Change): string {
+  if (isConfigChange(fix)) {
+    if (fix.op === 'DELETE') return 'removed the override';
+    return fix.isUndo ? 'undid the change' : 'changed the value again';
   }
-  if (change.kind === 'quota') {
-    if (change.value === null) return 'removed the quota';
-    const wasQuotaChange = 'entity' in originalChange;
-    const wasRemoved = wasQuotaChange && originalChange.value === null;
+  if (fix.kind === 'quota') {
+    if (fix.value === null) return 'removed the quota';
+    const wasRemoved = isQuotaChange(cause) && cause.value === null;
     return wasRemoved ? 'set the quota again' : 'raised the quota';
   }
-  if ('acl' in change) return change.kind === 'acl-deleted' ? 'deleted the ACL' : 'created the ACL again';
+  if ('acl' in fix) return fix.kind === 'acl-deleted' ? 'deleted the ACL' : 'created the ACL again';
   return 'created the topic again';
+}
+
+function isQuotaChange(change: Change): change is Extract<Change, { kind: 'quota' }> {
+  return !isConfigChange(change) && change.kind === 'quota';
 }
 
 /**
@@ -92,8 +91,7 @@ function historySentences(model: Model, { change }: CausingChange, fix: CausingC
 function isUndone(model: Model, cause: CausingChange, failures: readonly Failure[]): boolean {
   if (isConfigChange(cause.change) && areRestored(model, [cause.change])) return true;
 
-  // The capture may not show the old value. So a later change also counts as an undo if the failures didn't go on after it, and no further
-  // change (`next`) followed. Unlike in `effectiveFix`, the failures may have ended before it.
+  // The capture may not show the old value. So a fix also counts as an undo, however late it came, if no further change followed.
   const fix = fixOf(cause, failures);
   return fix !== undefined && fix.next === undefined;
 }
