@@ -23,7 +23,7 @@ const BYTES_PER_CHARACTER = 1;
 /** The bytes over time in one direction of a network path, which is a pair of a client host and a server. */
 export class PathMeter implements ByteMeter {
   readonly #counter: Counter;
-  /** The current time bucket is summed here before it is added to the counter, because most segments fall into it. */
+  /** Bytes are summed here for a short time bucket, so that the counter needn't be updated for each segment. */
   #bucketStart = 0;
   #bucketEnd = 0;
   #pendingBytes = 0;
@@ -41,7 +41,7 @@ export class PathMeter implements ByteMeter {
     const time = secondsOf(at);
     if (time < this.#bucketStart || time >= this.#bucketEnd) {
       this.flush();
-      // Even a counter with wider buckets records its active periods to PRECISION_SECONDS, so bytes are never summed for longer than that.
+      // However coarse its resolution, the counter needs times to PRECISION_SECONDS to record when it was active.
       const seconds = Math.min(this.#counter.resolution.bucketSeconds, PRECISION_SECONDS);
       this.#bucketStart = Math.floor(time / seconds) * seconds;
       this.#bucketEnd = this.#bucketStart + seconds;
@@ -67,8 +67,8 @@ export class PathUse {
   }
 
   addSlowProduce(request: RequestInfo, millis: number): void {
-    const at = this.slowestProduces.findLastIndex((each) => each.millis >= millis) + 1;
-    this.slowestProduces = this.slowestProduces.toSpliced(at, 0, { request, millis }).slice(0, SLOWEST_KEPT);
+    const insertIndex = this.slowestProduces.findLastIndex((each) => each.millis >= millis) + 1;
+    this.slowestProduces = this.slowestProduces.toSpliced(insertIndex, 0, { request, millis }).slice(0, SLOWEST_KEPT);
   }
 }
 
@@ -85,7 +85,7 @@ export interface ConnectionUse {
  */
 export class Network extends Store {
   readonly resolution = new Resolution();
-  /** Entries should last until the TCP analysis drops their connection ({@link forget}), so this map has a heap budget of its own. */
+  /** This map has its own `Limits` (heap budget), because its entries should last until {@link forget} removes them. */
   readonly byStream = new BoundedMap<number, ConnectionUse>(new Limits(), UNREPORTED, MAX_STREAMS, ({ client }) => textLength(client.id));
   /** Streams whose ClientHello has no server name. */
   readonly withoutServerName = this.map<number, true>(UNREPORTED, MAX_STREAMS);

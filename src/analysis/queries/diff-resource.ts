@@ -29,12 +29,15 @@ interface ResourceComparison {
 }
 
 export function compareResource(left: SideResource, right: SideResource): ResourceComparison {
-  // Responses with equal contents share one `configs` object. If all have the same object, nothing can differ, and no snapshots are needed.
-  // Each side has at least one description, since `resourcesOf` selected the resource.
-  const { scope } = left.side;
+  // Each side has at least one description.
   const { configs } = left.descriptions[0] as ResourceDescription;
+
+  // A shortcut that needs no snapshots: responses with equal contents share one `configs` object.
   const areIdentical = [...left.descriptions, ...right.descriptions].every((description) => description.configs === configs);
-  if (areIdentical) return { differences: [], compared: configs.entries.filter(({ key }) => scope.selectsKey(key)).length, neverAsked: 0 };
+  if (areIdentical) {
+    const selectedEntries = configs.entries.filter(({ key }) => left.side.scope.selectsKey(key));
+    return { differences: [], compared: selectedEntries.length, neverAsked: 0 };
+  }
 
   const differences: Difference[] = [];
   let compared = 0;
@@ -56,22 +59,25 @@ function* comparableValues(left: SideResource, right: SideResource): Generator<{
   const keys = new Set([allBrokersPair, ...perBrokerPairs].flatMap((pair) => [...pair.left.configs.keys(), ...pair.right.configs.keys()]));
   const hasOneClusterPerSide = countClusters(left) === 1 && countClusters(right) === 1;
 
+  const snapshotsToCompare = (key: string): Pair<ConfigSnapshot>[] => {
+    // All brokers of a cluster report the same value for an override, which is set on the resource itself.
+    const hasOverride = ({ configs }: ConfigSnapshot) => configs.get(key)?.entry.source === ownSource(left.resource);
+    const isOverride = hasOverride(allBrokersPair.left) || hasOverride(allBrokersPair.right);
+    if (isOverride && hasOneClusterPerSide) return [allBrokersPair];
+
+    // Other values may differ between brokers, so each broker is compared with itself if possible.
+    return perBrokerPairs.length > 0 ? perBrokerPairs : [allBrokersPair];
+  };
+
   for (const key of keys) {
-    if (!left.side.scope.selectsKey(key)) continue;
-
-    // An override, which is set on the resource itself, is the same whichever broker of a cluster reports it. Defaults may differ between
-    // brokers, so each broker is compared with itself. If no broker answered on both sides, all brokers are taken together.
-    const isOverride = [allBrokersPair.left, allBrokersPair.right].some(
-      ({ configs }) => configs.get(key)?.entry.source === ownSource(left.resource),
-    );
-    const isSameOnAllBrokers = isOverride && hasOneClusterPerSide;
-    const snapshotPairs = isSameOnAllBrokers || perBrokerPairs.length === 0 ? [allBrokersPair] : perBrokerPairs;
-
-    const pairs = snapshotPairs
-      .filter((pair) => coversKey(pair.left, key) && coversKey(pair.right, key))
-      .map((pair) => ({ left: pair.left.configs.get(key), right: pair.right.configs.get(key) }));
-    yield { key, pairs };
+    if (left.side.scope.selectsKey(key)) yield { key, pairs: valuePairsOf(key, snapshotsToCompare(key)) };
   }
+}
+
+function valuePairsOf(key: string, snapshots: readonly Pair<ConfigSnapshot>[]): ValuePair[] {
+  return snapshots
+    .filter(({ left, right }) => coversKey(left, key) && coversKey(right, key))
+    .map(({ left, right }) => ({ left: left.configs.get(key), right: right.configs.get(key) }));
 }
 
 /** A pair for each broker that answered on both sides. */

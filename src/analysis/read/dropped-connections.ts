@@ -1,3 +1,4 @@
+import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { ConnectionFacts, DropObserver } from '../../pipeline/tcp/connection-facts.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { Client } from '../../request/request-info.ts';
@@ -30,7 +31,8 @@ export function dropObserver(scope: Scope): DropObserver {
       const { stream, first, ended, synCount, isReset } = facts;
       const isShort = elapsed(first, ended) < TIMEOUT_MILLIS;
       const outcome = [Math.min(synCount, SEVERAL), isReset, isShort];
-      const route = [directory.nameOf(stream), network.forwarded.has(stream)];
+      const tlsServerName = directory.nameOf(stream);
+      const route = [tlsServerName, network.forwarded.has(stream)];
       return [outcome, route, filterTraits(scope, facts), contentTraits(model, facts)].join();
     },
     dropped: (stream) => network.forget(stream),
@@ -39,11 +41,15 @@ export function dropObserver(scope: Scope): DropObserver {
 
 /** Whether the filter matches a connection, and where it lies relative to `--since` and `--until`. */
 function filterTraits(scope: Scope, facts: ConnectionFacts): boolean[] {
-  const openStart = null;
   const beginsBeforeUntil = scope.isBeforeWindowEnd(facts.first);
-  const beginsAfterSince = scope.overlapsWindow(openStart, facts.first);
+  const beginsAfterSince = isAfterWindowStart(scope, facts.first);
   const endsBeforeUntil = scope.isBeforeWindowEnd(facts.ended);
   return [scope.selectsNetworkEvent(facts), beginsBeforeUntil, beginsAfterSince, endsBeforeUntil];
+}
+
+function isAfterWindowStart(scope: Scope, at: PacketTime): boolean {
+  const beginningOfTime = null;
+  return scope.overlapsWindow(beginningOfTime, at);
 }
 
 /** What a connection carried: its Kafka client or, if no request could be read, what its bytes looked like. */
@@ -70,8 +76,7 @@ function contentTraits({ network, clients }: Model, facts: ConnectionFacts): unk
 function ownerKey(client: Client): string | number | null {
   if (isLongLived(client)) return client.serial;
 
-  // A number alone is not enough to recognise a service. The rest of such an id may be a random text that differs for each process, which
-  // would give each process a key of its own.
+  // Numbers don't count as a pattern: a random id may contain a number too, and each such id would become a service of its own.
   const hasService = variablePartsOf(client.id ?? '').some(({ kind }) => kind !== 'number');
   return hasService ? serviceKey(client.id) : null;
 }

@@ -12,35 +12,35 @@ import { replicaCountRange } from './replica-counts.ts';
  * Whether a node that is missing from the first captured ISR counts as added by a reassignment, rather than as a replica that fell behind.
  */
 export function isBeingAdded(model: Model, nodeId: number, partition: Partition, states: readonly ListedState[]): boolean {
-  // Unless the first list of replicas has the node, nothing shows that it should have been in the ISR.
-  const firstWithReplicas = states.find(({ replicas }) => replicas.length > 0);
-  if (firstWithReplicas === undefined) return true;
+  // A node counts as fallen behind only if it is known to have been a replica from the start.
+  const firstListing = states.find(({ replicas }) => replicas.length > 0);
+  if (firstListing === undefined) return true;
+  if (!firstListing.replicas.includes(nodeId)) return true;
 
-  const wasReplicaAtFirst = firstWithReplicas.replicas.includes(nodeId);
-  if (!wasReplicaAtFirst) return true;
+  // During a reassignment, Metadata lists old and new replicas together. An offline replica counts as old.
+  if (firstListing.offlineReplicas?.includes(nodeId)) return false;
+  if (model.operations.isAdding(firstListing.server, partition.topic.name, partition.index, nodeId)) return true;
 
-  // The node was listed at first, but Metadata lists old and new replicas together, so it may be either. An offline one counts as old.
-  if (firstWithReplicas.offlineReplicas?.includes(nodeId)) return false;
-  if (model.operations.isAdding(firstWithReplicas.server, partition.topic.name, partition.index, nodeId)) return true;
-
-  // If the node was removed later, the topic's replication factor may have been lowered, so the factor proves nothing.
+  // A node beyond a full ISR is new, such as node 4 with ISR [1, 2, 3] and a replication factor of 3. The node must also stay a replica,
+  // or else the factor may just have been lowered from 4 to 3.
   const staysReplica = partition.topic.stateOf(partition.index)?.replicas.includes(nodeId) === true;
-  if (!staysReplica) return false;
+  return staysReplica && beginsWithFullIsr(model, partition, states);
+}
 
-  // With a factor of 3, replicas [1, 2, 3, 4] and ISR [1, 2, 3], the ISR is full, so node 4 is being added.
-  const replicationFactor = replicaCountRange(model, partition.topic)?.least;
-  const firstIsr = (states[0] ?? firstWithReplicas).isr;
-  return replicationFactor !== undefined && firstIsr.length >= replicationFactor;
+function beginsWithFullIsr(model: Model, { topic }: Partition, [firstState]: readonly ListedState[]): boolean {
+  const replicationFactor = replicaCountRange(model, topic)?.least;
+  if (firstState === undefined || replicationFactor === undefined) return false;
+  return firstState.isr.length >= replicationFactor;
 }
 
 /**
- * Whether a node that left the ISR in this state was being removed from the replicas. A ZooKeeper controller shrinks the ISR first, and
- * AlterPartition does not list replicas, so a later state may be the first to show the removal.
+ * Whether a node that left the ISR in `states[shrinkIndex]` was being removed from the replicas. A later state may be the first to show the
+ * removal: a ZooKeeper controller shrinks the ISR first, and AlterPartition does not list replicas.
  */
-export function isBeingRemoved(nodeId: number, states: readonly ReplicationState[], index: number): boolean {
-  const leftIsrAt = states[index]?.since ?? null;
-  for (let later = index; later < states.length; later++) {
-    const { replicas, isr, since } = states[later] as ReplicationState;
+export function isBeingRemoved(nodeId: number, states: readonly ReplicationState[], shrinkIndex: number): boolean {
+  const leftIsrAt = states[shrinkIndex]?.since ?? null;
+  for (let index = shrinkIndex; index < states.length; index++) {
+    const { replicas, isr, since } = states[index] as ReplicationState;
     if (isr.includes(nodeId) || elapsed(leftIsrAt, since) > PROPAGATION_MILLIS) return false;
     if (replicas.length > 0 && !replicas.includes(nodeId)) return true;
   }

@@ -21,17 +21,18 @@ export function endedWithRedirects(model: Model, server: Server, stopAt: PacketP
   const lastRedirect = lastWhere(redirectsByServer(model).get(server) ?? [], ({ at }) => !isAfter(at, stopAt));
   if (lastRedirect === undefined) return false;
 
-  // One sampling interval later, another redirect would have been recorded. So a Produce response from then on came from a leader.
+  // A Produce response within the sampling interval may be an unrecorded redirect. Only a later response proves that the server led again.
   const ledAgain = elapsed(lastRedirect.at, lastProduce) >= REDIRECT_SAMPLING_MILLIS;
-  return elapsed(lastRedirect.at, stopAt) < SHUTDOWN_MILLIS && !ledAgain;
+  const stoppedSoonAfter = elapsed(lastRedirect.at, stopAt) < SHUTDOWN_MILLIS;
+  return stoppedSoonAfter && !ledAgain;
 }
 
 /** The server's last unbroken run of redirects before it stopped. With many partitions and clients, a handover takes many seconds. */
 export function lastRedirects(model: Model, server: Server, stopAt: PacketPosition): PacketPosition[] {
   const redirects = redirectsByServer(model).get(server) ?? [];
-  const startIndex = countWhile(redirects, ({ at }) => elapsed(at, stopAt) >= SHUTDOWN_MILLIS);
-  const endIndex = countWhile(redirects, ({ at }) => !isAfter(at, stopAt));
-  const redirectsShortlyBeforeStop = redirects.slice(startIndex, endIndex);
+  const countBeforeShutdown = countWhile(redirects, ({ at }) => elapsed(at, stopAt) >= SHUTDOWN_MILLIS);
+  const countUntilStop = countWhile(redirects, ({ at }) => !isAfter(at, stopAt));
+  const redirectsShortlyBeforeStop = redirects.slice(countBeforeShutdown, countUntilStop);
 
   let run: PacketPosition[] = [];
   for (const { at } of redirectsShortlyBeforeStop) {

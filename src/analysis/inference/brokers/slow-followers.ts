@@ -48,12 +48,12 @@ function slowFollowerIn(model: Model, period: SlowPeriod): SlowFollowerPeriod | 
   const isSlowForLong = elapsed(first, last) >= MIN_PERIOD_MILLIS && pace.delayMillis >= SLOW_FOLLOWER_MILLIS;
   if (!isSlowForLong) return null;
 
-  // Compare the follower with the fastest other follower or, without one, with the shortest round trip from any host to the leader. If
-  // those are slow too, the cause may be the leader's own network.
+  // If the baseline is slow too, the cause may be the leader's own network.
   const others = pacesOfOtherFollowers(model, period);
+  const [fastestOther] = others;
   const leader = brokerAt(model, link.request.server);
-  const usualMillis = others[0]?.delayMillis ?? shortestRoundTrip(model, leader);
-  const standsOut = pace.delayMillis >= TIMES_SLOWER * usualMillis;
+  const baselineMillis = fastestOther?.delayMillis ?? shortestRoundTrip(model, leader);
+  const standsOut = pace.delayMillis >= TIMES_SLOWER * baselineMillis;
   if (!standsOut) return null;
 
   const wasSlowFromStart = elapsed(link.request.answeredAt, first) < EARLY_MILLIS;
@@ -70,10 +70,12 @@ const linksByLeader = memoized((model) => groupBy(model.confirmations.links.valu
 function pacesOfOtherFollowers(model: Model, { link, first, last }: SlowPeriod): FollowerPace[] {
   const simultaneousPeriods = groupBy(slowPeriodsByTime(model).overlapping(interval(first, last)), (period) => period.link);
   const linksOfLeader = linksByLeader(model).get(link.request.server) ?? [];
-  return linksOfLeader
-    .filter((other) => other.nodeId !== link.nodeId && !other.delays.isEmpty)
-    .map((other) => paceOf(model, other, delaysDuring({ first, last }, other, simultaneousPeriods.get(other) ?? [])))
-    .sort((one, other) => one.delayMillis - other.delayMillis);
+  const otherLinks = linksOfLeader.filter(({ nodeId, delays }) => nodeId !== link.nodeId && !delays.isEmpty);
+  const paces = otherLinks.map((otherLink) => {
+    const delays = delaysDuring({ first, last }, otherLink, simultaneousPeriods.get(otherLink) ?? []);
+    return paceOf(model, otherLink, delays);
+  });
+  return paces.sort((one, other) => one.delayMillis - other.delayMillis);
 }
 
 function paceOf(model: Model, { nodeId, request }: ReplicationLink, delays: CoarseLatency): FollowerPace {
@@ -84,17 +86,20 @@ function paceOf(model: Model, { nodeId, request }: ReplicationLink, delays: Coar
   };
 }
 
-/** The delays of a follower's slow periods if these cover most of a span, and otherwise all its delays. */
-function delaysDuring({ first, last }: Span, link: ReplicationLink, periods: readonly SlowPeriod[]): CoarseLatency {
-  const spanMillis = elapsed(first, last);
-  const overlapMillis = (period: SlowPeriod) => {
-    const startOffsetMillis = Math.max(0, elapsed(first, period.first));
-    const endOffsetMillis = Math.min(spanMillis, elapsed(first, period.last));
-    return endOffsetMillis - startOffsetMillis;
-  };
-  if (sumOf(periods, overlapMillis) < spanMillis / 2) return link.delays;
+/** Approximates a follower's delays in a span. The model has delays only for each slow period, and for the link as a whole. */
+function delaysDuring(span: Span, link: ReplicationLink, slowPeriods: readonly SlowPeriod[]): CoarseLatency {
+  const slowMillis = sumOf(slowPeriods, (period) => overlapMillis(span, period));
+  const wasMostlyPrompt = slowMillis < elapsed(span.first, span.last) / 2;
+  if (wasMostlyPrompt) return link.delays;
 
-  return periods.map(({ delays }) => delays).reduce((one, other) => one.joined(other));
+  return slowPeriods.map(({ delays }) => delays).reduce((one, other) => one.joined(other));
+}
+
+function overlapMillis(span: Span, period: SlowPeriod): number {
+  const origin = span.first;
+  const start = Math.max(0, elapsed(origin, period.first));
+  const end = Math.min(elapsed(origin, span.last), elapsed(origin, period.last));
+  return end - start;
 }
 
 /** Infinite if no round trip to the broker is known. */

@@ -61,28 +61,33 @@ function estimateSeconds(
   // The other waits already show what is usual, so only the certain part of this one counts.
   if (consumer.hasSufficientSample) return minSeconds;
 
-  // Too few waits are known to show what is usual. Assume the length of the shortest pause, clamped to the bounds.
-  return Math.max(minSeconds, Math.min(maxSeconds, MIN_PAUSE_SECONDS));
+  // Too few waits are known to show what is usual. Take the upper bound, but exceed MIN_PAUSE_SECONDS only as far as is certain.
+  const cappedSeconds = Math.min(maxSeconds, MIN_PAUSE_SECONDS);
+  return Math.max(minSeconds, cappedSeconds);
 }
 
 function boundsOfWait(interval: GaugeInterval, logEnd: Gauge | undefined): WaitBounds {
-  const { from, to, dropped } = interval;
-  if (dropped !== null) {
-    // The longest time without a commit may have coincided with the longest time without a write. With 60 s and 45 s, records waited for
-    // between 15 and 60 s.
-    const idleSeconds = maxOf(logEnd?.intervals(from.time, to.time) ?? [], longestUnchangedSeconds);
-    return { interval, minSeconds: Math.max(0, dropped.longestSeconds - idleSeconds), maxSeconds: dropped.longestSeconds };
-  }
+  const { from, to, dropped: droppedCommits } = interval;
+  if (droppedCommits === null) return boundsBetweenSuccessiveCommits(interval, logEnd);
 
-  // The interval lies between two successive commits. The wait began when a record was written beyond the first commit. If the log end's
-  // point for that write was dropped, `writtenAt` is only an estimate, and the wait since then is taken as the lower bound.
-  const writtenAt = logEnd ? waitingSince(logEnd, from.value, from.time) : null;
-  const minSeconds = Math.max(0, to.time - (writtenAt ?? from.time));
-  const writeInterval = logEnd?.intervalOfRiseAbove(from.value);
-  if (!writeInterval?.dropped) return { interval, minSeconds, maxSeconds: minSeconds };
+  // The two gaps may have coincided. With 60 s without a commit and 45 s without a write, records waited for 15 to 60 s.
+  const longestCommitGap = droppedCommits.longestSeconds;
+  const longestWriteGap = maxOf(logEnd?.intervals(from.time, to.time) ?? [], longestUnchangedSeconds);
+  return { interval, minSeconds: Math.max(0, longestCommitGap - longestWriteGap), maxSeconds: longestCommitGap };
+}
 
-  // For the upper bound, assume that the dropped write came at the very start of its interval.
-  return { interval, minSeconds, maxSeconds: to.time - Math.max(from.time, writeInterval.from.time) };
+/** The wait lasts from the first write beyond the committed offset until the next commit. */
+function boundsBetweenSuccessiveCommits(interval: GaugeInterval, logEnd: Gauge | undefined): WaitBounds {
+  const { from: commit, to: nextCommit } = interval;
+  const waitStart = logEnd ? waitingSince(logEnd, commit.value, commit.time) : null;
+  const seconds = Math.max(0, nextCommit.time - (waitStart ?? commit.time));
+
+  const writeInterval = logEnd?.intervalOfRiseAbove(commit.value);
+  if (!writeInterval?.dropped) return { interval, minSeconds: seconds, maxSeconds: seconds };
+
+  // The time of the write was dropped, so `waitStart` is an estimate. The write may have come at the very start of its interval.
+  const earliestWaitStart = Math.max(commit.time, writeInterval.from.time);
+  return { interval, minSeconds: seconds, maxSeconds: nextCommit.time - earliestWaitStart };
 }
 
 /**
@@ -94,13 +99,13 @@ function catchesUpPromptly({ committed, log }: CommittedOffset): boolean {
   const commitPauses = committed.intervals().filter(hasPause);
   if (commitPauses.length < MIN_INTERVALS) return false;
 
-  // If the commits pause at an offset at which the writes paused, the consumer had caught up. Such offsets can be matched despite dropped
-  // points, because both series keep exact points at the same regular times.
+  // The consumer had caught up if commits and writes paused at the same offset. Dropped points don't prevent a match, because both series
+  // are sampled at the same times.
   const writePauses = log?.highWatermark.intervals().filter(hasPause) ?? [];
-  const writeTimeByOffset = new Map(writePauses.map(({ from }) => [from.value, from.time]));
+  const writeTimeByOffset = new Map(writePauses.map(({ from: write }) => [write.value, write.time]));
   const promptCommits = commitPauses.filter(({ from: commit }) => {
     const writtenAt = writeTimeByOffset.get(commit.value);
     return writtenAt !== undefined && commit.time - writtenAt < MIN_PAUSE_SECONDS;
   });
-  return promptCommits.length >= Math.max(MIN_INTERVALS, PROMPT_SHARE * commitPauses.length);
+  return promptCommits.length >= MIN_INTERVALS && promptCommits.length >= PROMPT_SHARE * commitPauses.length;
 }

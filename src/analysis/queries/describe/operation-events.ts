@@ -15,17 +15,19 @@ import { type Actor, CHANGE_WEIGHTS, repeatsText } from './config-events.ts';
 import type { PageEvent } from './events.ts';
 import { movedKeySentences } from './key-section.ts';
 
-/**
- * Looks up the operations that may concern some subjects. One on a topic or a group is found by its sender, topic or group. One on ACLs,
- * quotas or users is a candidate for any subject. Topic creations are left out, because they are listed as config writes.
- */
-const candidateOperations = indexedLookup(
-  ({ model, scope }) => adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.isInWindow(request.sentAt)),
-  (operation) => {
-    const targets = targetsOf(operation);
-    return targets ? lookupKeysOf({ ...targets, clients: [operation.request.client] }) : [ANY_SUBJECT];
-  },
-);
+/** Finds the operations that may concern a page, given the lookup keys of its subjects. */
+const candidateOperations = indexedLookup(operationsInWindow, lookupKeysOfOperation);
+
+/** Topic creations are left out, because they are listed as config writes. */
+function operationsInWindow({ model, scope }: ScopeFacts): AdminOperation[] {
+  return adminOperations(model).filter(({ kind, request }) => kind !== 'topic-created' && scope.isInWindow(request.sentAt));
+}
+
+function lookupKeysOfOperation(operation: AdminOperation): readonly unknown[] {
+  const targets = targetsOf(operation);
+  if (targets === null) return [ANY_SUBJECT];
+  return lookupKeysOf({ ...targets, clients: [operation.request.client] });
+}
 
 /** What an operation on a topic or a group is about; null for one on ACLs, quotas or users. */
 function targetsOf(operation: AdminOperation): Mentioned | null {
@@ -47,16 +49,16 @@ export function operationsAbout(facts: ScopeFacts, subjects: Subjects): AdminOpe
     if (isSentBySubject) return true;
     if ('acl' in operation) return access.includesAcl(operation.acl);
     if ('user' in operation) return refusedUsers.has(operation.user);
-    // Only operations on quotas remain.
-    return access.requestSubjectTo(operation) !== undefined;
+    const mayQuotaApply = access.requestSubjectTo(operation) !== undefined;
+    return mayQuotaApply;
   });
 }
 
 /** One event for each operation, however often its client repeated it. */
 export function operationEvents(facts: ScopeFacts, operations: readonly AdminOperation[], actor: Actor): PageEvent[] {
-  // Operations are compared as JSON, without the `request`, which differs for each repeat, and without an ACL's `target`, which follows
-  // from the ACL.
-  const identityOf = (operation: AdminOperation) => [operation.request.client.serial, { ...operation, request: null, target: null }];
+  // Each repeat has its own `request`, and the `target` of an ACL follows from the ACL.
+  const ignoredFields = { request: null, target: null };
+  const identityOf = (operation: AdminOperation) => [operation.request.client.serial, { ...operation, ...ignoredFields }];
   return groupByFields(operations, identityOf).map((repeats) => ({
     ...spanOf(repeats.map(({ request }) => request.sentAt)),
     weight: CHANGE_WEIGHTS.major,

@@ -27,14 +27,13 @@ export function bandsOf(context: ReportContext, history: Changes): Band[] {
   const config = { resource: firstChange.resource, key: firstChange.key, isSecret: history.some(({ isSecret }) => isSecret) };
   const startOf = (change: ConfigChange) => startMillisOf(change) ?? span.start;
 
-  const bandStarts = [
-    { ...lookOf(context, config, firstChange.from, 'original'), start: creationMillis(context, firstChange) ?? span.start },
-  ];
+  const originalLook = lookOf(context, config, firstChange.from, 'original');
+  const bandStarts = [{ ...originalLook, start: creationMillis(context, firstChange) ?? span.start }];
   for (const change of history.slice(0, MAX_CHANGES_PER_LANE)) {
     const tone = isBackToOriginal(change.to, firstChange.from) ? 'original' : 'changed';
     const look = lookOf(context, config, change.to, tone);
-    // A conflicting read is a later response with another value, while no response had the new one.
-    if (change.conflictingRead) bandStarts.push({ text: `not confirmed: ${look.text}`, tone: 'unknown', start: startOf(change) });
+    const isUnconfirmed = change.conflictingRead !== undefined;
+    if (isUnconfirmed) bandStarts.push({ text: `not confirmed: ${look.text}`, tone: 'unknown', start: startOf(change) });
     else bandStarts.push({ ...look, start: startOf(change) });
   }
 
@@ -45,14 +44,11 @@ export function bandsOf(context: ReportContext, history: Changes): Band[] {
   return bandStarts.map((band, index) => ({ ...band, end: bandStarts[index + 1]?.start ?? span.end }));
 }
 
-/**
- * When a change took effect. If it has no request of its own (`madeBy`) and follows a changed default, that is the last request to change
- * the default. Otherwise it is `at`: its own request, or else the first packet with the new value.
- */
-export function startMillisOf({ at, madeBy, writesToDefault }: ConfigChange): number | null {
+/** When a change took effect. A change that the resource inherited took effect with the last write to the default. */
+export function startMillisOf({ at, madeBy: ownRequest, writesToDefault }: ConfigChange): number | null {
   const changeOfDefault = writesToDefault.at(-1);
-  if (madeBy === null && changeOfDefault !== undefined) return millisOf(changeOfDefault.write.sentAt);
-  return millisOf(at);
+  const isInherited = ownRequest === null && changeOfDefault !== undefined;
+  return millisOf(isInherited ? changeOfDefault.write.sentAt : at);
 }
 
 /** When the changed resource was created; null if the capture doesn't show that. */
@@ -62,10 +58,12 @@ function creationMillis({ model }: ReportContext, { resource, server, at }: Conf
   return creation ? millisOf(creation.sentAt) : null;
 }
 
-/** Compares the values if the new one is known, and otherwise whether the resource overrides the default. */
 function isBackToOriginal(current: ConfigValue, original: ConfigValue): boolean {
   if (current.value !== null) return isSameValue(current.value, original.value);
-  return overrideOf(current) === 'absent' && overrideOf(original) !== 'present';
+
+  const isBackToDefault = overrideOf(current) === 'absent';
+  const mayHaveBegunWithDefault = overrideOf(original) !== 'present';
+  return isBackToDefault && mayHaveBegunWithDefault;
 }
 
 function overrideOf({ isSet }: ConfigValue): 'present' | 'absent' | 'unknown' {
@@ -84,8 +82,8 @@ function lookOf(
   if (state.value !== null && !isSecret) return { text: context.text(valueMessage(key, state.value, source ?? '')), tone };
   if (source) return { text: source, tone };
 
-  // Neither a value nor a source can be shown. "not seen" is for an original state of which even the presence of an override is unknown.
-  if (overrideOf(state) === 'unknown' && tone === 'original') return { text: 'not seen', tone: 'unknown' };
+  const isUnseenOriginal = tone === 'original' && overrideOf(state) === 'unknown';
+  if (isUnseenOriginal) return { text: 'not seen', tone: 'unknown' };
   return { text: isSecret ? 'secret' : 'value not seen', tone };
 }
 

@@ -28,7 +28,7 @@ import {
 
 // The finding of `consumer-stopped` about stalls: periods in which a committed offset did not advance although records were waiting.
 
-/** A heuristic: the consumer may have stopped this long after records began to wait, so the cause of a stall may begin that late too. */
+/** A heuristic for how long after records began to wait the consumer may really have stopped. A stall's cause must have begun by then. */
 const START_TOLERANCE_SECONDS = MIN_STALL_SECONDS / 2;
 
 const evidenceApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit', 'OffsetFetch', 'LeaveGroup');
@@ -44,9 +44,9 @@ export function describeStalls(model: Model, stalls: NonEmpty<CommitStall>): Fin
   const abandonedFetch = abandonedFetchOf(model, stall);
   const effect = stallSentence(stalls);
 
-  // The best proof is the commit that ended the stall, then the consumers' last request, and then the last sight of the offset.
   const requests = stalls.flatMap((each) => each.committedOffset.lastCommit ?? each.owner?.lastRequest ?? []);
-  const proof = stall.pause?.endedBy.sentAt ?? lastRequestAt(requests) ?? committedOffset.committed.lastSeenAt;
+  const commitsResumedAt = stall.pause?.endedBy.sentAt;
+  const proof = commitsResumedAt ?? lastRequestAt(requests) ?? committedOffset.committed.lastSeenAt;
 
   return {
     title: stallTitle(model, stalls),
@@ -86,11 +86,11 @@ function hasInexactLogEnd({ committedOffsets, to }: CommitStall): boolean {
 /** The evidence begins at the last commit that moved the offset, unless that was long before the stall. It always includes `proof`. */
 function evidenceStart(stall: CommitStall, proof: Instant | null): Instant {
   const lastMovedAt = stall.pause?.from ?? movedAt(stall.committedOffset);
-  const shortlyBeforeStall = stall.from - MIN_STALL_SECONDS;
-  const preferredStart = Math.max(lastMovedAt, shortlyBeforeStall);
+  const earliestUsefulStart = stall.from - MIN_STALL_SECONDS;
+  const preferredStart = Math.max(lastMovedAt, earliestUsefulStart);
 
-  const timeToInclude = proof === null ? stall.from : secondsAt(proof);
-  return instantAt(Math.min(preferredStart, timeToInclude));
+  const latestAllowedStart = proof === null ? stall.from : secondsAt(proof);
+  return instantAt(Math.min(preferredStart, latestAllowedStart));
 }
 
 function harmOf(model: Model, stalls: NonEmpty<CommitStall>, effect: Message): Harm | null {
@@ -104,9 +104,13 @@ function harmOf(model: Model, stalls: NonEmpty<CommitStall>, effect: Message): H
 
 /** Whether the group waited at the last stable offset for most of the stall. */
 function waitedForTransaction(model: Model, stall: CommitStall): boolean {
-  const overlapSeconds = ({ first, until }: StableOffsetWait) =>
-    Math.min(stall.to, secondsAt(until.last)) - Math.max(stall.from, secondsAt(first));
   return positionsOfGroup(model, stall.committedOffset)
     .flatMap(({ transactionWait, longestPastWait }) => [transactionWait, longestPastWait])
-    .some((wait) => wait !== null && overlapSeconds(wait) > lengthOf(stall) / 2);
+    .some((wait) => wait !== null && overlapSeconds(stall, wait) > lengthOf(stall) / 2);
+}
+
+function overlapSeconds(stall: CommitStall, wait: StableOffsetWait): number {
+  const waitStart = secondsAt(wait.first);
+  const waitEnd = secondsAt(wait.until.last);
+  return Math.min(stall.to, waitEnd) - Math.max(stall.from, waitStart);
 }

@@ -51,15 +51,14 @@ export function otherHosts(others: readonly NetworkPath[]): Message {
  */
 export function othersServed(model: Model, fault: PathFault): Message | null {
   const firstStallMillis = fault.stalls[0]?.maxPossibleMillis ?? 0;
-  const others = servedMeanwhile(model, fault, firstStallMillis / 2);
+  const certainFaultMillis = firstStallMillis / 2;
+  const others = servedMeanwhile(model, fault, certainFaultMillis);
   return others.length === 0 ? null : message`meanwhile ${otherHosts(others)} got responses`;
 }
 
-/**
- * `the connection had been idle for 8 s`, with the shortest idle time. An idle period that began before the capture was longer than
- * measured, so it is used only if there is no other.
- */
+/** `the connection had been idle for 8 s`, with the shortest idle time. */
 export function idleBefore(model: Model, stalls: readonly TcpStall[]): Message {
+  // An idle period that began before the capture is measured too short, so prefer the others.
   const fullyMeasured = stalls.filter((stall) => becameIdleDuringCapture(model, stall));
   const candidates = fullyMeasured.length > 0 ? fullyMeasured : stalls;
   const shortestMillis = candidates.map(({ idleMillis }) => idleMillis).reduce((one, other) => Math.min(one, other));
@@ -70,6 +69,6 @@ export function idleBefore(model: Model, stalls: readonly TcpStall[]): Message {
 }
 
 function becameIdleDuringCapture({ capture }: Model, stall: TcpStall): boolean {
-  const capturedMillisBeforeStall = elapsed(capture.start, stall.first);
-  return capturedMillisBeforeStall - stall.idleMillis > ROUNDING_MARGIN_MILLIS;
+  const idleStartMillis = elapsed(capture.start, stall.first) - stall.idleMillis;
+  return idleStartMillis > ROUNDING_MARGIN_MILLIS;
 }
