@@ -46,7 +46,10 @@ export class Fetcher {
   wrongEpochs: OccurrenceCount | null = null;
   /** Empty responses that came within {@link BUSY_LOOP_MILLIS} of the previous empty one. */
   busyLoopResponses: OccurrenceCount | null = null;
-  /** The times of the last two responses in the current unbroken series of incremental fetches. The positions share this object. */
+  /**
+   * The times of the last two responses in the current unbroken series of incremental fetches. Such a response omits unchanged partitions.
+   * Their positions refer to this object, so one update of it confirms them all.
+   */
   run: SessionRun;
   /** Where the consumer is in each partition, by name or id of the topic. Followers have no positions. */
   readonly positions = new Map<string, SmallIndex<StoredFetchPosition>>();
@@ -79,21 +82,21 @@ export class Fetcher {
   beginRound(round: FetchRound): void {
     const { request, sessionEpoch, errorCode } = round;
 
-    // Positions take `run.last` as the time until which their state is confirmed. A failed, missed or full Fetch confirms nothing about the
-    // partitions that it omits. So it gets a new object, and the times in the old one stop advancing.
-    const continuesRun = errorCode === 0 && sessionEpoch > 0 && sessionEpoch === this.latestRound.sessionEpoch + 1;
-    if (continuesRun) {
+    const isSuccess = errorCode === 0;
+    const isNextInSession = sessionEpoch > 0 && sessionEpoch === this.latestRound.sessionEpoch + 1;
+    if (isSuccess && isNextInSession) {
       this.run.previous = this.run.last;
       this.run.last = request.answeredAt;
     } else {
+      // After a failed, missed or full Fetch, omitted partitions may have changed. Their positions keep the old run, which ends here.
       this.run = { previous: this.run.last, last: request.answeredAt };
     }
 
     this.latestRound = round;
     this.rounds++;
 
-    // `Fetchers.recordPartition` updates these for each partition of the response.
-    this.isEmpty = errorCode === 0;
+    // A successful response counts as empty until `Fetchers.recordPartition` finds records or an error in it.
+    this.isEmpty = isSuccess;
     this.hasRecords = false;
     this.hasBacklog = false;
 
@@ -108,8 +111,8 @@ export class Fetcher {
     if (!this.isEmpty) return;
 
     const { answeredAt } = this.latestRound.request;
-    if (elapsed(this.#lastEmptyAt, answeredAt) < BUSY_LOOP_MILLIS)
-      this.busyLoopResponses = withOccurrence(this.busyLoopResponses, answeredAt);
+    const isBusyLoop = this.#lastEmptyAt !== null && elapsed(this.#lastEmptyAt, answeredAt) < BUSY_LOOP_MILLIS;
+    if (isBusyLoop) this.busyLoopResponses = withOccurrence(this.busyLoopResponses, answeredAt);
     this.#lastEmptyAt = answeredAt;
   }
 }

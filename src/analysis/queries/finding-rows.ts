@@ -55,14 +55,19 @@ export function renderFinding(
     advice: advice && messageText(advice),
   };
 
-  // `suggestedPage` picks a page of `describe` from the names in the title. A folded finding stands for several similar ones, and its title
-  // may omit what they have in common, such as their client. So its text is searched too.
-  const titleForPage = isFolded(linked) ? [...finding.title, ...text] : finding.title;
-
-  // All three `with…` calls modify `row` in place. They attach non-enumerable properties, for the terminal and for `--redact`.
-  withSuggestedPage(row, suggestedPage({ ...finding, title: titleForPage }, scope));
+  // These calls attach non-enumerable properties to `row`, for the terminal and for `--redact`.
+  withSuggestedPage(row, pageFor(linked, text, scope));
   withMessages(row, { title, text, routine, cause, probableCause, advice });
-  return { linked, wording, row: withCommand(row, command) };
+  withCommand(row, command);
+  return { linked, wording, row };
+}
+
+/** The page of `describe` to suggest, which is picked from the names in the finding's title. */
+function pageFor(linked: LinkedFinding, text: Message, scope: Scope) {
+  const { finding } = linked;
+  // A title that stands for several findings may omit a name that they share, such as their client. So search the text too.
+  const wordsToSearch = isFolded(linked) ? [...finding.title, ...text] : finding.title;
+  return suggestedPage({ ...finding, title: wordsToSearch }, scope);
 }
 
 /** A problem is a root cause that did harm. All other findings are notices. */
@@ -116,8 +121,9 @@ function optionalMembers({ client, server, clusterId, clientId, principal, resou
  * commands that are attached to the row, since they are not enumerable.
  */
 export function labelledRow({ row, wording, linked }: RenderedFinding): LabelledFindingRow {
-  const lines = wording.lines.map(({ text, ...line }) =>
-    withMessages({ ...line, text: messageText(text) }, { label: literal(line.label), text }),
-  );
+  const lines = wording.lines.map(({ text, ...line }) => {
+    const plainLine = { ...line, text: messageText(text) };
+    return withMessages(plainLine, { label: literal(line.label), text });
+  });
   return Object.assign(row, { lines, isAboutKeys: linked.finding.isAboutKeys === true });
 }

@@ -17,7 +17,8 @@ import type { ConnectionState } from './connection-state.ts';
 import type { FetchedPartition, ProducedPartition, RequestedPartition } from './partitions.ts';
 
 /** `Produce`, `Metadata`, … */
-export type Api = { [Name in keyof Bodies]: Name extends `${infer Api}Request` ? Api : never }[keyof Bodies];
+export type Api = WithoutRequestSuffix<keyof Bodies>;
+type WithoutRequestSuffix<BodyName> = BodyName extends `${infer Name}Request` ? Name : never;
 
 type Messages = Pick<DecodedExchange, 'request' | 'response'>;
 
@@ -78,8 +79,10 @@ export function isMalformed(message: Decoded | null, frame: Frame | null): boole
 }
 
 /**
- * Reads one exchange. `counts` is where sums go: normally the model itself. With a filter, the handlers of filtered-counts.ts see a
- * matching exchange a second time, with the filter's own `counts`. Only the handlers of Produce and Fetch use `partitions`.
+ * Reads one exchange.
+ *
+ * @param counts Where to add sums; the model by default. filtered-counts.ts reads exchanges that match a filter again, into other stores.
+ * @param partitions Receives each partition of a Produce or Fetch.
  */
 export type ExchangeHook<Name extends Api = Api> = (
   exchange: ReadExchange<Name>,
@@ -129,7 +132,7 @@ export type Handler = { readonly [Name in Api]?: ExchangeHook<Name> } & {
   readonly closed?: (connection: KafkaConnection, closing: Closing, connectionState: ConnectionState, model: Model) => void;
   readonly tls?: (facts: TlsFacts, model: Model) => void;
   readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, model: Model) => void;
-  /** Turns on the TCP analysis, and receives the object in which that collects its results. */
+  /** Defining this hook turns on the TCP analysis, which collects its results in `watched`. */
   readonly watchConnections?: (watched: WatchedConnections, model: Model, isInTimeRange: (at: PacketTime) => boolean) => void;
   /** A lower limit than usual on the connections that are followed at once. */
   readonly maxConnections?: number | undefined;

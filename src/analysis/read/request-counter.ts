@@ -8,7 +8,7 @@ import type { ConnectionState } from './connection-state.ts';
 import type { Handler, ReadExchange } from './handler.ts';
 import { Hooks } from './hooks.ts';
 
-/** The value for the maps that serve as sets. */
+/** `scope.matches` uses maps as sets: `map.ensure(key, present)` adds a key. */
 const present = () => true as const;
 
 /**
@@ -40,7 +40,8 @@ export class RequestCounter {
     const isAboutOtherResources = filter.hasResourceOrConfigOptions && filter.apply(decoded) === null;
     if (isAboutOtherResources) return;
 
-    if (!filter.isHeadOnly) this.#countRequest(callOf(decoded.exchange), connectionState);
+    const isCountedAsCall = filter.isHeadOnly;
+    if (!isCountedAsCall) this.#countRequest(callOf(decoded.exchange), connectionState);
     this.#hooks.exchange(exchange);
 
     if (filter.hasResourceOrConfigOptions && !exchange.isProduceOrFetch) this.#markAsNamingResource(exchange);
@@ -75,16 +76,16 @@ export class RequestCounter {
    * Records the topics and groups that the request names, or that a Produce or Fetch response names. Other responses don't count: a client
    * that lists all topics isn't using them.
    */
-  #recordResources({ request: requestInfo, decoded: { request, context }, requestOutline, responseOutline }: ReadExchange): void {
+  #recordResources({ request, decoded, requestOutline, responseOutline }: ReadExchange): void {
     const { topics, groups } = this.#scope.matches;
     const isProduceOrFetch = requestOutline !== null;
     if (isProduceOrFetch) {
       for (const { topic } of requestOutline.topics) topics.ensure(topic, present);
       for (const { topic } of responseOutline?.topics ?? []) topics.ensure(topic, present);
-    } else if (request !== null) {
-      for (const { type, name } of namedResources(request, context)) {
+    } else if (decoded.request !== null) {
+      for (const { type, name } of namedResources(decoded.request, decoded.context)) {
         if (type === TOPIC) topics.ensure(name, present);
-        else if (type === GROUP) groups.ensure(requestInfo.server, name, () => name);
+        else if (type === GROUP) groups.ensure(request.server, name, () => name);
       }
     }
   }

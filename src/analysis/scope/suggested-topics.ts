@@ -22,37 +22,40 @@ const topicApis = apiKeysOf(
   'DeleteTopics',
 );
 
-/**
- * The user's topic options if they match one of the finding's topics, or else the option that selects the finding's only topic. `apis` are
- * the API keys that the command selects. With an empty result, the command is not limited by topic.
- */
+/** `apis` are the API keys that the command selects. With an empty result, the command is not limited by topic. */
 export function topicOptions(finding: Finding, apis: readonly number[], scope: Scope): OptionWords[] {
   const canSelectByTopic = apis.length > 0 && apis.every((apiKey) => topicApis.has(apiKey));
   if (!canSelectByTopic) return [];
 
   const topics = [...statedNames(finding).ofType(TOPIC)];
-  const onlyTopic = topics.length === 1 ? topics[0] : undefined;
-  const matchingTopics = scope.hasResourceOptions ? topics.filter((name) => scope.selectsResource({ type: TOPIC, name })) : [];
+  const topicsInFilter = scope.hasResourceOptions ? topics.filter((name) => scope.selectsResource({ type: TOPIC, name })) : [];
 
   // From version 13 on, a Produce request has only the ids of its topics, so the name alone may not select it.
   if (apis.includes(PRODUCE) && hasIdOnlyTopics(scope.model)) {
-    const name = matchingTopics.length === 1 ? matchingTopics[0] : onlyTopic;
+    const name = soleTopic(topicsInFilter) ?? soleTopic(topics);
     return name === undefined ? [] : topicOptionWithId(name, scope.model);
   }
-  if (matchingTopics.length > 0) return filterWords({ resource: scope.filter?.options.resource, topic: scope.filter?.options.topic });
-  return onlyTopic === undefined ? [] : [['--topic', exactPattern(onlyTopic)]];
+
+  // Repeat the user's own options if they select one of the finding's topics.
+  if (topicsInFilter.length > 0) return filterWords({ resource: scope.filter?.options.resource, topic: scope.filter?.options.topic });
+
+  const name = soleTopic(topics);
+  return name === undefined ? [] : [['--topic', exactPattern(name)]];
+}
+
+function soleTopic(names: readonly string[]): string | undefined {
+  return names.length === 1 ? names[0] : undefined;
 }
 
 /** Whether some traffic names topics only by id. */
 const hasIdOnlyTopics = memoized(({ traffic }) => [...traffic.topics()].some(({ isId }) => isId));
 
-/**
- * `--topic NAME,ID`, or `--topic NAME` if no traffic refers to this topic by id. The id is needed because the command may read from a pipe,
- * where it can't look ahead for the message that relates it to the name. Empty if the id is unknown, or the name would need escaping.
- */
+/** `--topic NAME,ID`. A command that reads from a pipe needs the id, because it can't look ahead to learn which id the name has. */
 function topicOptionWithId(name: string, { topics, traffic }: Model): OptionWords[] {
   const id = topics.id(name);
-  const needsRegExp = exactPattern(name) !== name;
-  if (id === null || needsRegExp) return [];
-  return [['--topic', traffic.isId(id) ? `${name},${id}` : name]];
+  const needsEscaping = exactPattern(name) !== name;
+  if (id === null || needsEscaping) return [];
+
+  const doesTrafficUseId = traffic.isId(id);
+  return [['--topic', doesTrafficUseId ? `${name},${id}` : name]];
 }

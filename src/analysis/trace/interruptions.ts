@@ -7,61 +7,65 @@ import { Disruption, type TraceEntry } from './step.ts';
 // interrupt others: a JoinGroup interrupts a step of Fetches. Interruptions are logged with their times, because exchanges arrive in order
 // of completion: a long poll may arrive after a JoinGroup that it preceded, and then still belongs to the old step.
 
-/** A log is a linked list, so the part that no reader needs any more is garbage-collected. */
-interface Link {
+/** A position in a log. Logs are linked lists without a head, so the part that all steps have passed is garbage-collected. */
+interface Cursor {
+  /** The first interruption after this position; null at the end of the log. */
   next: Interruption | null;
 }
 
-interface Interruption extends Link {
+interface Interruption extends Cursor {
   readonly at: PacketPosition;
 }
 
-/**
- * The interruptions of one client, in two kinds of logs. Each step watches one log of each kind:
- *
- * - One log for each level of `Disruption` (minor, major, total), with the entries of at least that level. A step watches the log of the
- *   weakest level that ends it (`endedBy`).
- * - Two logs for each API, with its disruptive and its routine entries, except those of the setup. A step watches the opposite log: a
- *   failed Fetch (disruptive) ends a step of normal Fetches (routine), and the reverse.
- */
+/** The interruptions of one client. Each step watches two logs: one for a level of disruption, and one for its own API. */
 export class Interruptions {
-  readonly #tailsByLogName = new Map<string, Link>();
+  /** For each level, the entries of at least that level. */
+  readonly #byLevel = new Logs<number>();
+  /** Two logs for each API: its disruptive entries, and its routine ones. */
+  readonly #byApi = new Logs<string>();
 
   /** Logs the first entry of a step as an interruption of other steps. */
   record(entry: TraceEntry): void {
     const { mergeRule, apiKey, first } = entry;
-    for (let level = Disruption.minor; level <= mergeRule.disruption; level++) this.#append(`at least ${level}`, first);
+    for (let level = Disruption.minor; level <= mergeRule.disruption; level++) this.#byLevel.append(level, first);
 
     const category = isDisruptive(entry) ? 'disruptive' : 'routine';
-    if (mergeRule.kind !== 'setup') this.#append(`${apiKey} ${category}`, first);
+    if (mergeRule.kind !== 'setup') this.#byApi.append(`${apiKey} ${category}`, first);
   }
 
   /** Watches for further interruptions of the step that begins with this entry. */
   watch(entry: TraceEntry): InterruptionWatch {
+    const disruptionCursor = this.#byLevel.endOf(entry.mergeRule.endedBy);
+
+    // A failed Fetch (disruptive) ends a step of normal Fetches (routine), and the reverse.
     const oppositeCategory = isDisruptive(entry) ? 'routine' : 'disruptive';
-    const disruptionLog = this.#tailOf(`at least ${entry.mergeRule.endedBy}`);
-    const apiLog = this.#tailOf(`${entry.apiKey} ${oppositeCategory}`);
-    return new InterruptionWatch(entry.first, disruptionLog, apiLog);
+    const apiCursor = this.#byApi.endOf(`${entry.apiKey} ${oppositeCategory}`);
+    return new InterruptionWatch(entry.first, disruptionCursor, apiCursor);
+  }
+}
+
+/** One log of interruptions for each key. */
+class Logs<Key> {
+  readonly #ends = new Map<Key, Cursor>();
+
+  endOf(key: Key): Cursor {
+    return getOrCreate(this.#ends, key, () => ({ next: null }));
   }
 
-  #tailOf(logName: string): Link {
-    return getOrCreate(this.#tailsByLogName, logName, () => ({ next: null }));
-  }
-
-  #append(logName: string, at: PacketPosition): void {
+  append(key: Key, at: PacketPosition): void {
     const interruption = { at, next: null };
-    this.#tailOf(logName).next = interruption;
-    this.#tailsByLogName.set(logName, interruption);
+    this.endOf(key).next = interruption;
+    this.#ends.set(key, interruption);
   }
 }
 
 /** One step's positions in its two logs. */
 export class InterruptionWatch {
   readonly #stepStart: PacketPosition;
-  #disruptionCursor: Link;
-  #apiCursor: Link;
+  #disruptionCursor: Cursor;
+  #apiCursor: Cursor;
 
-  constructor(stepStart: PacketPosition, disruptionCursor: Link, apiCursor: Link) {
+  constructor(stepStart: PacketPosition, disruptionCursor: Cursor, apiCursor: Cursor) {
     this.#stepStart = stepStart;
     this.#disruptionCursor = disruptionCursor;
     this.#apiCursor = apiCursor;
@@ -74,10 +78,10 @@ export class InterruptionWatch {
     return hasHappenedBy(this.#disruptionCursor.next, now) || hasHappenedBy(this.#apiCursor.next, now);
   }
 
-  #skipToStepStart(cursor: Link): Link {
-    let link = cursor;
-    while (link.next !== null && this.#precedesStep(link.next)) link = link.next;
-    return link;
+  #skipToStepStart(from: Cursor): Cursor {
+    let cursor = from;
+    while (cursor.next !== null && this.#precedesStep(cursor.next)) cursor = cursor.next;
+    return cursor;
   }
 
   /** An interruption in the step's own first packet is skipped too. Otherwise a reconnect would end its own `connect` step. */

@@ -61,18 +61,19 @@ function patternAmong(model: Model, connections: NonEmpty<CapturedConnection>): 
   if (connections.length < MIN_OCCASIONS) return [];
 
   const closer = closerOf(model, connections[0]);
-  const idleTimes = timedCloses(connections, closer, 'idle');
-  const waits = timedCloses(connections, closer, 'unanswered');
-  const ages = timedCloses(connections, closer, 'age');
+  const byIdleTime = timedCloses(connections, closer, 'idle');
+  const byUnansweredTime = timedCloses(connections, closer, 'unanswered');
+  const byAge = timedCloses(connections, closer, 'age');
   // Among many closes, a few have the same time by chance. So a pattern must cover half of the connections of known age.
-  const minCloses = ages.length / 2;
+  const minCloses = byAge.length / 2;
   const isPattern = (closes: readonly TimedClose[]) => closes.length >= minCloses && countOccasions(closes) >= MIN_OCCASIONS;
 
-  const closesAfterSameTime = [idleTimes, waits, ages].map(largestSetOfSameDuration).sort(largestFirst).find(isPattern);
-  if (closesAfterSameTime) return closesAfterSameTime;
+  const candidates = [byIdleTime, byUnansweredTime, byAge].map(largestSetOfSameDuration);
+  const largestPattern = candidates.sort(largestFirst).find(isPattern);
+  if (largestPattern) return largestPattern;
 
   // Where requests can't be read, many short connections are worth stating even if their ages differ.
-  const shortLives = ages.filter(({ connection, millis }) => millis < SHORT_LIFE_MILLIS && headerOnlyConnections(model).has(connection));
+  const shortLives = byAge.filter(({ connection, millis }) => millis < SHORT_LIFE_MILLIS && headerOnlyConnections(model).has(connection));
   if (closer === 'client' && shortLives.length < MIN_SHORT_LIVES_OF_CLIENT) return [];
   return isPattern(shortLives) ? shortLives : [];
 }
@@ -88,7 +89,8 @@ function timedCloses(
 ): TimedClose[] {
   return connections.flatMap((connection) => {
     const millis = millisOf(connection, measure);
-    return millis !== null && millis >= 0 ? { connection, closer, measure, millis } : [];
+    const isMeasured = millis !== null && millis >= 0;
+    return isMeasured ? [{ connection, closer, measure, millis }] : [];
   });
 }
 
@@ -121,11 +123,12 @@ function largestSetOfSameDuration(closes: readonly TimedClose[]): TimedClose[] {
   return sorted.slice(widest.start, widest.start + widest.length);
 }
 
-/** Closes that follow the first close of an occasion sooner than any timeout belong to it: 0 s, 0.2 s and 30 s are two occasions. */
+/** An occasion begins with a close, and lasts as long as the shortest timeout. Closes at 0 s, 0.2 s and 30 s are two occasions. */
 function countOccasions(closes: readonly TimedClose[]): number {
+  const endTimes = closes.flatMap(({ connection }) => connection.ended ?? []).sort(compareTimes);
   let occasionStart: PacketPosition | null = null;
   let count = 0;
-  for (const ended of closes.flatMap(({ connection }) => connection.ended ?? []).sort(compareTimes)) {
+  for (const ended of endTimes) {
     if (occasionStart !== null && elapsed(occasionStart, ended) < SHORTEST_TIMEOUT_MILLIS) continue;
     occasionStart = ended;
     count++;

@@ -22,35 +22,30 @@ export function faultBehind(
   waitEnd: PacketTime | null,
   waitMillis: number,
 ): PathFault | null {
-  const wait = { end: waitEnd, millis: waitMillis };
-  const beganByMiddleOfWait = ({ first }: Timed) => elapsed(first, waitEnd) >= waitMillis / 2;
+  const halfWaitMillis = waitMillis / 2;
+  const beganByMiddleOfWait = ({ first }: Timed) => elapsed(first, waitEnd) >= halfWaitMillis;
+  const lastedHalfOfWait = (period: Timed) => millisAfterWaitStart(period, waitEnd, waitMillis) >= halfWaitMillis;
 
   // A stall that never recovered lasted for the rest of the wait.
   const stall = lastWhere(stallsByConnection(model).get(`${endpoint} ${server}`) ?? [], beganByMiddleOfWait);
-  if (stall !== undefined && (stall.outcome !== 'recovered' || coversHalfOfWait(stall, wait))) return stall.fault;
+  if (stall !== undefined && (stall.outcome !== 'recovered' || lastedHalfOfWait(stall))) return stall.fault;
 
   // A response that is dropped before the capture point leaves no evidence on its own connection, so check the whole path.
-  const key = pathKey({ client: endpoint, server });
-  const blockedPeriod = lastWhere(blockedPeriodsByPath(model).get(key) ?? [], beganByMiddleOfWait);
-  if (blockedPeriod !== undefined && coversHalfOfWait(blockedPeriod, wait)) return blockedPeriod.fault;
+  const path = pathKey({ client: endpoint, server });
+  const blockedPeriod = lastWhere(blockedPeriodsByPath(model).get(path) ?? [], beganByMiddleOfWait);
+  if (blockedPeriod !== undefined && lastedHalfOfWait(blockedPeriod)) return blockedPeriod.fault;
 
-  // Packet loss delays only some segments, so it explains no wait that is longer than the longest delay it was seen to cause.
-  const loss = lastWhere(lossesByPath(model).get(key) ?? [], ({ fault }) => beganByMiddleOfWait(fault));
-  if (loss !== undefined && coversHalfOfWait(loss.fault, wait) && waitMillis <= loss.longestDelayMillis) return loss.fault;
+  // Packet loss delays only some segments, so it explains waits only up to the longest delay that it was seen to cause.
+  const loss = lastWhere(lossesByPath(model).get(path) ?? [], ({ fault }) => beganByMiddleOfWait(fault));
+  if (loss !== undefined && lastedHalfOfWait(loss.fault) && waitMillis <= loss.longestDelayMillis) return loss.fault;
   return null;
 }
 
-/** Whether a fault that began by the middle of a wait lasted for half of that wait. */
-function coversHalfOfWait(fault: Timed, wait: { readonly end: PacketTime | null; readonly millis: number }): boolean {
-  // Only the overlap counts: the whole fault, or its part after the start of the wait, whichever is shorter. If a fault of 60 s ended 3 s
-  // before the end of a wait of 10 s, that part is -3 + 10 = 7 s. A fault that outlasts the wait always covers its second half.
-  const waitStartToFaultEndMillis = millisRemainingAt(fault, wait.end) + wait.millis;
-  return Math.min(fault.millis, waitStartToFaultEndMillis) >= wait.millis / 2;
-}
-
-/** How much longer a fault lasted after a time; negative if it had already ended. */
-function millisRemainingAt({ first, millis }: Timed, time: PacketTime | null): number {
-  return millis - elapsed(first, time);
+/** How much of a period lies after the start of a wait. */
+function millisAfterWaitStart(period: Timed, waitEnd: PacketTime | null, waitMillis: number): number {
+  const periodEndToWaitEnd = elapsed(period.first, waitEnd) - period.millis;
+  const waitStartToPeriodEnd = waitMillis - periodEndToWaitEnd;
+  return Math.min(period.millis, waitStartToPeriodEnd);
 }
 
 /**
@@ -59,7 +54,8 @@ function millisRemainingAt({ first, millis }: Timed, time: PacketTime | null): n
  */
 const delayingStalls = memoized((model) => {
   const faults = faultsOf(model, ...unacknowledgedKinds, 'client-window');
-  return inOrder(faults.flatMap((fault) => fault.stalls.map((stall) => ({ ...stall, millis: stall.maxPossibleMillis, fault }))));
+  const stalls = faults.flatMap((fault) => fault.stalls.map((stall) => ({ ...stall, millis: stall.maxPossibleMillis, fault })));
+  return inOrder(stalls);
 });
 
 const stallsByConnection = memoized((model) => groupBy(delayingStalls(model), ({ client, server }) => `${client} ${server}`));

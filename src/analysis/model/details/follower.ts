@@ -9,10 +9,7 @@ import { SparseTimeHistogram } from '../percentiles.ts';
  * timed.
  */
 const MAX_UNMATCHED = 512;
-/**
- * When a batch is recorded, the Fetches at lower offsets are dropped, except for this many. They are kept because the Produce response for
- * an earlier batch may still follow on another connection.
- */
+/** How many Fetches are kept although no known batch needs them: a Produce response may still follow on another connection. */
 const SPARE_FETCHES = 8;
 
 /** The time of a request with which a log, or a follower's copy of it, reached an offset. */
@@ -62,6 +59,11 @@ export class Follower {
     this.request = request;
     if (offset === this.fetchOffset) return;
 
+    this.#keepFetch(offset, at);
+    this.#confirmBatchesUpTo(offset, at);
+  }
+
+  #keepFetch(offset: number, at: PacketPosition): void {
     const hasTruncatedLog = offset < (this.fetchOffset ?? 0);
     if (hasTruncatedLog) {
       this.#fetches.length = 0;
@@ -71,7 +73,9 @@ export class Follower {
     this.#fetches.push({ offset, at });
     const maxFetches = this.#hasProducer ? MAX_UNMATCHED : SPARE_FETCHES;
     this.#forgetOldestFetches(this.#fetches.length - maxFetches);
+  }
 
+  #confirmBatchesUpTo(offset: number, at: PacketPosition): void {
     if (this.#unconfirmedBatches.length === 0) return;
     for (const batch of this.#unconfirmedBatches) if (batch.offset <= offset) this.#recordDelay(batch, at);
     this.#unconfirmedBatches = this.#unconfirmedBatches.filter((batch) => batch.offset > offset);
@@ -81,12 +85,12 @@ export class Follower {
     this.#hasProducer = true;
     if (batch.offset <= this.#forgottenOffset) return;
 
-    const fetchesBeforeBatch = countWhile(this.#fetches, ({ offset }) => offset < batch.offset);
-    const confirmingFetch = this.#fetches[fetchesBeforeBatch];
+    const earlierFetchCount = countWhile(this.#fetches, ({ offset }) => offset < batch.offset);
+    const confirmingFetch = this.#fetches[earlierFetchCount];
     if (confirmingFetch !== undefined) this.#recordDelay(batch, confirmingFetch.at);
     else if (this.#unconfirmedBatches.length < MAX_UNMATCHED) this.#unconfirmedBatches.push(batch);
 
-    this.#forgetOldestFetches(fetchesBeforeBatch - SPARE_FETCHES);
+    this.#forgetOldestFetches(earlierFetchCount - SPARE_FETCHES);
   }
 
   /** Call this when a Fetch fails. The follower may then get the unconfirmed batches from another leader, so they can't be timed. */

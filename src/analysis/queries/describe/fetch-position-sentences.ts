@@ -23,9 +23,8 @@ export function fetchPositionSentences(facts: ScopeFacts, positions: readonly Fe
 
 /** The offset that was fetched most often. A position keeps two candidates: its latest reread, and the most repeated one before that. */
 function rereadSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
-  const rereads = eventsIn(positions, ({ latestReread, mostRepeatedReread }) => [latestReread, mostRepeatedReread]).filter(
-    ({ count, first, last }) => count >= MIN_REREADS && facts.scope.overlapsWindow(first, last),
-  );
+  const allRereads = eventsIn(positions, (position) => [position.latestReread, position.mostRepeatedReread]);
+  const rereads = allRereads.filter(({ count, first, last }) => count >= MIN_REREADS && facts.scope.overlapsWindow(first, last));
   const reread = largestPositive(rereads, ({ count }) => count);
   if (reread === undefined) return null;
 
@@ -35,9 +34,8 @@ function rereadSentence(facts: ScopeFacts, positions: readonly FetchPosition[]):
 
 /** The longest jump after an offset was out of range. */
 function resetSentence({ scope }: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
-  const resets = eventsIn(positions, ({ reset }) => [reset]).filter(
-    ({ from, to, last }) => isKnown(from) && isKnown(to) && scope.isInWindow(last),
-  );
+  const allResets = eventsIn(positions, (position) => [position.reset]);
+  const resets = allResets.filter(({ from, to, last }) => isKnown(from) && isKnown(to) && scope.isInWindow(last));
   const reset = largestPositive(resets, ({ from, to }) => Math.abs(to - from));
   if (reset === undefined) return null;
 
@@ -48,7 +46,8 @@ function resetSentence({ scope }: ScopeFacts, positions: readonly FetchPosition[
 
 /** The consumer that waits at the last stable offset with the most records beyond it. */
 function stableOffsetSentence(facts: ScopeFacts, positions: readonly FetchPosition[]): Message | null {
-  const waits = eventsIn(positions, ({ transactionWait }) => [transactionWait]).filter(({ first }) => facts.isBeforeWindowEnd(first));
+  const allWaits = eventsIn(positions, (position) => [position.transactionWait]);
+  const waits = allWaits.filter(({ first }) => facts.isBeforeWindowEnd(first));
   const wait = largestPositive(waits, ({ highWatermark, offset }) => highWatermark - offset);
   if (wait === undefined) return null;
 
@@ -76,8 +75,10 @@ function largestPositive<Item>(items: readonly Item[], amountOf: (item: Item) =>
  */
 export function resumeSentence(facts: ScopeFacts, reads: readonly PartitionRead[], page: 'group' | 'client'): Message | null {
   const resumedReads = reads.flatMap(({ partition, began }) => {
-    if (began?.reason !== 'committed' || wasReset(facts, began.request.client, partition)) return [];
-    return [{ partition, client: began.request.client, offset: began.offset }];
+    if (began?.reason !== 'committed') return [];
+
+    const { client } = began.request;
+    return wasReset(facts, client, partition) ? [] : [{ partition, client, offset: began.offset }];
   });
   if (resumedReads.length === 0) return null;
 

@@ -18,6 +18,7 @@ import { followerDelayOf, type ReplicaGroup, replicationTimeOf, timeColumns, tim
 
 const BEYOND_LOG_END = literal(`the ${LOG_END} is the high watermark, and followers also fetch the records beyond it`);
 
+/** `replicatedPartitions(facts, topics)` looks up the partitions in `facts.replicas` by topic. */
 export const replicatedPartitions = indexedLookup(
   ({ replicas }) => replicas.partitions(() => true),
   ({ topic }) => [topic],
@@ -27,6 +28,7 @@ export const replicatedPartitions = indexedLookup(
 export function topicFollowerSection(facts: ScopeFacts, topic: Topic): Section {
   const replicas = replicatedPartitions(facts, [topic]).flatMap((partition) => facts.replicas.followersOf(partition));
   const hasFetched = (replica: Replica) => replica.row.fetchOffset !== null || replicationTimeOf(replica) !== null;
+  // Each row is a group of one replica, because some columns are shared with the broker's table, whose rows have several.
   const rows = replicas.filter(hasFetched).map((replica): ReplicaGroup => [replica]);
 
   return table(
@@ -70,10 +72,9 @@ function showsUnreplicatedRecords(facts: ScopeFacts, { partition, row: { fetchOf
 
 /** A row for each broker that follows this one, and for each that it follows. */
 export function brokerFollowerSection(facts: ScopeFacts, broker: Broker): Section {
-  const rows = groupByLeaderAndFollower(replicasInvolving(facts, broker)).filter(
-    (replicas) => replicas.some(({ fetch }) => fetch !== null) || countOutOfSync(replicas) > 0,
-  );
-  const hasPartialLag = rows.some((replicas) => knownLags(replicas).length > 0 && knownLags(replicas).length < replicas.length);
+  const isWorthListing = (replicas: ReplicaGroup) => replicas.some(({ fetch }) => fetch !== null) || countOutOfSync(replicas) > 0;
+  const rows = groupByLeaderAndFollower(replicasInvolving(facts, broker)).filter(isWorthListing);
+  const hasPartialLag = rows.some(isLagPartlyKnown);
 
   return table(
     facts,
@@ -99,7 +100,7 @@ function replicasInvolving(facts: ScopeFacts, broker: Broker): Replica[] {
   const partitions = facts.replicas.partitions(({ topic }) => topic.clusterId === broker.clusterId);
   const replicasOf = (partition: Partition) => facts.replicas.followersOf(partition).filter((replica) => involves(replica, broker));
 
-  // Listing the replicas of a large cluster is slow, and a capture without replication traffic usually gives no row.
+  // Listing all replicas of a large cluster is slow. So first try only the partitions whose followers fetched or may be out of sync.
   const mayHaveRows = partitions.some((partition) => facts.replicas.mayShowReplication(partition) && replicasOf(partition).length > 0);
   return mayHaveRows ? facts.countTowardsWorkLimit(partitions).flatMap(replicasOf) : [];
 }
@@ -116,6 +117,11 @@ function countOutOfSync(replicas: ReplicaGroup): number {
 
 function knownLags(replicas: ReplicaGroup): number[] {
   return replicas.flatMap(({ row }) => row.lag ?? []);
+}
+
+function isLagPartlyKnown(replicas: ReplicaGroup): boolean {
+  const knownCount = knownLags(replicas).length;
+  return knownCount > 0 && knownCount < replicas.length;
 }
 
 const lagColumn: Column<ReplicaGroup> = {

@@ -33,14 +33,17 @@ export function brokerLanes(context: ReportContext, activity: ChartActivity): La
   // A `subject` is a key such as `broker 2`. The servers beyond the model's limit are summed up as "others", which get no lane.
   const namedBands = allBands.filter(({ subject }) => subject !== OTHERS_LABEL.subject);
   const background = band('unknown', 'not seen', span.start, span.end);
-  const lanes = groupByFields(namedBands, ({ subject }) => subject).map((parts) => {
-    const layers = parts.flatMap(({ bands }) => bands);
-    return { ...parts[0], detail: '', bands: flattened(layers, background) };
+  const lanes = groupByFields(namedBands, ({ subject }) => subject).map((bandSets) => {
+    const overlappingBands = bandSets.flatMap(({ bands }) => bands);
+    return { ...bandSets[0], detail: '', bands: flattened(overlappingBands, background) };
   });
 
-  // Brokers with identical bands share a lane. A featured broker, which is one that a problem names, keeps a lane of its own.
-  const identicalLanes = groupByFields(lanes, ({ subject, bands }) => (context.isFeatured(subject) ? subject : bands));
-  return context.takeAndCountOmitted(identicalLanes, BROKER_LANES, 'broker lane').map(sharedLane);
+  // Brokers with identical bands share a lane, except that a broker that a problem names keeps its own.
+  const laneGroups = groupByFields(lanes, ({ subject, bands }) => {
+    const keepsOwnLane = context.isFeatured(subject);
+    return keepsOwnLane ? { subject } : { bands };
+  });
+  return context.takeAndCountOmitted(laneGroups, BROKER_LANES, 'broker lane').map(sharedLane);
 }
 
 /** If the broker did not recover, its band lasts to the end of the axis. */
@@ -71,13 +74,13 @@ function upBands(context: ReportContext, activity: ChartActivity): BrokerBands[]
   });
 }
 
+/** Merges the identical lanes of `broker 2` and `broker 10` into one lane named `brokers`, with the detail `2, 10`. */
 function sharedLane(lanes: readonly [Lane, ...Lane[]]): Lane {
   if (lanes.length === 1) return lanes[0];
 
-  // Shorter ids come first, so that 2 is sorted before 10.
-  const ids = lanes.map(({ subject }) => subject.slice('broker '.length));
-  ids.sort((one, other) => one.length - other.length || (one < other ? -1 : 1));
-  return { ...lanes[0], subject: 'others', name: 'brokers', detail: ids.join(', ') };
+  const shortestFirst = (one: string, other: string) => one.length - other.length || (one < other ? -1 : 1);
+  const ids = lanes.map(({ subject }) => subject.slice('broker '.length)).sort(shortestFirst);
+  return { ...lanes[0], subject: OTHERS_LABEL.subject, name: 'brokers', detail: ids.join(', ') };
 }
 
 /** The 95th percentile of each broker's latency. If not all brokers fit, those with the highest peaks are preferred. */
@@ -102,7 +105,15 @@ function p95PerInterval(axis: Axis, buckets: readonly [time: number, latency: Co
 }
 
 /** Each broker with the time series of its listeners. A controller is included only if a problem names it, or if there are no brokers. */
-function brokersOf(context: ReportContext, { servers }: ChartActivity) {
+function brokersOf(context: ReportContext, activity: ChartActivity) {
+  const allListeners = labelledListeners(context, activity);
+  const preferredListeners = allListeners.filter(({ isController, label }) => !isController || context.isFeatured(label.subject));
+  const drawnListeners = preferredListeners.length > 0 ? preferredListeners : allListeners;
+  return groupByFields(drawnListeners, ({ label }) => label.subject).map((listeners) => ({ label: listeners[0].label, listeners }));
+}
+
+/** The time series of each listener, with the label of its broker. */
+function labelledListeners(context: ReportContext, { servers }: ChartActivity) {
   // Listeners that failed together count as one broker, even if no message shows that they have the same node id.
   const outageByServer = new Map(outages(context.model).flatMap((outage) => outage.servers.map((server) => [server, outage])));
   const labelOf = (server: Server | typeof OTHERS) => {
@@ -111,8 +122,5 @@ function brokersOf(context: ReportContext, { servers }: ChartActivity) {
     return outage ? context.brokerLabelAt(outage.observedServer, outage.nodeId) : context.brokerLabelAt(server);
   };
 
-  const allListeners = Array.from(servers, ([server, series]) => ({ ...series, label: labelOf(server) }));
-  const notableListeners = allListeners.filter(({ isController, label }) => !isController || context.isFeatured(label.subject));
-  const drawnListeners = notableListeners.length > 0 ? notableListeners : allListeners;
-  return groupByFields(drawnListeners, ({ label }) => label.subject).map((listeners) => ({ label: listeners[0].label, listeners }));
+  return Array.from(servers, ([server, series]) => ({ ...series, label: labelOf(server) }));
 }
