@@ -17,8 +17,10 @@ export class ServedLeaders extends Store {
 
   /** `advertisedNode` is the leader's identity, if the leader advertises the server's port or host. */
   record(server: Server, leaderId: number, advertisedNode: BrokerIdentity | null): void {
-    const agreesWithEarlierRequests = !this.hasServedAsLeader(server) || this.nodeOf(server)?.nodeId === leaderId;
-    this.#nodeByServer.set(server, advertisedNode !== null && agreesWithEarlierRequests ? advertisedNode : UNIDENTIFIABLE);
+    const isFirstRequest = !this.hasServedAsLeader(server);
+    const isIdentified = advertisedNode !== null && (isFirstRequest || this.nodeOf(server)?.nodeId === leaderId);
+    this.#nodeByServer.set(server, isIdentified ? advertisedNode : UNIDENTIFIABLE);
+
     if (advertisedNode !== null) this.#serverByNodeAndHost.set(`${leaderId} ${server.host}`, server);
 
     const firstLeaderId = this.#leaderIdByServer.ensure(server, () => leaderId);
@@ -44,7 +46,8 @@ export class ServedLeaders extends Store {
   /** The node that was identified at another port of the server's host, if both ports served partitions of the same leader. */
   nodeAtOtherPortOf(server: Server): BrokerIdentity | null {
     const leaderId = this.#leaderIdByServer.get(server);
-    // If the server served no leader or several, `leaderId` is not a number, and no key matches.
+    if (leaderId === undefined || leaderId === SEVERAL_LEADERS) return null;
+
     const otherServer = this.#serverByNodeAndHost.get(`${leaderId} ${server.host}`);
     return otherServer === undefined ? null : this.nodeOf(otherServer);
   }

@@ -116,7 +116,9 @@ export class TrafficQuery {
 
   /** The topics and groups that are in use: first those of the clients' flows, the largest topic first, then those with offsets. */
   get uses(): Pick<Flow, 'topic' | 'group'>[] {
-    return [...this.#flowsByTopic().flatMap((flows) => flows.filter(({ role }) => role !== 'follower')), ...this.#offsets];
+    const allFlows = this.#flowsByTopic().flat();
+    const clientFlows = allFlows.filter(({ role }) => role !== 'follower');
+    return [...clientFlows, ...this.#offsets];
   }
 
   *topics(): Generator<TopicRow> {
@@ -129,7 +131,8 @@ export class TrafficQuery {
 
   *partitions(): Generator<PartitionRow> {
     // A filter for a group also selects the topics in which that group has offsets.
-    const topicsOfGroups = new Set(this.#scope.filter === null ? [] : this.#offsets.map(({ topic }) => topic));
+    const hasFilter = this.#scope.filter !== null;
+    const topicsOfGroups = new Set(hasFilter ? this.#offsets.map(({ topic }) => topic) : []);
     const logs = [...logsOf(this.#model, this.#scope.filteredCounts.volumes.traffic).values()];
     const matchingLogs = logs.filter(({ topic }) => topicsOfGroups.has(topic) || selectsTopicOrGroup(this.#scope, topic, null));
     yield* partitionRows(this.#scope, matchingLogs);

@@ -27,26 +27,28 @@ export const metadataLog: Handler = {
     const partition = responseOutline.topics[0]?.partitions[0];
     if (partition === undefined) return;
 
-    // For each cluster, this store has one entry, 'latest': the offset of the last record that was applied.
-    const { metadataLogOffsets } = model.topics;
-    // Every broker fetches every record, so most responses have nothing new.
-    const isNew = (offset: number) => offset > (metadataLogOffsets.get(request.server, 'latest') ?? -1);
+    // Every broker fetches every record, so most responses have nothing beyond the latest offset that was applied for the cluster.
+    const appliedOffsets = model.topics.metadataLogOffsets;
+    const isNew = (offset: number) => offset > (appliedOffsets.get(request.server, 'latest') ?? -1);
     const lastOffset = batchesOf(decoded, 'response', partition).nextOffset - 1;
     if (!isNew(lastOffset)) return;
 
     for (const { record, meaning } of decoded.context?.internalRecords(decoded.response, partition.records) ?? []) {
-      // `asCaptured` gives the packet's time without any alignment of clocks. The age is negative if the controller's clock is ahead of the
-      // capture's clock.
-      const ageMillis = asCaptured(request.answeredAt).seconds * 1000 - Number(record.timestamp);
-      const isFresh = Math.abs(ageMillis) < FRESH_MILLIS;
+      const offset = Number(record.offset);
       const decodedValue = meaning.value?.data;
-      if (!isFresh || !isNew(Number(record.offset)) || !decodedValue) continue;
+      if (!isFresh(Number(record.timestamp), request) || !isNew(offset) || !decodedValue) continue;
 
-      metadataLogOffsets.set(request.server, 'latest', Number(record.offset));
+      appliedOffsets.set(request.server, 'latest', offset);
       readRecord(decodedValue, request, model);
     }
   },
 };
+
+function isFresh(writtenAtMillis: number, fetch: RequestInfo): boolean {
+  const fetchedAtMillis = asCaptured(fetch.answeredAt).seconds * 1000;
+  // The two clocks are not aligned, and the controller's may be ahead of the capture's.
+  return Math.abs(fetchedAtMillis - writtenAtMillis) < FRESH_MILLIS;
+}
 
 function readRecord(record: Decoded, request: RequestInfo, model: Model): void {
   const { topics, servers, brokers } = model;
@@ -84,7 +86,8 @@ function readPartitionRecord(record: Decoded, request: RequestInfo, { topics }: 
   const leaderEpoch = newPartition?.leaderEpoch ?? epochAfterChange(previous, leader);
   const isr = change.isr ?? previous?.isr;
   const replicas = change.replicas ?? previous?.replicas ?? [];
-  if (isr === undefined) topics.recordNamedLeader(topicId, partitionId, request, leader, leaderEpoch);
+  const isOnlyLeaderKnown = isr === undefined;
+  if (isOnlyLeaderKnown) topics.recordNamedLeader(topicId, partitionId, request, leader, leaderEpoch);
   else topics.recordState(topicId, partitionId, { leader, leaderEpoch, isr, replicas, since: answeredAt, server }, 'controller');
 }
 

@@ -16,16 +16,18 @@ import { logEndAt, type PartitionLag, recordsWrittenBetween, type TopicLag } fro
  * broker coordinates. A position describes one partition on one connection, and its `fetchLag` is the lag at each response with records.
  */
 export function* lagsFromFetches(model: Model): Generator<TopicLag> {
-  const withChangingLag = positionsOf(model).filter(({ fetchLag }) => fetchLag?.first?.time !== fetchLag?.last?.time);
+  const measuredRepeatedly = positionsOf(model).filter(({ fetchLag }) => fetchLag?.first?.time !== fetchLag?.last?.time);
   const positionsPerTopicAndClient = groupByFieldsWithin(
-    withChangingLag,
+    measuredRepeatedly,
     ({ topic }) => topic,
     ({ request }) => request.client.serial,
   );
   const hasCommits = (position: FetchPosition) => committedOffsetsOfConsumer(model, position).some(({ commits }) => commits > 0);
 
-  for (const positions of [...positionsPerTopicAndClient].flatMap(splitByProcess)) {
-    if (readingMillisOf(positions) < MIN_RISE_SECONDS * 1000 || positions.some(hasCommits)) continue;
+  const positionsPerConsumer = [...positionsPerTopicAndClient].flatMap(splitByProcess);
+  for (const positions of positionsPerConsumer) {
+    const isTooShortForTrend = readingMillisOf(positions) < MIN_RISE_SECONDS * 1000;
+    if (isTooShortForTrend || positions.some(hasCommits)) continue;
 
     // A consumer has another position in a partition after each change of its leader.
     const partitions = groupByFields(positions, ({ partition }) => partition).map(lagOfConsumer);
@@ -70,7 +72,7 @@ function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
   const measurements = positions.flatMap(lagAtFetches).sort(byTime);
   const lastResponseAt = maxOf(positions, lastRecordsTime);
 
-  const at = (time: number) => {
+  const estimateLagAt = (time: number) => {
     // Work back from the next measurement: if it found a lag of 100, and 30 records were written between `time` and then, the lag was 70.
     const next = measurements.find((point) => point.time >= time);
     if (next !== undefined) return Math.max(0, next.value - recordsWrittenBetween(log, time, next.time));
@@ -83,7 +85,7 @@ function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
     const unreadRecords = Math.max(0, logEndAt(log, time) - maxOf(positions, ({ deliveredTo }) => deliveredTo));
     return Math.min(lastLag, unreadRecords);
   };
-  return { log, measurements, sources: positions.map(({ fetchLag }) => fetchLag), knownFrom: 0, at };
+  return { log, measurements, sources: positions.map(({ fetchLag }) => fetchLag), knownFrom: 0, at: estimateLagAt };
 }
 
 /** The lag at each response with records. If the first response was empty, the lag was 0 at that time. */

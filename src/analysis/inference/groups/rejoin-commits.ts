@@ -11,7 +11,7 @@ import type { Rejoin } from './rejoin-chains.ts';
 
 /**
  * For each rejoin (a consumer coming back as a new member), whether the consumer had committed all available records as its old member.
- * Null if the offsets are unknown.
+ * False if another member may have made the commits. Otherwise null if the offsets are unknown.
  */
 export function committedAllByRejoin(
   model: Model,
@@ -20,20 +20,18 @@ export function committedAllByRejoin(
 ): Map<Rejoin, boolean | null> {
   const verdicts = new Map<Rejoin, boolean | null>();
 
-  // If another member stays in the group, that member takes over the partitions. The group's commits then don't show that the rejoining
-  // consumer did its work, and each rejoin interrupts the staying member.
+  // A member that stays in the group takes over the partitions, so the group's commits say nothing about the rejoining consumer.
   const joins = indexJoins(members);
   for (const rejoin of rejoins) {
     if (hasStayingMember(joins, rejoin)) verdicts.set(rejoin, false);
   }
 
-  // Consumers of the same generations share the partitions, so they are judged together.
   const undecidedRejoins = rejoins.filter((rejoin) => !verdicts.has(rejoin));
   const offsets = (offsetsByGroup(model).get(group) ?? []).filter((offset) => knownSince(offset) !== null);
-  for (const simultaneousRejoins of groupByFields(undecidedRejoins, ({ oldMember, newMember }) => [
-    oldMember.generation,
-    newMember.generation,
-  ])) {
+
+  // Consumers of the same generations share the partitions, so they are judged together.
+  const byGenerations = groupByFields(undecidedRejoins, ({ oldMember, newMember }) => [oldMember.generation, newMember.generation]);
+  for (const simultaneousRejoins of byGenerations) {
     const verdict = offsets.length === 0 ? null : hasCommittedAllRecords(offsets, simultaneousRejoins);
     for (const rejoin of simultaneousRejoins) verdicts.set(rejoin, verdict);
   }
@@ -49,10 +47,11 @@ interface IndexedJoin {
 /** The joins in order of time, for a binary search. */
 function indexJoins(members: readonly Member[]): IndexedJoin[] {
   const joins: IndexedJoin[] = [];
-  let activeUntil: PacketPosition | null = null;
   const membersByJoinTime = members.toSorted((one, other) => compareTimes(one.request.sentAt, other.request.sentAt));
   for (const { request: firstRequest, lastRequest } of membersByJoinTime) {
-    if (activeUntil === null || !isBefore(lastRequest.answeredAt, activeUntil)) activeUntil = lastRequest.answeredAt;
+    const previous = joins.at(-1);
+    const isOutlasted = previous !== undefined && isBefore(lastRequest.answeredAt, previous.activeUntil);
+    const activeUntil = isOutlasted ? previous.activeUntil : lastRequest.answeredAt;
     joins.push({ joinedAt: firstRequest.sentAt, activeUntil });
   }
   return joins;

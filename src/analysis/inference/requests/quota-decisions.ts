@@ -9,7 +9,7 @@ import type { Model } from '../../model/model.ts';
 
 /**
  * Stands in for an unknown user. Kafka allows no quota for the empty name (`ClientQuotaControlManager.validateEntity`), so this name never
- * matches a real user's quota.
+ * matches a real user's quota. Its entry stays unknown unless the capture lists the quotas of all users.
  */
 const UNKNOWN_USER = '';
 
@@ -24,22 +24,21 @@ export function quotasFor(model: Model, request: RequestInfo, key: string): Quot
   return quotasInOrder(quotaClientOf(model, request), key, (target) => quotas.entryAt(target, { at: request.answeredAt }));
 }
 
-/**
- * The quotas of named users that may apply to a sender whose user is unknown; empty if it is known. Each user that has quotas is tried as
- * the sender. The quota that would then apply is kept only if it names that user, so not if it is a default or only for a client id.
- */
+/** If the sender's user is unknown, the quotas of named users that may apply to the sender. Empty if the user is known. */
 export function quotasOfPossibleUsers(model: Model, request: RequestInfo): Quota[] {
   const { user, clientId } = quotaClientOf(model, request);
   if (user !== null) return [];
 
   const { quotas } = accessControlAt(model, request.server);
   const users = unique(quotas.targets, userOfQuota).filter((name) => name !== null);
-  const quotaIfSentBy = (name: string, key: string) =>
-    quotasInOrder({ user: name, clientId }, key, (target) => quotas.entryAt(target, { at: request.answeredAt }))[0];
-
-  return quotaKeysOf(request.apiKey)
-    .flatMap((key) => users.flatMap((name) => quotaIfSentBy(name, key) ?? []))
-    .filter((quota) => userOfQuota(quota) !== null);
+  const possibleQuotas: Quota[] = [];
+  for (const key of quotaKeysOf(request.apiKey)) {
+    for (const name of users) {
+      const [appliedQuota] = quotasInOrder({ user: name, clientId }, key, (target) => quotas.entryAt(target, { at: request.answeredAt }));
+      if (appliedQuota !== undefined && userOfQuota(appliedQuota) !== null) possibleQuotas.push(appliedQuota);
+    }
+  }
+  return possibleQuotas;
 }
 
 /** Null for the default user, and for a quota without a user. */
@@ -48,8 +47,8 @@ export function userOfQuota({ entity }: Pick<Quota, 'entity'>): string | null {
 }
 
 /**
- * Whether the capture proves that no entity with higher precedence than `quota` had a quota of this key. Without `quota`, it checks all
- * entities that match the client. An unknown user is looked up as `UNKNOWN_USER`, whose lack of a quota only a listing of all users shows.
+ * Whether the capture shows, for every entity that takes precedence over `quota`, what its quota is or that it has none. Without `quota`,
+ * all entities that match the client are checked.
  */
 export function showsAllOverridingQuotas(model: Model, request: RequestInfo, key: string, quota: Quota | undefined): boolean {
   const { quotas } = accessControlAt(model, request.server);

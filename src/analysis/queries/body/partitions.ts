@@ -75,12 +75,13 @@ function writtenClauses(facts: ScopeFacts, topic: Topic, flows: readonly Flow[])
   if (!flows.some(({ role }) => role === 'producer')) return [noWriteClause(facts, topic, flows)];
 
   const logs = logsOfTopics(facts, [topic]).sort((one, other) => one.index - other.index);
-  if (!logs.some(({ recordsProduced }) => recordsProduced)) return [noneConfirmedClause(facts, logs)];
+  const hasConfirmedRecords = logs.some(({ recordsProduced }) => recordsProduced);
+  if (!hasConfirmedRecords) return [noneConfirmedClause(facts, logs)];
 
   const countWritten = writtenCounter(facts, topic, flows);
   const counts = logs.flatMap((log) => {
-    const records = isProvablyUnwritten(facts, log) ? { value: 0 } : countWritten(log.partition);
-    return records === null ? [] : { index: log.index, ...records };
+    const writtenCount = isProvablyUnwritten(facts, log) ? { value: 0 } : countWritten(log.partition);
+    return writtenCount === null ? [] : [{ index: log.index, ...writtenCount }];
   });
 
   const unconfirmedCount = sumOf(logs, ({ recordsUnconfirmed }) => recordsUnconfirmed ?? 0);

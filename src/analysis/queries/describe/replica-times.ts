@@ -1,5 +1,4 @@
-// The tables of followers show two times, which both end at a follower's Fetch. The column "delay" begins at the previous Fetch response.
-// The column "replicated in" begins at a Produce. Despite its name, `ReplicaRow.delayMs` is the second of these.
+// The columns of times in the tables of followers.
 
 import type { NonEmpty } from '../../../base/collections.ts';
 import type { ReplicaRow } from '../../../contract/broker-rows.ts';
@@ -20,12 +19,12 @@ export type ReplicaGroup = NonEmpty<Replica>;
 
 type ReplicationTime = ReplicaRow['delayMs'];
 
-/** The time from the Produce of a batch to the follower's first Fetch beyond that batch. */
+/** For the column "replicated in": the time from the Produce of a batch to the follower's first Fetch beyond that batch. */
 export function replicationTimeOf({ row }: Replica): ReplicationTime {
   return row.delayMs;
 }
 
-/** The time from a Fetch response to the follower's next Fetch. It is known only for the whole capture, not for a time window. */
+/** For the column "delay": the time from a Fetch response to the follower's next Fetch. Unknown if a time window is selected. */
 export function followerDelayOf({ model, scope }: ScopeFacts, replicas: readonly Replica[]): number | null {
   if (scope.filter?.window) return null;
 
@@ -33,23 +32,24 @@ export function followerDelayOf({ model, scope }: ScopeFacts, replicas: readonly
   return replica?.fetch ? model.confirmations.delayMillisOf(replica.row.broker, replica.fetch) : null;
 }
 
-export function timeColumns(facts: ScopeFacts, replicationTime: (replicas: ReplicaGroup) => ReplicationTime): Column<ReplicaGroup>[] {
-  const roundTripOf = (replicas: readonly Replica[]) => {
-    const [fetch] = replicas.flatMap((replica) => replica.fetch ?? []);
-    return fetch && paths(facts.model).get(pathKey({ client: fetch.endpoint, server: fetch.server }))?.rttMillis;
-  };
+function roundTripOf({ model }: ScopeFacts, replicas: ReplicaGroup) {
+  const fetch = replicas.find((replica) => replica.fetch !== null)?.fetch;
+  if (!fetch) return undefined;
+  return paths(model).get(pathKey({ client: fetch.endpoint, server: fetch.server }))?.rttMillis;
+}
 
+export function timeColumns(facts: ScopeFacts, replicatedIn: (replicas: ReplicaGroup) => ReplicationTime): Column<ReplicaGroup>[] {
   return [
     { heading: 'delay', of: (replicas) => millisCell(followerDelayOf(facts, replicas)), isNumber: true },
     {
       heading: 'TCP round trip',
-      of: (replicas) => millisCell(roundTripOf(replicas)),
+      of: (replicas) => millisCell(roundTripOf(facts, replicas)),
       isNumber: true,
       omitIfNarrow: true,
       titleNoteIfAllEqual: prefixedWith('TCP round trip'),
     },
-    { heading: 'replicated in', of: (replicas) => millisCell(replicationTime(replicas)?.p50), isNumber: true },
-    { heading: 'slowest', of: (replicas) => millisCell(replicationTime(replicas)?.max), isNumber: true, omitIfNarrow: true },
+    { heading: 'replicated in', of: (replicas) => millisCell(replicatedIn(replicas)?.p50), isNumber: true },
+    { heading: 'slowest', of: (replicas) => millisCell(replicatedIn(replicas)?.max), isNumber: true, omitIfNarrow: true },
   ];
 }
 

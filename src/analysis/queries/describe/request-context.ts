@@ -24,7 +24,8 @@ export const messageSize = (bytes: number) => say.bytes(Math.round(bytes));
 
 /** `Produce v9 with acks=0` */
 export function requestName({ call, declared }: SentRequest): Message {
-  return message`${say.api(call.apiKey)} v${call.apiVersion}${call.apiKey === PRODUCE && declared?.acks === 0 ? ' with acks=0' : ''}`;
+  const acksNote = call.apiKey === PRODUCE && declared?.acks === 0 ? ' with acks=0' : '';
+  return message`${say.api(call.apiKey)} v${call.apiVersion}${acksNote}`;
 }
 
 /** What followed the requests. */
@@ -39,8 +40,8 @@ export function unusualRequestSentences(model: Model, requests: NonEmpty<SentReq
 function sizeSentence(requests: NonEmpty<SentRequest>, consequence: Consequence): Message | null {
   const { affectedCount, otherCount, otherMeanBytes } = compareWithOthers(requests, consequence);
   const largestBytes = maxOf(requests, ({ bytes }) => bytes);
-  const hasBaseline = !Number.isNaN(otherMeanBytes);
-  const isUsualSize = hasBaseline && largestBytes < otherMeanBytes * UNUSUAL_FACTOR;
+  // Without other requests, the mean is NaN and no size counts as usual.
+  const isUsualSize = largestBytes < otherMeanBytes * UNUSUAL_FACTOR;
   if (largestBytes < MIN_LARGE_BYTES || isUsualSize) return null;
 
   const sizes = requests.map(({ bytes }) => bytes);
@@ -70,9 +71,10 @@ function affectedTotals(requests: readonly SentRequest[], usages: readonly ApiUs
   return { count: sumOf(usages, ({ failed }) => failed), bytes: sumOf(usages, ({ failedBytes }) => failedBytes) };
 }
 
-function whichRequests(keptCount: number, total: number) {
-  if (total === 1) return 'that request';
-  return keptCount < total ? 'the first request' : 'each of these requests';
+function whichRequests(describedCount: number, affectedCount: number) {
+  if (affectedCount === 1) return 'that request';
+  const omitsRepeats = describedCount < affectedCount;
+  return omitsRepeats ? 'the first request' : 'each of these requests';
 }
 
 /** Null unless every request followed an unusually long silence on its connection. */

@@ -11,12 +11,9 @@ import { type Model, memoized } from '../../../model/model.ts';
 // A `Bootstrap` is a client that got metadata from a server, and has sent nothing but bootstrap requests so far. This file decides whether
 // such a client is stuck because it can't reach the advertised addresses, or only wanted metadata.
 
-/**
- * A client that can't reach a broker requests metadata again within seconds, while other clients wait for minutes (`metadata.max.age.ms`).
- * A client counts as retrying from MIN_REQUESTS on, with less than RETRY_MILLIS for each: for example, 5 requests within 25 s.
- */
+// A client that can't reach a broker requests metadata again within seconds, while other clients wait for minutes (`metadata.max.age.ms`).
 const MIN_REQUESTS = 5;
-const RETRY_MILLIS = 5000;
+const MAX_MILLIS_PER_REQUEST = 5000;
 
 export function isStuckAtBootstrap(model: Model, bootstrap: Bootstrap): boolean {
   const { advertised } = bootstrap;
@@ -52,7 +49,8 @@ function isStuckOnHostNames(model: Model, bootstrap: Bootstrap): boolean {
 }
 
 function keepsAskingForMetadata({ request, metadataRequestCount, last }: Bootstrap): boolean {
-  return metadataRequestCount >= MIN_REQUESTS && elapsed(request.answeredAt, last) < metadataRequestCount * RETRY_MILLIS;
+  const askingMillis = elapsed(request.answeredAt, last);
+  return metadataRequestCount >= MIN_REQUESTS && askingMillis < metadataRequestCount * MAX_MILLIS_PER_REQUEST;
 }
 
 /**
@@ -89,13 +87,13 @@ const usedServersByHost = memoized((model) => {
   return new Map(Array.from(byHost, ([host, flows]) => [host, unique(flows, ({ request }) => request.server)]));
 });
 
-/** The source of all attempts to reach a loopback address. They come from 127.0.0.1, whatever the client's usual address is. */
+/** Stands in for the client's host in attempts to reach a loopback address, which come from 127.0.0.1 and not from its usual address. */
 const LOOPBACK = 'loopback';
 
 /** The failed attempts of some hosts to reach the advertised brokers. */
 export function attemptsToReach(model: Model, { advertised }: Bootstrap, hosts: readonly string[]): CapturedConnection[] {
-  const mayLeadToLoopback = advertised.some(({ isLoopback, isName }) => isLoopback || isName);
-  const sources = mayLeadToLoopback ? [...hosts, LOOPBACK] : hosts;
+  const mayResolveToLoopback = advertised.some(({ isLoopback, isName }) => isLoopback || isName);
+  const sources = mayResolveToLoopback ? [...hosts, LOOPBACK] : hosts;
   const attempts = sources.flatMap((source) => failedAttemptsBySource(model).get(source) ?? []);
 
   // The IP address of an advertised name is unknown, so only its port can be compared.

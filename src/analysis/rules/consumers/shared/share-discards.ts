@@ -27,6 +27,8 @@ export interface Discard {
   readonly limitKnownFrom: 'config' | 'archived' | 'default';
 }
 
+type Delivery = Omit<Discard, 'limitKnownFrom'>;
+
 /** Null unless the acquired records reached the delivery limit. */
 export function discardOf(model: Model, share: SharePartition, acquisition: Acquisition): Discard | null {
   const { deliveryCount, isArchived, lastRequest } = acquisition;
@@ -35,22 +37,26 @@ export function discardOf(model: Model, share: SharePartition, acquisition: Acqu
   if (deliveryCount < MIN_DELIVERY_LIMIT || mayStillBeAccepted) return null;
 
   const delivery = { share, acquisition, outcome };
-  const configuredLimit = groupConfigAt(model, share, LIMIT_KEY, lastRequest.sentAt);
-  if (configuredLimit !== null) return deliveryCount >= Number(configuredLimit) ? { ...delivery, limitKnownFrom: 'config' } : null;
+  const groupLimit = groupConfigAt(model, share, LIMIT_KEY, lastRequest.sentAt);
+  if (groupLimit !== null) return deliveryCount >= Number(groupLimit) ? { ...delivery, limitKnownFrom: 'config' } : null;
+  if (isArchived) return wasArchivedAtLimit(model, delivery) ? { ...delivery, limitKnownFrom: 'archived' } : null;
+  return stoppedAtBrokerLimit(model, delivery) ? { ...delivery, limitKnownFrom: 'default' } : null;
+}
 
-  const isAtDefaultLimit = deliveryCount === defaultLimit(model, acquisition);
-  if (isArchived) {
-    // Records that were archived without an acknowledgement may have been rejected in a request that the capture lacks.
-    const mayBeRejected = outcome === 'unknown' && !isAtDefaultLimit;
-    return mayBeRejected ? null : { ...delivery, limitKnownFrom: 'archived' };
-  }
+function wasArchivedAtLimit(model: Model, { acquisition, outcome }: Delivery): boolean {
+  if (outcome !== 'unknown') return true;
+  // A request that the capture lacks may have rejected the records, so the archiving alone proves nothing.
+  return acquisition.deliveryCount === brokerLimit(model, acquisition);
+}
 
-  // The capture shows neither the group's limit nor the archiving. The remaining evidence is that deliveries ceased at the default limit.
-  if (!isAtDefaultLimit || !wouldHaveBeenRedelivered(delivery)) return null;
+function stoppedAtBrokerLimit(model: Model, delivery: Delivery): boolean {
+  const { share, acquisition } = delivery;
+  if (acquisition.deliveryCount !== brokerLimit(model, acquisition)) return false;
+  if (!wouldHaveBeenRedelivered(delivery)) return false;
 
   // A record that was delivered more often shows that the group has a higher limit.
   const highestCount = maxOf(deliveriesByGroup(model).get(share.group) ?? [], (each) => each.highestDeliveryCount);
-  return highestCount === deliveryCount ? { ...delivery, limitKnownFrom: 'default' } : null;
+  return highestCount === acquisition.deliveryCount;
 }
 
 /** The broker releases the records of a session that ends (`SharePartition.releaseAcquiredRecords`). */
@@ -61,14 +67,15 @@ function outcomeOf(acquisition: Acquisition): Discard['outcome'] {
   return session.isClosed ? 'session-closed' : 'unknown';
 }
 
-function defaultLimit({ configs }: Model, { request: { server, sentAt } }: Acquisition): number {
+/** The limit for groups that have none of their own. */
+function brokerLimit({ configs }: Model, { request: { server, sentAt } }: Acquisition): number {
   const broker = configs.ofBrokerAt(server);
   const brokerConfig = broker ? configs.undisputedValueAt(broker, `group.${LIMIT_KEY}`, sentAt, server) : null;
   return Number(brokerConfig?.value ?? DEFAULT_LIMIT);
 }
 
 /** Whether a member went on fetching for long enough after the records were released. */
-function wouldHaveBeenRedelivered({ share, acquisition, outcome }: Omit<Discard, 'limitKnownFrom'>): boolean {
+function wouldHaveBeenRedelivered({ share, acquisition, outcome }: Delivery): boolean {
   const { session, lastRequest } = acquisition;
   const releasedAtSeconds = outcome === 'session-closed' ? session.knownUntil : secondsOf(lastRequest.answeredAt);
   const lastFetchAtSeconds = maxOf([session, share.latestSession], (each) => secondsAt(each?.lastRequest.sentAt));

@@ -28,22 +28,21 @@ export function idleMembersOf(model: Model, { group, members }: Membership): Idl
   // A member has a positive generation or member epoch once the coordinator has admitted it to the group.
   const admittedMembers = members.filter(({ generation }) => generation > 0);
   const emptyMembers = admittedMembers.filter((member) => hasEmptyAssignment(model, member));
-  const emptyAssignmentAt = emptyMembers.at(-1)?.assignment?.since;
-  if (emptyAssignmentAt === undefined) return null;
+  const lastEmptyAssignment = emptyMembers.at(-1)?.assignment;
+  if (!lastEmptyAssignment) return null;
 
   const topics = [...(topicsByGroup(model).get(group) ?? [])];
   const pattern = emptyMembers.map((member) => model.groups.participants.of(member)?.pattern).find(Boolean);
   if (topics.length === 0 && pattern === undefined) return null;
 
   // The capture shows only those matches of a pattern that were assigned, so their partitions can't be counted.
-  const surplus = pattern === undefined ? surplusAt(emptyAssignmentAt, admittedMembers, topics) : null;
+  const surplus = pattern === undefined ? surplusAt(lastEmptyAssignment.since, admittedMembers, topics) : null;
 
   // If there may be enough partitions, a member may just be waiting for the others to revoke some.
   const mayHaveEnoughPartitions = surplus === null;
   const allowedIdleMillis = mayHaveEnoughPartitions ? HANDOVER_MILLIS : 0;
-  const idleMembers = emptyMembers.filter(
-    ({ assignment, lastRequest }) => elapsed(assignment?.since ?? null, lastRequest.answeredAt) > allowedIdleMillis,
-  );
+  const idleMillisOf = ({ assignment, lastRequest }: Member) => elapsed(assignment?.since ?? null, lastRequest.answeredAt);
+  const idleMembers = emptyMembers.filter((member) => idleMillisOf(member) > allowedIdleMillis);
   return isNonEmpty(idleMembers) ? { members: idleMembers, topics, pattern, surplus } : null;
 }
 
