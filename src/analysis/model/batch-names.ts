@@ -54,19 +54,15 @@ export class BatchNames extends Store {
     if (topic.length > LONGEST_NAME) return;
 
     const slot = this.#claimSlot(checksum, offset, partition, server);
-    const previousTopic = isId ? slot.id : slot.name;
-    if (previousTopic === topic) return;
-
-    // The same batch has appeared under two names, or two ids, as when a producer writes each record to two topics. Batches can't tell
-    // these topics apart, so both are marked as ambiguous.
-    if (previousTopic !== null) {
-      const matches = isId ? this.#namesById : this.#idsByName;
-      matches.set(previousTopic, null);
-      matches.set(topic, null);
+    if (isId) {
+      if (slot.id === topic) return;
+      if (slot.id !== null) markAmbiguous(this.#namesById, slot.id, topic);
+      slot.id = topic;
+    } else {
+      if (slot.name === topic) return;
+      if (slot.name !== null) markAmbiguous(this.#idsByName, slot.name, topic);
+      slot.name = topic;
     }
-
-    if (isId) slot.id = topic;
-    else slot.name = topic;
 
     if (slot.id !== null && slot.name !== null && !this.#isKnown(slot.id, slot.name)) {
       recordMatch(this.#namesById, slot.id, slot.name);
@@ -77,8 +73,12 @@ export class BatchNames extends Store {
   /** Returns the slot of a batch. If it holds another batch, it is overwritten in place, which saves an allocation. */
   #claimSlot(checksum: number, offset: number, partition: number, server: Server): Slot {
     const index = checksum & (SLOTS - 1);
-    const slot = this.#slots[index] ?? { checksum, offset, partition, server, name: null, id: null };
-    this.#slots[index] = slot;
+    const slot = this.#slots[index];
+    if (slot === undefined) {
+      const newSlot = { checksum, offset, partition, server, name: null, id: null };
+      this.#slots[index] = newSlot;
+      return newSlot;
+    }
 
     const isSameBatch = slot.checksum === checksum && slot.offset === offset && slot.partition === partition;
     if (isSameBatch && slot.server.host === server.host) return slot;
@@ -101,6 +101,12 @@ export class BatchNames extends Store {
     const id = this.#idsByName.get(name);
     return id && this.#namesById.get(id) === name ? id : null;
   }
+}
+
+/** Two topics with the same batch can't be told apart. That happens if a producer writes each record to both. */
+function markAmbiguous(matches: Map<string, string | null>, topic: string, otherTopic: string): void {
+  matches.set(topic, null);
+  matches.set(otherTopic, null);
 }
 
 /** A key that gets two different values is ambiguous, and stays null from then on. */

@@ -3,26 +3,22 @@ import { Server } from '../../request/server.ts';
 import { Store, UNREPORTED } from './bounded.ts';
 import { BoundedMap } from './bounded-map.ts';
 
+const MAX_STREAMS = MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS;
+
 /**
  * Creates exactly one object for each server. A proxy may serve several brokers at one address, and tell them apart by the TLS server name
  * (SNI). A connection has no name if, for example, the capture lacks its handshake.
  *
  * - While an address has at most one name, all its connections belong to one server.
  * - With several names, the address is "shared". Each name is a server, and the connections without a name belong to one more server.
- *
- * The first server at an address takes the first name. When the address becomes shared, that server keeps its name, unless it already has
- * requests of connections without a name. In that case it becomes the nameless server.
  */
 export class ServerDirectory extends Store {
   /** The first server at an address has that address as its key. Further ones have a {@link sharedKey}. */
   readonly #servers = this.map<string, Server>('servers', MAX_BROKER_ADDRESSES);
   /** Servers with requests of connections that gave no name. */
   readonly #usedWithoutName = new WeakSet<Server>();
-  /**
-   * The servers of the connections that gave a name, by stream. Evictions aren't reported here, because TCP analysis reports the same
-   * limit.
-   */
-  readonly #byStream = new BoundedMap<number, Server>(this.limits.separate(), UNREPORTED, MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS);
+  /** The server of each connection that gave a name. Evictions are unreported, because TCP analysis reports the same limit. */
+  readonly #byStream = new BoundedMap<number, Server>(this.limits.separate(), UNREPORTED, MAX_STREAMS);
 
   /** Records a connection that has Kafka requests, and returns its server. */
   recordKafkaConnection(address: string, stream: number, name: string | null): Server {
@@ -66,11 +62,16 @@ export class ServerDirectory extends Store {
   }
 
   #ensureServerWithName(firstServer: Server, name: string): Server {
-    // The first server takes the first name. Once it is shared, a null name marks it as the nameless server, and must stay null.
-    if (!firstServer.isShared) firstServer.name ??= name;
     if (firstServer.name === name) return firstServer;
+    if (firstServer.isShared) return this.#ensureFurtherServer(firstServer.address, name);
 
-    if (!firstServer.isShared) this.#markAsShared(firstServer);
+    const isFirstName = firstServer.name === null;
+    if (isFirstName) {
+      firstServer.name = name;
+      return firstServer;
+    }
+
+    this.#markAsShared(firstServer);
     return this.#ensureFurtherServer(firstServer.address, name);
   }
 
@@ -84,7 +85,12 @@ export class ServerDirectory extends Store {
   }
 
   #ensureFurtherServer(address: string, name: string | null): Server {
-    return this.#servers.ensure(sharedKey(address, name), (key) => Object.assign(new Server(address, key), { name, isShared: true }));
+    return this.#servers.ensure(sharedKey(address, name), (key) => {
+      const server = new Server(address, key);
+      server.name = name;
+      server.isShared = true;
+      return server;
+    });
   }
 }
 

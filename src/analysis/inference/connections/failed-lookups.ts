@@ -10,8 +10,10 @@ export const failedLookups = memoized((model) => {
 
   // A local caching resolver gets a query from a loopback address, and forwards it from another address. That copy is left out.
   const namesAskedLocally = new Set(lookups.filter(({ host }) => isLoopback(host)).map(({ name }) => name));
-  const isForwardedCopy = ({ host, name }: FailedLookup) =>
-    namesAskedLocally.has(name) && !isLoopback(host) && !clientHosts(model).has(host);
+  const isForwardedCopy = ({ host, name }: FailedLookup) => {
+    if (isLoopback(host)) return false;
+    return namesAskedLocally.has(name) && !clientHosts(model).has(host);
+  };
   return lookups.filter((lookup) => !isForwardedCopy(lookup));
 });
 
@@ -21,22 +23,23 @@ export const failedLookups = memoized((model) => {
  * brokers.
  */
 export function lookupOf(model: Model, bootstrap: Bootstrap, { isStuck }: { readonly isStuck: boolean }): FailedLookup | null {
-  const { host } = bootstrap.request.client;
+  const clientHost = bootstrap.request.client.host;
   const name = dnsName(bootstrap.advertised[0]?.host ?? '');
 
-  const lookupFromClientAddress = model.bootstraps.lookups.failures.get(`${host} ${name}`);
-  if (lookupFromClientAddress !== undefined) return lookupFromClientAddress;
+  const ownLookup = model.bootstraps.lookups.failures.get(`${clientHost} ${name}`);
+  if (ownLookup !== undefined) return ownLookup;
 
-  // A machine may send its DNS queries from another address than its Kafka requests. So the client's lookup may be an "unattributed" one,
-  // which came from a loopback address or from an address without Kafka clients.
-  const unattributedLookup = unattributedLookups(model).get(name);
-  // The other addresses of a client on loopback are unknown, so any lookup of the name may be this client's.
-  if (isLoopback(host)) return unattributedLookup ?? lookupsByName(model).get(name)?.[0] ?? null;
-  if (unattributedLookup === undefined) return null;
+  // A machine may send its DNS queries from another address than its Kafka requests.
+  const candidate = unattributedLookups(model).get(name);
+  if (isLoopback(clientHost)) {
+    // The client's other addresses are unknown, so any lookup of the name may be its own.
+    return candidate ?? lookupsByName(model).get(name)?.[0] ?? null;
+  }
 
-  // The client is not on loopback. A lookup from loopback counts as its own. Any other may be another machine's, so it counts only if the
-  // client is stuck.
-  return isLoopback(unattributedLookup.host) || isStuck ? unattributedLookup : null;
+  if (candidate === undefined) return null;
+  if (isLoopback(candidate.host)) return candidate;
+  // The candidate may come from another machine, so it needs the evidence of the client's requests.
+  return isStuck ? candidate : null;
 }
 
 /** The addresses from which Kafka requests came. */

@@ -12,11 +12,15 @@ import { sessionTimeoutOf, shortestSessionMillis, type Timeout } from './timeout
 /** What a consumer gets for requests that it sends under a membership that has ended. */
 export const formerMemberErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH', 'STALE_MEMBER_EPOCH');
 
-/** A member that was silent for its whole session timeout, and came back after the coordinator had removed it. The span is the silence. */
-export interface Removal extends Span {
-  readonly member: Member;
-  /** The request that the coordinator refused, or else the join with which the consumer started over. */
+/** A time without requests that may have ended a member's session. */
+interface Silence extends Span {
+  /** Shows that the session had ended: the request that the coordinator refused, or else the join with which the consumer started over. */
   readonly request: RequestInfo;
+}
+
+/** A member that was silent for its whole session timeout, and came back after the coordinator had removed it. */
+export interface Removal extends Silence {
+  readonly member: Member;
   readonly millis: number;
   /** Null if the capture doesn't show the session timeout. */
   readonly timeout: Timeout | null;
@@ -43,29 +47,32 @@ export function isRemovedAt({ end }: Member, at: PacketPosition): boolean {
   return end?.how === 'removed' && !isAfter(end.request.sentAt, at);
 }
 
-/** The time without requests that may have ended a member's session, and the request that shows that the session had ended. */
-function silenceOf(model: Model, member: Member): (Span & Pick<Removal, 'request'>) | null {
-  const { end, silence, lastRequest, generation, hasLostCoordinator } = member;
+function silenceOf(model: Model, member: Member): Silence | null {
+  const { end, silence } = member;
   if (end?.how === 'removed' && silence !== null) return { ...silence, request: end.request };
+  return silenceBeforeRejoin(model, member);
+}
 
+/** librdkafka notices by itself that its session has timed out, and joins as a new member (`rd_kafka_cgrp_session_timeout_check`). */
+function silenceBeforeRejoin(model: Model, member: Member): Silence | null {
+  const { end, lastRequest, generation, hasLostCoordinator } = member;
   const isInGroup = end === null && generation > 0;
   if (!isInGroup || hasLostCoordinator) return null;
 
-  // librdkafka notices by itself that its session has timed out, and joins as a new member (`rd_kafka_cgrp_session_timeout_check`).
   const rejoin = successorOf(model, member)?.request;
   return rejoin ? { first: lastRequest.answeredAt, last: rejoin.sentAt, request: rejoin } : null;
 }
 
-/**
- * Identifies, by their first packets, the requests with which removed members came back. Each removal has up to two: the request that ended
- * the silence (`last`), and the one that revealed the removal.
- */
-const refusedRequests = memoized((model) => {
+/** Where removed members came back: the packets that ended their silences, and those that began the requests that revealed the removals. */
+const comebackPackets = memoized((model) => {
   const removals = [...model.groups.members()].flatMap((member) => removalOf(model, member) ?? []);
-  return new Set(removals.flatMap(({ request, last }) => [request.sentAt, last]));
+  return new Set(removals.flatMap(({ request, last: silenceEnd }) => [silenceEnd, request.sentAt]));
 });
 
 /** Whether an error told a member that it had been removed after its session timeout. */
-export function isAfterSessionTimeout(model: Model, { group, request, lastRequest }: Failure): boolean {
-  return group !== null && (refusedRequests(model).has(request.sentAt) || refusedRequests(model).has(lastRequest.sentAt));
+export function isAfterSessionTimeout(model: Model, failure: Failure): boolean {
+  if (failure.group === null) return false;
+
+  const comebacks = comebackPackets(model);
+  return comebacks.has(failure.request.sentAt) || comebacks.has(failure.lastRequest.sentAt);
 }

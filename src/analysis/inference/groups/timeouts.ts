@@ -13,9 +13,10 @@ import { successorOf } from './successors.ts';
 /** The default of `group.min.session.timeout.ms`. */
 const MIN_CLASSIC_SESSION_MILLIS = 6000;
 /** The default of `group.consumer.min.session.timeout.ms`, and of the same keys for share and Streams groups. */
-const MIN_BROKER_SESSION_MILLIS = 45_000;
-/** The longest default heartbeat interval. It is also the default of `group.consumer.min.heartbeat.interval.ms`. */
-const HEARTBEAT_INTERVAL_MILLIS = 5000;
+const MIN_NEW_PROTOCOL_SESSION_MILLIS = 45_000;
+/** The default of `group.consumer.min.heartbeat.interval.ms`. */
+const MIN_NEW_PROTOCOL_HEARTBEAT_MILLIS = 5000;
+const LONGEST_DEFAULT_HEARTBEAT_MILLIS = 5000;
 
 export const WORKER_POLL_KEY = 'rebalance.timeout.ms';
 
@@ -24,15 +25,6 @@ export interface Timeout {
   /** False if only another client of the group stated it. */
   readonly isOwn: boolean;
 }
-
-/** For each group, the members whose join is in the capture: the first of them, and all by client. */
-const timeoutSourcesByGroup = memoized((model) => {
-  const entries = Array.from(memberships(model).values(), ({ group, members }) => {
-    const sources = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
-    return [group, { first: sources[0], byClient: groupBy(sources, ({ request: firstRequest }) => firstRequest.client) }] as const;
-  });
-  return new Map(entries);
-});
 
 /**
  * The member whose join states the timeouts of this one. In order of preference: itself, the next membership on its connection, another
@@ -44,6 +36,16 @@ export function timeoutSourceOf(model: Model, member: Member): Member | undefine
   const sources = timeoutSourcesByGroup(model).get(groupOfMember(model, member));
   const memberOfSameClient = sources?.byClient.get(member.lastRequest.client)?.[0];
   return successorOf(model, member) ?? memberOfSameClient ?? sources?.first;
+}
+
+const timeoutSourcesByGroup = memoized((model) => {
+  const groups = [...memberships(model).values()];
+  return new Map(groups.map(({ group, members }) => [group, timeoutSourcesAmong(members)]));
+});
+
+function timeoutSourcesAmong(members: readonly Member[]) {
+  const sources = members.filter(({ hasStatedTimeouts }) => hasStatedTimeouts);
+  return { first: sources[0], byClient: groupBy(sources, ({ request }) => request.client) };
 }
 
 /** A member's session timeout; null if no join shows it. Only classic members send one. For the others, the broker sets it (KIP-848). */
@@ -60,8 +62,8 @@ function mayBeClassic({ protocol }: Member): boolean {
 
 /** A lower bound for a session timeout that no join states. */
 export function shortestSessionMillis(model: Model, member: Member): number {
-  const heartbeatMillis =
-    member.heartbeatIntervalMillis ?? successorOf(model, member)?.heartbeatIntervalMillis ?? HEARTBEAT_INTERVAL_MILLIS;
+  const knownHeartbeatMillis = member.heartbeatIntervalMillis ?? successorOf(model, member)?.heartbeatIntervalMillis;
+  const heartbeatMillis = knownHeartbeatMillis ?? LONGEST_DEFAULT_HEARTBEAT_MILLIS;
   // A session is assumed to last for at least two heartbeats.
   const shortestPlausibleMillis = Math.max(MIN_CLASSIC_SESSION_MILLIS, 2 * heartbeatMillis);
   if (mayBeClassic(member)) return shortestPlausibleMillis;
@@ -70,14 +72,17 @@ export function shortestSessionMillis(model: Model, member: Member): number {
   if (configuredMillis !== null) return configuredMillis;
 
   // A heartbeat interval below the default minimum shows that the broker's limits were lowered, so its session limit may be lower too.
-  const hasBrokerLoweredMinimums = heartbeatMillis < HEARTBEAT_INTERVAL_MILLIS;
-  return hasBrokerLoweredMinimums ? shortestPlausibleMillis : MIN_BROKER_SESSION_MILLIS;
+  const hasBrokerLoweredMinimums = heartbeatMillis < MIN_NEW_PROTOCOL_HEARTBEAT_MILLIS;
+  return hasBrokerLoweredMinimums ? shortestPlausibleMillis : MIN_NEW_PROTOCOL_SESSION_MILLIS;
 }
 
 /** The group's session timeout or else its coordinator's minimum, if the capture has that config. */
-function configuredSessionMillis(model: Model, { protocol, groupId, lastRequest: { server, sentAt } }: Member): number | null {
-  const numericConfig = (type: number, name: string, key: string) =>
-    Number(model.configs.undisputedValueAt({ type, name }, key, sentAt, server)?.value) || null;
+function configuredSessionMillis(model: Model, { protocol, groupId, lastRequest }: Member): number | null {
+  const { server, sentAt } = lastRequest;
+  const numericConfig = (type: number, name: string, key: string) => {
+    const config = model.configs.undisputedValueAt({ type, name }, key, sentAt, server);
+    return Number(config?.value) || null;
+  };
 
   const groupTimeout = numericConfig(GROUP, groupId, `${protocol}.session.timeout.ms`);
   if (groupTimeout !== null) return groupTimeout;

@@ -11,31 +11,38 @@ import { configCauses } from './change-effects.ts';
 import { allSuspects, type CausingChange, isConfigChange, suspectsForTopicOf } from './suspects.ts';
 
 // Finds the changes that ended failures. A `Failure` is one episode of an error, and a suspect is any change that can make requests fail.
-// Every suspect has the type `CausingChange`, even one that caused no failure or that ended one.
 
 /** The next change to the same target as a causing change, if that next change ended the failures. */
 export function fixOf({ next }: CausingChange, failures: readonly Failure[]): CausingChange | undefined {
   if (next === undefined) return undefined;
 
-  const errorsContinuedMillis = elapsed(next.at, spanOf(failures).last);
-  const haveErrorsStopped = errorsContinuedMillis < PROPAGATION_MILLIS;
-  return haveErrorsStopped && !failures.some((failure) => next.causes(failure)) ? next : undefined;
+  const lastErrorAt = spanOf(failures).last;
+  const haveErrorsStopped = elapsed(next.at, lastErrorAt) < PROPAGATION_MILLIS;
+  if (!haveErrorsStopped) return undefined;
+
+  const wouldStillFail = failures.some((failure) => next.causes(failure));
+  return wouldStillFail ? undefined : next;
 }
 
 /** The changes that ended failures caused by a config change whose old value is unknown. They may have restored that value. */
 export const fixingChanges = memoized((model) => {
-  const fixes = new Set<CausingChange['change']>();
-  for (const [causingChange, failureCausePairs] of groupBy(causingChanges(model), ([, cause]) => cause)) {
-    // `from` is a config's old value. If it is known, no guess is needed: `ConfigChange.isUndo` says whether a later change restored it.
-    const isOldValueUnknown = 'from' in causingChange.change && causingChange.change.from.value === null;
-    if (!isOldValueUnknown) continue;
+  const causeByFailure = causingChanges(model);
+  const failuresByCause = groupBy(causeByFailure.keys(), (failure) => causeByFailure.get(failure));
 
-    const failures = failureCausePairs.map(([failure]) => failure);
-    const fix = fixOf(causingChange, failures);
+  const fixes = new Set<CausingChange['change']>();
+  for (const [cause, failures] of failuresByCause) {
+    if (cause === undefined || !replacesUnknownValue(cause)) continue;
+
+    const fix = fixOf(cause, failures);
     if (fix !== undefined) fixes.add(fix.change);
   }
   return fixes;
 });
+
+/** A known old value needs no guess: `ConfigChange.isUndo` says whether a later change restored it. */
+function replacesUnknownValue({ change }: CausingChange): boolean {
+  return 'from' in change && change.from.value === null;
+}
 
 /**
  * Maps each failure that no captured change caused to the config change that ended it: the old value produces the error, and the request

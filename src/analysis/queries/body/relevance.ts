@@ -37,18 +37,19 @@ interface Use {
 
 /** What the filter selects for the body of `summary`, and which topics, groups and clients come first because findings are about them. */
 export class Relevance {
-  readonly #groupsByTopic: ReadonlyMap<Topic, ReadonlySet<Group | null>>;
+  readonly #groupsByTopic = new Map<Topic, ReadonlySet<Group | null>>();
   readonly #isFiltered: boolean;
   /** A client is entered under the string that {@link keyOf} returns. */
   readonly #levels = new Map<Topic | Group | string, number>();
-  readonly #clientsByKey: ReadonlyMap<string, Client>;
+  readonly #clientsByKey = new Map<string, Client>();
 
   /** `uses` are the flows and offsets that match the filter, those of the largest topic first. */
   constructor(facts: ScopeFacts, findings: readonly LinkedFinding[], uses: readonly Use[]) {
-    const usesByTopic = groupBy(uses, ({ topic }) => topic);
-    this.#groupsByTopic = new Map(Array.from(usesByTopic, ([topic, topicUses]) => [topic, new Set(topicUses.map(({ group }) => group))]));
     this.#isFiltered = facts.scope.filter !== null;
-    this.#clientsByKey = new Map(Array.from(flowsByClient(facts.model).keys(), (client) => [keyOf(client), client]));
+    for (const [topic, topicUses] of groupBy(uses, (use) => use.topic)) {
+      this.#groupsByTopic.set(topic, new Set(topicUses.map(({ group }) => group)));
+    }
+    for (const client of flowsByClient(facts.model).keys()) this.#clientsByKey.set(keyOf(client), client);
 
     for (const linked of findings) {
       // Routine events, such as health checks, make nothing relevant.
@@ -81,16 +82,17 @@ export class Relevance {
   #addFinding(facts: ScopeFacts, linked: LinkedFinding): void {
     const { topics = [], groups = [], clients = [] } = linked.finding.about;
     const clientKeys = clients.map(keyOf);
-    const level = rootCauseOf(linked).finding.harm ? Level.ofProblem : Level.ofNotice;
-    this.#raiseLevels(topics, level);
-    this.#raiseLevels(groups, level);
-    this.#raiseLevels(clientKeys, level);
+    const { harm } = rootCauseOf(linked).finding;
+    const level = harm ? Level.ofProblem : Level.ofNotice;
+    this.#raiseLevelsIfFew(topics, level);
+    this.#raiseLevelsIfFew(groups, level);
+    this.#raiseLevelsIfFew(clientKeys, level);
 
     // A finding without a topic concerns the topics of its groups, or else those of its clients.
     const hasFewSubjects = groups.length <= MAX_SUBJECTS && clients.length <= MAX_SUBJECTS;
     if (topics.length === 0 && hasFewSubjects) {
       const usedTopics = groups.length > 0 ? topicsOfGroups(facts, groups) : this.#topicsOfClients(facts, clientKeys);
-      this.#raiseLevels(usedTopics, Math.min(level, Level.nearProblem));
+      this.#raiseLevelsIfFew(usedTopics, harm ? Level.nearProblem : Level.ofNotice);
     }
   }
 
@@ -99,7 +101,7 @@ export class Relevance {
     return flowsAbout(facts, clients).map(({ topic }) => topic);
   }
 
-  #raiseLevels(subjects: readonly (Topic | Group | string)[], level: number): void {
+  #raiseLevelsIfFew(subjects: readonly (Topic | Group | string)[], level: number): void {
     const distinctSubjects = new Set(subjects);
     if (distinctSubjects.size > MAX_SUBJECTS) return;
 

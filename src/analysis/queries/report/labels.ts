@@ -14,6 +14,8 @@ export type SubjectLabel = Pick<Series, 'name' | 'subject'>;
 /** Turns a message into text, and applies `--redact`. Every name and value from the capture must go through this. */
 export type ShowMessage = (message: Message) => string;
 
+type NameKind = 'topic' | 'group' | 'client' | 'host';
+
 /** Longer values from the capture are cut. Any topic's name fits, since it has at most 249 characters (`Topic.MAX_NAME_LENGTH`). */
 const LONGEST_VALUE = 256;
 /** The limit for the other parts of a message. */
@@ -48,9 +50,9 @@ export class Labels {
       }
 
       // A node id alone is too small to click, so the word "broker" before it becomes part of the link.
-      const noun = /[Bb]roker $/.exec(plainText)?.[0] ?? '';
-      const textBeforeLink = plainText.slice(0, plainText.length - noun.length);
-      parts.push(textBeforeLink, [noun + text, subject]);
+      const textBeforeLink = plainText.replace(/[Bb]roker $/, '');
+      const linkText = plainText.slice(textBeforeLink.length) + text;
+      parts.push(textBeforeLink, [linkText, subject]);
       plainText = '';
     }
     return [...parts, plainText].filter((part) => part !== '');
@@ -72,8 +74,8 @@ export class Labels {
     return hasPage ? this.label(kind, part.value).subject : null;
   }
 
-  label(kind: 'topic' | 'group' | 'client' | 'host', value: string | null, clusterId: string | null = null): SubjectLabel {
-    const baseName = value ? this.text(typed(kind, value, value)) : `(no ${kind} id)`;
+  label(kind: NameKind, value: string | null, clusterId: string | null = null): SubjectLabel {
+    const baseName = value ? this.text(unquoted(kind, value)) : `(no ${kind} id)`;
     const name = baseName + this.clusterSuffix(clusterId);
     return { name, subject: `${kind} ${name}` };
   }
@@ -109,7 +111,11 @@ export class Labels {
   }
 }
 
-/** A part is plain text, a term with a `name` (a node id, an error name or a config key), or a value from the capture. */
+function unquoted(kind: NameKind, value: string): Message {
+  return typed(kind, value, value);
+}
+
+/** A part with a `name` (a node id, an error name or a config key) becomes plain text. A value stays typed, for `--redact`. */
 function shortened(part: Message[number]): Message[number] {
   if (typeof part === 'string') return cut(part, LONGEST_TEXT);
   if ('name' in part) return cut(part.name, LONGEST_TEXT);

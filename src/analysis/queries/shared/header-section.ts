@@ -30,9 +30,11 @@ export function headerSection(
 ): Section {
   const unreadable = chosenHeaderOnly(scope, candidates);
   const byServer = groupBy(unreadable, ({ server }) => server.address);
-  const rows = [...byServer]
-    .map(([address, connections]) => ({ address, connections, bytes: bytesOf(connections), ...headerMembers(scope, connections) }))
-    .sort((one, other) => other.silences - one.silences || other.bytes - one.bytes);
+  const rows = Array.from(byServer, ([address, connections]) => {
+    const statistics = headerMembers(scope, connections);
+    return { address, connections, bytes: bytesOf(connections), ...statistics };
+  });
+  rows.sort((one, other) => other.silences - one.silences || other.bytes - one.bytes);
 
   const hasOneHost = unique(unreadable, ({ host }) => host).length === 1;
   const notes = [hasOneHost && message`client ${hostsCell(unreadable)}`, ...coverageNotes(scope, unreadable)];
@@ -58,7 +60,7 @@ export function headerSection(
       note: rows.length > 0 ? say.joined('; ', ...notes) : undefined,
       toneOf: ({ silences }) => (silences > 0 ? 'notable' : undefined),
       footnotes: [
-        rows.some((row) => row.replyTime ?? row.backToBack) && REPLY_LEGEND,
+        rows.some((row) => row.replyTime || row.backToBack) && REPLY_LEGEND,
         rows.some((row) => row.backToBack) && BACK_TO_BACK_LEGEND,
         rows.some((row) => row.silences > 0) && SILENT_LEGEND,
       ],
@@ -68,10 +70,11 @@ export function headerSection(
 
 /** What the numbers of the table include, and what they leave out. */
 function coverageNotes({ model, filter }: Scope, connections: readonly CapturedConnection[]): Sentences {
-  const hasReadableConnections = Boolean(model.capture.record?.connections.kafka);
+  const readableCount = model.capture.record?.connections.kafka ?? 0;
+  const isFilterPartlyIgnored = filter !== null && !filter.isNetworkOnly;
   return [
-    hasReadableConnections && literal('only the connections without a readable request'),
-    filter?.isNetworkOnly === false && literal('filtered only by address and time'),
+    readableCount > 0 && literal('only the connections without a readable request'),
+    isFilterPartlyIgnored && literal('filtered only by address and time'),
     connections.some(wereSimilarConnectionsDropped) && literal('bytes and times leave out the connections that were dropped at a limit'),
     filter?.window && literal('connections are new if they opened in the capture, and bytes cover all of it'),
   ];
@@ -83,5 +86,7 @@ function replyCell(time: ReplyTime | null): Message | null {
 
 function silenceCell({ silences, longestSilenceMs, longestSilenceTime }: HeaderMembers, clock: SectionStyle['clock']): Message | null {
   if (longestSilenceMs === null) return null;
-  return message`${say.times(silences)}, ${silences > 1 ? 'up to' : 'for'} ${say.duration(longestSilenceMs)} (at ${literal(clock(longestSilenceTime))})`;
+  const duration = say.duration(longestSilenceMs);
+  const time = literal(clock(longestSilenceTime));
+  return message`${say.times(silences)}, ${silences > 1 ? 'up to' : 'for'} ${duration} (at ${time})`;
 }

@@ -1,7 +1,7 @@
 import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { TcpStall } from '../../entities/connections.ts';
-import type { PartialFinding, Rule } from '../../findings/rule.ts';
+import type { Finding, PartialFinding, Rule } from '../../findings/rule.ts';
 import { runsBetweenPauses } from '../../inference/episodes.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import { longestOf } from '../../inference/network/stall-cases.ts';
@@ -16,8 +16,8 @@ import { othersServed } from './shared/fault-sentences.ts';
 
 /** From this many pauses on, they are probably by design: a consumer that reads only while it polls, or a throttled producer. */
 const MIN_INTENDED_PAUSES = 3;
-/** Stalls that overlap by at least this count as one pause of the reading process. */
-const OVERLAP_MILLIS = 1000;
+/** Stalls belong to one pause if they overlap by at least a second. An overlap is a negative gap. */
+const MAX_GAP_MILLIS = -1000;
 
 export const zeroWindow: Rule = {
   code: 'zero-window',
@@ -33,25 +33,24 @@ export const zeroWindow: Rule = {
     action: 'Look for a long garbage collection, a paused process or slow processing on the side that stopped reading.',
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', 'throttled'],
-  find: (model) =>
-    perFault(model, ['client-window', 'server-window'], (fault, parties, { subjects, server }) => {
-      const description = describe(model, fault, parties);
-      if (fault.kind === 'client-window') {
-        return {
-          ...description,
-          action: message`check ${parties.names.client.full} for a paused process, a long garbage collection or slow processing between polls`,
-          // A broker's problem can't explain why a client stopped reading.
-          explainedBy: [],
-        };
-      }
-      return {
-        ...description,
-        action: message`look for a long garbage collection, a stalled disk or a full request queue on ${parties.names.server.short}, and for a quota that throttles the client`,
-        // With the server as a subject, a finding about that broker can become the cause of this one.
-        subjects: [...subjects, server],
-      };
-    }),
+  find: findZeroWindows,
 };
+
+function findZeroWindows(model: Model): Finding[] {
+  return perFault(model, ['client-window', 'server-window'], (fault, parties, defaultFields) => {
+    const { client, server } = parties.names;
+    const description = describe(model, fault, parties);
+    if (fault.kind === 'client-window') {
+      const action = message`check ${client.full} for a paused process, a long garbage collection or slow processing between polls`;
+      // A broker's problem can't explain why a client stopped reading.
+      return { ...description, action, explainedBy: [] };
+    }
+
+    const action = message`look for a long garbage collection, a stalled disk or a full request queue on ${server.short}, and for a quota that throttles the client`;
+    // With the server as a subject, a finding about that broker can become the cause of this one.
+    return { ...description, action, subjects: [...defaultFields.subjects, defaultFields.server] };
+  });
+}
 
 function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const longestStall = longestOf(fault.stalls);
@@ -76,10 +75,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
 
 /** Stalls from 0 to 6 s and from 2 to 7 s are one pause. A further stall from 7 to 12 s is a second pause. */
 function countPauses(stalls: readonly TcpStall[]): number {
-  // Each run of overlapping stalls is one pause of the reader. The "pauses" in the helper's name are something else: the gaps between runs.
-  // An overlap is a negative gap, so a negative limit makes it group only stalls that overlap.
-  const maxGapMillis = -OVERLAP_MILLIS;
-  return runsBetweenPauses(stalls, maxGapMillis).length;
+  return runsBetweenPauses(stalls, MAX_GAP_MILLIS).length;
 }
 
 function durationPhrase(longestStall: TcpStall, pauseCount: number): Message {

@@ -28,24 +28,26 @@ export function closedByProxies(model: Model): Finding[] {
 }
 
 function findingOf(model: Model, failures: NonEmpty<ProxyFailure>): Finding {
-  const [first] = failures;
+  const { closed: firstClosed, attempt: firstAttempt } = failures[0];
+  const { server: target, first: firstAttemptAt } = firstAttempt;
   const attempts = failures.map(({ attempt }) => attempt);
-  const target = first.attempt.server;
-  const outage = outageAt(model, target, first.attempt.first, (each) => each.servers.includes(target));
+  const targetOutage = outageAt(model, target, firstAttemptAt, ({ servers }) => servers.includes(target));
 
   const closedConnections = failures.map(({ closed }) => closed);
   const clients = clientsOf(model, closedConnections);
   const hosts = unique(closedConnections, ({ host }) => host);
   const proxyListeners = unique(closedConnections, ({ server }) => server);
+  const onlyProxyListener = proxyListeners.length === 1 ? firstClosed.server : undefined;
   const span = spanOf(closedConnections.flatMap((each) => [each.first, each.ended ?? each.last]));
 
   // The output row names one connection, preferably one whose client is known.
-  const example = closedConnections.find(({ stream }) => model.network.byStream.has(stream)) ?? first.closed;
+  const hasKnownClient = ({ stream }: CapturedConnection) => model.network.byStream.has(stream);
+  const example = closedConnections.find(hasKnownClient) ?? firstClosed;
   const [exampleClient] = clientsOf(model, [example]);
 
   const connections = say.connections(closedConnections);
   const sources = say.list(attempts.map(({ host }) => say.host(host)));
-  const verb = first.closed.isRedirected ? 'intercepted' : 'accepted';
+  const verb = firstClosed.isRedirected ? 'intercepted' : 'accepted';
   return {
     title: message`a local proxy could not reach ${say.listener(model, target, 'short')}, and closed ${connections}`,
     text: [
@@ -62,8 +64,8 @@ function findingOf(model: Model, failures: NonEmpty<ProxyFailure>): Finding {
     client: example.client,
     ...(exampleClient && { clientId: exampleClient.id }),
     server: example.server,
-    evidence: { view: 'trace', server: proxyListeners.length === 1 ? first.closed.server : undefined, clients },
+    evidence: { view: 'trace', server: onlyProxyListener, clients },
     harm: { kind: 'blocked', clients: clients.length || hosts.length, millis: elapsed(span.first, span.last) },
-    explainedBy: outage === undefined ? attempts : [...attempts, outage],
+    explainedBy: targetOutage === undefined ? attempts : [...attempts, targetOutage],
   };
 }

@@ -50,9 +50,12 @@ function diagnose(
   const hosts = say.hosts(unique(clients, ({ host }) => host));
   const addresses = say.list(advertised.map(({ address }) => say.endpoint(address)));
   const advertisement = message`${say.listener(model, request.server)} advertises brokers at ${addresses} (advertised.listeners)`;
+
+  // Failed attempts are the better evidence. If there are any, the lack of requests moves to the details (`more`).
   const hasTriedToConnect = attempts.length > 0;
-  const failure = hasTriedToConnect ? failedAttemptsSentence(attempts) : noRequestSentence(clients);
-  const more = [hasTriedToConnect && noRequestSentence(clients)];
+  const noRequest = message`the capture shows no request beyond bootstrapping from ${say.clients(clients)}`;
+  const failure = hasTriedToConnect ? failedAttemptsSentence(attempts) : noRequest;
+  const more = [hasTriedToConnect && noRequest];
 
   if (isAdvertisedPortWrong(bootstrap, attempts)) {
     return {
@@ -84,10 +87,6 @@ function failedAttemptsSentence(attempts: readonly CapturedConnection[]): Messag
   return message`${say.connections(attempts, 'connection attempt')} to ${say.list(attempts.map(({ server }) => say.server(server)))} failed`;
 }
 
-function noRequestSentence(clients: readonly Client[]): Message {
-  return message`the capture shows no request beyond bootstrapping from ${say.clients(clients)}`;
-}
-
 function portAdvice({ request, advertised }: Bootstrap): Message {
   const ports = unique(advertised, ({ port }) => Number(port)).map((port) => message`${port}`);
   if (ports.length > 1)
@@ -95,9 +94,10 @@ function portAdvice({ request, advertised }: Bootstrap): Message {
   return message`publish or forward port ${say.list(ports)} to the broker. Or, if nothing else uses that port, change it to ${Number(request.server.port)} in advertised.listeners and restart the broker`;
 }
 
-function listenerAdvice(model: Model, { request: { client, server }, advertised }: Bootstrap, who: Message): Message {
-  const knownPorts = [server, ...advertised].map(({ port }) => port);
-  const isOtherListener = ({ host, port, isLoopback }: Server) => host === server.host && !isLoopback && !knownPorts.includes(port);
+function listenerAdvice(model: Model, { request, advertised }: Bootstrap, who: Message): Message {
+  const { client, server } = request;
+  const portsOfThisListener = [server.port, ...advertised.map(({ port }) => port)];
+  const isOtherListener = (other: Server) => other.host === server.host && !other.isLoopback && !portsOfThisListener.includes(other.port);
   const workingListener = serversUsedBy(model, client.host, server).find(isOtherListener);
 
   if (workingListener === undefined) return message`${otherListenerAdvice(who)}. Changing the present address may cut off other clients`;
