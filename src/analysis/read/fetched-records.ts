@@ -37,7 +37,11 @@ export function recordFetchedPartition(context: CountedFetch, outline: Partition
     if (log !== null) readTruncationEvidence(context, outline, log, event);
     if (batches.count > 0) sampleForTopicNames(model, flow, event);
   }
-  if (flow.role === 'consumer' && batches.bytes > 0) readMarkersAndAborts(context, outline, flow, event);
+  if (flow.role === 'consumer' && batches.bytes > 0) {
+    // Brokers list aborted transactions only for read_committed. For other consumers, the count stays unknown.
+    if (exchange.requestOutline?.isolationLevel === READ_COMMITTED) flow.recordsAborted ??= 0;
+    readMarkersAndAborts(context, outline, flow, event);
+  }
 }
 
 /** A diverging epoch, or the batches of a later leader, may show that acknowledged records are no longer in the log. */
@@ -52,23 +56,24 @@ function readTruncationEvidence(
   if (divergingOffset >= 0) readDivergingEpoch(exchange, model, event, divergingOffset);
   if (event.batches.bytes === 0) return;
 
-  const { decoded } = exchange;
-  const needsBatches = model.losses.recordFetch(log, event);
-  if (!needsBatches || !log.history || decoded.response === null) return;
+  const needsBatchHeaders = model.losses.recordFetch(log, event);
+  if (!needsBatchHeaders) return;
 
-  const headers = headersAt(decoded.response, outline.records, hasOmittedRecords(exchange));
+  const { response } = exchange.decoded;
+  if (!log.history || response === null) return;
+
+  const headers = headersAt(response, outline.records, hasOmittedRecords(exchange));
   model.losses.recordFetchedBatches(log.history, event, headers);
 }
 
 /** The name of a topic id can be inferred from batches that were also produced by name, or from offsets that were committed by name. */
 function sampleForTopicNames({ topics, fetchedRanges }: Model, flow: StoredFlow, event: FetchedPartition): void {
   const { checksum, firstOffset, bytes } = event.batches;
-  // `flow.batches` is the number of batches so far. A flow's first batches are all sampled, and later ones depending on their checksum.
-  if (isSampled(flow.batches, checksum)) topics.batchNames.recordBatch(event, event.isId, firstOffset, checksum);
+  const batchesSoFar = flow.batches;
+  if (isSampled(batchesSoFar, checksum)) topics.batchNames.recordBatch(event, event.isId, firstOffset, checksum);
 
-  // The flow still goes by the topic id if no name is known for that id.
-  const isUnnamed = event.isId && flow.nameOrId === event.topic;
-  if (isUnnamed && flow.role === 'consumer' && bytes > 0) fetchedRanges.recordFetch(flow, event);
+  const isKnownOnlyById = event.isId && flow.nameOrId === event.topic;
+  if (isKnownOnlyById && flow.role === 'consumer' && bytes > 0) fetchedRanges.recordFetch(flow, event);
 }
 
 /** Records the transaction markers and the aborted records, which a consumer fetches but doesn't pass to its application. */
@@ -78,9 +83,7 @@ function readMarkersAndAborts(
   flow: StoredFlow,
   event: Fetched,
 ): void {
-  const { decoded, requestOutline } = exchange;
-  // The count changes from unknown to 0 only for read_committed, because brokers list aborted transactions for no other consumer.
-  if (requestOutline?.isolationLevel === READ_COMMITTED) flow.recordsAborted ??= 0;
+  const { decoded } = exchange;
 
   // A marker takes an offset, but doesn't count as a record. So batches with as many records as offsets contain no marker.
   const { records, firstOffset, nextOffset } = event.batches;
@@ -92,7 +95,10 @@ function readMarkersAndAborts(
   if (skippedFromOffset >= 0) counts.traffic.recordSkippedOffsets(event, skippedFromOffset);
   for (const { offset } of markers) counts.traffic.recordMarker(event, offset);
   if (abortedRecords > 0) flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
-  if (isFirstPass(counts, model)) for (const marker of markers) model.transactions.recordFetchedMarker(event, marker);
+
+  if (isFirstPass(counts, model)) {
+    for (const marker of markers) model.transactions.recordFetchedMarker(event, marker);
+  }
 }
 
 /** Of a large response, only the headers of the batches are kept. */

@@ -11,10 +11,12 @@ import { transactions } from './transactions.ts';
 /** Passes exchanges and connection events to the tracer of `trace`. */
 export function stepHandler(tracer: Tracer): Handler {
   return {
-    anyApi: (exchange, { transactions }) =>
-      tracer.recordExchange(exchange.decoded, exchange.request, transactions.abortRevealedBy(exchange.request)),
+    anyApi: ({ decoded, request }, model) => tracer.recordExchange(decoded, request, model.transactions.abortRevealedBy(request)),
     requestFinished(call, connectionState, { clients }) {
-      if (!apiNames.has(call.apiKey)) tracer.recordUnknownApi(call, connectionState.requestInfo(clients, call, call.first));
+      if (apiNames.has(call.apiKey)) return;
+
+      const sentAt = call.first;
+      tracer.recordUnknownApi(call, connectionState.requestInfo(clients, call, sentAt));
     },
     gap: ({ connection }) => tracer.recordGap(connection),
     closed: (connection, closing) => tracer.recordClose(connection, closing),
@@ -22,14 +24,14 @@ export function stepHandler(tracer: Tracer): Handler {
   };
 }
 
-/**
- * Reads the transactions of all clients, since one client may abort another's transaction. Skips a Produce that an earlier handler has
- * read.
- */
+/** Reads the transactions of all clients, since one client may abort another's transaction. */
 export const transactionsOnly: Handler = {
   ...transactions,
   Produce(exchange, model) {
-    if (!exchange.requestOutline?.transactionalId || model.transactions.isLastRecordedProduce(exchange.request)) return;
+    if (!exchange.requestOutline?.transactionalId) return;
+
+    const wasReadByEarlierHandler = model.transactions.isLastRecordedProduce(exchange.request);
+    if (wasReadByEarlierHandler) return;
 
     const withVolumes = false;
     readProduce(exchange, model, withVolumes);
@@ -41,21 +43,21 @@ export const transactionsOnly: Handler = {
  * clients for which `isTraced` is true. A command that uses `allHandlers` doesn't need this handler.
  */
 export function contextHandler(isTraced: (client: Client) => boolean): Handler {
-  const ifTraced =
-    (hook: ExchangeHook): ExchangeHook =>
-    (exchange, model) => {
+  function ifTraced(hook: ExchangeHook): ExchangeHook {
+    return (exchange, model) => {
       if (isTraced(exchange.request.client)) hook(exchange, model);
     };
+  }
 
-  // `closed` is not an exchange hook, so `ifTraced` can't wrap it. It is left out, and only `lifeCycles` records closes.
+  // Apart from `closed`, each hook of `groupMembers` reads the exchanges of one API.
   const { closed, ...groupHooksByApi } = groupMembers;
   const tracedGroupHooks = Object.entries(groupHooksByApi).map(([api, hook]) => [api, ifTraced(hook as ExchangeHook)] as const);
 
   return {
     ...Object.fromEntries(tracedGroupHooks),
-    // This supplies `gap` and `closed`. Its other two hooks, `anyApi` and `LeaveGroup`, are replaced below.
-    ...lifeCycles,
     anyApi: ifTraced(lifeCycles.anyApi),
+    gap: lifeCycles.gap,
+    closed: lifeCycles.closed,
 
     // This is read for all clients, because any client may remove a traced member from its group.
     LeaveGroup(exchange, model) {

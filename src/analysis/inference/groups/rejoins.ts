@@ -43,10 +43,12 @@ function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
     .sort((one, other) => other.length - one.length);
   if (chains.length === 0) return [];
 
-  const committedAll = committedAllByRejoin(model, membership, chains.map(lastRejoinOf));
+  // The last rejoin of a chain follows the consumer's last complete stay.
+  const verdictByLastRejoin = committedAllByRejoin(model, membership, chains.map(lastRejoinOf));
   return chains.map((rejoins) => {
-    const commitsAllRecords = committedAll.get(lastRejoinOf(rejoins)) ?? null;
-    return { rejoins, commitsAllRecords, isJob: mostly(rejoins, (rejoin) => isNextRunOfJob(rejoin, commitsAllRecords)) };
+    const commitsAllRecords = verdictByLastRejoin.get(lastRejoinOf(rejoins)) ?? null;
+    const isJob = mostly(rejoins, (rejoin) => isNextRunOfJob(rejoin, commitsAllRecords));
+    return { rejoins, commitsAllRecords, isJob };
   });
 }
 
@@ -56,7 +58,8 @@ function loopsOf(model: Model, membership: Membership): RejoinLoop[] {
  */
 function countStays(chain: readonly Rejoin[]): number {
   const [firstRejoin] = chain;
-  return firstRejoin?.oldMember.isNew || firstRejoin?.isSameProcess ? chain.length + 1 : chain.length;
+  const includesInitialStay = firstRejoin?.oldMember.isNew || firstRejoin?.isSameProcess;
+  return includesInitialStay ? chain.length + 1 : chain.length;
 }
 
 function lastRejoinOf(chain: readonly Rejoin[]): Rejoin {

@@ -16,8 +16,6 @@ import { fixesOfUnblamedFailures } from './fixes.ts';
 // A `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource. A run is a series of its
 // errors without a success in between. Its `code` is what the broker sent. Its `effectiveCode` differs from that only where Kafka sends one
 // error in place of another.
-//
-// In `errorFacts`, the kind 'failure' has a narrower meaning: an error that is not retriable.
 
 /** How serious a failure is. A `minor` one gets no finding of its own. */
 export type ErrorVerdict = 'minor' | 'notable' | 'harmful';
@@ -30,8 +28,14 @@ const TOLERATED_MILLIS = 30_000;
 
 /** Retriable errors that a healthy cluster never returns, unlike those that redirect a client to another leader or coordinator. */
 const unhealthyClusterErrors = errorCodesOf(
-  ...['NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND', 'REQUEST_TIMED_OUT', 'KAFKA_STORAGE_ERROR', 'CORRUPT_MESSAGE'],
-  ...['THROTTLING_QUOTA_EXCEEDED', 'LISTENER_NOT_FOUND', 'REBOOTSTRAP_REQUIRED'],
+  'NOT_ENOUGH_REPLICAS',
+  'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
+  'REQUEST_TIMED_OUT',
+  'KAFKA_STORAGE_ERROR',
+  'CORRUPT_MESSAGE',
+  'THROTTLING_QUOTA_EXCEEDED',
+  'LISTENER_NOT_FOUND',
+  'REBOOTSTRAP_REQUIRED',
 );
 /** The rules about consumers report these. */
 const fetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH');
@@ -40,20 +44,24 @@ const notFoundErrors = new Set([...unknownTopicErrors, ...errorCodesOf('GROUP_ID
 const sequenceErrors = errorCodesOf('OUT_OF_ORDER_SEQUENCE_NUMBER', 'UNKNOWN_PRODUCER_ID');
 /** The APIs that producers and consumers need in order to work. */
 export const dataPathApis = apiKeysOf(
-  ...[
-    'Produce',
-    'Fetch',
-    'ShareFetch',
-    'ListOffsets',
-    'Metadata',
-    'FindCoordinator',
-    'JoinGroup',
-    'SyncGroup',
-    'Heartbeat',
-    'ConsumerGroupHeartbeat',
-    'ShareGroupHeartbeat',
-  ],
-  ...['OffsetCommit', 'OffsetFetch', 'InitProducerId', 'AddPartitionsToTxn', 'AddOffsetsToTxn', 'TxnOffsetCommit', 'EndTxn'],
+  'Produce',
+  'Fetch',
+  'ShareFetch',
+  'ListOffsets',
+  'Metadata',
+  'FindCoordinator',
+  'JoinGroup',
+  'SyncGroup',
+  'Heartbeat',
+  'ConsumerGroupHeartbeat',
+  'ShareGroupHeartbeat',
+  'OffsetCommit',
+  'OffsetFetch',
+  'InitProducerId',
+  'AddPartitionsToTxn',
+  'AddOffsetsToTxn',
+  'TxnOffsetCommit',
+  'EndTxn',
 );
 export const configWriteApis = apiKeysOf('CreateTopics', 'AlterConfigs', 'IncrementalAlterConfigs');
 
@@ -65,12 +73,15 @@ export function verdictOf(model: Model, failure: Failure): ErrorVerdict {
   if (causingChanges(model).has(failure)) return 'harmful';
 
   // A refused EndTxn may only have repeated a commit that had already succeeded. The rule `clients-fenced` reports that case.
-  if ([failure.request, failure.lastRequest].every((request) => model.exclusiveIds.repeatedCommits.has(request))) return 'minor';
+  const { repeatedCommits } = model.exclusiveIds;
+  if (repeatedCommits.has(failure.request) && repeatedCommits.has(failure.lastRequest)) return 'minor';
+
   if (sequenceErrors.has(failure.code) && isFatalToProducer(model, failure)) return 'harmful';
 
-  // No captured change caused the failure, but a config change may have ended it. The client would then not have recovered by itself, so
-  // judge the failure as if it had not ended.
-  const verdict = verdictByError(fixesOfUnblamedFailures(model).has(failure) ? { ...failure, recoveredAt: null } : failure);
+  // A recovery counts only if the client recovered by itself.
+  const wasFixedByConfigChange = fixesOfUnblamedFailures(model).has(failure);
+  const verdict = verdictByError(wasFixedByConfigChange ? { ...failure, recoveredAt: null } : failure);
+
   // An otherwise routine error is notable if it told a member that the group had removed it after its session timeout.
   return verdict === 'minor' && isAfterSessionTimeout(model, failure) ? 'notable' : verdict;
 }
@@ -87,8 +98,11 @@ function verdictByError(failure: Failure): ErrorVerdict {
   if (isAdminRequest && notFoundErrors.has(effectiveCode))
     return isAboutConfigs(failure) || hasManyFailedRetries(failure) ? 'notable' : 'minor';
 
-  const isRetriable = errorFacts(apiKey, effectiveCode).kind !== 'failure';
-  return isRetriable ? verdictOnRetriableError(failure) : verdictOnFinalFailure(failure);
+  return isRetriable(apiKey, effectiveCode) ? verdictOnRetriableError(failure) : verdictOnFinalFailure(failure);
+}
+
+function isRetriable(apiKey: number, errorCode: number): boolean {
+  return errorFacts(apiKey, errorCode).kind !== 'failure';
 }
 
 function verdictOnRetriableError(failure: Failure): ErrorVerdict {
@@ -135,15 +149,15 @@ function isBetweenBrokers({ client, apiKey }: RequestInfo): boolean {
 
 /** Whether a producer can't retry a Produce that failed, or didn't although the capture went on. */
 export function isFatalToProducer(model: Model, failure: Failure): boolean {
-  const { request, code, recoveredAt, last, topic } = failure;
+  const { request, code, recoveredAt } = failure;
   if (request.apiKey !== PRODUCE || recoveredAt !== null) return false;
-  if (!sequenceErrors.has(code)) return errorFacts(PRODUCE, code).kind === 'failure';
+  return sequenceErrors.has(code) ? hasProducerGivenUp(model, failure) : !isRetriable(PRODUCE, code);
+}
 
-  // If the producer also got another error for the topic, such as NOT_LEADER_OR_FOLLOWER, it may have retried at a new leader that isn't
-  // captured.
-  const hasOtherError = (produceFailures(model).get(request.client) ?? []).some(
-    (other) => other.topic === topic && !sequenceErrors.has(other.code) && other.recoveredAt === null,
-  );
+function hasProducerGivenUp(model: Model, { request, topic, last }: Failure): boolean {
+  const failures = produceFailures(model).get(request.client) ?? [];
+  // After another error, such as NOT_LEADER_OR_FOLLOWER, the producer may have retried at a new leader that isn't captured.
+  const hasOtherError = failures.some((other) => other.topic === topic && !sequenceErrors.has(other.code) && other.recoveredAt === null);
   return !hasOtherError && elapsed(last, model.capture.end) >= TOLERATED_BLOCKING_MILLIS;
 }
 

@@ -45,11 +45,12 @@ const Weight = { topicWithProblem: 2, knownAuthor: 1, other: 0 } as const;
 export function configLanes(context: ReportContext): ConfigLanes {
   if (context.axis.edges.length === 0) return { lanes: [], drawn: new Set() };
 
-  const similarHistories = groupByFields(notableHistories(context), (history) => laneIdentity(context, history));
-  const candidates = similarHistories.map((histories) => candidateOf(context, histories));
+  const historiesPerLane = groupByFields(notableHistories(context), (history) => laneIdentity(context, history));
+  const candidates = historiesPerLane.map((histories) => candidateOf(context, histories));
   const drawnCandidates = context.takeAndCountOmitted(context.ranked(candidates), MAX_CONFIG_LANES, 'config lane');
 
-  const drawnChanges = drawnCandidates.flatMap(({ histories }) => histories).flatMap((history) => history.slice(0, MAX_CHANGES_PER_LANE));
+  const drawnHistories = drawnCandidates.flatMap(({ histories }) => histories);
+  const drawnChanges = drawnHistories.flatMap((history) => history.slice(0, MAX_CHANGES_PER_LANE));
   return { lanes: drawnCandidates.map((candidate) => laneOf(context, candidate)), drawn: new Set(drawnChanges) };
 }
 
@@ -64,7 +65,10 @@ export function findingsInLanes(
     const reportedChanges = changes.filter((change) => about.configKeys?.includes(change.key) && isBetween(change.at, first, last));
     return reportedChanges.length > 0 && reportedChanges.every((change) => drawnChanges.has(change));
   };
-  return found.filter(({ row, linked }) => CHANGE_FINDINGS.has(row.code) && isInLanes(linked.finding)).flatMap(({ row }) => row.id ?? []);
+
+  const changeFindings = found.filter(({ row }) => CHANGE_FINDINGS.has(row.code));
+  const drawnFindings = changeFindings.filter(({ linked }) => isInLanes(linked.finding));
+  return drawnFindings.flatMap(({ row }) => row.id ?? []);
 }
 
 /** Includes both ends. False if a time is unknown. */
@@ -104,11 +108,12 @@ function notableHistories({ model, scope }: ReportContext): Changes[] {
 /** Equal for histories that would be drawn alike. */
 function laneIdentity({ model, axis }: ReportContext, history: Changes): unknown {
   const [{ server, resource, key, broker }] = history;
-  const steps = history.map((change) => {
-    const axisInterval = axis.indexOf((startMillisOf(change) ?? 0) / 1000);
-    return [change.from.value, change.to.value, change.to.isSet, change.conflictingRead !== undefined, axisInterval];
+  const bands = history.map((change) => {
+    const startSeconds = (startMillisOf(change) ?? 0) / 1000;
+    const isContradicted = change.conflictingRead !== undefined;
+    return [change.from.value, change.to.value, change.to.isSet, isContradicted, axis.indexOf(startSeconds)];
   });
-  return [clusterIdOf(model, server), resource.type, key, broker, steps];
+  return [clusterIdOf(model, server), resource.type, key, broker, bands];
 }
 
 function candidateOf(context: ReportContext, histories: NonEmpty<Changes>): LaneCandidate {

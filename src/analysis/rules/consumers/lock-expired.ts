@@ -17,6 +17,8 @@ const LOCK_LIMIT_NOTE =
   'Brokers limit a lock to group.share.max.record.lock.duration.ms (60 s by default), and raising that needs restarts';
 const RENEWAL_IS_DISABLED = message`${say.configKey(RENEW_KEY)} is false for the group`;
 
+type PartitionExpiry = ExpiredLocks & { readonly share: SharePartition };
+
 export const lockExpired: Rule = {
   code: 'lock-expired',
   docs: {
@@ -37,7 +39,7 @@ export const lockExpired: Rule = {
   },
   *find(model) {
     const allExpiries = sharePartitionsOf(model)
-      .flatMap((share) => Array.from(share.expiredLocks?.values() ?? [], (locks) => ({ ...locks, share })))
+      .flatMap(expiriesIn)
       .sort((one, other) => compareTimes(one.first.request.sentAt, other.first.request.sentAt));
     const lateAcknowledgementErrors = failuresOf(model).filter(({ code }) => code === INVALID_RECORD_STATE);
     const errorsByTopic = groupBy(lateAcknowledgementErrors, ({ topic }) => topic);
@@ -47,11 +49,12 @@ export const lockExpired: Rule = {
   },
 };
 
-function describe(
-  model: Model,
-  expiries: NonEmpty<ExpiredLocks & { readonly share: SharePartition }>,
-  errors: readonly Failure[],
-): Finding {
+function expiriesIn(share: SharePartition): PartitionExpiry[] {
+  if (!share.expiredLocks) return [];
+  return [...share.expiredLocks.values()].map((locks) => ({ ...locks, share }));
+}
+
+function describe(model: Model, expiries: NonEmpty<PartitionExpiry>, errors: readonly Failure[]): Finding {
   const [{ first, share }] = expiries;
   const { group, topic } = share;
   const requests = expiries.map((each) => each.first.request);
@@ -66,6 +69,7 @@ function describe(
   const { refusedRenewal } = first;
   const wasRenewalRefused = refusedRenewal !== null;
   const renewalConfig = wasRenewalRefused ? groupConfigAt(model, share, RENEW_KEY, refusedRenewal.sentAt) : null;
+  const isRenewalConfigUnknown = renewalConfig === null;
   const mayRenewalBeDisabled = wasRenewalRefused && renewalConfig !== 'true';
 
   const hasRefusals = refusedCount > 0 || wasRenewalRefused;
@@ -80,7 +84,7 @@ function describe(
       message`the first lock to expire was on ${offsetsIn(share, first)}, and lasted ${say.duration(first.lockMillis)} (${say.configKey(LOCK_KEY)})`,
       wasRenewalRefused && refusedRenewalSentence(renewalConfig),
     ],
-    probableCause: wasRenewalRefused && renewalConfig === null ? RENEWAL_IS_DISABLED : null,
+    probableCause: wasRenewalRefused && isRenewalConfigUnknown ? RENEWAL_IS_DISABLED : null,
     action: mayRenewalBeDisabled ? enableRenewalAdvice(group) : longerLockAdvice(group),
     about: {
       groups: [group],

@@ -37,9 +37,9 @@ export const assignmentMismatch: Rule = {
       'it will skip or repeat records.',
   },
   *find(model) {
-    const latestRebalances = new Map(rebalancesOf(model).map((rebalance) => [rebalance.group, rebalance]));
+    const rebalancesByGroup = groupBy(rebalancesOf(model), ({ group }) => group);
     for (const membership of memberships(model).values()) {
-      const rebalance = latestRebalances.get(membership.group);
+      const rebalance = rebalancesByGroup.get(membership.group)?.at(-1);
       // Only in the classic protocol does a member, the leader, compute the assignment.
       if (!rebalance?.isClassic) continue;
 
@@ -52,8 +52,8 @@ export const assignmentMismatch: Rule = {
 function mismatchIn(model: Model, membership: Membership, rebalance: Rebalance): Finding | null {
   const { group, members, lastRequest } = membership;
   const isSuperseded = members.some(({ generation }) => generation > (rebalance.generation ?? 0));
-  const millis = elapsed(rebalance.last, lastRequest.answeredAt);
-  if (isSuperseded || millis < LASTING_MILLIS) return null;
+  const millisInEffect = elapsed(rebalance.last, lastRequest.answeredAt);
+  if (isSuperseded || millisInEffect < LASTING_MILLIS) return null;
 
   const wrongAssignments = rebalance.participants.flatMap((each) => wrongAssignmentOf(model, rebalance, each) ?? []);
   const unassigned = unassignedTopics(model, rebalance);
@@ -77,7 +77,7 @@ function mismatchIn(model: Model, membership: Membership, rebalance: Rebalance):
     proof: rebalance.leader?.sync?.sentAt ?? null,
     ...groupFields(membership),
     evidence: { view: 'trace', resource: group, page: group },
-    harm: { kind: 'blocked', clients: wrongAssignments.length, millis },
+    harm: { kind: 'blocked', clients: wrongAssignments.length, millis: millisInEffect },
     subjects: [group],
   };
 }
@@ -109,11 +109,11 @@ function unassignedTopics(model: Model, { leader, participants }: Rebalance): To
   const leaderTopics = new Set(topicsOf(leader));
   const assignedTopics = new Set(participants.flatMap((each) => assignedPartitions(model, each).map(({ topic }) => topic)));
 
-  // Members mostly share one list of topics, so resolve each list only once.
-  const participantsByList = groupBy(participants, ({ topics }) => topics);
-  const groupTopics = new Set([...participantsByList.values()].flatMap(([first]) => topicsOf(first)));
+  // Members mostly share one `topics` array, so resolve each array only once.
+  const onePerSubscription = [...groupBy(participants, ({ topics }) => topics).values()].map(([first]) => first);
+  const groupTopics = new Set(onePerSubscription.flatMap(topicsOf));
 
-  const existingTopics = [...groupTopics].filter(({ partitionCount }) => partitionCount);
+  const existingTopics = [...groupTopics].filter(({ partitionCount }) => partitionCount !== null && partitionCount !== 0);
   return existingTopics.filter((topic) => !leaderTopics.has(topic) && !assignedTopics.has(topic));
 }
 

@@ -3,6 +3,7 @@ import { elapsed, type Span, spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { topicsWrittenBy } from '../../entities/producers.ts';
 import type { Topic } from '../../entities/topics.ts';
+import type { Harm } from '../../findings/harm.ts';
 import { type Finding, type Rule, type Sentences, senderFields } from '../../findings/rule.ts';
 import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { type Timeouts, timeoutsOf } from '../../inference/producers/timeouts.ts';
@@ -35,8 +36,10 @@ function describe(model: Model, timeouts: Timeouts): Finding {
   // The text describes one transaction, preferably one whose later requests were refused.
   const example = transactions.find(({ refusals }) => refusals !== null) ?? transactions[0];
   const { request, refusals } = example;
-  // Without an abort marker, a producer outside the capture may have taken over the transactional id first.
+  // Only a marker makes the abort a fact rather than a probable cause: a producer outside the capture may have taken over the id first.
   const isAbortSeen = transactions.every(({ isEndFirstSeenInMarker }) => isEndFirstSeenInMarker);
+  // In transactions v2, the first request may be from a broker that added a partition on the producer's behalf.
+  const sender = request.client === client ? senderFields(request) : null;
 
   const subject = count === 1 ? 'a transaction' : say.pluralize(count, 'transaction');
   const abort = abortSentence(count, records, topics);
@@ -49,18 +52,21 @@ function describe(model: Model, timeouts: Timeouts): Finding {
     about: { clients: [client], topics, errors: refusals ? [refusals.errorCode] : [], configKeys: ['transaction.timeout.ms'] },
     count,
     ...spanOf(transactions.map(spanOfTransaction)),
-    // In transactions v2, the first request may be from a broker that added a partition on the producer's behalf.
-    ...(request.client === client && senderFields(request)),
+    ...sender,
     evidence: { view: 'trace', clients: [client] },
-    // Without a refused request, the producer may just have been stopped, which is only a notice.
-    harm: refusals && { kind: records > 0 ? 'records-refused' : 'blocked', clients: 1, millis: timesOf(example).openMillis },
-    // A finding can become the cause of other findings about its subjects. The client is left out, because this timeout would not explain
-    // why the client is fenced later.
+    harm: harmOf(example, records),
+    // With the client as a subject, this finding would wrongly become the cause of a later fencing of that client.
     subjects: [timeouts],
   };
 }
 
-/** Only the first entry of each partition counts. Further entries have the same records again, for filtered output. */
+function harmOf(example: Transaction, records: number): Harm | null {
+  // Without a refused request, the producer may just have been stopped, which is only a notice.
+  if (example.refusals === null) return null;
+  return { kind: records > 0 ? 'records-refused' : 'blocked', clients: 1, millis: timesOf(example).openMillis };
+}
+
+/** `writes` has a list for each partition. The first item counts all records, and the others count them again for filtered output. */
 function recordsIn({ writes }: Transaction): number {
   return sumOf([...writes.values()], ([unfilteredWrite]) => unfilteredWrite?.records ?? 0);
 }

@@ -6,10 +6,12 @@ import { isAfter } from '../../../../request/instants.ts';
 import { Server } from '../../../../request/server.ts';
 import { RECOVERY_MILLIS, TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import type { LinkSubject } from '../../../findings/rule.ts';
+import type { Outage } from '../../../inference/brokers/outage.ts';
 import { cutOffOnlyOneFetch, waitsByCause } from '../../../inference/brokers/outage-waits.ts';
 import { outageAt } from '../../../inference/brokers/outages.ts';
 import { shutdownBehind } from '../../../inference/brokers/slow-episodes.ts';
 import { type ResponseWait, waitsByFault } from '../../../inference/brokers/waits.ts';
+import type { PathFault } from '../../../inference/network/path-faults.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/series.ts';
 import { describeWaits, waitAdvice } from './wait-finding.ts';
@@ -26,11 +28,19 @@ export function* unansweredWaits(model: Model, outcome: 'overdue' | 'given-up') 
     if (outcome === 'overdue' && waits.every(({ request }) => request.apiKey === FETCH)) continue;
 
     const { words, fields } = describeWaits(model, waits);
-    const isOutage = 'stops' in cause;
-    const harm = isOutage && cutOffOnlyOneFetch(model, cause) ? null : fields.harm;
+    const isHarmlessShutdown = isOutage(cause) && cutOffOnlyOneFetch(model, cause);
     const links = cause instanceof Server ? linksAtServer(model, waits, waitsOfCause) : { explainedBy: [cause] };
-    yield { cause, server: waits[0].request.server, words, fields: { ...fields, ...links, harm, action: waitAdvice(model, waits) } };
+    yield {
+      cause,
+      server: waits[0].request.server,
+      words,
+      fields: { ...fields, ...links, harm: isHarmlessShutdown ? null : fields.harm, action: waitAdvice(model, waits) },
+    };
   }
+}
+
+function isOutage(cause: Outage | PathFault | Server): cause is Outage {
+  return 'stops' in cause;
 }
 
 /** The possible causes of waits that are attributed to neither an outage nor a network fault. */
@@ -39,14 +49,14 @@ function linksAtServer(model: Model, waits: NonEmpty<ResponseWait>, allWaitsAtSe
   if (shutdown !== null) return { explainedBy: [shutdown] };
 
   // The cause may be any finding that has one of these subjects, and began by the end of the waits.
-  const endOfWaits = instantAt(maxOf(waits, ({ request, overdueMillis }) => secondsOf(request.sentAt) + overdueMillis / 1000));
-  return { subjects: subjectsOf(model, waits[0]), beganBy: endOfWaits };
+  const lastEndSeconds = maxOf(waits, ({ request, overdueMillis }) => secondsOf(request.sentAt) + overdueMillis / 1000);
+  return { subjects: subjectsOf(model, waits[0]), beganBy: instantAt(lastEndSeconds) };
 }
 
 function subjectsOf(model: Model, { request: { server, sentAt }, broker }: ResponseWait): LinkSubject[] {
-  const recentOutage = outageAt(model, server, sentAt, ({ servers }) => servers.includes(server), RECOVERY_MILLIS);
-  const recoveredAt = recentOutage?.recoveredAt;
-  const wasSentAfterRecovery = recoveredAt && isAfter(sentAt, recoveredAt);
-  // An outage's finding has its servers as subjects, but not its broker. So without the server, an outage that was over isn't blamed.
+  const affectsServer = (outage: Outage) => outage.servers.includes(server);
+  const recentOutage = outageAt(model, server, sentAt, affectsServer, RECOVERY_MILLIS);
+  const wasSentAfterRecovery = recentOutage?.recoveredAt && isAfter(sentAt, recentOutage.recoveredAt);
+  // After a recovery, omit the server: that subject would link the wait to the outage that was already over.
   return wasSentAfterRecovery ? [broker] : [server, broker];
 }

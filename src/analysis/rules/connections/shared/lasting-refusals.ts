@@ -39,13 +39,7 @@ export function describeLastingRefusals(model: Model, words: ConnectionWords, co
 
   // No known broker has this address, and every refused host produces or fetches anyway, as with an old entry in bootstrap.servers.
   const isAddressUnneeded = broker.nodeId === null && connections.every(({ host }) => hostsWithTraffic(model).has(host));
-  if (isAddressUnneeded) {
-    return {
-      ...defaultDiagnosis(model, refusals),
-      seen: [acceptedSentence(refusals), message`other brokers serve ${words.briefHosts}`],
-      harm: null,
-    };
-  }
+  if (isAddressUnneeded) return describeAtUnneededAddress(model, refusals);
 
   const exits = isrExits(model, server, refusalSpan.first, refusalSpan.last);
   if (exits.length > 0) return describeWithIsrExits(model, refusals, exits);
@@ -78,6 +72,14 @@ function acceptedSentence({ hasAcceptedOthers }: Refusals): Message | null {
   return hasAcceptedOthers ? message`the server accepted other connections in that time` : null;
 }
 
+function describeAtUnneededAddress(model: Model, refusals: Refusals): Partial<Finding> {
+  return {
+    ...defaultDiagnosis(model, refusals),
+    seen: [acceptedSentence(refusals), message`other brokers serve ${refusals.words.briefHosts}`],
+    harm: null,
+  };
+}
+
 /** `exits` are the partition states that show the broker leaving an ISR. */
 function describeWithIsrExits(model: Model, refusals: Refusals, exits: readonly ReplicationState[]): Partial<Finding> {
   const { words, isListening } = refusals;
@@ -96,23 +98,26 @@ function describeAtAdvertisedAddress(model: Model, refusals: Refusals): Partial<
   const [{ server, broker }] = connections;
   const advertisement = message`${say.broker(broker)} advertises the address (advertised.listeners)`;
   const comparison = joinSentences(...comparedConnections(model, connections));
-  const fields: Partial<Finding> = {
+  const defaults: Partial<Finding> = {
     ...defaultDiagnosis(model, refusals),
     seen: [advertisement, comparison],
     showValuesOf: decidingConfigs.addressUnreachable,
   };
 
   const hasAddressEverWorked = successesAt(model, server).lastServed !== null;
-  if (hasAddressEverWorked) return fields;
+  if (hasAddressEverWorked) return defaults;
 
   if (mayBeDown(model, connections[0])) {
-    return { ...fields, probableCause: !isListening && message`the broker is down, or does not listen on the address that it advertises` };
+    return {
+      ...defaults,
+      probableCause: !isListening && message`the broker is down, or does not listen on the address that it advertises`,
+    };
   }
 
   // Nothing shows that the advertised address leads to the broker, so the title must not say that the broker refused.
   const refuser = server.isLoopback ? message`the client's own host` : message`host ${say.host(server.host)}`;
   return {
-    ...fields,
+    ...defaults,
     title: message`${words.connections} from ${words.briefHosts} to the advertised address of ${words.server} ${say.be(connections.length, 'past')} refused`,
     seen: [message`${advertisement}, and ${refuser} refused the connections`, comparison],
     action: isListening

@@ -22,8 +22,7 @@ export function isForReadingOrWriting(apiKey: number): boolean {
 
 /** The flows that carried records without an error, by role and topic. A flow is one client's writes to, or reads from, one topic. */
 const errorFreeFlows = memoized((model) => {
-  // With acks=0 nothing shows that the records were accepted.
-  const errorFree = flowsOf(model).filter(({ records, errors, acks }) => records > 0 && !errors?.size && acks !== 0);
+  const errorFree = flowsOf(model).filter(isErrorFree);
   const byTopic = (role: Flow['role']) =>
     groupBy(
       errorFree.filter((flow) => flow.role === role),
@@ -45,18 +44,27 @@ export function comparedInTopic(
   const candidates = isWrite ? writesByTopic.get(topic) : readsByTopic.get(topic);
 
   const failingClients = new Set(clients);
-  const toPeer = ({ request, first, principal }: Flow) => {
-    if (failingClients.has(request.client)) return null;
-    // A flow's record count includes records that got no response, so also require a successful Produce.
-    if (isWrite && lastSuccessfulApiVersion(model, request, PRODUCE) === null) return null;
-    return {
-      ...attemptOf(model, request),
-      principal,
-      span: { first, last: request.answeredAt },
-      api: lastSuccessfulApiVersion(model, request, apiKey),
-    };
+  const isPeer = ({ request }: Flow) => {
+    if (failingClients.has(request.client)) return false;
+    // A flow's record count includes records that got no response, so a producer also needs a successful Produce.
+    return !isWrite || lastSuccessfulApiVersion(model, request, PRODUCE) !== null;
   };
+  const toPeer = (flow: Flow) => (isPeer(flow) ? attemptOfFlow(model, flow, apiKey) : null);
+  const describeSuccess = () => message`${isWrite ? 'wrote to' : 'read from'} ${say.topic(topic)}`;
+  return comparedWithPeer(failedAttempts, candidates, toPeer, describeSuccess);
+}
 
-  const success = message`${isWrite ? 'wrote to' : 'read from'} ${say.topic(topic)}`;
-  return comparedWithPeer(failedAttempts, candidates, toPeer, () => success);
+function attemptOfFlow(model: Model, { request, first, principal }: Flow, apiKey: number): ClientAttempt {
+  return {
+    ...attemptOf(model, request),
+    principal,
+    span: { first, last: request.answeredAt },
+    api: lastSuccessfulApiVersion(model, request, apiKey),
+  };
+}
+
+function isErrorFree({ records, errors, acks }: Flow): boolean {
+  const hasErrors = (errors?.size ?? 0) > 0;
+  // With acks=0 nothing shows that the records were accepted.
+  return records > 0 && !hasErrors && acks !== 0;
 }
