@@ -24,10 +24,11 @@ export function adviceLines(linked: LinkedFinding): FindingLine<Message>[] {
   return actionsFor(linked).map((text) => ({ label: 'Do', text, isDetail }));
 }
 
-/** Whether a finding is a symptom that needs no remedy of its own. Blocked clients resume, but other harm, such as lost records, stays. */
 function endsWithCause({ rule, finding, cause }: LinkedFinding): boolean {
   if (cause === null || rule.outlastsCause) return false;
-  return !finding.harm || isBlocking(finding.harm);
+  if (!finding.harm) return true;
+  // Blocked clients resume, but other harm, such as lost records, stays.
+  return isBlocking(finding.harm);
 }
 
 /** Advice on a harmless event or on unexplained general slowness stays off the first screen, where it would read as an alarm. */
@@ -52,9 +53,10 @@ function actionsFor(linked: LinkedFinding): Message[] {
   const lasting = lastingSymptom(linked);
   if (lasting) actions.push(actionOf(lasting));
 
-  // To follow the advice, the user may first have to look up the name of a topic of which the capture has only the id.
-  let nameAdvice = topicNameAdvice(underlying.finding, actions.flat());
-  if (configRefusal) nameAdvice ??= topicNameAdvice(configRefusal.finding, actions.flat());
+  // Kafka's tools take topic names. So if the advice has only a topic's id, add how to look up the name.
+  const adviceText = actions.flat();
+  let nameAdvice = topicNameAdvice(underlying.finding, adviceText);
+  if (nameAdvice === null && configRefusal) nameAdvice = topicNameAdvice(configRefusal.finding, adviceText);
   if (nameAdvice) actions.push(sentence(nameAdvice));
 
   return actions;

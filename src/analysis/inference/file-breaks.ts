@@ -13,6 +13,9 @@ import { type Model, memoized } from '../model/model.ts';
 import { type EpochInterval, epochSeconds, interval } from './intervals.ts';
 import { wouldShowClosing } from './tcp-coverage.ts';
 
+/** Active clients send something within this time, even if they have to reconnect first. */
+const MAX_QUIET_MILLIS = RECOVERY_MILLIS;
+
 export interface FileBreaks {
   readonly periods: readonly EpochInterval[];
   /** Whether the breaks account for all TCP gaps. */
@@ -25,28 +28,28 @@ export function fileBreaks(model: Model, gapCount: number): FileBreaks | null {
   if (pauses.length === 0) return null;
 
   const gapPeriods = [...model.connections.holes.connections()].flatMap((each) => each.holes).map(({ from, to }) => interval(from, to));
-  const hidesData = (pause: EpochInterval) => {
-    if (gapCount === 0) return false;
-    // The times of gaps are known only for decoded connections. Without them, any long pause of an open connection is suspect.
-    if (gapPeriods.length === 0) return isLong(pause) && countOpen(model, pause) > 0;
-    return gapPeriods.some((gap) => overlaps(gap, pause));
-  };
-  const periods = pauses.filter((pause) => hidesData(pause) || (isLong(pause) && cutsConnections(model, pause)));
-  if (periods.length === 0) return null;
+  const breaks = pauses.filter((pause) => (gapCount > 0 && mayContainGap(model, pause, gapPeriods)) || cutsConnections(model, pause));
+  if (breaks.length === 0) return null;
 
   // A break leaves at most one gap in each direction of a connection.
-  const maxGapsFromBreaks = 2 * sumOf(periods, (period) => countOpen(model, period));
-  const isAtBreak = (gap: EpochInterval) => periods.some((period) => overlaps(gap, period));
-  return { periods, explainsGaps: gapCount <= maxGapsFromBreaks && gapPeriods.every(isAtBreak) };
+  const maxGapsFromBreaks = 2 * sumOf(breaks, (each) => countOpen(model, each));
+  const isAtBreak = (gap: EpochInterval) => breaks.some((each) => overlaps(gap, each));
+  return { periods: breaks, explainsGaps: gapCount <= maxGapsFromBreaks && gapPeriods.every(isAtBreak) };
+}
+
+function mayContainGap(model: Model, pause: EpochInterval, gapPeriods: readonly EpochInterval[]): boolean {
+  // Only the gaps of decoded connections have known times.
+  const areGapTimesKnown = gapPeriods.length > 0;
+  if (areGapTimesKnown) return gapPeriods.some((gap) => overlaps(gap, pause));
+  return isLong(pause) && countOpen(model, pause) > 0;
 }
 
 function overlaps([start, end]: EpochInterval, [from, to]: EpochInterval): boolean {
   return start < to && end > from;
 }
 
-/** Active clients don't all pause for this long. */
 function isLong([from, to]: EpochInterval): boolean {
-  return (to - from) * 1000 >= RECOVERY_MILLIS;
+  return (to - from) * 1000 >= MAX_QUIET_MILLIS;
 }
 
 /** Leaves out the SYNs that were refused or got no reply. They have no close, but were never open. */
@@ -58,11 +61,12 @@ function countOpen(model: Model, pause: EpochInterval): number {
   return establishedConnections(model).filter(({ first, ended }) => overlaps(interval(first, ended), pause)).length;
 }
 
-/** Whether a connection vanishes without a close or appears without a handshake at the pause, while no other one goes on. */
+/** Whether a pause is long, no connection continues across it, and one vanishes without a close or appears without a handshake. */
 function cutsConnections(model: Model, pause: EpochInterval): boolean {
-  if (!wouldShowClosing(model)) return false;
+  if (!isLong(pause) || !wouldShowClosing(model)) return false;
 
-  if (tcpConnections(model).some(({ first, last }) => overlaps(interval(first, last), pause))) return false;
+  const doesAnyContinue = tcpConnections(model).some(({ first, last }) => overlaps(interval(first, last), pause));
+  if (doesAnyContinue) return false;
 
   const [pauseStart, pauseEnd] = pause;
   return establishedConnections(model).some(({ synCount, first, last, ended }) => {
@@ -73,5 +77,5 @@ function cutsConnections(model: Model, pause: EpochInterval): boolean {
 }
 
 function isNear(at: PacketTime, seconds: number): boolean {
-  return Math.abs(epochSeconds(at) - seconds) * 1000 < RECOVERY_MILLIS;
+  return Math.abs(epochSeconds(at) - seconds) * 1000 < MAX_QUIET_MILLIS;
 }

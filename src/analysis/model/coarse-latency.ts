@@ -2,10 +2,10 @@ import type { Percentiles } from '../../contract/rows.ts';
 
 /** Latencies are rounded up to steps on a logarithmic scale. With 16 steps for each doubling, a percentile is at most 4.4 % too high. */
 const STEPS_PER_DOUBLING = 16;
-/** A shorter array grows by being copied. Growing it in place would make V8 reserve spare room that most histograms never use. */
+/** Arrays below this length grow by copying. Growing in place would make V8 reserve spare room that most histograms never use. */
 const MAX_COPIED_LENGTH = 64;
 
-/** Shared by all empty histograms. Like any short array, it is copied to add a step. */
+/** Shared by all empty histograms, and never modified. */
 const NO_PAIRS: number[] = [];
 
 /**
@@ -30,6 +30,7 @@ export class CoarseLatency {
     const micros = Math.round(nanos / 1000);
     if (this.isEmpty) this.#storedPairs = 'single-value';
     else this.#storedPairs = addToStep(this.pairs(), stepOf(micros), 1);
+    // This comes last, because `pairs()` reads a single value from the old maximum.
     if (micros > this.#maxMicros) this.#maxMicros = micros;
   }
 
@@ -38,7 +39,11 @@ export class CoarseLatency {
     for (const each of histograms) {
       const pairs = each.pairs();
       sum.#maxMicros = Math.max(sum.#maxMicros, each.#maxMicros);
-      for (let at = 0; at < pairs.length; at += 2) sum.#storedPairs = addToStep(sum.pairs(), pairs[at] as number, pairs[at + 1] as number);
+      for (let at = 0; at < pairs.length; at += 2) {
+        const step = pairs[at] as number;
+        const count = pairs[at + 1] as number;
+        sum.#storedPairs = addToStep(sum.pairs(), step, count);
+      }
     }
     return sum;
   }

@@ -40,6 +40,7 @@ export class DescriptionRecorder {
       return;
     }
 
+    // The configs may have changed, so later results must not be merged into the descriptions so far.
     if (candidates.some((description) => contradicts(result, description))) closeDescriptions(resource);
     this.#addDescription(resource, result, request);
   }
@@ -47,16 +48,19 @@ export class DescriptionRecorder {
   /** The recent descriptions that came from the same server and cluster, and after which nothing is known to have changed. */
   #mergeCandidates({ descriptions, firstMergeableIndex }: ConfigResource, server: Server): ResourceDescription[] {
     const clusterId = this.#brokers.reportedClusterOf(server);
-    return descriptions
-      .slice(Math.max(firstMergeableIndex, descriptions.length - SEARCHED_DESCRIPTIONS))
-      .filter((description) => description.server === server && (description.reportedClusterId ?? clusterId) === clusterId);
+    return descriptions.slice(Math.max(firstMergeableIndex, descriptions.length - SEARCHED_DESCRIPTIONS)).filter((description) => {
+      const earlierClusterId = description.reportedClusterId ?? null;
+      const mayBeSameCluster = earlierClusterId === null || earlierClusterId === clusterId;
+      return description.server === server && mayBeSameCluster;
+    });
   }
 
   #countRepetition(description: ResourceDescription, { client, answeredAt }: RequestInfo): void {
     if (isAfter(answeredAt, description.last)) description.last = answeredAt;
     else if (isBefore(answeredAt, description.first)) description.first = answeredAt;
 
-    if (description.clientId === client.id) {
+    const isFirstClient = description.clientId === client.id;
+    if (isFirstClient) {
       description.count++;
       return;
     }

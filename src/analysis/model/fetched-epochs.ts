@@ -39,37 +39,46 @@ export class FetchedEpochs {
     if (!leadership.isKnownFromFetches || leadership.epoch !== leaderEpoch) return false;
 
     const startsBeforeKeptBatches = firstOffset < leadership.from;
-    if (startsBeforeKeptBatches) return false;
-    return leadership.batchCount >= BATCHES_PER_EPOCH && mayBeSameTopic(leadership.topicId, this.#lookup.topicIdOf(event));
+    if (startsBeforeKeptBatches || hasRoom(leadership)) return false;
+    return mayBeSameTopic(leadership.topicId, this.#lookup.topicIdOf(event));
   }
 
-  /** `header` iterates over the batches. */
+  /** `header` is a cursor over the response's batches, in order of offset. */
   record(history: LogHistory, event: Fetched, header: BatchHeaders): void {
     const topicId = this.#lookup.topicIdOf(event);
     while (header.next()) {
-      const { leaderEpoch: epoch, baseOffset, lastOffset } = header;
       // A batch of epoch 0 can't have replaced lost records: it is from a topic's first leader, or from a server that has no leaders.
-      if (epoch <= 0) continue;
-      // Batches beyond the high watermark aren't committed, and a former leader may yet discard them. They count only if they come from the
-      // server that Metadata lists as the leader.
-      const isUncommitted = lastOffset >= event.highWatermark;
+      if (header.leaderEpoch <= 0) continue;
+
+      // Stop at the high watermark unless Metadata lists this server as the leader. A former leader may yet discard uncommitted batches.
+      const isUncommitted = header.lastOffset >= event.highWatermark;
       if (isUncommitted && !this.#lookup.isFromListedLeader(event)) return;
 
-      const leadership = history.leaderships
-        .slice(-NEARBY_LEADERSHIPS)
-        .find((each) => each.isKnownFromFetches && each.epoch === epoch && mayBeSameTopic(each.topicId, topicId));
-      if (leadership === undefined) {
-        // `listedEpoch` normally comes from Metadata, but a fetched batch states its own epoch.
-        const listedEpoch = epoch;
-        this.#store.insert(history, new Leadership(fetchedRange(event, header), topicId, epoch, listedEpoch));
-        continue;
-      }
-
-      const isBeforeStart = lastOffset < leadership.from;
-      const fitsAtEnd = baseOffset >= leadership.to && leadership.batchCount < BATCHES_PER_EPOCH;
-      if (isBeforeStart || fitsAtEnd) this.#store.addRange(leadership, fetchedRange(event, header));
+      this.#recordBatch(history, event, header, topicId);
     }
   }
+
+  #recordBatch(history: LogHistory, event: Fetched, header: BatchHeaders, topicId: string | null): void {
+    const epoch = header.leaderEpoch;
+    const leadership = history.leaderships
+      .slice(-NEARBY_LEADERSHIPS)
+      .find((each) => each.isKnownFromFetches && each.epoch === epoch && mayBeSameTopic(each.topicId, topicId));
+    if (leadership === undefined) {
+      // `listedEpoch` normally comes from Metadata, but a fetched batch states its own epoch.
+      const listedEpoch = epoch;
+      this.#store.insert(history, new Leadership(fetchedRange(event, header), topicId, epoch, listedEpoch));
+      return;
+    }
+
+    // The aim is to keep the epoch's first batches, so the limit applies only to later ones.
+    const isEarlier = header.lastOffset < leadership.from;
+    const isLater = header.baseOffset >= leadership.to;
+    if (isEarlier || (isLater && hasRoom(leadership))) this.#store.addRange(leadership, fetchedRange(event, header));
+  }
+}
+
+function hasRoom({ batchCount }: Leadership): boolean {
+  return batchCount < BATCHES_PER_EPOCH;
 }
 
 function isFormerLeader({ isKnownFromFetches, epoch, firstRequest }: Leadership, { request, batches }: Fetched): boolean {

@@ -88,10 +88,12 @@ function isNameWithoutId({ offsets, topics }: Model, nameOrId: string, server: S
 /** The pairs in which an offset that was committed under the name is beyond the end of the id's log. */
 function refutedPairs({ traffic }: Model, consumer: Consumer): Pair[] {
   return pairsWhere(consumer, (flow, { index: partitionIndex, committed }) => {
-    const watermarks = traffic.logsOf(flow.nameOrId, partitionIndex).map(({ highWatermark }) => highWatermark);
-    const logEnds = watermarks.flatMap(({ value, lastSeenAt }) =>
-      lastSeenAt ? [{ offset: value ?? 0, time: secondsOf(lastSeenAt) }] : [],
-    );
+    // Each server that served the partition has its own high watermark.
+    const logEnds: { offset: number; time: number }[] = [];
+    for (const log of traffic.logsOf(flow.nameOrId, partitionIndex)) {
+      const { value, lastSeenAt } = log.highWatermark;
+      if (lastSeenAt) logEnds.push({ offset: value ?? 0, time: secondsOf(lastSeenAt) });
+    }
     if (logEnds.length === 0) return false;
 
     // The log may have grown since its end was last seen, so the end is compared with the commit of that time.
@@ -100,7 +102,7 @@ function refutedPairs({ traffic }: Model, consumer: Consumer): Pair[] {
   });
 }
 
-/** The committed offset at a time, or else the first known one, less what interpolation may have added. */
+/** A gauge drops some of its points and interpolates between the rest, so its estimate may be too high. */
 function lowestPossibleCommit(committed: Gauge, time: number): number {
   const estimate = committed.at(time) ?? committed.first?.value ?? 0;
   return estimate - committed.maxInterpolationError(time);
@@ -137,9 +139,8 @@ function pairByElimination({ fetchedRanges }: Model, { flows, commits, subscribe
   const pair = { id: flow.nameOrId, name };
   if (subscribedNames.length > 0) return pair;
 
-  // Commits alone are weaker evidence than a subscription. librdkafka commits only offsets that have advanced, so the client may be
-  // fetching an idle topic here, and committing another topic that it reads from a broker outside the capture. So the client must have got
-  // records from a partition of the id, and afterwards have committed the same partition number under the name.
+  // Without a subscription, require a commit that follows fetched records with the same partition number. Otherwise the id may be an idle
+  // topic, which librdkafka doesn't commit, and the name another topic that is read from a broker outside the capture.
   for (const { partition, since } of fetchedRanges.of(flow)) {
     const partitionCommits = commits.filter(({ index }) => index === partition);
     if (partitionCommits.some(({ lastCommit }) => lastCommit !== null && isKnownBefore(since, lastCommit.sentAt))) return pair;

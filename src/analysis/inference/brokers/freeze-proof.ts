@@ -28,9 +28,10 @@ export function provesFreeze(
   blockedWaits: readonly ResponseWait[],
 ): boolean {
   const { server } = silence;
-  // A Fetch that is still pending at the end proves nothing: the capture of this server may simply have ended.
-  if (blockedWaits.every(({ outcome, request }) => outcome === 'overdue' && request.apiKey === FETCH)) return false;
-  if (!isListenerAtFault(model, silence, frozeAt, blockedWaits)) return false;
+  if (blockedWaits.every(isFetchPendingAtEnd)) return false;
+
+  const isListenerAtFault = hasEverWorked(model, silence, blockedWaits) && blockedWaits.some(needsNoOtherNode);
+  if (!isListenerAtFault && !leftIsrInInitialSilence(model, silence, frozeAt)) return false;
 
   const isBetweenResponses = silence.from !== null && silence.to !== null;
   const mayBeCaptureGap = isBetweenResponses && !wouldShowTraffic(model, { server }, frozeAt, silence.to);
@@ -41,20 +42,18 @@ export function provesFreeze(
   return connectionCount > 1 || wasFenced(model, silence, frozeAt);
 }
 
-/** A healthy leader with a frozen follower also delays acks=all. So at least one waiting request must need no other broker. */
-function isListenerAtFault(
-  model: Model,
-  { server, from, to }: ResponseSilence,
-  frozeAt: PacketPosition,
-  blockedWaits: readonly ResponseWait[],
-): boolean {
-  // The listener must have worked at some time. If it froze before the capture began, it has no captured response, but a client that had
-  // already logged in shows that it once worked.
-  const hasResponded = model.servers.of(server).apis.size > 0;
-  const hadServed = hasResponded || blockedWaits.some(({ request }) => wasLoggedInBeforeCapture(model, request));
-  if (hadServed && blockedWaits.some(needsNoOtherNode)) return true;
+/** Such a Fetch proves nothing: the capture of this server may simply have ended. */
+function isFetchPendingAtEnd({ request, outcome }: ResponseWait): boolean {
+  return request.apiKey === FETCH && outcome === 'overdue';
+}
 
-  // If the broker froze before the capture began, the pending fetches were not captured. Its leaving the ISR is the evidence then.
+function hasEverWorked(model: Model, { server }: ResponseSilence, blockedWaits: readonly ResponseWait[]): boolean {
+  const hasCapturedResponse = model.servers.of(server).apis.size > 0;
+  return hasCapturedResponse || blockedWaits.some(({ request }) => wasLoggedInBeforeCapture(model, request));
+}
+
+/** If a broker froze before the capture began, its pending fetches were not captured. Leaving the ISR serves as evidence instead. */
+function leftIsrInInitialSilence(model: Model, { server, from, to }: ResponseSilence, frozeAt: PacketPosition): boolean {
   const wasSilentFromStart = from === null;
   return wasSilentFromStart && isrExits(model, server, frozeAt, to).length > 0;
 }
@@ -64,6 +63,7 @@ function wasLoggedInBeforeCapture(model: Model, request: RequestInfo): boolean {
   return lacksSyn && !preLoginApis.has(request.apiKey);
 }
 
+/** A request that needs another node can be delayed on a healthy broker, as acks=all is by a frozen follower. */
 function needsNoOtherNode({ request, queuedBehind, needsIsr }: ResponseWait): boolean {
   // A request that is queued behind another on its connection waits for whatever that one needs.
   const blockingRequest = queuedBehind ?? request;

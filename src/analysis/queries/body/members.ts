@@ -37,10 +37,11 @@ export function groupMembers(facts: ScopeFacts, group: Group, topic: Topic, flow
     const reads = clients.flatMap((client) => flowsByClient.get(client) ?? []);
     return statement(name, memberClauses(facts, { group, topic, clients, members, flows: reads }), {});
   });
-  return { memberCount: countClause(facts, group, services, lines), members: lines };
+  const hasMemberLines = lines.length > 0;
+  return { memberCount: countClause(facts, group, services, hasMemberLines), members: lines };
 }
 
-/** A few clients get a line each, and many get one for each service. A single line would only repeat that of the group. */
+/** A few clients get a line each. More clients get one line for each service. */
 function splitIntoLines(
   { model }: ScopeFacts,
   group: Group,
@@ -52,17 +53,13 @@ function splitIntoLines(
     return clients.map((client) => ({ name: nameOf(client), clients: [client] }));
   }
 
+  // A single line would only repeat the group's own line.
   if (services.length <= 1) return [];
   return services.map((service) => ({ name: serviceCell(model, service, group.id), clients: service.clients }));
 }
 
 /** `3 members seen`, `1 member seen (claim-scorer)`. Members on other hosts may be missing from the capture. */
-function countClause(
-  facts: ScopeFacts,
-  group: Group,
-  services: readonly ClientService<Client>[],
-  lines: readonly Statement[],
-): Clause | null {
+function countClause(facts: ScopeFacts, group: Group, services: readonly ClientService<Client>[], hasMemberLines: boolean): Clause | null {
   const members = facts.membersOf(group);
   // Described members are those that only a description of the group shows, so no member is counted twice.
   const presentCount = presentMembers(facts, members).length + describedMembersOf(facts, group).length;
@@ -80,7 +77,7 @@ function countClause(
   const isSharedByServices = services.length > 1 && presentCount > 1;
   if (isSharedByServices) return unusualClause(message`${count} (${say.list(services.map(nameOf))}); a record goes to only one of them`);
 
-  const needsServiceName = firstService !== undefined && lines.length === 0 && !isNamedLikeGroup(firstService, group);
+  const needsServiceName = firstService !== undefined && !hasMemberLines && !isNamedLikeGroup(firstService, group);
   return clause(needsServiceName ? message`${count} (${nameOf(firstService)})` : count);
 }
 

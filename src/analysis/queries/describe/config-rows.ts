@@ -36,8 +36,9 @@ export function listedValues(
 
   return values.filter((config) => {
     if (isListedAnyway(config)) return true;
-    if (!isNonDefault(resource.type, config) || mayBeMisplacedStaticValue(resource, config)) return false;
-    return isFull || !restatesBrokerIdentity(resource, config);
+    const isOverride = isNonDefault(resource.type, config) && !mayBeMisplacedStaticValue(resource, config);
+    if (isFull) return isOverride;
+    return isOverride && !restatesBrokerIdentity(resource, config);
   });
 }
 

@@ -1,6 +1,5 @@
-// A flow is what one client wrote to one topic, or read from it. The users of a topic are the groups and services that write or read it,
-// and a service is all the clients of one application. An item is a flow or a group's offset in one partition, and each line of a chart or
-// table sums up some items.
+// The report's charts and table of traffic. Their items are flows (one client's writes or reads of one topic) and committed offsets.
+// `perTopic` groups the items into one line for each topic, and `perUser` into one line for each consumer group or application.
 
 import { maxOf } from '../../../base/collections.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
@@ -17,6 +16,7 @@ const CLIENT_LINES = 4 * MAX_REPORT_ROWS;
 const MAX_LINES_PER_CELL = 20;
 /** A topic's row has one cell for its producers, and one for its consumers. */
 const CELLS_PER_TOPIC = 2;
+const MAX_TOPIC_NAMES = 4 * MAX_REPORT_ROWS;
 
 /**
  * A chart of the records produced to each topic. A chart of the records consumed is added if nothing was produced, or if a problem names a
@@ -57,12 +57,15 @@ export function lagChart(context: ReportContext, offsets = context.traffic.lags,
 export function topicTraffic(context: ReportContext): TopicTraffic[] {
   const { flows, lags } = context.traffic;
   const clientFlows = flows.filter(({ role }) => role !== 'follower');
-  const topicLines = context.takeAndCountOmitted(context.ranked(perTopic(context, [...clientFlows, ...lags])), MAX_REPORT_ROWS, 'topic');
+  const rankedTopics = context.ranked(perTopic(context, [...clientFlows, ...lags]));
+  const topicLines = context.takeAndCountOmitted(rankedTopics, MAX_REPORT_ROWS, 'topic');
 
   // All cells get an equal part of the table's lines.
   const linesPerCell = Math.min(MAX_LINES_PER_CELL, Math.floor(CLIENT_LINES / topicLines.length / CELLS_PER_TOPIC));
-  const topUsers = (items: readonly TrafficItem[], noun: string) =>
-    context.takeAndCountOmitted(context.ranked(perUser(context, items)), linesPerCell, noun);
+  const topUsers = (items: readonly TrafficItem[], noun: string) => {
+    const rankedUsers = context.ranked(perUser(context, items));
+    return context.takeAndCountOmitted(rankedUsers, linesPerCell, noun);
+  };
 
   return topicLines.map((topicLine) => {
     const { items } = topicLine;
@@ -84,9 +87,10 @@ export function topicTraffic(context: ReportContext): TopicTraffic[] {
 /** Topic names by topic id, for exchanges that contain only the id. */
 export function topicNames(context: ReportContext): Record<string, string> {
   const flows = context.traffic.flows.filter(({ topic }) => !topic.isUnnamed && topic.id !== null);
-  const topLines = context.ranked(perTopic(context, flows)).slice(0, CLIENT_LINES);
+  const topLines = context.ranked(perTopic(context, flows)).slice(0, MAX_TOPIC_NAMES);
   const topics = topLines.map(({ items }) => items[0].topic);
-  return Object.fromEntries(topics.map(({ id, name }) => [id, context.text(typed('topic', name, name))]));
+  const unquoted = (name: string) => context.text(typed('topic', name, name));
+  return Object.fromEntries(topics.map(({ id, name }) => [id, unquoted(name)]));
 }
 
 function recordSeries(context: ReportContext, { name, subject, items }: TrafficLine, role: Flow['role']): Series {

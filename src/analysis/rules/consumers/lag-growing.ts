@@ -55,9 +55,10 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
   const clients = requests.map(({ client }) => client);
   const hotPartition = dominantPartition(growth);
 
-  const responseDelayMillis = isGrowthMostlyGone(growth) ? null : delayMillisExplaining(model, requests, growth);
+  const isTemporary = isGrowthMostlyGone(growth);
+  const responseDelayMillis = isTemporary ? null : delayMillisExplaining(model, requests, growth);
   const isBrokerSlow = responseDelayMillis !== null;
-  const isHarmless = isGrowthMostlyGone(growth) || isBrokerSlow;
+  const isConsumerTooSlow = !isTemporary && !isBrokerSlow;
 
   const title = message`${shortName({ request: requests[0], group })} fell ${say.pluralize(peak.value, 'record')} behind on ${say.topic(topic)}`;
   return {
@@ -77,7 +78,7 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
     last: instantAt((end ?? latest).time),
     ...resourceAndEvidence(topicLag, growth),
     proof: lastRequestAt(requests),
-    harm: isHarmless ? null : { kind: 'blocked', clients: countClients(requests), millis: riseMillisOf(growth), effect: title },
+    harm: isConsumerTooSlow ? { kind: 'blocked', clients: countClients(requests), millis: riseMillisOf(growth), effect: title } : null,
     subjects: [...clients, ...groups, hotPartition, topic].filter((subject) => subject !== undefined),
   };
 }

@@ -48,10 +48,11 @@ function describe(backlogs: NonEmpty<Backlog>): Finding {
   const [{ request, growthMillis, from, onset, peak, end, latest }] = backlogs;
   const requests = backlogs.map((backlog) => backlog.request);
   const clients = unique(requests, ({ client }) => client);
-  const hasEnded = end !== null;
-  const haveAllCleared = hasEnded && backlogs.every(hasCleared);
-  // `TIMEOUT_MILLIS` is the shortest timeout in common use.
-  const isHarmless = hasEnded || growthMillis < TIMEOUT_MILLIS;
+  // A backlog has cleared only if the age came down and was still low at the last measurement.
+  const didAgeComeDown = end !== null;
+  const haveAllCleared = didAgeComeDown && backlogs.every(hasCleared);
+  const isBelowCommonTimeouts = growthMillis < TIMEOUT_MILLIS;
+  const isHarmless = didAgeComeDown || isBelowCommonTimeouts;
 
   const effect = message`${say.clients(clients)} built up a backlog`;
   return findingFromRequests(requests, {

@@ -8,8 +8,8 @@ import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { describeWaits } from './wait-finding.ts';
 
-// A response's delay (`delayMillis`) is its latency minus the wait that its request allowed. The response is "late" if the delay is 1 s or
-// more. It is also "slow" if the server's own part (`overdueMillis`) is that long, without the time queued behind earlier requests.
+// A response is "late" if it took at least 1 s longer than its request allowed. That excess is its `delayMillis`.
+// A late response is also "slow" if 1 s or more remains without the time queued behind earlier requests. That rest is its `overdueMillis`.
 
 /** A shorter time in the queue of a connection is not mentioned. */
 const MIN_QUEUED_MILLIS = 1000;

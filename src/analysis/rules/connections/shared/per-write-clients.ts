@@ -22,8 +22,11 @@ const BURST_MILLIS = 3000;
 /** A probe's intervals differ by less than this factor. */
 const PROBE_JITTER = 1.5;
 
-/** Over hours, a probe is sometimes late or paused. So this share of its shortest intervals is ignored, and of its longest. */
+/** Over hours, a probe is sometimes late or paused. So the shortest 10 % and the longest 10 % of its intervals are ignored. */
 const OUTLIER_SHARE = 0.1;
+
+/** At its memory limit, the analysis drops connections from the middle of a series. Then only this many at the start are trusted. */
+const TRUSTED_SERIES_START = 5;
 
 /** A client that more than once connected, sent a single Produce and disconnected. */
 interface ReconnectingWriter {
@@ -40,7 +43,7 @@ export function isOfClientConnectingPerWrite(model: Model, connection: CapturedC
 /** If one instance of a service evidently connects for each write, then so do its other instances that reconnect at all. */
 const clientsConnectingPerWrite = memoized((model) => {
   const services = byService(model, reconnectingWriters(model), ({ client }) => client);
-  const affectedServices = services.filter((service) => connectsPerWrite(model, service.items));
+  const affectedServices = services.filter(({ items: writers }) => writers.some((each) => connectsPerWrite(model, each, writers.length)));
   return new Set(affectedServices.flatMap(({ clients }) => clients));
 });
 
@@ -68,16 +71,12 @@ function firstOfEachBurst(connections: readonly CapturedConnection[]): CapturedC
   return burstStarts;
 }
 
-function connectsPerWrite(model: Model, instances: readonly ReconnectingWriter[]): boolean {
-  return instances.some((writer) => {
-    if (!isFrequent(writer.burstStarts, MIN_WRITES_PER_MINUTE, MINUTE_MILLIS)) return false;
-    if (keepsConnectionAcrossWrites(model, writer)) return true;
+function connectsPerWrite(model: Model, writer: ReconnectingWriter, instanceCount: number): boolean {
+  if (!isFrequent(writer.burstStarts, MIN_WRITES_PER_MINUTE, MINUTE_MILLIS)) return false;
+  if (keepsConnectionAcrossWrites(model, writer)) return true;
 
-    // Even at this rate, a single instance may be a job that is run again and again on one host.
-    if (instances.length === 1) return false;
-    const mayBeProbe = isPeriodic(writer.burstStarts);
-    return !mayBeProbe;
-  });
+  // Even at this rate, a single instance may be a job that is run in a loop, and a periodic writer may be a probe.
+  return instanceCount > 1 && !isPeriodic(writer.burstStarts);
 }
 
 /** Such a client is a long-running process, since a job or probe closes all its connections after each run. */
@@ -88,16 +87,22 @@ function keepsConnectionAcrossWrites(model: Model, { client, burstStarts }: Reco
 
 /** Whether the connections began at nearly equal intervals. Intervals of 9, 10 and 12 s qualify (12 < 1.5 * 9); 5, 10 and 12 s don't. */
 function isPeriodic(burstStarts: readonly CapturedConnection[]): boolean {
-  // At its memory limit, the analysis drops connections from the middle of a series. Then only the first intervals are real.
-  const trustedCount = burstStarts.some(wereSimilarConnectionsDropped) ? MIN_WRITES_PER_MINUTE : burstStarts.length;
-  const times = burstStarts.slice(0, trustedCount).map(({ first }) => first);
-  const intervals: number[] = [];
-  for (let i = 1; i < times.length; i++) intervals.push(elapsed(times[i - 1] ?? null, times[i] ?? null));
+  const trustedStarts = burstStarts.some(wereSimilarConnectionsDropped) ? burstStarts.slice(0, TRUSTED_SERIES_START) : burstStarts;
+  const intervals = withoutOutliers(millisBetween(trustedStarts));
+  const longestMillis = maxOf(intervals, (millis) => millis);
+  return intervals.every((millis) => longestMillis < PROBE_JITTER * millis);
+}
 
+function millisBetween(connections: readonly CapturedConnection[]): number[] {
+  return connections.flatMap((connection, index) => {
+    const next = connections[index + 1];
+    return next ? [elapsed(connection.first, next.first)] : [];
+  });
+}
+
+function withoutOutliers(intervals: readonly number[]): number[] {
   const outlierCount = Math.floor(OUTLIER_SHARE * intervals.length);
-  const usualIntervals = intervals.sort((one, other) => one - other).slice(outlierCount, intervals.length - outlierCount);
-  const longestMillis = maxOf(usualIntervals, (millis) => millis);
-  return usualIntervals.every((millis) => longestMillis < PROBE_JITTER * millis);
+  return intervals.toSorted((one, other) => one - other).slice(outlierCount, intervals.length - outlierCount);
 }
 
 /** A client's writes to each topic, those with the most records first. */

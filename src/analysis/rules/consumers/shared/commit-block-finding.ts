@@ -19,13 +19,13 @@ const commitApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit');
 /** `blocks` are of one group and topic. The first that is certainly a problem serves as the example. */
 export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
   const block = blocks.find((each) => doubtAbout(each) === null) ?? blocks[0];
-  const { committedOffset, offset, position, advanced, survivedRestart } = block;
+  const { committedOffset, offset: stuckOffset, position, advanced, survivedRestart } = block;
   const { group, topic, partition } = committedOffset;
   const { client } = position.request;
 
   const stuckOffsets = blocks.map((each) => ({ partition: each.committedOffset.partition, offset: each.offset }));
   const doubt = doubtAbout(block);
-  const isRecordCaptured = position.deliveredFrom <= offset;
+  const isRecordCaptured = position.deliveredFrom <= stuckOffset;
   const title = message`${say.group(group)} is stuck ${whereStuck(stuckOffsets)}`;
 
   return findingFromRequests([position.request], {
@@ -37,7 +37,7 @@ export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
     more: [
       blocks.length > 1 && message`the group commits nothing beyond ${offsetsInPartitions(stuckOffsets)}`,
       message`the group advanced in ${say.partitions(advanced.map((each) => each.partition))}`,
-      !isRecordCaptured && message`the record at offset ${offset} was fetched before the capture began`,
+      !isRecordCaptured && message`the record at offset ${stuckOffset} was fetched before the capture began`,
     ],
     ...causeAndAdvice(block, blocks.length),
     ...doubt,
@@ -48,34 +48,37 @@ export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
     proof: committedOffset.committed.lastSeenAt,
     resource: topic,
     evidence: isRecordCaptured
-      ? { view: 'record', partition, offset, clients: [client] }
+      ? { view: 'record', partition, offset: stuckOffset, clients: [client] }
       : { view: 'lines', apis: commitApis, resource: group },
     stalled: stuckOffsets.map((each) => each.partition),
-    harm: doubt === null ? { kind: 'blocked', clients: 1, millis: lengthOf(block) * 1000, effect: title } : null,
+    harm: doubt === null ? { kind: 'blocked', clients: 1, millis: blockedMillis(block), effect: title } : null,
     subjects: [client, group],
   });
 }
 
-/**
- * Why the capture can't show that a block is a problem; null if it can. The harmless explanations are that the consumer paused the
- * partition, that no commit was due yet, or that one record is slow. None is accepted if a restarted consumer stopped at the same offset.
- */
+function blockedMillis(block: CommitBlock): number {
+  return lengthOf(block) * 1000;
+}
+
+/** A harmless explanation that the capture can't rule out; null if the block is certainly a problem. */
 function doubtAbout(block: CommitBlock): DoubtFields | null {
-  const { survivedRestart, isFetching, isOverdue } = block;
+  const { survivedRestart, isFetching, isOverdue: wasCommitDue } = block;
+  // Nothing harmless explains why a restarted consumer stops at the same offset again.
   if (survivedRestart) return null;
 
   if (!isFetching) {
-    if (lengthOf(block) >= RESTART_SECONDS) return null;
-    return tooShortToTell(message`whether the consumer only paused the partition`, say.duration(RESTART_SECONDS * 1000));
+    const harmlessPauseMillis = RESTART_SECONDS * 1000;
+    if (blockedMillis(block) >= harmlessPauseMillis) return null;
+    return tooShortToTell(message`whether the consumer only paused the partition`, say.duration(harmlessPauseMillis));
   }
-  if (!isOverdue) {
+  if (!wasCommitDue) {
     return {
       doubt: message`the capture cannot tell whether the consumer just commits this partition rarely`,
       actionInDoubt: message`check with kafka-consumer-groups --describe whether the committed offset has advanced since`,
     };
   }
 
-  if (lengthOf(block) * 1000 >= HARMLESS_RETRY_MILLIS) return null;
+  if (blockedMillis(block) >= HARMLESS_RETRY_MILLIS) return null;
   return tooShortToTell(message`whether a record just takes long to process`, say.duration(HARMLESS_RETRY_MILLIS));
 }
 
@@ -83,7 +86,7 @@ function fetchSentence(block: CommitBlock, blockCount: number): Message {
   const { committedOffset, position } = block;
   const partition = blockCount === 1 ? '' : message`partition ${committedOffset.partition.index} `;
   const fetchClause = message`${say.client(position.request.client)} fetched ${partition}up to offset ${position.furthestOffset - 1}`;
-  return message`${fetchClause}, but its commit did not move for ${say.duration(lengthOf(block) * 1000)}, while other partitions advanced`;
+  return message`${fetchClause}, but its commit did not move for ${say.duration(blockedMillis(block))}, while other partitions advanced`;
 }
 
 function causeAndAdvice(block: CommitBlock, blockCount: number): Pick<Finding, 'probableCause' | 'action'> {
