@@ -28,10 +28,7 @@ export interface Broker {
   readonly role: 'broker' | 'controller';
 }
 
-/**
- * `memoized` creates a value on first use, and keeps it for the rest of the query. So this map starts empty in each query, and
- * {@link identifyServers} fills it.
- */
+/** Starts empty in each query, since `memoized` keeps a value for one query. {@link identifyServers} fills it. */
 const inferredNodeIds = memoized(() => new Map<Server, number>());
 
 /** Gives servers the node ids that inference has found. This discards all entities and other derived values of the query. */
@@ -51,8 +48,8 @@ function nodeIdAt(model: Model, server: Server): number | null {
 
 function newBroker(model: Model, nodeId: number | null, clusterId: string | null, servers: readonly Server[]): Broker {
   const hasOnlyControllerListeners = isController(model, { servers });
-  const actsAsBroker = !hasOnlyControllerListeners || isKnownBrokerId(model, nodeId, clusterId);
-  return { nodeId, clusterId, servers, isController: hasOnlyControllerListeners, role: actsAsBroker ? 'broker' : 'controller' };
+  const role = hasOnlyControllerListeners && !isKnownBrokerId(model, nodeId, clusterId) ? 'controller' : 'broker';
+  return { nodeId, clusterId, servers, isController: hasOnlyControllerListeners, role };
 }
 
 function isKnownBrokerId(model: Model, nodeId: number | null, clusterId: string | null): boolean {
@@ -126,7 +123,8 @@ export function offlineLogDirsOf(model: Model) {
 
 /** The brokers whose own configs a server returned. */
 export function brokersDescribedAt(model: Model, server: Server): Broker[] {
-  return (model.bootstraps.brokersAt.get(server)?.ids ?? []).map(({ id }) => brokerWithId(model, Number(id), server));
+  const describedIds = model.bootstraps.brokersAt.get(server)?.ids ?? [];
+  return describedIds.map(({ id }) => brokerWithId(model, Number(id), server));
 }
 
 /** Whether a broker advertises this server. False if the broker is only inferred from the requests that the server handled. */

@@ -29,31 +29,28 @@ interface RangeList {
   readonly to: number;
 }
 
-/**
- * During a burst, each new range pushes one range out of the last {@link LAST_KEPT_APART}. This merges that range into its predecessor:
- * of 100 ranges, the 95th is merged into the 94th.
- */
+/** During a burst, merges the two ranges just before the last {@link LAST_KEPT_APART}: of 100 ranges, the 94th and the 95th. */
 export function mergeBurst(ranges: BatchRange[], latest: BatchRange): void {
-  const index = ranges.length - LAST_KEPT_APART - 1;
-  if (index <= FIRST_KEPT_APART) return;
+  const newerIndex = ranges.length - LAST_KEPT_APART - 1;
+  if (newerIndex <= FIRST_KEPT_APART) return;
 
-  const older = ranges[index - 1] as BatchRange;
-  const newer = ranges[index] as BatchRange;
+  const older = ranges[newerIndex - 1] as BatchRange;
+  const newer = ranges[newerIndex] as BatchRange;
   if (older.to !== newer.from || !isMergeable(older, newer)) return;
 
   const isBurst = elapsed(newer.request.sentAt, latest.request.sentAt) < BURST_MILLIS;
   if (!isBurst) return;
 
   merge(older, newer);
-  ranges.splice(index, 1);
+  ranges.splice(newerIndex, 1);
 }
 
 /** Reduces the number of ranges to `maxRanges`. */
 export function compactRanges(list: RangeList, maxRanges: number): void {
-  const offsetCount = list.to - list.from;
+  // At this ratio, even a range one offset from an end could span the whole leadership.
+  const maxSizeRatio = list.to - list.from;
   let sizeRatio = FIRST_SIZE_RATIO;
-  // At a ratio of `offsetCount`, even a range one offset from an end could span the whole leadership, so the passes stop there.
-  while (list.ranges.length > maxRanges && sizeRatio < offsetCount) {
+  while (list.ranges.length > maxRanges && sizeRatio < maxSizeRatio) {
     mergeRanges(list, sizeRatio);
     sizeRatio *= SIZE_RATIO_GROWTH;
   }
@@ -65,7 +62,10 @@ export function compactRanges(list: RangeList, maxRanges: number): void {
 
 /** Merges successive ranges of each connection. */
 function mergeRanges(list: RangeList, sizeRatio: number): void {
-  const isSmallEnough = (from: number, to: number) => to - from <= sizeRatio * Math.min(from - list.from, list.to - to);
+  const isSmallEnough = (from: number, to: number) => {
+    const distanceToNearerEnd = Math.min(from - list.from, list.to - to);
+    return to - from <= sizeRatio * distanceToNearerEnd;
+  };
   const latestByConnection = new Map<ProducerConnection | null, BatchRange>();
   const keptRanges: BatchRange[] = [];
 

@@ -32,6 +32,13 @@ const MAX_UNCACHED_STARTS = 3;
 /** Runs by the first packet of their selected part. */
 type RunsByStart = Map<PacketPosition, SelectedRun[]>;
 
+/** A packet at which some runs of a view start. */
+interface RunStart {
+  readonly at: PacketPosition;
+  readonly view: ConfigView;
+  readonly cachedRuns: RunsByStart | null;
+}
+
 /**
  * The `value` and `change` rows, grouped by the packet that first showed them, in order of time. The rows are generated on demand, because
  * 50,000 topics have 1.6 million of them.
@@ -41,8 +48,16 @@ export function* brokerRows(
   options: TimelineOptions,
 ): Generator<{ readonly at: PacketPosition; readonly rows: Iterable<ValueRow | ChangeRow> }> {
   const { history } = configs;
-  // The first pass finds and sorts the packets at which runs start. The second pass builds the rows of one packet at a time.
-  const starts: { at: PacketPosition; view: ConfigView; cachedRuns: RunsByStart | null }[] = [];
+  for (const { at, view, cachedRuns } of sortedRunStarts(configs, options)) {
+    const runsByStart = cachedRuns ?? selectedRunsByStart(view, history, options);
+    const runs = runsByStart.get(at) ?? [];
+    yield { at, rows: runs.flatMap((run) => rowsOf(view, run, history, options)) };
+  }
+}
+
+function sortedRunStarts(configs: Model['configs'], options: TimelineOptions): RunStart[] {
+  const { history } = configs;
+  const starts: RunStart[] = [];
   for (const resource of configs.resources()) {
     for (const view of viewsOf(resource, history, options)) {
       const runsByStart = selectedRunsByStart(view, history, options);
@@ -50,13 +65,7 @@ export function* brokerRows(
       for (const at of runsByStart.keys()) starts.push({ at, view, cachedRuns });
     }
   }
-  starts.sort((one, other) => compareTimes(one.at, other.at));
-
-  for (const { at, view, cachedRuns } of starts) {
-    const runsByStart = cachedRuns ?? selectedRunsByStart(view, history, options);
-    const runs = runsByStart.get(at) ?? [];
-    yield { at, rows: runs.flatMap((run) => rowsOf(view, run, history, options)) };
-  }
+  return starts.sort((one, other) => compareTimes(one.at, other.at));
 }
 
 function* viewsOf(resource: ConfigResource, history: ConfigHistory, { scope, onlyChanges }: TimelineOptions): Generator<ConfigView> {
@@ -64,10 +73,13 @@ function* viewsOf(resource: ConfigResource, history: ConfigHistory, { scope, onl
   if (onlyChanges && changingKeys(resource).size === 0) return;
 
   // With `--key`, the configs in CreateTopics responses count too.
-  const responses = scope.filter?.options.key === undefined ? resource.descriptions : allDescriptions(resource);
-  for (const descriptions of groupByFields(responses, ({ server }) => history.servers.of(server).id))
-    yield { kind: 'broker', resource, descriptions };
-  for (const records of groupByFields(inLogOrder(resource.records), ({ log }) => log.clusterId)) yield { kind: 'log', resource, records };
+  const hasKeyFilter = scope.filter?.options.key !== undefined;
+  const responses = hasKeyFilter ? allDescriptions(resource) : resource.descriptions;
+  const responsesByBroker = groupByFields(responses, ({ server }) => history.servers.of(server).id);
+  for (const descriptions of responsesByBroker) yield { kind: 'broker', resource, descriptions };
+
+  const recordsByCluster = groupByFields(inLogOrder(resource.records), ({ log }) => log.clusterId);
+  for (const records of recordsByCluster) yield { kind: 'log', resource, records };
 }
 
 function selectedRunsByStart(view: ConfigView, history: ConfigHistory, { scope, onlyChanges, onlySet }: TimelineOptions): RunsByStart {
@@ -79,6 +91,7 @@ function selectedRunsByStart(view: ConfigView, history: ConfigHistory, { scope, 
 
   const runsByStart: RunsByStart = new Map();
   for (const [key, runs] of runsByKey) {
+    // `loggedRuns` returns unwanted keys too.
     if (!isWanted(key)) continue;
 
     const selectedRuns = selectRuns(runs, scope);

@@ -48,7 +48,8 @@ function matchesFilter(scope: Scope, { group, participants, absentMembers, left,
 
   const joinsAndSyncs = participants.flatMap(({ join, sync }) => [join, sync]);
   const lastRequests = [...absentMembers, ...left].map(({ lastRequest }) => lastRequest);
-  if (![...joinsAndSyncs, ...lastRequests].some((request) => request && scope.selectsRequest(request))) return false;
+  const hasMatchingRequest = [...joinsAndSyncs, ...lastRequests].some((request) => request && scope.selectsRequest(request));
+  if (!hasMatchingRequest) return false;
 
   const hasMatchingTopic = ({ topics }: Participant) => topics?.some((name) => scope.selectsResource({ type: TOPIC, name }));
   return scope.selectsResource({ type: GROUP, name: group.id }) || participants.some(hasMatchingTopic);
@@ -59,21 +60,21 @@ function membersOf(model: Model, rebalance: Rebalance): RebalanceMember[] {
   const awaitedMembers = new Set([...rebalance.lateMembers, ...rebalance.absentMembers]);
   const unsyncedMembers = new Set(rebalance.unsynced);
 
-  return outcomesOf(model, rebalance).map((facts) => {
-    const { memberId, member, topics, assignment } = facts;
+  return outcomesOf(model, rebalance).map((memberOutcome) => {
+    const { memberId, member, topics, assignment } = memberOutcome;
     return {
       memberId,
-      ...clientFields(facts),
-      outcome: facts.outcome,
-      statedReason: facts.reason ?? null,
-      isLeader: memberId === facts.leaderId,
+      ...clientFields(memberOutcome),
+      outcome: memberOutcome.outcome,
+      statedReason: memberOutcome.reason ?? null,
+      isLeader: memberId === memberOutcome.leaderId,
       topics: topics?.slice(0, NAMED_TOPICS) ?? null,
       topicCount: topics?.length ?? null,
-      ...(facts.pattern !== undefined && { topicPattern: facts.pattern }),
-      assignors: facts.assignors ?? null,
+      ...(memberOutcome.pattern !== undefined && { topicPattern: memberOutcome.pattern }),
+      assignors: memberOutcome.assignors ?? null,
       assignment: assignment?.map(({ topic, partitions }) => ({ topic: model.topics.name(topic), partitions })) ?? null,
       waitedFor: member !== undefined && awaitedMembers.has(member),
-      synced: hasSynced(facts, unsyncedMembers),
+      synced: hasSynced(memberOutcome, unsyncedMembers),
     };
   });
 }
@@ -84,7 +85,8 @@ function outcomesOf(model: Model, rebalance: Rebalance): MemberOutcome[] {
   // A static member that did not join stays in the group, so it is among the participants.
   const absentStaticById = new Map(absentStatic.map((member) => [member.id, member]));
   const expiredMembers = (expiriesOf(model).get(rebalance) ?? []).map(({ member }) => member);
-  const removedMembers = [...new Set([...absentMembers, ...expiredMembers, ...left])].filter(({ id }) => !absentStaticById.has(id));
+  const missingMembers = new Set([...absentMembers, ...expiredMembers, ...left]);
+  const removedMembers = [...missingMembers].filter(({ id }) => !absentStaticById.has(id));
 
   return [
     ...participants.map((each) => participantOutcome(each, absentStaticById.get(each.memberId))),

@@ -14,21 +14,21 @@ const UNKNOWN_LEADER = null;
 
 /** The leader of a partition that is listed without one: the node id of a hidden leader, `NO_LEADER` or `UNKNOWN_LEADER`. */
 export function actualLeader(partition: ListedPartition, listing: PartitionListing, previous: ReplicationState | undefined): number | null {
-  const canReportHiddenLeader = listing.apiKey === METADATA && listing.apiVersion >= LISTENER_ERROR_VERSION;
-  const reportsHiddenLeader = partition.errorCode === LISTENER_NOT_FOUND;
-  if (canReportHiddenLeader && !reportsHiddenLeader) return NO_LEADER;
+  const supportsListenerError = listing.apiKey === METADATA && listing.apiVersion >= LISTENER_ERROR_VERSION;
+  const isLeaderHidden = partition.errorCode === LISTENER_NOT_FOUND;
+  if (supportsListenerError && !isLeaderHidden) return NO_LEADER;
 
   // A partition gets a new epoch when it loses its leader, so the same epoch means the same leader.
   if (previous !== undefined && hasEpoch(partition) && partition.leaderEpoch === previous.leaderEpoch) return previous.leader;
 
-  return reportsHiddenLeader ? identifyHiddenLeader(partition, listing) : inferLeader(partition, listing, previous);
+  return isLeaderHidden ? identifyHiddenLeader(partition, listing) : inferLeader(partition, listing, previous);
 }
 
-/** A hidden leader is in the ISR, and yet is listed as offline. */
+/** A hidden leader is in the ISR, and yet is listed as offline. Without `offlineReplicas`, the list of brokers is used. */
 function identifyHiddenLeader(partition: ListedPartition, listing: PartitionListing): number | null {
   const { isrNodes, offlineReplicas } = partition;
-  if (!offlineReplicas) return onlyCandidate(unreachableAmong(isrNodes, partition, listing));
-  return onlyCandidate(offlineAmong(isrNodes, partition));
+  const candidates = offlineReplicas ? offlineAmong(isrNodes, partition) : unreachableAmong(isrNodes, partition, listing);
+  return onlyCandidate(candidates);
 }
 
 /** For the responses that have no LISTENER_NOT_FOUND, in which a hidden leader and an offline partition look alike. */
@@ -38,12 +38,12 @@ function inferLeader(partition: ListedPartition, listing: PartitionListing, prev
   const isIsrPartlyReachable = unreachableIsr.length > 0 && unreachableIsr.length < partition.isrNodes.length;
   if (isIsrPartlyReachable) return onlyCandidate(unreachableIsr);
 
-  // Only an epoch could show that the previous leader has stepped down.
-  const mayHavePreviousLeader = !hasEpoch(partition) && previous !== undefined && previous.leader >= 0;
-  if (!mayHavePreviousLeader) return NO_LEADER;
+  const hadLeader = previous !== undefined && previous.leader >= 0;
+  if (!hadLeader || hasEpoch(partition)) return NO_LEADER;
 
-  const wouldBeHidden = unreachableAmong([previous.leader], partition, listing).length > 0;
-  return wouldBeHidden ? UNKNOWN_LEADER : NO_LEADER;
+  // Without an epoch, nothing shows whether an unreachable previous leader has failed or is hidden.
+  const isPreviousLeaderUnreachable = unreachableAmong([previous.leader], partition, listing).length > 0;
+  return isPreviousLeaderUnreachable ? UNKNOWN_LEADER : NO_LEADER;
 }
 
 /** The nodes that the client can't reach, because they are down or lack its listener. */

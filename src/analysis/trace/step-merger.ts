@@ -17,8 +17,8 @@ import { addToStep, emptyStep } from './step-totals.ts';
 /** In a loop, this many rounds get steps of their own. */
 const SHOWN_ROUNDS = 3;
 /**
- * A repeated entry counts as new again after an absence of more than this, if that is also over `QUIET_FACTOR` times its longest absence so
- * far. So an error that came every 30 s is new again after 90 s. Both numbers are heuristics.
+ * A repeated entry counts as new again after a gap of more than this, if that is also over `QUIET_FACTOR` times the longest gap so far.
+ * So an error that came every 30 s is new again after 90 s. Both numbers are heuristics.
  */
 const QUIET_MILLIS = 60_000;
 const QUIET_FACTOR = 3;
@@ -32,10 +32,10 @@ interface OpenStep {
   readonly watch: InterruptionWatch;
   /** The phase in which the step began. */
   readonly phase: number;
-  /** Counts the steps with this key, from 1. In a new phase the count restarts at 2, as all earlier steps together count as one round. */
+  /** Counts the steps with this key, from 1. */
   readonly round: number;
   /** The longest time between two entries with this key, in this step or earlier ones. */
-  longestAbsenceMillis: number;
+  longestGapEverMillis: number;
 }
 
 /**
@@ -70,25 +70,29 @@ export class StepMerger {
 
     const gapMillis = elapsed(step.last, entry.first);
     const isNewAgain = recursAfterQuiet(entry, gapMillis, openStep);
-    if (gapMillis > openStep.longestAbsenceMillis) openStep.longestAbsenceMillis = gapMillis;
+    if (gapMillis > openStep.longestGapEverMillis) openStep.longestGapEverMillis = gapMillis;
     if (isNewAgain) return this.#beginAsNew(entry, shownPauseMillis, openStep);
+    if (this.#needsNewStep(entry, openStep, reason, isInterrupted)) return this.#beginStep(entry, shownPauseMillis, openStep);
 
-    // An interruption begins a new step, except in a loop. Without an interruption, a pause does. A changed response always does.
-    const showsInterruptionOrPause = isInterrupted ? !this.#isInLoop(entry, openStep) : isPause(reason);
-    if (showsInterruptionOrPause || reason === 'changed') return this.#beginStep(entry, shownPauseMillis, openStep);
-
-    // The entry either simply continues the step, or is a further round of a loop.
+    // Only a loop continues a step after an interruption.
     if (isInterrupted) step.isRecurring = true;
     if (gapMillis > step.longestGapMillis) step.longestGapMillis = gapMillis;
     return addToStep(step, entry);
   }
 
+  #needsNewStep(entry: TraceEntry, openStep: OpenStep, reason: BreakReason, isInterrupted: boolean): boolean {
+    if (reason === 'changed') return true;
+    if (isInterrupted) return !this.#isInLoop(entry, openStep);
+    return isPause(reason);
+  }
+
   #isInLoop({ mergeRule }: TraceEntry, { phase, round }: OpenStep): boolean {
-    if (phase !== this.#phase) return false;
+    const hasNewDisruption = phase !== this.#phase;
+    if (hasNewDisruption) return false;
     return mergeRule.repeatsRoutinely === true || round >= SHOWN_ROUNDS;
   }
 
-  /** Begins a step for an entry whose key is new, or new again after a long absence. If it is disruptive, this also begins a new phase. */
+  /** Begins a step for an entry whose key is new, or new again after a long gap. A disruptive entry also begins a new phase. */
   #beginAsNew(entry: TraceEntry, pauseMillis: number | null, previous?: OpenStep): number {
     if (isDisruptive(entry)) this.#phase++;
     return this.#beginStep(entry, pauseMillis, previous);
@@ -104,13 +108,14 @@ export class StepMerger {
       watch: this.#interruptions.watch(entry),
       phase: this.#phase,
       round: this.#roundAfter(previous),
-      longestAbsenceMillis: previous?.longestAbsenceMillis ?? 0,
+      longestGapEverMillis: previous?.longestGapEverMillis ?? 0,
     });
     return STEP_BYTES + entry.key.length + addToStep(step, entry);
   }
 
   #roundAfter(previous: OpenStep | undefined): number {
     if (previous === undefined) return 1;
+    // All the steps of earlier phases together count as one round.
     const earlierRounds = previous.phase === this.#phase ? previous.round : 1;
     return earlierRounds + 1;
   }
@@ -129,9 +134,9 @@ function pauseBeforeError({ mergeRule }: TraceEntry, reason: BreakReason): numbe
   return mergeRule.kind === 'error' ? pauseOf(reason) : null;
 }
 
-function recursAfterQuiet(entry: TraceEntry, gapMillis: number, { longestAbsenceMillis }: OpenStep): boolean {
+function recursAfterQuiet(entry: TraceEntry, gapMillis: number, { longestGapEverMillis }: OpenStep): boolean {
   if (entry.mergeRule.repeatsRoutinely) return false;
 
   const isNotable = isDisruptive(entry) || entry.mergeRule.kind === 'error';
-  return isNotable && gapMillis > Math.max(QUIET_MILLIS, QUIET_FACTOR * longestAbsenceMillis);
+  return isNotable && gapMillis > Math.max(QUIET_MILLIS, QUIET_FACTOR * longestGapEverMillis);
 }

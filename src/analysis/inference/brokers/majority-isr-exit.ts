@@ -9,18 +9,19 @@ import { hadRejoinedBefore, type OutOfSyncPeriod, outOfSyncPeriods } from './isr
 import { replicasByBroker } from './replica-counts.ts';
 
 /**
- * When a broker that stopped replicating was first seen to have left most of its ISRs, which may be before it stopped. Null if the capture
- * doesn't show that. Each partition is listed at a different time, so the earliest exit counts.
+ * When a broker began to drop out of its ISRs, which may be before it stopped replicating at `stoppedAt`. Null unless the capture shows
+ * that it left more than half of them.
  */
 export function exitFromMostIsrs(model: Model, broker: Broker, stoppedAt: Instant): PacketPosition | null {
   const periods = periodsOfStop(model, broker, stoppedAt);
   const replicaCount = replicasByBroker(model).get(broker) ?? 0;
   if (periods.length <= replicaCount / 2) return null;
 
-  // A partition that was under-replicated while most others were still listed as in sync is not part of this exit.
+  const exitTimes = periods.map(({ state }) => state.since);
   const mostInSyncAt = lastTimeMostWereInSync(periods);
-  const exits = periods.map(({ state }) => state.since).filter((since) => mostInSyncAt === null || isAfter(since, mostInSyncAt));
-  return exits.sort(compareTimes)[0] ?? null;
+  // An exit from one ISR while the broker was still in most others is a separate event.
+  const relatedExitTimes = mostInSyncAt === null ? exitTimes : exitTimes.filter((time) => isAfter(time, mostInSyncAt));
+  return relatedExitTimes.sort(compareTimes)[0] ?? null;
 }
 
 const periodsByBroker = memoized((model) => groupBy(outOfSyncPeriods(model), ({ broker }) => broker));
@@ -29,8 +30,8 @@ const periodsByBroker = memoized((model) => groupBy(outOfSyncPeriods(model), ({ 
 function periodsOfStop(model: Model, broker: Broker, stoppedAt: Instant): OutOfSyncPeriod[] {
   const periods = (periodsByBroker(model).get(broker) ?? []).filter((period) => {
     // A period that was last listed long before the stop may have ended unseen.
-    const wasListedNearOrAfterStop = elapsed(period.lastSeen, stoppedAt) < PROPAGATION_MILLIS;
-    return wasListedNearOrAfterStop && !hadRejoinedBefore(period, stoppedAt);
+    const unseenMillisBeforeStop = elapsed(period.lastSeen, stoppedAt);
+    return unseenMillisBeforeStop < PROPAGATION_MILLIS && !hadRejoinedBefore(period, stoppedAt);
   });
   return Array.from(groupBy(periods, ({ partition }) => partition).values(), ([firstPeriod]) => firstPeriod);
 }
@@ -40,6 +41,8 @@ function periodsOfStop(model: Model, broker: Broker, stoppedAt: Instant): OutOfS
  * at 2 s, 50 s and 51 s, that is the median, 50 s. Null unless more than half of the periods have such a listing.
  */
 function lastTimeMostWereInSync(periods: readonly OutOfSyncPeriod[]): PacketPosition | null {
-  const latestFirst = periods.flatMap(({ inSyncState }) => inSyncState?.lastSeenAt ?? []).sort((one, other) => compareTimes(other, one));
-  return latestFirst[Math.floor(periods.length / 2)] ?? null;
+  const majority = Math.floor(periods.length / 2) + 1;
+  const lastInSyncTimes = periods.flatMap(({ inSyncState }) => inSyncState?.lastSeenAt ?? []);
+  const latestFirst = lastInSyncTimes.sort((one, other) => compareTimes(other, one));
+  return latestFirst[majority - 1] ?? null;
 }

@@ -29,20 +29,25 @@ export function overrideSections(facts: ScopeFacts, resources: readonly Configur
   const loggers = resources.filter(({ resource }) => resource.type === BROKER_LOGGER);
   const allEntries = resources.filter(({ resource }) => resource.type !== BROKER_LOGGER).map((configured) => entryOf(facts, configured));
   const loggerTables = loggerSections(facts, loggers);
-  const noteFor = (tableEntries: readonly ResourceOverrides[]) =>
-    allEntries.length === 0 ? noConfigsNote(facts) : rowlessResourcesNote(facts, tableEntries);
+  if (facts.options.keyFilter) return keyFilterSections(facts, allEntries, loggerTables);
+  return sectionsBySource(facts, allEntries, loggerTables);
+}
 
-  if (facts.options.keyFilter) {
-    return [sectionByResource(facts, 'Configs', allEntries, noteFor(allEntries)), ...limitBrokerSections(facts, loggerTables)];
-  }
+function keyFilterSections(facts: ScopeFacts, allEntries: readonly ResourceOverrides[], loggerTables: Section[]): Section[] {
+  const note = allEntries.length === 0 ? noConfigsNote(facts) : rowlessResourcesNote(facts, allEntries);
+  return [sectionByResource(facts, 'Configs', allEntries, note), ...limitBrokerSections(facts, loggerTables)];
+}
 
+function sectionsBySource(facts: ScopeFacts, allEntries: readonly ResourceOverrides[], loggerTables: Section[]): Section[] {
   const brokers = allEntries.filter(({ configured }) => configured.resource.type === BROKER);
   const nonBrokers = allEntries.filter(({ configured }) => configured.resource.type !== BROKER);
   const brokerTables = groupByValues(facts, brokers).map((equalBrokers) => brokerOverrideSection(facts, equalBrokers));
   const overrides = nonBrokers.map((entry) => filterValues(entry, (config) => !isInherited(entry, config)));
   const inheritedValues = nonBrokers.map((entry) => filterValues(entry, (config) => isInherited(entry, config)));
+
+  const note = allEntries.length === 0 ? noConfigsNote(facts) : rowlessResourcesNote(facts, overrides);
   return [
-    sectionByResource(facts, 'Overrides', overrides, noteFor(overrides)),
+    sectionByResource(facts, 'Overrides', overrides, note),
     sectionByResource(facts, 'Inherited from the brokers', inheritedValues),
     ...limitBrokerSections(facts, [...brokerTables, ...loggerTables]),
   ];
@@ -87,14 +92,14 @@ function rowlessResourcesNote({ options }: ScopeFacts, entries: readonly Resourc
   const share = message`${say.number(resources.length)} of ${say.pluralize(entries.length, 'resource')}`;
   const note = options.keyFilter ? message`no matching key was seen for ${share}` : message`no current override is known for ${share}`;
 
-  const partialCount = resources.filter((resource) => allDescriptions(resource).every(askedForCertainKeys)).length;
+  const partialCount = resources.filter((resource) => allDescriptions(resource).every(requestedOnlySomeKeys)).length;
   if (partialCount === 0) return note;
   if (partialCount < resources.length) return message`${note}; not all of the keys of ${say.number(partialCount)} of them were described`;
   return message`${note}; not all of ${partialCount === 1 ? 'its' : 'their'} keys were described`;
 }
 
-/** `isComplete` is a boolean only if all keys were requested. */
-function askedForCertainKeys({ isComplete }: ResourceDescription): boolean {
+/** `isComplete` is null if the request named its keys. */
+function requestedOnlySomeKeys({ isComplete }: ResourceDescription): boolean {
   return isComplete === null;
 }
 
@@ -112,18 +117,16 @@ function limitBrokerSections(facts: ScopeFacts, sections: Section[]): Section[] 
   return [...sections.slice(0, maxSections), { title: 'Other brokers', note }];
 }
 
-/**
- * The overrides of some brokers that have the same values. A broker returns null for secrets, and treats the keys that it doesn't know as
- * secrets too. A footnote names such keys. They get a row only if there is a caveat to print below it.
- */
+/** The overrides of some brokers that have the same values. */
 function brokerOverrideSection(facts: ScopeFacts, brokers: NonEmpty<ResourceOverrides>): Section {
   const [{ values }] = brokers;
-  const isWithheld = ({ value, isSecret, caveat }: NotedValue) => value === null && isSecret && caveat === null;
-  const rows = values.filter((config) => !isWithheld(config)).map((config) => ({ config }));
-  const keys = say.joined(', ', ...values.filter(isWithheld).map(({ key }) => literal(visibleText(key))));
+  // A broker returns null for secrets, and for keys that it doesn't know. These go in a footnote, unless a caveat needs a row.
+  const belongsInFootnote = ({ value, isSecret, caveat }: NotedValue) => value === null && isSecret && caveat === null;
+  const rows = values.filter((config) => !belongsInFootnote(config)).map((config) => ({ config }));
+  const footnoteKeys = say.joined(', ', ...values.filter(belongsInFootnote).map(({ key }) => literal(visibleText(key))));
 
   return configTable(facts, 'Broker configs', rows, valueColumns(facts), {
     note: values.length > 0 ? resourceNames(facts, brokers) : undefined,
-    footnotes: [keys.length > 0 && message`set, but the broker withholds their values: ${keys}`],
+    footnotes: [footnoteKeys.length > 0 && message`set, but the broker withholds their values: ${footnoteKeys}`],
   });
 }

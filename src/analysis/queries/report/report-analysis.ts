@@ -14,6 +14,7 @@ import type { ClientTraits, ReportAnalysis, ReportFailure } from '../../../wordi
 import { capturePoint } from '../../inference/captured-broker-roles.ts';
 import type { ChartActivity } from '../../model/activity.ts';
 import type { Model } from '../../model/model.ts';
+import type { RenderedFinding } from '../finding-rows.ts';
 import { findingsIn, foldedFindings } from '../findings.ts';
 import { failureText, type OtherFailure, otherFailures } from '../other-failures.ts';
 import { profileRows } from '../profiles/profiles.ts';
@@ -43,19 +44,13 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
 
   // The findings must be computed first. Wherever the report has no room for everything, `context` prefers the brokers, topics and clients
   // that problems name.
-  const singleFindings = findingsIn(scope, packets);
-  const mergedFindings = foldedFindings(singleFindings, scope, packets);
-  const findings = findingsOf(context, mergedFindings);
+  const unfolded = findingsIn(scope, packets);
+  const folded = foldedFindings(unfolded, scope, packets);
+  const findings = findingsOf(context, folded);
   context.featureSubjectsOf(findings);
 
-  // These `subjects` are objects of the model, such as a network fault. The network lanes draw those of harmful findings in red.
-  const harmfulFindings = singleFindings.map(({ linked }) => linked.finding).filter(({ harm }) => harm);
-  const harmfulSubjects = new Set(harmfulFindings.flatMap(({ subjects }) => subjects ?? []));
-
   const configs = configLanes(context);
-  const listedIds = new Set<string | undefined>(findings.map(({ id }) => id));
-  const listedFindings = mergedFindings.filter(({ row }) => listedIds.has(row.id));
-  const idsInLanes = findingsInLanes(context, listedFindings, configs.drawn);
+  const idsInLanes = findingsInLanes(context, onlyListed(folded, findings), configs.drawn);
 
   return {
     capturedAt: capturePoint(model),
@@ -63,13 +58,13 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
     clockShiftsMs: model.capture.shiftsNanos.map((nanos) => nanos / 1e6),
     findings: findings.map((finding) => (idsInLanes.includes(finding.id) ? { ...finding, isInLane: true } : finding)),
     failures: context
-      .takeAndCountOmitted(otherFailures(scope, singleFindings), MAX_REPORT_ROWS, 'failure')
+      .takeAndCountOmitted(otherFailures(scope, unfolded), MAX_REPORT_ROWS, 'failure')
       .map((each) => failureOf(context, each)),
     marks: marksOf(context, findings, configs.drawn),
     configs: configs.lanes,
     brokers: brokerLanes(context, activity),
     groups: groupLanes(context),
-    network: networkLanes(context, harmfulSubjects),
+    network: networkLanes(context, harmfulSubjects(unfolded)),
     measuredAt: measuredAt(context),
     unseen: unseenBands(context.unseenReasons, context.axis),
     charts: overviewCharts(context, activity),
@@ -85,6 +80,17 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
     // The calls above have counted in `context` what they left out.
     omitted: context.omitted,
   };
+}
+
+function onlyListed(findings: readonly RenderedFinding[], listedInReport: ReportAnalysis['findings']): RenderedFinding[] {
+  const listedIds = new Set<string | undefined>(listedInReport.map(({ id }) => id));
+  return findings.filter(({ row }) => listedIds.has(row.id));
+}
+
+/** The objects of the model, such as network faults, that harmful findings are about. The network lanes draw them in red. */
+function harmfulSubjects(findings: readonly RenderedFinding[]) {
+  const harmfulFindings = findings.map(({ linked }) => linked.finding).filter(({ harm }) => harm);
+  return new Set(harmfulFindings.flatMap(({ subjects }) => subjects ?? []));
 }
 
 function failureOf(context: ReportContext, failure: OtherFailure): ReportFailure {
@@ -107,10 +113,10 @@ function clientTraits(context: ReportContext, { scope, captures }: ReportOptions
 
   const labelOf = ({ clientId, client }: ProfileRow) =>
     clientId ? context.label('client', clientId) : context.label('host', hostOf(client));
-  const rows = unusualFirst(profileRows(scope, new PacketNames(captures), MAX_REPORT_ROWS)).map(withoutNormalEnd);
-  const rowsBySubject = groupBy(rows, (row) => labelOf(row).subject);
+  const allProfiles = unusualFirst(profileRows(scope, new PacketNames(captures), MAX_REPORT_ROWS)).map(withoutNormalEnd);
+  const profilesByLabel = groupBy(allProfiles, (row) => labelOf(row).subject);
 
-  return [...rowsBySubject.values()].slice(0, MAX_REPORT_ROWS).map((profiles) => {
+  return [...profilesByLabel.values()].slice(0, MAX_REPORT_ROWS).map((profiles) => {
     const [first] = profiles;
     const hostCount = first.clientId ? unique(clientsById.get(first.clientId) ?? [], ({ host }) => host).length : 1;
     return { ...labelOf(first), traits: sharedTraitTexts(profiles, hostCount) };
