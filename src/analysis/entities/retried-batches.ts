@@ -8,23 +8,21 @@ import { type BatchRange, timestampsOverlap } from '../model/offset-ranges.ts';
 import { isLater } from './truncation-evidence.ts';
 import type { TruncatedLeadership } from './truncations.ts';
 
-/**
- * The ranges that may repeat records of a truncated leadership. A retry is written later than its original, but keeps the timestamps of its
- * records. So a range whose timestamps are all newer than the leadership's can't be one.
- *
- * A Fetch doesn't show when a batch was written, so fetched ranges count only if their whole leadership came after the truncated one. For
- * produced ranges, {@link mayBeRetry} checks the order.
- */
+/** The ranges that may repeat records of a truncated leadership. {@link mayBeRetry} then tests each of them. */
 export function possibleRetriesOf({ leadership, nearbyLeaderships }: TruncatedLeadership): BatchRange[] {
+  // A Fetch doesn't show when a batch was written, so fetched ranges count only if their whole leadership came after the truncated one.
+  const possiblyLater = nearbyLeaderships.filter((each) => !each.isKnownFromFetches || isLater(each, leadership));
+
+  // A retry keeps the timestamps of its records, so it can't begin after the newest timestamp of the truncated leadership.
   const newestTimestamp = maxOf(leadership.ranges, ({ maxTimestamp }) => maxTimestamp);
-  return nearbyLeaderships
-    .filter((each) => !each.isKnownFromFetches || isLater(each, leadership))
-    .flatMap(({ ranges }) => ranges.filter(({ minTimestamp }) => minTimestamp <= newestTimestamp));
+  return possiblyLater.flatMap(({ ranges }) => ranges.filter(({ minTimestamp }) => minTimestamp <= newestTimestamp));
 }
 
 /** Whether `copy` may hold the records of `original`, sent again. A retry has the same record timestamps, and comes on a new connection. */
 export function mayBeRetry(copy: BatchRange, original: BatchRange): boolean {
-  if (!timestampsOverlap(copy, original) || copy.isMarker || copy.connection === original.connection) return false;
+  if (copy.isMarker) return false;
+  if (!timestampsOverlap(copy, original)) return false;
+  if (copy.connection === original.connection) return false;
 
   const isFromFetch = copy.connection === null;
   return isFromFetch ? mayBeFetchedRetry(copy, original) : mayBeProducedRetry(copy, original);
@@ -40,7 +38,7 @@ function mayBeProducedRetry(copy: BatchRange, original: BatchRange): boolean {
   const isLaterWriteOfClient = copy.request.client === original.request.client && isAfter(copy.request.sentAt, original.request.sentAt);
   if (!isLaterWriteOfClient) return false;
 
-  // Merged batches have no checksum to compare, so they count only if they went to another leader.
+  // Merged batches and the message formats 0 and 1 have no checksum to compare, so they count only if they went to another leader.
   if (copy.checksum === null) return copy.request.server !== original.request.server;
   return mayHaveSameRecords(copy, original);
 }

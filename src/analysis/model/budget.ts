@@ -3,10 +3,7 @@ import type { Limits, Priority } from './store-limits.ts';
 
 // An entry's priority is `chosen` if it matches the user's filter, `unrelated` if it can't matter to that filter, and otherwise `context`.
 
-/**
- * A cleanup (`dropEnded`) reads all entries, and may free nothing. So a full budget cleans up again only after this share of its size has
- * been requested: a budget of 6,400 entries does so once for every 100 new entries.
- */
+/** Cleanups are spaced out, because each reads all entries. A full budget of 6,400 entries cleans up once for every 100 new entries. */
 const CLEANUP_INTERVAL_SHARE = 1 / 64;
 
 /**
@@ -31,9 +28,10 @@ export class Capacity {
     return size <= this.#allEntries.left || (priority === 'chosen' && size <= this.#chosenEntries.left);
   }
 
+  /** A negative size gives room back. */
   take(size: number, priority: Priority): void {
     this.#allEntries.take(size);
-    // Unlike `take`, `count` doesn't charge the heap budget, which the line above has already done.
+    // The heap must be charged only once: `take` charges it, and `count` doesn't.
     if (priority === 'chosen') this.#chosenEntries.count(size);
   }
 }
@@ -60,6 +58,7 @@ export class Budget {
     this.#dropEnded = dropEnded;
   }
 
+  /** Whether the room for all entries is gone. A `chosen` entry may still fit. */
   get isUsedUp(): boolean {
     return !this.#capacity.fits(1, 'context');
   }
@@ -77,10 +76,11 @@ export class Budget {
 
   #cleanUpIfDue(cost: number, priority: Priority): void {
     this.#costUntilCleanup -= cost;
-    if (this.#costUntilCleanup <= 0 && this.isUsedUp && priority !== 'unrelated') {
-      this.#costUntilCleanup = CLEANUP_INTERVAL_SHARE * this.#capacity.used;
-      this.#dropEnded?.();
-    }
+    const isDue = this.#costUntilCleanup <= 0 && this.isUsedUp;
+    if (!isDue || priority === 'unrelated') return;
+
+    this.#costUntilCleanup = CLEANUP_INTERVAL_SHARE * this.#capacity.used;
+    this.#dropEnded?.();
   }
 
   /** Gives a cost back to the room for all entries. The separate count of `chosen` entries is not lowered. */

@@ -40,10 +40,8 @@ export class StoredFetchPosition {
   /** The topic, as the messages give it. */
   readonly nameOrId: string;
   readonly index: number;
-  /**
-   * For each query, entities/ stores the position's topic, partition and group objects here; model/ doesn't know their types. Making a copy
-   * of each position with these members would nearly double the memory.
-   */
+  // `entities/` fills in these three for each query, with types that `model/` doesn't know. Copying each position to add them would
+  // nearly double the memory.
   topic: unknown = null;
   partition: unknown = null;
   group: unknown = null;
@@ -61,13 +59,15 @@ export class StoredFetchPosition {
   pastWaitCount = 0;
   waitedMillis = 0;
   reset: OffsetReset | null = null;
-  /** The latest fetch offset, and the offset after the latest batch that was returned. */
+  /** The latest fetch offset. */
   offset = -1;
+  /** The offset after the latest batch that was delivered. */
   deliveredTo = -1;
   /** The first offset that was delivered. Unlike `firstOffset`, it is also known if the fetch session began before the capture. */
   deliveredFrom = -1;
-  /** The maximum of `deliveredTo`, and how many offsets between `deliveredFrom` and that maximum were delivered more than once. */
+  /** The highest offset at which a response with records ended. */
   furthestOffset = -1;
+  /** How many offsets between `deliveredFrom` and `furthestOffset` were delivered again. */
   redeliveredOffsets = 0;
   /** The first of those offsets that was delivered again; -1 if there is none. */
   firstRedeliveredOffset = -1;
@@ -103,7 +103,9 @@ export class StoredFetchPosition {
     const isFirstFetch = !isOffsetKnown && !hasGotRecords;
     if (isFirstFetch) this.firstOffset = offset;
     this.offset = offset;
-    if (this.reset?.isOpen && offset !== this.reset.from) this.reset.to = offset;
+
+    const { reset } = this;
+    if (reset?.isOpen && offset !== reset.from) reset.to = offset;
   }
 
   /** Stops following `run`, as when the partition has failed or left the fetch session. A wait then ends at the previous response. */
@@ -120,11 +122,7 @@ export class StoredFetchPosition {
       return;
     }
 
-    if (this.reset?.isOpen) {
-      this.reset.isOpen = false;
-      this.reset.to = this.offset;
-      this.reset.logStart = event.logStartOffset;
-    }
+    if (this.reset?.isOpen) this.completeReset(this.reset, event.logStartOffset);
 
     // Batches without records, such as transaction markers, only move the consumer forward.
     if (event.batches.records > 0) this.recordDelivery(event);
@@ -141,16 +139,22 @@ export class StoredFetchPosition {
       return;
     }
 
-    const skippedBefore = totalSkippedOffsets(reset);
     this.reset = {
       request,
       from: this.offset,
       to: -1,
       logStart: -1,
       last: request.answeredAt,
-      skippedInEarlierResets: skippedBefore,
+      skippedInEarlierResets: totalSkippedOffsets(reset),
       isOpen: true,
     };
+  }
+
+  /** The first successful Fetch after OFFSET_OUT_OF_RANGE settles where the consumer has moved. */
+  private completeReset(reset: OffsetReset, logStartOffset: number): void {
+    reset.isOpen = false;
+    reset.to = this.offset;
+    reset.logStart = logStartOffset;
   }
 
   /** Handles a response with records. */
@@ -158,6 +162,7 @@ export class StoredFetchPosition {
     // A broker sends whole batches, so the first one may begin below the fetch offset.
     const from = Math.max(this.offset, batches.firstOffset);
     const to = batches.nextOffset;
+    // `fetchLag` gets a point at each delivery.
     const previousDeliveryAt = this.fetchLag?.lastSeenAt ?? answeredAt;
     this.recordReread(from, previousDeliveryAt, answeredAt);
 

@@ -15,8 +15,6 @@ import type { Fetched } from './traffic-events.ts';
 /** The estimated heap sizes of a fetcher (the state of one connection that fetches) and of its position in one partition. */
 const FETCHER_BYTES = 1500;
 const POSITION_BYTES = 900;
-/** The worth of the fetchers that `#dropClosed` drops last. All others have a negative worth, and the lowest is dropped first. */
-const HIGHEST_WORTH = 0;
 
 /** How consumers fetch, and where they are in each partition. */
 export class Fetchers extends Store {
@@ -64,12 +62,12 @@ export class Fetchers extends Store {
    * and those that match the user's filter go last.
    */
   #dropClosed(): void {
-    const worthOf = ({ positionsCost, latestRound }: Fetcher) => {
+    const ascendingDropOrder = ({ positionsCost, latestRound }: Fetcher) => {
       const matchesFilter = this.limits.priorityOf(latestRound) === 'chosen';
-      return matchesFilter ? HIGHEST_WORTH : HIGHEST_WORTH - positionsCost;
+      return matchesFilter ? 0 : -positionsCost;
     };
     const closedEntries = [...this.#fetchers].filter(([, fetcher]) => fetcher.isClosed && fetcher.positionsCost > 0);
-    const [, dropped] = withoutQuarter(closedEntries, ([, fetcher]) => worthOf(fetcher));
+    const [, dropped] = withoutQuarter(closedEntries, ([, fetcher]) => ascendingDropOrder(fetcher));
 
     for (const [stream, fetcher] of dropped) {
       this.#fetchers.delete(stream);
@@ -81,7 +79,8 @@ export class Fetchers extends Store {
   beginRound(stream: number, round: FetchRound): Fetcher {
     const fetcher = this.#fetchers.ensure(stream, () => new Fetcher(round));
     const { client } = round.request;
-    if (fetcher.rounds === 0 && !this.#lastRecordsByClient.has(client)) this.#lastRecordsByClient.set(client, null);
+    const isFirstFetchOfClient = fetcher.rounds === 0 && !this.#lastRecordsByClient.has(client);
+    if (isFirstFetchOfClient) this.#lastRecordsByClient.set(client, null);
 
     fetcher.beginRound(round);
     return fetcher;
@@ -103,17 +102,15 @@ export class Fetchers extends Store {
     return this.#listedStarts.get(`${client.serial} ${partition} ${offset}`) ?? 0;
   }
 
-  /**
-   * Records one partition of a Fetch response. The fetcher's `isEmpty`, `hasRecords` and `hasBacklog` describe only this response, since
-   * `beginRound` resets them. Its `run` has the latest response times of its current series of incremental fetches.
-   */
+  /** Records one partition of a Fetch response, both in its position and in the fetcher's flags about the whole response. */
   recordPartition(fetcher: Fetcher, position: StoredFetchPosition | null, event: Fetched): void {
     const { request, batches } = event;
     const { isReadCommitted } = fetcher.latestRound;
     if (event.errorCode !== 0 || batches.bytes > 0) fetcher.isEmpty = false;
 
     if (batches.records > 0) {
-      if (!fetcher.hasRecords) this.#lastRecordsByClient.set(request.client, request.answeredAt);
+      const isFirstPartitionWithRecords = !fetcher.hasRecords;
+      if (isFirstPartitionWithRecords) this.#lastRecordsByClient.set(request.client, request.answeredAt);
       fetcher.hasRecords = true;
       const readableEnd = isReadCommitted ? event.lastStableOffset : event.highWatermark;
       if (batches.nextOffset < readableEnd) fetcher.hasBacklog = true;
@@ -127,14 +124,13 @@ export class Fetchers extends Store {
     const existingPosition = fetcher.position(topic, partition);
     if (existingPosition !== undefined) return existingPosition;
 
-    if (!this.#positionBudget.take(costInEntries(topic.length))) return null;
-    fetcher.positionsCost += costInEntries(topic.length);
+    const cost = costInEntries(topic.length);
+    if (!this.#positionBudget.take(cost)) return null;
+    fetcher.positionsCost += cost;
 
     const position = new StoredFetchPosition(fetcher.latestRound.request, topic, partition, this.#resolution);
-    fetcher.positions.set(
-      topic,
-      withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, ({ index }) => index),
-    );
+    const topicPositions = withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, ({ index }) => index);
+    fetcher.positions.set(topic, topicPositions);
     return position;
   }
 }

@@ -4,6 +4,8 @@ import type { Percentiles } from '../../contract/rows.ts';
 import { indexInPage, pageOf, STEPS_PER_PAGE, startNanosOf, stepOf } from './histogram-steps.ts';
 
 const BUFFER_SIZE = 512;
+/** A histogram with fewer values spends no memory on a buffer. */
+const MIN_VALUES_FOR_BUFFER = BUFFER_SIZE;
 /** A list of this many steps takes about as much memory as a histogram's pages. */
 const MAX_SPARSE_VALUES = 4096;
 const NANOS_PER_MICRO = 1e3;
@@ -25,9 +27,7 @@ export class TimeHistogram {
   record(nanos: number, count = 1): void {
     if (Number.isNaN(nanos) || nanos < 0) return;
 
-    // A slot of the buffer stands for exactly one value. The first values bypass the buffer, so a histogram with few values spends no
-    // memory on it.
-    const isBuffered = count === 1 && this.#total >= BUFFER_SIZE;
+    const isBuffered = count === 1 && this.#total >= MIN_VALUES_FOR_BUFFER;
     if (isBuffered) this.#buffer[this.#bufferLength++] = stepOf(nanos);
     else this.#count(stepOf(nanos), count);
     if (this.#bufferLength === BUFFER_SIZE) this.#flushBuffer();
@@ -71,29 +71,27 @@ export class TimeHistogram {
     if (this.#total === 0) return null;
     this.#flushBuffer();
 
-    // A percentile is the last nanosecond of the step that holds its value, but no more than the longest recorded duration.
     const percentile = (share: number) => {
       const rank = Math.round(share * this.#total);
-      const endOfStepNanos = startNanosOf(this.#stepAfter(rank)) - 1;
-      return millis(Math.min(endOfStepNanos, this.#maxNanos));
+      return millis(Math.min(this.#upperBoundNanos(rank), this.#maxNanos));
     };
     return { p50: percentile(0.5), p95: percentile(0.95), p99: percentile(0.99), max: millis(this.#maxNanos) };
   }
 
-  /** Finds the step that holds the `rank`-th smallest value, and returns the next step. */
-  #stepAfter(rank: number): number {
-    let step = 0;
+  /** The last nanosecond of the step that holds the `rank`-th smallest value. */
+  #upperBoundNanos(rank: number): number {
+    let nextStep = 0;
     let valuesSoFar = 0;
     while (valuesSoFar < rank) {
-      const page = this.#pages[pageOf(step)];
+      const page = this.#pages[pageOf(nextStep)];
       if (page === undefined) {
-        step += STEPS_PER_PAGE;
+        nextStep += STEPS_PER_PAGE;
       } else {
-        valuesSoFar += page[indexInPage(step)] as number;
-        step++;
+        valuesSoFar += page[indexInPage(nextStep)] as number;
+        nextStep++;
       }
     }
-    return step;
+    return startNanosOf(nextStep) - 1;
   }
 }
 
@@ -120,7 +118,8 @@ export class SparseTimeHistogram {
     if (other.#dense === null) {
       for (const step of other.#steps) this.record(startNanosOf(step));
     } else {
-      other.#addTo(this.#dense ?? this.#makeDense());
+      const ownDense = this.#dense ?? this.#makeDense();
+      other.#addTo(ownDense);
     }
     this.#maxNanos = Math.max(this.#maxNanos, other.#maxNanos);
   }

@@ -31,8 +31,11 @@ export class WriteRecorder {
     closeDescriptions(resource);
 
     const isDeletion = write.apiKey === DELETE_TOPICS;
-    const isCopy = this.#mergeCopies(write, isDeletion ? resource.deletions : resource.writes);
-    if (isCopy || !this.#memory.reserve(CHANGE_POOL, bytesOfWrite(write), textOfWrite(write))) return;
+    const storedWrites = isDeletion ? resource.deletions : resource.writes;
+    if (this.#mergeCopies(write, storedWrites) === 'copy') return;
+
+    const hasRoom = this.#memory.reserve(CHANGE_POOL, bytesOfWrite(write), textOfWrite(write));
+    if (!hasRoom) return;
 
     if (isDeletion) {
       resource.deletions = appended(resource.deletions, write);
@@ -42,25 +45,25 @@ export class WriteRecorder {
     }
   }
 
-  /**
-   * Returns true if a new write is the copy of a stored one, and has been merged into it. Conversely, stored writes that are copies of the
-   * new one are merged into it and removed.
-   */
-  #mergeCopies(write: ConfigWrite, storedWrites: ConfigWrite[]): boolean {
+  /** Merges a new write into its stored original, or its stored copies into it. Returns which of the two the new write is. */
+  #mergeCopies(write: ConfigWrite, storedWrites: ConfigWrite[]): 'copy' | 'original' {
     // Each test recognises one kind of copy, and the most certain test comes first.
     for (const copyTest of COPY_TESTS) {
       for (const stored of storedWrites.slice(-MAX_SEARCHED_ITEMS)) {
-        const isCopyOfStored = mergeIfCopy(stored, write, copyTest, this.#brokers);
-        if (isCopyOfStored) return true;
+        const isMergedIntoStored = mergeIfCopy(stored, write, copyTest, this.#brokers);
+        if (isMergedIntoStored) return 'copy';
 
-        const isOriginalOfStored = mergeIfCopy(write, stored, copyTest, this.#brokers);
-        if (isOriginalOfStored) {
-          storedWrites.splice(storedWrites.lastIndexOf(stored), 1);
-          this.allExceptDeletions.delete(stored);
-          this.#memory.reserve(CHANGE_POOL, -bytesOfWrite(stored), -textOfWrite(stored));
-        }
+        const isMergedIntoNew = mergeIfCopy(write, stored, copyTest, this.#brokers);
+        if (isMergedIntoNew) this.#remove(stored, storedWrites);
       }
     }
-    return false;
+    return 'original';
+  }
+
+  #remove(write: ConfigWrite, storedWrites: ConfigWrite[]): void {
+    storedWrites.splice(storedWrites.lastIndexOf(write), 1);
+    this.allExceptDeletions.delete(write);
+    // Negative amounts release the memory.
+    this.#memory.reserve(CHANGE_POOL, -bytesOfWrite(write), -textOfWrite(write));
   }
 }

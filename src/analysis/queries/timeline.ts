@@ -24,18 +24,20 @@ export function* timelineRows(model: Model, options: TimelineOptions): Generator
   const changes = withTimes(shownChanges(options)).sort((one, other) => compareTimes(one.happenedBy, other.happenedBy));
 
   // Both sequences are sorted, and are merged here. At equal times, the change comes first.
-  let nextIndex = 0;
+  const remainingChanges = changes.values();
+  let next = remainingChanges.next().value;
   for (const { at, rows } of brokerRows(model, options)) {
-    let next = changes[nextIndex];
     while (next !== undefined && !isAfter(next.happenedBy, at)) {
       yield historyRow(next.change, model, options);
-      nextIndex++;
-      next = changes[nextIndex];
+      next = remainingChanges.next().value;
     }
     yield* rows;
   }
 
-  for (const { change } of changes.slice(nextIndex)) yield historyRow(change, model, options);
+  while (next !== undefined) {
+    yield historyRow(next.change, model, options);
+    next = remainingChanges.next().value;
+  }
 }
 
 /** The `history` rows alone. */
@@ -61,7 +63,7 @@ export function* topicEventRows({ configs }: Model, options: ConfigOptions): Gen
       yield {
         type: 'topic-event',
         ...resourceMembers(resource),
-        ...(clusterId === null ? {} : { clusterId }),
+        ...(clusterId !== null && { clusterId }),
         time: isoTime(at),
         ...options.packets.ref(at),
         isDeletion: kind === 'deletion',
@@ -98,10 +100,13 @@ function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
 
 function historyRow(change: ConfigChange, model: Model, options: ConfigOptions): HistoryRow {
   const { edit, isSecret, conflictingRead } = change;
-  const valueMembers = (state: ConfigChange['from']) =>
-    Object.assign(sourcedValue(change.resource.type, { key: change.key, ...state }, isSecret && !options.showSecrets), {
-      isSet: state.isSet,
-    });
+  const isHidden = isSecret && !options.showSecrets;
+  const valueMembers = (state: ConfigChange['from']) => {
+    const value = sourcedValue(change.resource.type, { key: change.key, ...state }, isHidden);
+    return Object.assign(value, { isSet: state.isSet });
+  };
+
+  const isOfNewTopic = change.op === 'CREATE' && change.madeBy === null;
   const directCauses = change.madeBy && edit ? [{ write: change.madeBy, edit }] : [];
   const causes = causeMembers({ by: directCauses, inherited: change.writesToDefault }, isSecret, options);
   const clusterId = model.configs.history.servers.clusterIdOf(change.server);
@@ -111,7 +116,7 @@ function historyRow(change: ConfigChange, model: Model, options: ConfigOptions):
     broker: change.broker,
     ...resourceMembers(change.resource),
     key: change.key,
-    ...(clusterId === null ? {} : { clusterId }),
+    ...(clusterId !== null && { clusterId }),
     from: valueMembers(change.from),
     to: valueMembers(change.to),
     isSensitive: isSecret,
@@ -121,7 +126,7 @@ function historyRow(change: ConfigChange, model: Model, options: ConfigOptions):
     evidence: change.evidence,
     effect: change.effect,
     ...(conflictingRead && { conflictingRead: { ...valueMembers(conflictingRead.state), time: isoTime(conflictingRead.at) } }),
-    ...(change.op === 'CREATE' && change.madeBy === null ? { isOfNewTopic: true } : {}),
+    ...(isOfNewTopic && { isOfNewTopic }),
     ...deletionMembers(change.madeBy, model, options),
     ...authorOf(causes),
   };

@@ -42,21 +42,20 @@ function countEvent(counter: Counter, at: PacketTime): void {
 /** The error codes in a response, without those that are a normal step of the protocol. */
 function distinctErrorCodes(apiKey: number, response: Decoded): number[] {
   const codes: number[] = [];
-  firstError(response, (code) => {
+  const collectAndContinue = (code: number) => {
     if (!isProtocolStep(apiKey, code) && !codes.includes(code)) codes.push(code);
-    // Rejecting each code makes the search visit all of them.
     return false;
-  });
+  };
+  // `firstError` visits each error code until the callback returns true.
+  firstError(response, collectAndContinue);
   return codes;
 }
 
 /**
- * The latency without deliberate waiting. Brokers hold the requests of `heldApis`, such as Fetch and JoinGroup, on purpose. This subtracts
- * the wait that the request allowed, and any time for which it was queued behind a held request. A Fetch with a `maxWaitMs` of 500 that
- * took 520 ms counts as 20 ms.
+ * The latency without the time for which the broker held this request, or the one ahead of it, on purpose (as for Fetch and JoinGroup).
+ * A Fetch with a `maxWaitMs` of 500 that took 520 ms counts as 20 ms.
  *
- * If that Fetch took 300 ms, waiting can't be told from processing. The result in such cases is negative or NaN, and the latency histogram
- * ignores both.
+ * Negative or NaN if waiting can't be told from processing. The latency histogram ignores such values.
  */
 function latencyWithoutWaitNanos(exchange: ReadExchange): number {
   const { apiKey, request, response, waited } = exchange.decoded.exchange;
@@ -65,10 +64,11 @@ function latencyWithoutWaitNanos(exchange: ReadExchange): number {
   const wasQueuedBehindHeldRequest = waited && heldApis.has(waited.behind);
   const queuedNanos = wasQueuedBehindHeldRequest ? waited.nanos : 0;
   const latencyNanos = nanosBetween(request.last, response.last) - queuedNanos;
-  if (!heldApis.has(apiKey)) return latencyNanos;
+  return heldApis.has(apiKey) ? latencyNanos - maxWaitNanos(exchange) : latencyNanos;
+}
 
-  // A broker may hold this request on purpose. Only some such requests say for how long, in the same field as Fetch.
+/** NaN unless the request has a `maxWaitMs` field, as Fetch does. */
+function maxWaitNanos(exchange: ReadExchange): number {
   const maxWaitMs = (exchange as ReadExchange<'Fetch'>).requestBody?.maxWaitMs;
-  if (maxWaitMs === undefined) return Number.NaN;
-  return latencyNanos - Math.max(0, maxWaitMs) * 1e6;
+  return maxWaitMs === undefined ? Number.NaN : Math.max(0, maxWaitMs) * 1e6;
 }

@@ -28,8 +28,10 @@ const profileHandlers: readonly Handler[] = [
 ];
 
 /**
- * Reads the profile, if possible without the cost of reading all clients. With `--client-id` it reads the matching clients, and with only
- * `--client` all of them. With neither, it stops at the second client, since the capture is then not that of a single client.
+ * Runs the profile handlers. To save time, it reads only the clients that may need a profile:
+ * - With `--client-id`: the matching clients.
+ * - With only `--client`: all clients, because addresses aren't compared here.
+ * - With neither: the first client. A second client stops the handler, because the trace then shows no profile.
  */
 export class SingleClientHandler {
   readonly handler: Handler;
@@ -46,9 +48,10 @@ export class SingleClientHandler {
         if (this.#admit(exchange.request.client)) hooks.exchange(exchange);
       },
       requestFinished: (...args) => {
-        if (!this.#isStopped) for (const hook of hooks.requestFinished) hook(...args);
+        if (this.#isStopped) return;
+        for (const hook of hooks.requestFinished) hook(...args);
       },
-      gap(...args) {
+      gap: (...args) => {
         for (const handler of profileHandlers) handler.gap?.(...args);
       },
     };
@@ -59,17 +62,20 @@ export class SingleClientHandler {
     return !this.#isStopped;
   }
 
-  /** Returns whether to read an exchange of this client, and stops the handler at a second client if no option selects one. */
+  /** Returns whether to read an exchange of this client. */
   #admit(client: Client): boolean {
     const matchesClientId = this.#filter?.head.clientId;
     if (matchesClientId) return matchesClientId(client.id);
 
-    // The addresses of `--client` aren't compared here, so with that option all clients are read.
     const hasAddressFilter = Boolean(this.#filter?.head.client);
     if (hasAddressFilter) return true;
 
+    this.#stopIfSecondClient(client);
+    return !this.#isStopped;
+  }
+
+  #stopIfSecondClient(client: Client): void {
     this.#firstClient ??= client;
     if (client !== this.#firstClient) this.#isStopped = true;
-    return !this.#isStopped;
   }
 }

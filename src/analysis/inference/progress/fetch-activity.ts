@@ -38,12 +38,16 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
   // A Fetch names no group, so it may be that of another process with this client id.
   if (clientsInSeveralGroups(model).has(client)) return 'unknown';
 
-  const activeFetchers = fetchers.filter(({ latestRound }) => to - secondsOf(latestRound.request.answeredAt) < MIN_STALL_SECONDS);
+  const activeFetchers = fetchers.filter(({ latestRound }) => {
+    const idleSeconds = to - secondsOf(latestRound.request.answeredAt);
+    return idleSeconds < MIN_STALL_SECONDS;
+  });
   if (activeFetchers.length === 0) return 'unknown';
 
-  // A flow's `uncounted` says that some of its records could not be counted, so the client may have got records unnoticed.
-  const mayHaveRecords = secondsAt(model.fetchers.lastRecordsAt(client)) >= from || reads.some(({ uncounted }) => uncounted > 0);
-  return !mayHaveRecords && activeFetchers.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
+  const hasGotRecords = secondsAt(model.fetchers.lastRecordsAt(client)) >= from;
+  const mayHaveUncountedRecords = reads.some(({ uncounted }) => uncounted > 0);
+  if (hasGotRecords || mayHaveUncountedRecords) return 'active';
+  return activeFetchers.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
 }
 
 /** Whether all writes, fetches and heartbeats come from one host, on which the capture was then probably taken. */
@@ -53,12 +57,15 @@ export const isCapturedAtClient = memoized((model) => {
     ...model.fetchers.all().map(({ latestRound }) => latestRound.request),
     ...Array.from(model.groups.members(), ({ lastRequest }) => lastRequest),
   ];
-  const [host, otherHost] = unique(requests, ({ client }) => client.host);
-  if (host === undefined || otherHost !== undefined || isLoopback(host)) return false;
+  const clientHosts = unique(requests, ({ client }) => client.host);
+  if (clientHosts.length !== 1 || clientHosts.some((host) => isLoopback(host))) return false;
 
-  // A capture at a broker with a single client host also shows just one host. Requests to several broker hosts rule that out. With only one
-  // broker, the two capture points can't be told apart, and both show all of the client's requests.
-  return brokerCount(model) <= 1 || unique(requests, ({ server }) => server.host).length > 1;
+  // With only one broker, a capture at the broker shows the same requests as a capture at the client.
+  if (brokerCount(model) <= 1) return true;
+
+  // A capture at a broker would not show the requests to other broker hosts.
+  const brokerHosts = unique(requests, ({ server }) => server.host);
+  return brokerHosts.length > 1;
 });
 
 /** Whether the capture would show a consumer's Fetch to any broker. */

@@ -14,8 +14,11 @@ import type { SentRequest } from './connection-log.ts';
 const USAGE_BYTES = 1500;
 /** The estimated heap size of one `Close`, which keeps the state of its connection in memory. */
 const CLOSE_BYTES = 4000;
-/** A full log drops the usages with the fewest requests. This bonus for connected clients exceeds any count, so that they go last. */
-const CONNECTED_WORTH = 2 ** 40;
+/** Exceeds any count of requests. */
+const CONNECTED_BONUS = 2 ** 40;
+
+const textLengthOf = ({ request }: { readonly request: RequestInfo }) => senderTextLength(request);
+
 /** The end of a connection that carried requests. */
 export interface Close extends Closing {
   readonly request: RequestInfo;
@@ -37,18 +40,14 @@ export interface TopicListing {
 export class RequestLog extends Store {
   readonly usages = new Map<string, ApiUsage>();
   /** For each server and API, the sum of the usages that were dropped. The client in its `request` has no meaning. */
-  readonly droppedUsages = this.map<string, ApiUsage>('request totals of servers', MAX_SUMMARY_ROWS, ({ request }) =>
-    senderTextLength(request),
-  );
-  readonly closes = this.list<Close>('closed connections', MAX_CONNECTION_EVENTS, ({ request }) =>
-    senderTextLength(request),
-  ).withEntryBytes(CLOSE_BYTES);
+  readonly droppedUsages = this.map<string, ApiUsage>('request totals of servers', MAX_SUMMARY_ROWS, textLengthOf);
+  readonly closes = this.list<Close>('closed connections', MAX_CONNECTION_EVENTS, textLengthOf).withEntryBytes(CLOSE_BYTES);
   /** The requests that got an error, by their first packet, for as long as the model keeps that packet. */
   readonly failed = new WeakMap<PacketPosition, SentRequest>();
   /** For each client: its first listing of all topics, and the latest listing in which the number of topics changed. */
   readonly listings = new WeakMap<Client, { readonly first: TopicListing; latest: TopicListing }>();
   /** The characters from the capture that `usages` hold. */
-  #usageText = 0;
+  #usageTextLength = 0;
   readonly #size = new StoreSize(this.limits.heap, MAX_API_USAGES, USAGE_BYTES);
 
   /** Finds or creates the counters for a request's client, API and server. */
@@ -56,17 +55,18 @@ export class RequestLog extends Store {
     const key = `${request.client.serial} ${request.apiKey} ${request.server}`;
     let usage = this.usages.get(key);
     if (usage === undefined) {
-      while (this.#size.left <= 0 || this.#usageText > MAX_STORE_TEXT) this.#dropQuietestQuarter();
+      while (this.#size.left <= 0 || this.#usageTextLength > MAX_STORE_TEXT) this.#dropQuietestQuarter();
       usage = new ApiUsage(request);
       this.usages.set(key, usage);
       this.#size.take(1);
-      this.#usageText += senderTextLength(request);
+      this.#usageTextLength += senderTextLength(request);
     }
     return usage;
   }
 
+  /** Drops the usages with the fewest requests. Those of connected clients go last. */
   #dropQuietestQuarter(): void {
-    const worthOf = ({ request, requests }: ApiUsage) => requests + (isConnected(request.client) ? CONNECTED_WORTH : 0);
+    const worthOf = ({ request, requests }: ApiUsage) => requests + (isConnected(request.client) ? CONNECTED_BONUS : 0);
     const [, dropped] = withoutQuarter([...this.usages], ([, usage]) => worthOf(usage));
 
     for (const [key, usage] of dropped) {
@@ -77,7 +77,7 @@ export class RequestLog extends Store {
       usage.isDropped = true;
       this.usages.delete(key);
       this.#size.release(1);
-      this.#usageText -= senderTextLength(request);
+      this.#usageTextLength -= senderTextLength(request);
       this.limits.countDropped('request counts of single clients');
     }
   }

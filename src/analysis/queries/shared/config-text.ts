@@ -44,9 +44,11 @@ export function settingText(
   last: Pick<LastValue, 'key' | 'value' | 'isSecret' | 'isOutdated' | 'conflictsWith'>,
 ): Message {
   const { key, value, isSecret } = last;
-  const doubt = doubtOf(last) ?? '';
-  if (value !== null && !isSecret) return settingMessage(key, value, facts.isFull, doubt);
-  return message`${literal(visibleText(key))}=${valueText(facts, last)}${doubt ? literal(` (${doubt})`) : ''}`;
+  const doubt = doubtOf(last);
+  if (value !== null && !isSecret) return settingMessage(key, value, facts.isFull, doubt ?? '');
+
+  const note = doubt === null ? '' : literal(` (${doubt})`);
+  return message`${literal(visibleText(key))}=${valueText(facts, last)}${note}`;
 }
 
 /** Why a value may not be the one in effect, as a note to follow it: `retention.ms=1000 (may have changed since)`. */
@@ -70,11 +72,14 @@ export function overriddenText(facts: ScopeFacts, configured: Configured, last: 
   const hasSameKey = fallback.key === last.key;
   // A fallback with another key is a broker config, as `log.retention.hours` is for a topic's `retention.ms`.
   const fallbackType = hasSameKey ? resource.type : BROKER;
-  const isDefault = fallback.source === DEFAULT_CONFIG;
-  const source = isDefault ? literal(sourceText({ ...fallback, origin: originOf(fallbackType, fallback) })) : "the broker's";
+  const nameOfDefault = () => literal(sourceText({ ...fallback, origin: originOf(fallbackType, fallback) }));
+  const whose = fallback.source === DEFAULT_CONFIG ? nameOfDefault() : "the broker's";
 
-  if (hasSameKey && fallback.value === last.value && !last.isOutdated) return message`is the same as ${source}`;
-  return message`overrides ${source} ${settingText(facts, { ...fallback, isSecret: false, isOutdated: false })}`;
+  const repeatsFallback = hasSameKey && fallback.value === last.value && !last.isOutdated;
+  if (repeatsFallback) return message`is the same as ${whose}`;
+
+  const fallbackSetting = settingText(facts, { ...fallback, isSecret: false, isOutdated: false });
+  return message`overrides ${whose} ${fallbackSetting}`;
 }
 
 /** The config that would apply without an override: its synonym of the highest precedence. Null if it is unknown or differs by broker. */
@@ -87,7 +92,8 @@ function fallbackOf({ model, scope }: ScopeFacts, { resource, server }: Configur
   const allKnownBrokers = levels.brokersLike(resource, ANY_BROKER);
   const brokers = new Set(describingBroker === null ? allKnownBrokers : [describingBroker, ...allKnownBrokers]);
   const isBeforeWindowEnd = (at: PacketTime) => scope.isBeforeWindowEnd(at);
-  const fallbacks = [...brokers].flatMap((broker) => levels.synonyms(resource, last.key, broker, isBeforeWindowEnd).slice(0, 1));
+  const firstSynonymAt = (broker: string) => levels.synonyms(resource, last.key, broker, isBeforeWindowEnd)[0];
+  const fallbacks = [...brokers].flatMap((broker) => firstSynonymAt(broker) ?? []);
 
   const [first] = fallbacks;
   if (first === undefined || first.value === null) return null;
