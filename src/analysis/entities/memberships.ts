@@ -28,22 +28,26 @@ export interface Membership {
 
 /** The membership of each group of which the capture shows a member. */
 export const memberships = memoized((model): ReadonlyMap<Group, Membership> => {
-  // Two kinds of join are not a rebalance of their own: a static member's return to the current generation (`isWithoutRebalance`), and a
-  // join whose first assignment comes only with the next epoch (`isDeferred`).
-  const inRebalances = [...model.groups.participants.all()].filter((each) => !each.isWithoutRebalance && !each.isDeferred);
+  const inRebalances = [...model.groups.participants.all()].filter(isInRebalance);
   const participantsByGroup = groupBy(inRebalances, ({ groupId, request }) => groupAt(model, groupId, request.server));
 
   const membershipByGroup = new Map<Group, Membership>();
   for (const [group, members] of groupBy(model.groups.members(), (member) => groupOfMember(model, member))) {
-    const { lastRequest } = members.reduce((one, other) =>
-      isAfter(other.lastRequest.answeredAt, one.lastRequest.answeredAt) ? other : one,
-    );
+    const lastRequests = members.map((member) => member.lastRequest);
+    const lastRequest = lastRequests.reduce((one, other) => (isAfter(other.answeredAt, one.answeredAt) ? other : one));
     const participants = participantsByGroup.get(group) ?? [];
     const rebalancedAt = completedRebalances(participants);
     membershipByGroup.set(group, { group, members, lastRequest, participants, rebalancedAt, rebalances: countedSpan(rebalancedAt) });
   }
   return membershipByGroup;
 });
+
+function isInRebalance({ isWithoutRebalance, isDeferred }: Participant): boolean {
+  // A static member can return to the current generation.
+  if (isWithoutRebalance) return false;
+  // A join whose first assignment is deferred belongs to the rebalance of the next epoch.
+  return !isDeferred;
+}
 
 export function groupOfMember(model: Model, { groupId, lastRequest }: Member): Group {
   return groupAt(model, groupId, lastRequest.server);
@@ -95,8 +99,8 @@ export function effectiveRebalances({ participants }: Membership): PacketPositio
 
     const hasRevokedPartitions = revocationMillis !== undefined;
     const isReassigned = hasRevokedPartitions || currentAssignment !== previousAssignment;
-    const mayBeClassic = (member?.protocol ?? 'classic') === 'classic';
-    if (isNew || isReassigned || mayBeClassic) effectiveGenerations.add(generation);
+    const protocol = member?.protocol ?? 'classic';
+    if (protocol === 'classic' || isNew || isReassigned) effectiveGenerations.add(generation);
   }
   return completedRebalances(participants.filter(({ generation }) => effectiveGenerations.has(generation)));
 }

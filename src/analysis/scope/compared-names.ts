@@ -25,11 +25,15 @@ export function comparedNames(finding: Finding, inExchanges: Names, scope: Scope
   return { stated: statedNames(finding), related, inExchanges };
 }
 
-/** Adds the node id of each named server, and all listeners of its broker and of `brokers`. */
-function addBrokerAliases(names: Names, brokers: readonly Broker[], { model }: Scope): void {
+/** A filter may name a broker by its node id or by any of its listeners. */
+function addBrokerAliases(names: Names, statedBrokers: readonly Broker[], { model }: Scope): void {
   const brokersOfServers = [...names.servers].map((server) => brokerAt(model, server));
-  for (const { nodeId } of brokersOfServers) if (nodeId !== null) names.ofType(BROKER).add(String(nodeId));
-  for (const { servers } of [...brokersOfServers, ...brokers]) for (const server of servers) names.servers.add(server);
+  for (const { nodeId } of brokersOfServers) {
+    if (nodeId !== null) names.ofType(BROKER).add(String(nodeId));
+  }
+  for (const broker of [...brokersOfServers, ...statedBrokers]) {
+    for (const server of broker.servers) names.servers.add(server);
+  }
 }
 
 /** A connection through NAT may be captured twice. Findings have the addresses of the original, but the filter matched the duplicate. */
@@ -38,13 +42,15 @@ function addNatAliases(names: Names, { model, matches }: Scope): void {
     const original = duplicate.duplicateOf;
     if (!original) continue;
 
-    if (names.servers.has(serverAt(model, original.server, original.stream))) names.servers.add(serverAt(model, duplicate.server));
-    if (names.clientAddresses.has(original.client) || names.clientAddresses.has(hostOf(original.client)))
-      names.clientAddresses.add(duplicate.client);
+    const hasOriginalServer = names.servers.has(serverAt(model, original.server, original.stream));
+    if (hasOriginalServer) names.servers.add(serverAt(model, duplicate.server));
+
+    const hasOriginalClient = names.clientAddresses.has(original.client) || names.clientAddresses.has(hostOf(original.client));
+    if (hasOriginalClient) names.clientAddresses.add(duplicate.client);
   }
 }
 
-/** The clients, servers, topics and groups of the matching exchanges. A filter for only addresses and times also matches connections. */
+/** The clients, servers, topics and groups of the matching exchanges. */
 export function namesInMatchingExchanges(scope: Scope, filter: Filter): Names {
   const { matches, model } = scope;
   const names = new Names();
@@ -59,14 +65,19 @@ export function namesInMatchingExchanges(scope: Scope, filter: Filter): Names {
   // A Fetch names no group, so add the groups for which the matching clients read.
   for (const { request, group } of flowsOf(model))
     if (group !== null && matches.clients.has(request.client)) names.ofType(GROUP).add(group.id);
-  if (!filter.isNetworkOnly) return names;
 
+  if (filter.isNetworkOnly) addMatchingConnections(names, scope);
+  return names;
+}
+
+/** A filter that tests only addresses and times also matches connections without an exchange. */
+function addMatchingConnections(names: Names, scope: Scope): void {
+  const { model } = scope;
   for (const connection of model.connections.watched.facts()) {
     if (!scope.selectsNetworkEvent(connection)) continue;
     names.clientAddresses.add(hostOf(connection.client));
     names.servers.add(serverAt(model, connection.server, connection.stream));
   }
-  return names;
 }
 
 export function intersects<Item>(one: ReadonlySet<Item>, other: ReadonlySet<Item>): boolean {

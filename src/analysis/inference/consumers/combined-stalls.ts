@@ -31,8 +31,10 @@ export interface CommitStall extends PartitionStall {
 }
 
 /**
- * Combines the stalls of a consumer's partitions in one topic, which all have the same `state`. Only stalls that are much longer than the
- * usual wait for a commit count. Null if they don't prove a fault. `topicOffsets` are all offsets of the consumer in the topic.
+ * Combines the stalls of a consumer's partitions in one topic. Null if they may be normal waits, or if too few records waited.
+ *
+ * @param stalls All have the same `state`.
+ * @param topicOffsets The consumer's offsets in all its partitions of the topic, stalled or not.
  */
 export function combineStalls(
   model: Model,
@@ -44,7 +46,8 @@ export function combineStalls(
   const isOver = longest.state === 'resumed';
   const isFetching = !isOver && isGroupFetching(model, longest.committedOffset, longest);
 
-  // If the consumer still fetches, only the stalled partitions show what is usual: a sink commits each one when its output file is full.
+  // A consumer that still fetches may commit each partition at its own pace, as a sink does when that partition's output file is full. Its
+  // other partitions then say nothing about the usual wait.
   const comparableOffsets = isFetching ? stalls.map(({ committedOffset }) => committedOffset) : topicOffsets;
   const usualWait = usualWaitOutside(longest, comparableOffsets);
   const isUnusuallyLong = (span: SecondsSpan) => lengthOf(span) > STALL_FACTOR * usualWait.seconds;
@@ -57,9 +60,11 @@ export function combineStalls(
   const mayBeNormalPause = isOver && (!usualWait.isReliable || workedOnBacklog(topicOffsets, longest));
   if (mayBeNormalPause) return null;
 
-  // `pastWaits` includes the longest stall itself, which has the same `pause` object.
-  const otherWaits = isOver ? pastWaits(model, longest.committedOffset).filter(({ pause }) => pause !== longest.pause) : [];
-  const otherStalls = otherWaits.filter((wait) => isUnusuallyLong(wait) && !workedOnBacklog(topicOffsets, wait)).length;
+  const endedWaits = isOver ? pastWaits(model, longest.committedOffset) : [];
+  const otherStalls = endedWaits.filter((wait) => {
+    const isLongestStall = wait.pause === longest.pause;
+    return !isLongestStall && isUnusuallyLong(wait) && !workedOnBacklog(topicOffsets, wait);
+  });
 
   return {
     ...longest,
@@ -70,7 +75,7 @@ export function combineStalls(
     usualSeconds: usualWait.isReliable ? usualWait.seconds : null,
     isFetching,
     hasShorter: longStalls.some((stall) => isMuchShorter(stall, longest)),
-    otherStalls,
+    otherStalls: otherStalls.length,
   };
 }
 

@@ -1,5 +1,5 @@
 // The failed connection attempts on a page of `describe`. The subjects of a page are the clients, hosts, brokers, topics or groups that it
-// is about. `indexedLookup(itemsOf, keysOf)` returns a function that finds the items by any of their keys.
+// is about.
 
 import { groupByFields } from '../../../base/collections.ts';
 import { spanOf } from '../../../request/instants.ts';
@@ -22,7 +22,7 @@ const WEIGHT_PER_ATTEMPT = 0.5;
 /** One event for each set of connections that failed in the same way before they carried a Kafka request. */
 export function failedAttempts(facts: ScopeFacts, subjects: Subjects): PageEvent[] {
   const attempts = attemptsAbout(facts, lookupKeysOf(subjects))
-    .map((attempt): CapturedConnection => (isIgnoredSyn(facts, attempt) ? { ...attempt, outcome: 'unanswered' } : attempt))
+    .map((attempt) => markIfUnanswered(facts, attempt))
     .filter((attempt) => hasFailed(attempt) && isWorthListing(facts, subjects, attempt));
 
   const isBrokerPage = subjects.brokers.length > 0;
@@ -39,25 +39,27 @@ export function failedAttempts(facts: ScopeFacts, subjects: Subjects): PageEvent
   }));
 }
 
-/** Connections without a Kafka request have no client id, so only their host relates them to a client. */
-const attemptsAbout = indexedLookup(
-  (facts) => facts.connections.filter((each) => facts.clientOf(each) === null),
-  (each, { model }) => {
-    // A known failure also appears on the pages of the brokers on the connecting host, since one of them may have made the attempt.
-    if (failedConnections(model).has(each)) return [each.host, each.broker, ...brokersOnHost(model, each.host)];
-    return isExpectedToBeKafka(model, each.server) ? [each.host, each.broker] : [];
-  },
-);
+/** Finds the connections without a Kafka request by their subjects. */
+const attemptsAbout = indexedLookup((facts) => facts.connections.filter((each) => facts.clientOf(each) === null), subjectsOfAttempt);
+
+/** The subjects whose pages may list an attempt. An attempt has no client id, so only its host relates it to a client. */
+function subjectsOfAttempt(attempt: CapturedConnection, { model }: ScopeFacts) {
+  const { host, broker, server } = attempt;
+  // A known failure also appears on the pages of the brokers on the connecting host, since one of them may have made the attempt.
+  if (failedConnections(model).has(attempt)) return [host, broker, ...brokersOnHost(model, host)];
+  return isExpectedToBeKafka(model, server) ? [host, broker] : [];
+}
 
 /** The servers that ignored a SYN and its retransmissions. */
 const silentServers = oncePerCapture(
   ({ connections }) => new Set(connections.flatMap(({ outcome, server }) => (outcome === 'unanswered' ? server : []))),
 );
 
-/** A single SYN without an answer proves little, unless the same server has also ignored retransmitted ones. */
-function isIgnoredSyn(facts: ScopeFacts, { server, synCount, answer, clientBytes, serverBytes }: CapturedConnection): boolean {
+/** Even a single SYN counts as unanswered if the same server has ignored retransmitted SYNs on another connection. */
+function markIfUnanswered(facts: ScopeFacts, attempt: CapturedConnection): CapturedConnection {
+  const { server, synCount, answer, clientBytes, serverBytes } = attempt;
   const hasOnlySyns = synCount > 0 && answer === null && clientBytes + serverBytes === 0;
-  return hasOnlySyns && silentServers(facts).has(server);
+  return hasOnlySyns && silentServers(facts).has(server) ? { ...attempt, outcome: 'unanswered' } : attempt;
 }
 
 /**
@@ -84,12 +86,14 @@ function isWorthListing(facts: ScopeFacts, subjects: Subjects, attempt: Captured
   return !lacksOneDirection(facts.model, attempt);
 }
 
-/** By server, the findings about health checks that were judged to be routine. */
+/** Finds the routine `health-checks` findings by server. */
 const healthChecksAt = indexedLookup(
   ({ findings }) => findings.filter(({ row, wording }) => row.code === 'health-checks' && wording.routine !== null),
   ({ linked }) => linked.finding.about.servers ?? [],
 );
 
 function isHealthCheck(facts: ScopeFacts, { host, server, clientBytes }: CapturedConnection): boolean {
-  return clientBytes === 0 && healthChecksAt(facts, [server]).some(({ linked }) => linked.finding.about.hosts?.includes(host));
+  if (clientBytes !== 0) return false;
+  const findings = healthChecksAt(facts, [server]).map(({ linked }) => linked.finding);
+  return findings.some(({ about }) => about.hosts?.includes(host));
 }

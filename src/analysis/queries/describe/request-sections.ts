@@ -1,6 +1,5 @@
 import { groupBy, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
-import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
@@ -63,11 +62,7 @@ export function requestSection(facts: ScopeFacts, usages: readonly ApiUsage[], p
 
 /** Adds up the counters of one API, in the same way as the `summary` command. */
 function apiTotals(facts: ScopeFacts, usages: NonEmpty<ApiUsage>) {
-  // A request in flight is "overdue" if it has waited so long that its client may time out. It then counts as unanswered instead.
-  const missing = usages.map((usage) => {
-    const overdue = usage.inFlight === 0 ? 0 : overdueCount(facts, usage.request);
-    return missingResponses(usage, overdue);
-  });
+  const missing = usages.map((usage) => missingResponses(usage, overdueCount(facts, usage)));
   const latency = SparseTimeHistogram.percentilesOf(usages.map((each) => each.latency));
 
   return {
@@ -93,8 +88,11 @@ export function apiCounts(usages: NonEmpty<ApiUsage>): ApiCounts {
 
 const overdueByClient = memoized((model) => groupBy(requestsOverdue(model), ({ client }) => client));
 
-/** The overdue requests with the client, server and API of this one. */
-function overdueCount({ model, scope }: ScopeFacts, { client, server, apiKey }: RequestInfo): number {
+/** The requests in flight that have waited so long that their client may time out. The table counts them as unanswered. */
+function overdueCount({ model, scope }: ScopeFacts, usage: ApiUsage): number {
+  if (usage.inFlight === 0) return 0;
+
+  const { client, server, apiKey } = usage.request;
   const clientRequests = overdueByClient(model).get(client) ?? [];
   return clientRequests.filter((each) => each.server === server && each.apiKey === apiKey && scope.isInWindow(each.sentAt)).length;
 }
@@ -116,20 +114,18 @@ interface Destination {
   readonly usages: readonly ApiUsage[];
 }
 
-/**
- * How a client's requests are spread over the brokers. If the client used only one of several brokers, the table is shown only if it can
- * name that broker's rack. A page leaves out a table without rows.
- */
+/** How a client's requests are spread over the brokers. */
 export function destinationSection(facts: ScopeFacts, usages: readonly ApiUsage[]): Section {
   const byBroker = groupBy(usages, ({ request }) => brokerAt(facts.model, request.server));
   const rows = Array.from(byBroker, ([broker, usages]): Destination => ({ broker, usages, rack: facts.brokers.rackOf(broker) }));
   const isRackRelevant = facts.brokers.clusterMembers.length > 1 && rows.some(({ rack }) => rack !== null);
-  const isShown = rows.length > 1 || isRackRelevant;
+  // A single row is worth showing only for its rack. A page leaves out a table without rows.
+  const shownRows = rows.length > 1 || isRackRelevant ? rows : [];
 
   return table(
     facts,
     'Brokers',
-    isShown ? rows.sort((one, other) => Number(one.broker.nodeId) - Number(other.broker.nodeId)) : [],
+    shownRows.sort((one, other) => Number(one.broker.nodeId) - Number(other.broker.nodeId)),
     [
       { heading: 'server', of: ({ broker }) => say.broker(broker) },
       { heading: 'rack', of: ({ rack }) => (rack === null ? null : name('text', rack)), titleNoteIfAllEqual: prefixedWith('all in rack') },
@@ -141,8 +137,10 @@ export function destinationSection(facts: ScopeFacts, usages: readonly ApiUsage[
 
 /** The columns that count requests and bytes, for a row of any subject. */
 export function volumeColumns<Item>(usagesOf: (item: Item) => readonly ApiUsage[]): Column<Item>[] {
-  const sum = (item: Item, member: 'requests' | 'requestBytes') =>
-    usagesOf(item).length === 0 ? null : sumOf(usagesOf(item), (usage) => usage[member]);
+  const sum = (item: Item, counter: 'requests' | 'requestBytes') => {
+    const usages = usagesOf(item);
+    return usages.length === 0 ? null : sumOf(usages, (usage) => usage[counter]);
+  };
   return [
     { heading: 'requests', of: (item) => sum(item, 'requests') },
     { heading: 'to broker', of: (item) => sizeCell(sum(item, 'requestBytes')), isNumber: true, omitIfNarrow: true },

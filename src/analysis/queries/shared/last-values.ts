@@ -35,10 +35,12 @@ export function lastValuesOf(configured: Configured, { scope }: ConfigOptions): 
   const isDeleted = deletion !== null && !deletion.isCreatedAgain;
   const configs = lastConfigsOf(scope, configured, deletion).filter(isKnown);
 
-  const configOf = (key: string) => configs.find((last) => last.key === key);
-  return configs
-    .map((last) => Object.assign(last, { origin: originOf(configured.resource.type, last, configOf), isDeleted }))
-    .sort((one, other) => (one.key < other.key ? -1 : 1));
+  const configOf = (key: string) => configs.find((config) => config.key === key);
+  const values = configs.map((config) => {
+    const origin = originOf(configured.resource.type, config, configOf);
+    return Object.assign(config, { origin, isDeleted });
+  });
+  return values.sort((one, other) => (one.key < other.key ? -1 : 1));
 }
 
 /**
@@ -53,11 +55,11 @@ function lastDeletionOf(scope: Scope, { resource }: Configured): Deletion | null
   const deletion = updates.findLast(({ kind }) => kind === 'deletion');
   if (deletion === undefined) return null;
 
-  // A response that was sent while the DeleteTopics request was still pending doesn't prove that the topic was created again.
+  // Until DeleteTopics is answered, a broker may still describe the old topic.
   const completedAt = deletion.write?.answeredAt ?? deletion.at;
   const isDescribedLater = resource.descriptions.some(({ last }) => isAfter(last, completedAt) && scope.isBeforeWindowEnd(last));
-  const isWrittenLater = deletion !== updates.at(-1);
-  return { at: timeOf(deletion), isCreatedAgain: isWrittenLater || isDescribedLater };
+  const isLastUpdate = deletion === updates.at(-1);
+  return { at: timeOf(deletion), isCreatedAgain: isDescribedLater || !isLastUpdate };
 }
 
 function lastConfigsOf(scope: Scope, configured: Configured, deletion: Deletion | null): LastConfig[] {

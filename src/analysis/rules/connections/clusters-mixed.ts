@@ -27,12 +27,12 @@ export const clustersMixed: Rule = {
       'it wrote to another cluster stay there.',
   },
   *find(model) {
-    const { clustersOf, clustersAt } = model.bootstraps;
-    for (const [client, clusters] of clustersOf) {
+    const { clustersOf: clustersByClient, clustersAt: clustersByServer } = model.bootstraps;
+    for (const [client, clusters] of clustersByClient) {
       if (clusters.ids.length < 2 || client.id === null) continue;
 
-      // The rule `address-shared` reports a single address that leads to several clusters.
-      const usesSharedAddress = clusters.ids.some(({ request }) => clustersAt.get(request.server)?.alternates);
+      // If the responses from one address alternate between clusters, the rule `address-shared` reports that instead.
+      const usesSharedAddress = clusters.ids.some(({ request }) => clustersByServer.get(request.server)?.alternates);
       if (!usesSharedAddress) yield describe(model, client, clusters);
     }
   },
@@ -46,10 +46,10 @@ function describe(model: Model, client: Client, { ids, alternates }: SeenIds): F
   const writes = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
   const splitWrites = groupByFields(writes, ({ topic }) => topic.name).filter((flows) => flows.length > 1);
 
-  // At each start, a client picks one of its bootstrap servers at random, so mixed addresses lead it to clusters A, B and A again.
+  // A client picks a bootstrap server at random each time it starts. That can explain a return to an earlier cluster (A, B, A), but only
+  // with a start for each cluster and one more for the return.
   const startCount = model.profiles.of(client)?.lifeCycle.starts ?? 0;
-  const hasEnoughStartsToAlternate = startCount > ids.length;
-  const picksClusterAtStart = alternates && hasEnoughStartsToAlternate;
+  const picksClusterAtStart = alternates && startCount >= ids.length + 1;
 
   return {
     title: message`${clientsInBrief([client])} got metadata from ${ids.length} clusters`,

@@ -39,19 +39,19 @@ export const clockOffset: Rule = {
       if (isSignificant && !isReportedAsChanging(model, offset)) yield { ...commonFields, ...describeOffset(model, offset) };
     }
 
-    // A measured offset shows that the clocks were compared, even if no times were corrected, as happens with pipes and archives.
-    const isMeasuredButUncorrected = offsets.length > 0 && capture.shiftsNanos.length === 0;
-    if (isMeasuredButUncorrected) return;
-    if (capture.hasUnalignedClocks) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
+    // The times of pipes and archives are not corrected, so their clocks are unaligned even if they could be compared.
+    const isComparedButUncorrected = offsets.length > 0 && capture.shiftsNanos.length === 0;
+    if (capture.hasUnalignedClocks && !isComparedButUncorrected) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
   },
 };
 
 /** Whether the offset between the same two clocks changed, which has a finding of its own. */
 function isReportedAsChanging({ capture }: Model, { aheadCapture, behindCapture }: ClockOffset): boolean {
-  // `capturesByClock` is a pair: the captures of one clock, and those of the other. Each must include one of this offset's two captures.
-  const isOneOfTheseClocks = (captureIndexes: readonly number[]) =>
-    captureIndexes.includes(aheadCapture) || captureIndexes.includes(behindCapture);
-  return capture.clockOffsetChanges.some(({ capturesByClock }) => capturesByClock.every(isOneOfTheseClocks));
+  const hasEitherCapture = (captures: readonly number[]) => captures.includes(aheadCapture) || captures.includes(behindCapture);
+  return capture.clockOffsetChanges.some(({ capturesByClock }) => {
+    const [referenceCaptures, otherCaptures] = capturesByClock;
+    return hasEitherCapture(referenceCaptures) && hasEitherCapture(otherCaptures);
+  });
 }
 
 function describeOffset({ capture }: Model, { aheadCapture, behindCapture, millis, errorMillis }: ClockOffset): PartialFinding {
@@ -60,11 +60,13 @@ function describeOffset({ capture }: Model, { aheadCapture, behindCapture, milli
   const consequence = isCorrected ? CORRECTED : NOT_CORRECTED;
   const offset = say.duration(millis);
   const offsetWithError = errorMillis >= 1 ? message`${offset} (± ${say.duration(errorMillis)})` : offset;
+  const aheadNumber = aheadCapture + 1;
+  const behindNumber = behindCapture + 1;
 
   // The files of an archive count as one capture, so two different clocks can have the same index.
   if (aheadCapture === behindCapture) {
     return {
-      title: message`the clocks of two capture points in capture ${aheadCapture + 1} are ${offset} apart`,
+      title: message`the clocks of two capture points in capture ${aheadNumber} are ${offset} apart`,
       text: [
         message`one clock is ${offsetWithError} ahead of the other`,
         message`packets that both points recorded show this`,
@@ -73,9 +75,9 @@ function describeOffset({ capture }: Model, { aheadCapture, behindCapture, milli
     };
   }
   return {
-    title: message`the clocks of captures ${Math.min(aheadCapture, behindCapture) + 1} and ${Math.max(aheadCapture, behindCapture) + 1} are ${offset} apart`,
+    title: message`the clocks of captures ${Math.min(aheadNumber, behindNumber)} and ${Math.max(aheadNumber, behindNumber)} are ${offset} apart`,
     text: [
-      message`the clock of capture ${aheadCapture + 1} is ${offsetWithError} ahead of the clock of capture ${behindCapture + 1}`,
+      message`the clock of capture ${aheadNumber} is ${offsetWithError} ahead of the clock of capture ${behindNumber}`,
       message`packets that are in both captures show this`,
       consequence,
     ],
@@ -84,8 +86,9 @@ function describeOffset({ capture }: Model, { aheadCapture, behindCapture, milli
 
 function describeChange({ capturesByClock, lowMillis, highMillis }: OffsetChange): PartialFinding {
   // Several captures may share a clock. The text names the first.
-  const referenceIndex = capturesByClock[0][0] ?? 0;
-  const otherIndex = capturesByClock[1][0] ?? 0;
+  const [referenceCaptures, otherCaptures] = capturesByClock;
+  const referenceIndex = referenceCaptures[0] ?? 0;
+  const otherIndex = otherCaptures[0] ?? 0;
   const change = say.duration(highMillis - lowMillis);
 
   return {

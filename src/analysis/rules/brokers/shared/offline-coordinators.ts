@@ -2,7 +2,7 @@
 // partition is offline, the group or the id has no coordinator.
 
 import { groupBy, groupByFields } from '../../../../base/collections.ts';
-import { message } from '../../../../wording/message.ts';
+import { type Message, message } from '../../../../wording/message.ts';
 import { failuresOf } from '../../../entities/failures.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import { coordinatedName, missingCoordinatorSentence } from '../../../findings/wording/coordinators.ts';
@@ -16,26 +16,31 @@ import * as say from '../../../wording/say.ts';
  * states in which the partitions were listed as offline.
  */
 export function withMissingCoordinators(model: Model, finding: Finding, states: readonly ReplicationState[], tense: say.Tense): Finding {
-  const coordinators = states.flatMap((state) => missingCoordinatorsByState(model).get(state) ?? []);
-  // There is an entry for each failure, so keep one for each group or transactional id. `coordinatedName` names that group or id.
-  const [first, ...others] = groupByFields(coordinators, coordinatedName).map(([coordinator]) => coordinator);
+  const occurrences = states.flatMap((state) => missingCoordinatorsByState(model).get(state) ?? []);
+  const onePerGroupOrId = groupByFields(occurrences, coordinatedName).map(([occurrence]) => occurrence);
+  const [first, ...others] = onePerGroupOrId;
   if (first === undefined) return finding;
 
   const names = others.length > 0 ? message`${coordinatedName(first)} and ${others.length} more` : coordinatedName(first);
-  const otherPartitions = message`the ${say.plural(others.length, 'partition')} of ${say.list(others.map(coordinatedName))}`;
   return {
     ...finding,
     title: message`${finding.title}, so ${names} ${have(others.length + 1, tense)} no coordinator`,
     more: [
       ...(finding.more ?? []),
       missingCoordinatorSentence(first),
-      others.length > 0 && message`${otherPartitions} ${say.be(others.length, tense)} offline too`,
+      others.length > 0 && alsoOfflineSentence(others.map(coordinatedName), tense),
     ],
     // With the coordinator errors as its subjects, this finding is shown as their cause.
-    subjects: [...(finding.subjects ?? []), ...coordinators.map(({ failure }) => failure)],
+    subjects: [...(finding.subjects ?? []), ...occurrences.map(({ failure }) => failure)],
   };
 }
 
+function alsoOfflineSentence(groupsAndIds: Message[], tense: say.Tense): Message {
+  const partitions = message`the ${say.plural(groupsAndIds.length, 'partition')} of ${say.list(groupsAndIds)}`;
+  return message`${partitions} ${say.be(groupsAndIds.length, tense)} offline too`;
+}
+
+/** Has an entry for each failure that a missing coordinator caused. */
 const missingCoordinatorsByState = memoized((model) =>
   groupBy(
     failuresOf(model).flatMap((failure) => missingCoordinator(model, failure) ?? []),

@@ -62,7 +62,7 @@ function describeOperation(model: Model, operation: AdminOperation, failure: Fai
   return isFirstAcl ? { ...description, ...firstAclDetails(model, operation, failure) } : description;
 }
 
-/** A removal is blamed for throttling only if the client fell back to a lower quota, so every removal here has a `fallbackQuota`. */
+/** A client is throttled either by a quota that was set, or by the lower quota that it falls back to after a removal. */
 function quotaDetails(model: Model, operation: Extract<AdminOperation, { kind: 'quota' }>, failure: Failure): Partial<ChangeDescription> {
   const isRemoval = operation.value === null;
   const fallbackQuota = isRemoval ? loweredQuota(model, operation, failure) : null;
@@ -78,14 +78,14 @@ function quotaDetails(model: Model, operation: Extract<AdminOperation, { kind: '
 
 /** Explains why an ACL that doesn't name a client locked it out: it was the resource's first ACL. */
 function firstAclDetails(model: Model, operation: AdminOperation, failure: Failure): Partial<ChangeDescription> {
-  const access = refusedAccess(model, failure);
-  if (access === null) return {};
+  const refusedResource = refusedAccess(model, failure);
+  if (refusedResource === null) return {};
 
   const aboutAcl = aboutOperations([operation]);
-  const about = { ...aboutAcl, resources: [...(aboutAcl.resources ?? []), access] };
-  const wasFirst = message`the new ACL was the first on ${aclResourceMessage(access)}`;
+  const about = { ...aboutAcl, resources: [...(aboutAcl.resources ?? []), refusedResource] };
+  const cause = message`the new ACL was the first on ${aclResourceMessage(refusedResource)}`;
   const background = message`With allow.everyone.if.no.acl.found, a resource is open to everyone until its first ACL locks the others out`;
 
-  if (showsAllAclsOn(model, operation.request.server, access)) return { about, detail: message`${wasFirst}. ${background}` };
-  return { about, detail: message`the capture shows only some of the ACLs. ${background}`, probableCause: wasFirst };
+  if (showsAllAclsOn(model, operation.request.server, refusedResource)) return { about, detail: message`${cause}. ${background}` };
+  return { about, detail: message`the capture shows only some of the ACLs. ${background}`, probableCause: cause };
 }
