@@ -26,19 +26,20 @@ export const capturePoint = memoized((model): CapturePoint | null => {
 
   // An unresponsive broker may still be running.
   const lastOutage = outages(model).findLast((outage) => outage.kind !== 'unresponsive' && brokerOf(model, outage) === broker);
-  const stoppedAt = lastOutage === undefined ? null : (lastOutage.stops[0]?.at ?? lastOutage.first);
+  const connectionsClosedAt = lastOutage?.stops[0]?.at;
+  const stoppedAt = connectionsClosedAt ?? lastOutage?.first ?? null;
   const isDownAtEnd = lastOutage !== undefined && lastOutage.recoveredAt === null;
   const groupCounts = countCoordinatedGroups(model, broker, stoppedAt);
 
   // "Listed" partitions are those that a captured Metadata response describes.
-  const { listed: listedPartitions, isAll: areAllListed } = model.topics.countListed();
-  const ledPartitions = model.topics.countLedBy(broker.nodeId) + partitionsGainedSinceMetadata(model, broker.nodeId);
+  const { listed: listedCount, isAll: areAllListed } = model.topics.countListed();
+  const ledCount = model.topics.countLedBy(broker.nodeId) + partitionsGainedSinceMetadata(model, broker.nodeId);
   const hasMovedLeaders = leaderMoves(model).some(({ oldLeader, newLeader }) => oldLeader === broker || newLeader === broker);
 
   return {
     broker: broker.nodeId,
-    leads: listedPartitions > 0 && !isDownAtEnd ? ledPartitions : null,
-    partitions: areAllListed ? listedPartitions : null,
+    leads: listedCount > 0 && !isDownAtEnd ? ledCount : null,
+    partitions: areAllListed ? listedCount : null,
     groups: groupCounts.atEnd,
     hasChanged: lastOutage !== undefined || hasMovedLeaders || groupCounts.atEnd < groupCounts.ever,
   };
@@ -79,11 +80,11 @@ function lastServedByGroup(model: Model, broker: Broker): Map<Group, PacketPosit
   return groups;
 }
 
-/** How many more partitions a node leads than was last listed. Produce and Fetch responses can show a later leader than Metadata does. */
+/** The net number of leaderships that a node gained after the last Metadata response, as Produce and Fetch responses show. */
 function partitionsGainedSinceMetadata(model: Model, nodeId: number): number {
   // `states` has what Metadata said about a partition. `leaders` also has the leaders that other responses showed.
   const listedPartitions = partitionHistories(model).filter(({ states }) => states.length > 0);
   const ledAtEnd = listedPartitions.filter(({ leaders }) => leaders.at(-1)?.leader === nodeId);
-  const ledWhenListed = listedPartitions.filter(({ states }) => states.at(-1)?.leader === nodeId);
-  return ledAtEnd.length - ledWhenListed.length;
+  const ledInMetadata = listedPartitions.filter(({ states }) => states.at(-1)?.leader === nodeId);
+  return ledAtEnd.length - ledInMetadata.length;
 }

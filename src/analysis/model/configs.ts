@@ -16,6 +16,7 @@ import type { DescribeResult } from './describe-results.ts';
 import { DescriptionRecorder, type MergeTest } from './description-recorder.ts';
 import { type FetchedOffsets, type FetchedRecord, MetadataLogRecorder } from './metadata-log-recorder.ts';
 import type { Limits } from './store-limits.ts';
+import type { IdChange } from './topic-ids.ts';
 import type { Topics } from './topics.ts';
 import { WriteRecorder } from './write-recorder.ts';
 
@@ -31,6 +32,7 @@ export const CAPTURE_END = undefined;
  * - a record of the KRaft metadata log.
  */
 export class Configs {
+  /** Stores each distinct set of described configs once, and charges it to the memory for descriptions. */
   readonly sets = new ConfigSets((bytes, text) => this.#memory.reserve(DESCRIPTION_POOL, bytes, text));
   readonly #brokers: Brokers;
   readonly #topics: Topics;
@@ -96,8 +98,8 @@ export class Configs {
   *inEachCluster(type: number): Generator<{ readonly resource: ConfigResource; readonly server: Server }> {
     for (const ofAllClusters of this.resources(type)) {
       for (const resource of this.history.servers.split(ofAllClusters).values()) {
-        const fact = resource.descriptions[0] ?? resource.writes[0] ?? resource.records[0]?.log;
-        if (fact !== undefined) yield { resource, server: fact.server };
+        const server = resource.descriptions[0]?.server ?? resource.writes[0]?.server ?? resource.records[0]?.log.server;
+        if (server !== undefined) yield { resource, server };
       }
     }
   }
@@ -171,13 +173,17 @@ export class Configs {
       const resource = this.get(TOPIC, name);
       if (resource === undefined) continue;
 
-      // `from` and `to` are the requests whose responses had the old id and the new id.
       resource.recreations = changes
-        // An old id from CreateTopics proves no earlier topic: with `validateOnly`, it returns an id without creating the topic.
-        .filter(({ from }) => from.apiKey !== CREATE_TOPICS)
-        // Nor was the topic recreated if the old id came back, or if the ids may be those of two clusters' topics with the same name.
-        .filter(({ from, to, hasOldIdReturned }) => !hasOldIdReturned && this.#brokers.isOneCluster(from.server, to.server))
+        .filter((change) => this.#provesRecreation(change))
         .map(({ from, to }) => ({ first: from.answeredAt, last: to.answeredAt, server: to.server }));
     }
+  }
+
+  #provesRecreation({ from: withOldId, to: withNewId, hasOldIdReturned }: IdChange): boolean {
+    // With `validateOnly`, CreateTopics returns an id without creating the topic.
+    if (withOldId.apiKey === CREATE_TOPICS) return false;
+    if (hasOldIdReturned) return false;
+    // Two clusters may each have a topic of this name.
+    return this.#brokers.isOneCluster(withOldId.server, withNewId.server);
   }
 }

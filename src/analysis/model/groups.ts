@@ -43,11 +43,7 @@ export class Groups extends PerClusterStore {
   /** The changes of subscription that a member has sent since its epoch began. They take effect in its next epoch. */
   readonly pendingSubscriptionChanges = this.map<Member, Subscribed>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS, jsonLength);
   readonly #fetchers: Fetchers;
-  readonly #members = this.list<Member>(
-    STORE_NAMES.members,
-    MAX_GROUP_MEMBERS,
-    ({ groupId, firstId, request }) => groupId.length + firstId.length + senderTextLength(request),
-  ).keepWhile(isActive);
+  readonly #members = this.list<Member>(STORE_NAMES.members, MAX_GROUP_MEMBERS, memberTextLength).keepWhile(isActive);
   readonly #byMemberId = this.perCluster<string, Member>('member ids', MAX_GROUP_MEMBERS).keepWhile(isActive);
   /** By the client's end of the connection of each member's latest request. */
   readonly #byEndpoint = this.map<string, Member>('connections of group members', MAX_GROUP_MEMBERS);
@@ -75,8 +71,10 @@ export class Groups extends PerClusterStore {
     if (isOutOfOrder) return member;
 
     const hasReconnected = member.hasLostCoordinator || request.endpoint !== member.lastRequest.endpoint;
-    if (hasReconnected || generation > member.generation) {
+    const hasNewGeneration = generation > member.generation;
+    if (hasReconnected || hasNewGeneration) {
       member.steadySince = request.answeredAt;
+      // Generations are stored per coordinator, and a new connection may lead to another coordinator.
       this.#generations.record(request, groupId, generation, isNew);
     }
 
@@ -109,16 +107,16 @@ export class Groups extends PerClusterStore {
 
   /** Records that a member sent its `group.instance.id` and was not fenced. */
   recordInstanceId(member: Member, instanceId: string): void {
-    const key = `${member.lastRequest.server} ${memberKey(member.groupId, instanceId)}`;
-    // Only a new claim displaces the holder. A member that repeats its claim may have been replaced since.
-    const isNewClaim = member.instanceId === null;
-    if (isNewClaim || !this.#staticMembers.has(key)) this.#staticMembers.set(key, member);
+    const key = staticMemberKey(member.lastRequest.server, member.groupId, instanceId);
+    // A member that merely repeats its instance id must not overwrite a newer member with that id.
+    const isFirstUse = member.instanceId === null;
+    if (isFirstUse || !this.#staticMembers.has(key)) this.#staticMembers.set(key, member);
     member.instanceId = instanceId;
   }
 
   /** The latest member with this `group.instance.id` at the coordinator of a request. */
   staticMember({ server }: RequestInfo, groupId: string, instanceId: string): Member | undefined {
-    return this.#staticMembers.get(`${server} ${memberKey(groupId, instanceId)}`);
+    return this.#staticMembers.get(staticMemberKey(server, groupId, instanceId));
   }
 
   /** Records that a new process replaced a static member, under a new member id. */
@@ -152,7 +150,7 @@ export class Groups extends PerClusterStore {
     });
   }
 
-  /** Records that the coordinator accepted the latest request of a member. */
+  /** Call this when the coordinator accepts a request. It clears the member's silence, and notes when its client last got records. */
   recordAcceptedRequest(member: Member): void {
     if (member.end !== null) return;
     member.silence = null;
@@ -223,9 +221,17 @@ function memberKey(groupId: string, memberId: string): string {
   return `${groupId.length} ${groupId}${memberId}`;
 }
 
+function staticMemberKey(coordinator: Server, groupId: string, instanceId: string): string {
+  return `${coordinator} ${memberKey(groupId, instanceId)}`;
+}
+
 /** Cuts a text to {@link REASON_LENGTH}. The characters are copied, because in V8 a slice keeps the whole original string in memory. */
 function shortened(text: string): string {
   return [...text.slice(0, REASON_LENGTH)].join('');
+}
+
+function memberTextLength({ groupId, firstId, request }: Member): number {
+  return groupId.length + firstId.length + senderTextLength(request);
 }
 
 function jsonLength(value: object): number {

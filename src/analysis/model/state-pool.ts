@@ -20,7 +20,7 @@ export class StatePool {
   /** The object for a partition's first state, or for one that differs from `previous`. */
   newState(state: ReplicationState, previous?: ListedState): ListedState {
     const { leader, leaderEpoch, isr, replicas, offlineReplicas, since, server } = state;
-    this.#clearForNewResponse(since);
+    this.#clearIfOutdatedOrFull(since);
 
     const replaced = previous === undefined ? NO_ITEMS : replacedStates(previous, since);
     const key = `${leader} ${leaderEpoch} ${isr} ${replicas} ${offlineReplicas} ${replaced.join(';')}`;
@@ -42,15 +42,13 @@ export class StatePool {
   /** A copy of `previous`, which `state` repeats. It has the new time, and the fields that earlier messages lacked. */
   repeatedState(state: ReplicationState, previous: ListedState, isBeforeWindowEnd: (at: PacketPosition) => boolean): ListedState {
     const seen = state.since;
-    this.#clearForNewResponse(seen);
+    this.#clearIfOutdatedOrFull(seen);
 
+    // Partitions that share `previous` can't always share its copy: they may differ in a field that `previous` lacked.
     const pooledCopy = this.#repeatedStatesByPrevious.get(previous);
     if (pooledCopy !== undefined && isSameState(pooledCopy, state)) return pooledCopy;
 
-    // A server that lists a change while it is still spreading among the brokers confirms that its own metadata doesn't lag.
-    const isFirstState = previous.replacedStates.length === 0;
-    const isRecentChange = !isFirstState && isPropagating(previous, seen);
-    const isNewConfirmation = isRecentChange && !hasListed(state.server, previous);
+    const isNewConfirmation = isRecentChange(previous, seen) && !hasListed(state.server, previous);
     // The members are in the same order as in `newState`, so that V8 gives all states one hidden class. A spread would not.
     const copy = {
       leader: previous.leader,
@@ -70,7 +68,7 @@ export class StatePool {
   }
 
   /** States contain the time of their response, so the pool is emptied for each new response. */
-  #clearForNewResponse(at: PacketPosition): void {
+  #clearIfOutdatedOrFull(at: PacketPosition): void {
     const isFull = this.#newStatesByFields.size + this.#repeatedStatesByPrevious.size > MAX_POOLED_STATES;
     if (at !== this.#responseAt || isFull) {
       // Clearing a map allocates a new table, even if the map is empty.
@@ -79,6 +77,11 @@ export class StatePool {
     }
     this.#responseAt = at;
   }
+}
+
+/** Whether a state replaced another so recently that some brokers may not know it. A broker that lists it confirms that it doesn't lag. */
+function isRecentChange(state: ListedState, now: PacketPosition): boolean {
+  return state.replacedStates.length > 0 && isPropagating(state, now);
 }
 
 /** After several changes in quick succession, a lagging broker may list any of the earlier states. */

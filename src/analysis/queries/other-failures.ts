@@ -52,8 +52,10 @@ function otherErrors(scope: Scope, renderedFindings: readonly RenderedFinding[])
   // An episode is a series of responses with one error, and a part is those of its responses that match the filter. An entry counts only
   // the part, but the whole episode decides whether the error is routine or already explained.
   const unexplainedFailures = failurePartsOf(model, filteredCounts.requests.errors)
-    .filter(({ code, episode }) => code !== THROTTLED && !reportedFailures(model).has(episode) && !routineFailures(model).has(episode))
-    .filter((part) => hasMatchingTopic(part) && !isExplained(part.episode));
+    .filter((part) => part.code !== THROTTLED)
+    .filter(({ episode }) => !reportedFailures(model).has(episode) && !routineFailures(model).has(episode))
+    .filter(hasMatchingTopic)
+    .filter(({ episode }) => !isExplained(episode));
 
   // `effectiveCode` differs from `code` where Kafka sends one error in place of another.
   const failuresPerError = groupByFields(inOrder(unexplainedFailures), ({ request, effectiveCode, broker }) => [
@@ -65,7 +67,10 @@ function otherErrors(scope: Scope, renderedFindings: readonly RenderedFinding[])
 }
 
 function splitIfFewClients(failures: NonEmpty<Failure>): NonEmpty<Failure>[] {
-  const byClient = groupByFields(failures, ({ request: { client } }) => (client.nodeId === null ? { clientId: client.id } : 'brokers'));
+  const byClient = groupByFields(failures, ({ request: { client } }) => {
+    const isBroker = client.nodeId !== null;
+    return isBroker ? ['broker'] : ['client', client.id];
+  });
   return byClient.length > MAX_SEPARATE_CLIENTS ? [failures] : byClient;
 }
 
@@ -91,7 +96,8 @@ function otherAttempts(scope: Scope): OtherFailure[] {
     .filter((connection) => scope.selectsNetworkEvent({ ...connection, server: connection.server.address }))
     .filter((connection) => !isExplained(connection));
 
-  return groupByFields(unexplainedAttempts, (each) => [`${each.server}`, each.outcome, closingStageText(each)]).map((attempts) => ({
+  const attemptGroups = groupByFields(unexplainedAttempts, (each) => [`${each.server}`, each.outcome, closingStageText(each)]);
+  return attemptGroups.map((attempts) => ({
     ...spanOf(attempts.map(({ first }) => first)),
     error: null,
     outcome: attempts[0].outcome,

@@ -7,8 +7,8 @@ import type { Handler, ReadExchange } from './handler.ts';
 import { ByPartition } from './partitions.ts';
 
 /**
- * Reads the committed offsets of groups. An exchange that matches the user's filter is read a second time, with the filter's own stores as
- * the third argument. In the first reading, that argument is the model itself.
+ * Reads the committed offsets of groups into the stores in each method's third argument. Every exchange is first read into the model.
+ * An exchange that matches the user's filter is then read again, into the filter's own stores.
  */
 export const commits: Handler = {
   OffsetCommit(exchange, model, counts = model) {
@@ -37,7 +37,7 @@ export const commits: Handler = {
     for (const event of acceptedCommits(exchange, member)) offsets.recordTransactionalCommit(requestBody, event);
   },
 
-  // For a client that commits without being a member, the store also keeps whether that client has described the group.
+  // Admin tools describe the group whose offsets they commit. That helps to tell them from consumers that commit without joining.
   DescribeGroups({ request, requestBody }, model, { offsets } = model) {
     for (const group of requestBody?.groups ?? []) offsets.recordDescribe(request, group);
   },
@@ -101,8 +101,10 @@ function acceptedCommits(
   for (const requestTopic of requestBody.topics) {
     const topic = topicOf(requestTopic);
     const isId = requestTopic.name === undefined;
-    for (const { partitionIndex: partition, committedOffset: offset } of requestTopic.partitions)
-      if (errorCodes.get(topic, partition) === 0 && offset >= 0) events.push({ request, group, member, topic, isId, partition, offset });
+    for (const { partitionIndex: partition, committedOffset: offset } of requestTopic.partitions) {
+      const isAccepted = errorCodes.get(topic, partition) === 0;
+      if (isAccepted && offset >= 0) events.push({ request, group, member, topic, isId, partition, offset });
+    }
   }
   return events;
 }

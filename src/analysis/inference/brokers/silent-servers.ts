@@ -7,6 +7,7 @@ import { SILENCE_MILLIS } from '../../model/servers.ts';
 import { runsBetweenPauses } from '../episodes.ts';
 import { faultBehind } from '../network/fault-behind.ts';
 import { stalls } from '../network/paths.ts';
+import type { Outage } from './outage.ts';
 import { outageAt } from './outages.ts';
 
 /** A connection with fewer responses may have done no more than log in and join its group. */
@@ -25,27 +26,28 @@ export const serverSilences = memoized((model): NonEmpty<TcpStall>[] => {
     .filter((stall) => !isInKnownOutage(model, stall) && isServerAtFault(model, stall));
   if (candidates.length === 0) return [];
 
-  // `runsBetweenPauses` takes the longest allowed gap between two stalls, so a negative value demands an overlap.
-  const stallsByAddress = groupBy(candidates, ({ server }) => server.address);
-  const simultaneousStalls = [...stallsByAddress.values()].flatMap((stallsOfAddress) =>
-    runsBetweenPauses(stallsOfAddress, -MIN_OVERLAP_MILLIS),
-  );
-
   const connectionsByStream = new Map(tcpConnections(model).map((connection) => [connection.stream, connection]));
-  return simultaneousStalls
-    .filter((group) => group.length > 1 && group.some(({ millis }) => millis >= SILENCE_MILLIS))
-    .filter((group) => group.some((stall) => isResponseDue(stall, connectionsByStream.get(stall.stream))));
+  const isLong = (stall: TcpStall) => stall.millis >= SILENCE_MILLIS;
+  const isOwedResponse = (stall: TcpStall) => isResponseDue(stall, connectionsByStream.get(stall.stream));
+  return groupSimultaneous(candidates).filter((group) => group.length > 1 && group.some(isLong) && group.some(isOwedResponse));
 });
+
+function groupSimultaneous(candidates: readonly TcpStall[]): NonEmpty<TcpStall>[] {
+  // An overlap is a negative pause between the end of one stall and the start of the next.
+  const maxPauseMillis = -MIN_OVERLAP_MILLIS;
+  const byAddress = groupBy(candidates, ({ server }) => server.address);
+  return [...byAddress.values()].flatMap((stallsOfAddress) => runsBetweenPauses(stallsOfAddress, maxPauseMillis));
+}
 
 function isUndecoded(model: Model, { server }: TcpStall): boolean {
   // If the snapshot length truncated a request, we don't know how long it allows the broker to wait.
-  const isTruncated = model.capture.record?.lost['tcp-snaplen'] !== undefined;
-  return isTruncated || model.servers.of(server).apis.size === 0;
+  const hasTruncatedPackets = model.capture.record?.lost['tcp-snaplen'] !== undefined;
+  return hasTruncatedPackets || model.servers.of(server).apis.size === 0;
 }
 
 function isInKnownOutage(model: Model, { server, last }: TcpStall): boolean {
-  const outage = outageAt(model, server, last, ({ kind, servers }) => kind === 'unresponsive' && servers.includes(server), RECOVERY_MILLIS);
-  return outage !== undefined;
+  const isFreezeOfServer = ({ kind, servers }: Outage) => kind === 'unresponsive' && servers.includes(server);
+  return outageAt(model, server, last, isFreezeOfServer, RECOVERY_MILLIS) !== undefined;
 }
 
 /**
@@ -65,5 +67,6 @@ export function isServerAtFault(
   { client, server, first, millis }: Pick<TcpStall, 'client' | 'server' | 'first' | 'millis'>,
 ): boolean {
   const stallEnd = { seconds: first.seconds + millis / 1000, nanos: first.nanos };
-  return faultBehind(model, { endpoint: client, server }, stallEnd, millis) === null;
+  const networkFault = faultBehind(model, { endpoint: client, server }, stallEnd, millis);
+  return networkFault === null;
 }

@@ -18,27 +18,31 @@ const DOMINANT_SHARE = 0.8;
 const POLL_APIS = apiKeysOf('Fetch', 'OffsetCommit');
 
 /** The partition that accounts for most of the growth, if there is one. */
-export function dominantPartition({ partitions, from, peak }: LagGrowth): Partition | undefined {
-  const totalGrowth = peak.value - from.value;
-  return partitions.find((lag) => lag.at(peak.time) - lag.at(from.time) > DOMINANT_SHARE * totalGrowth)?.log?.partition;
+export function dominantPartition({ partitions: partitionLags, from, peak }: LagGrowth): Partition | undefined {
+  const minGrowth = DOMINANT_SHARE * (peak.value - from.value);
+  const dominantLag = partitionLags.find((lag) => lag.at(peak.time) - lag.at(from.time) > minGrowth);
+  return dominantLag?.log?.partition;
 }
 
 /**
  * The longest delay of a response to these consumers around the peak, if it can account for the growth; otherwise null. Records that are
  * written while a response is late add to the lag, however fast the consumer is.
  */
-export function delayMillisExplaining(model: Model, requests: readonly RequestInfo[], { from, peak, produced }: LagGrowth): number | null {
-  const waitsNearPeak = unique(requests, ({ client }) => client)
+export function delayMillisExplaining(model: Model, requests: readonly RequestInfo[], growth: LagGrowth): number | null {
+  const millisFromPeak = ({ answeredAt }: RequestInfo) => Math.abs(secondsOf(answeredAt) - growth.peak.time) * 1000;
+  const responsesNearPeak = unique(requests, ({ client }) => client)
     .flatMap((client) => lateResponsesByClient(model).get(client) ?? [])
-    .filter(({ request }) => Math.abs(secondsOf(request.answeredAt) - peak.time) * 1000 <= RECOVERY_MILLIS);
-  const delayMillis = maxOf(waitsNearPeak, ({ overdueMillis }) => overdueMillis);
+    .filter(({ request }) => millisFromPeak(request) <= RECOVERY_MILLIS);
+  const delayMillis = maxOf(responsesNearPeak, ({ overdueMillis }) => overdueMillis);
 
-  // `produced` counts the records written during the growth. A consumer that leaves a fifth of them unread for 30 s falls 6 s behind.
+  // The delay can count twice: for the poll that the consumer is processing, and for the prefetched one.
+  return growthInMillis(growth) <= BUFFERED_POLLS * delayMillis ? delayMillis : null;
+}
+
+/** How far the consumer fell behind in time. If it left a fifth of the records produced in 30 s unread, it fell 6 s behind. */
+function growthInMillis({ from, peak, produced }: LagGrowth): number {
   const unreadShare = (peak.value - from.value) / produced;
-  const fellBehindMillis = unreadShare * (peak.time - from.time) * 1000;
-  // A consumer that keeps up may still hold BUFFERED_POLLS: the poll it is processing, and a prefetched one. Each may have been delayed.
-  const explainedMillis = BUFFERED_POLLS * delayMillis;
-  return fellBehindMillis <= explainedMillis ? delayMillis : null;
+  return unreadShare * (peak.time - from.time) * 1000;
 }
 
 /** The late responses to consumers that no outage explains. `waitsByCause` lists such waits under their `Server`. */

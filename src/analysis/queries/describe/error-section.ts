@@ -37,10 +37,11 @@ const HARMFUL_WEIGHT = 1e6;
 export function errorSection(facts: ScopeFacts, subjects: Subjects, findings: Section): Section {
   const failures = failuresOf(facts, subjects);
   const isListed = listingTest(facts, subjects);
+  const listedFailures = failures.filter(isListed);
   const splitsByMessage = failures.length <= MAX_FAILURES_SPLIT_BY_MESSAGE;
 
   const events = [
-    ...groupByError(failures.filter(isListed), splitsByMessage).map((equalFailures) => errorEvent(facts, subjects, equalFailures)),
+    ...groupByError(listedFailures, splitsByMessage).map((equalFailures) => errorEvent(facts, subjects, equalFailures)),
     ...subjects.clients.flatMap((client) => shrunkListingEvent(facts, client) ?? []),
     ...closeEvents(facts, subjects),
     ...failedAttempts(facts, subjects),
@@ -54,7 +55,8 @@ export function errorSection(facts: ScopeFacts, subjects: Subjects, findings: Se
   if (unlistedFailures.length > 0) return eventSection(facts, TITLE, events, unlistedNote(facts, unlistedFailures));
   if (events.length > 0) return eventSection(facts, TITLE, events);
 
-  // The page will say that no "unusual errors" were seen, because the model doesn't keep errors that are a normal step of the protocol.
+  // This prints "No unusual errors were seen", or after findings "Apart from these findings, no unusual errors were seen".
+  // It says "unusual" because the model doesn't keep errors that are a normal step of the protocol.
   return { title: TITLE, absent: 'unusual errors', followsFindings: Boolean(findings.rows?.length) };
 }
 
@@ -66,13 +68,13 @@ export function otherFailureSection(facts: ScopeFacts): Section {
 
 const keysOfFailure = ({ topic, group, broker, request }: FailurePart) =>
   lookupKeysOf({ topics: [topic], groups: [group], brokers: [broker], clients: [request.client] });
-const failuresAbout = indexedLookup(({ failures }) => failures, keysOfFailure);
-const serverFailuresAbout = indexedLookup(({ failuresByServer }) => failuresByServer, keysOfFailure);
+const findFailuresAcrossServers = indexedLookup(({ failures }) => failures, keysOfFailure);
+const findFailuresPerServer = indexedLookup(({ failuresByServer }) => failuresByServer, keysOfFailure);
 
 /** A broker's page counts only the responses of that broker. */
 function failuresOf(facts: ScopeFacts, subjects: Subjects): FailurePart[] {
   const keys = lookupKeysOf(subjects);
-  return subjects.brokers.length > 0 ? serverFailuresAbout(facts, keys) : failuresAbout(facts, keys);
+  return subjects.brokers.length > 0 ? findFailuresPerServer(facts, keys) : findFailuresAcrossServers(facts, keys);
 }
 
 /** The episodes that a finding reports. */

@@ -29,19 +29,15 @@ export function comparedConnections(model: Model, group: NonEmpty<FailedConnecti
   const failedHosts = new Set(group.map(({ host }) => host));
   const firstFailureAt = spanOf(group).first;
 
-  const isComparable = (peer: CapturedConnection) => {
-    const outlastedFirstFailure = isAfter(peer.last, firstFailureAt);
-    if (!outlastedFirstFailure) return false;
-    if (peer.server === server) return !failedHosts.has(peer.host);
-    return !hasSeveralClusters(model) || isOneCluster(model, server, peer.server);
-  };
-  const attemptIfComparable = (peer: CapturedConnection) => (isComparable(peer) ? connectionAttempt(model, peer) : null);
+  const outlastsFirstFailure = (peer: CapturedConnection) => isAfter(peer.last, firstFailureAt);
+  const isFromOtherHost = (peer: CapturedConnection) => !failedHosts.has(peer.host);
+  const isToSameCluster = (peer: CapturedConnection) => !hasSeveralClusters(model) || isOneCluster(model, server, peer.server);
 
   const { byServer, byPortAndFamily } = workingConnections(model);
   const sameServerComparison = comparedWithPeer(
     failures,
     byServer.get(server),
-    attemptIfComparable,
+    (peer) => (outlastsFirstFailure(peer) && isFromOtherHost(peer) ? connectionAttempt(model, peer) : null),
     () => message`had a working connection to the same address`,
   );
   if (sameServerComparison.length > 0) return sameServerComparison;
@@ -50,7 +46,7 @@ export function comparedConnections(model: Model, group: NonEmpty<FailedConnecti
   return comparedWithPeer(
     failures,
     peersInOtherFamily,
-    attemptIfComparable,
+    (peer) => (outlastsFirstFailure(peer) && isToSameCluster(peer) ? connectionAttempt(model, peer) : null),
     (peer) => message`had a working connection to the same port (${say.server(peer.server)})`,
   );
 }
@@ -67,8 +63,9 @@ export function comparedUnanswered(model: Model, group: NonEmpty<Unanswered>): S
 
 function connectionAttempt(model: Model, { stream, host, server, first, last }: FailedConnection): ClientAttempt {
   const client = model.network.byStream.get(stream)?.client;
-  const sender = client === undefined ? { client: null, host, server } : attemptOf(model, { client, server, principal: null });
-  return { ...sender, span: { first, last } };
+  const span = { first, last };
+  if (client === undefined) return { client: null, host, server, span };
+  return { ...attemptOf(model, { client, server, principal: null }), span };
 }
 
 /** The latest working connection of each host to each server. */
@@ -85,7 +82,10 @@ const workingConnections = memoized((model) => {
 /** Whether the server accepted the client. */
 function isWorking(model: Model, { stream, server, responses, clientFirstBytes, synCount }: CapturedConnection): boolean {
   const client = model.network.byStream.get(stream)?.client;
-  if (client !== undefined) return responses > 0 && model.profiles.of(client)?.servedVersions?.has(server) === true;
+  if (client !== undefined) {
+    const hasSucceededAtServer = model.profiles.of(client)?.servedVersions?.has(server) === true;
+    return responses > 0 && hasSucceededAtServer;
+  }
 
   // No request was decoded, as with TLS without keys. Then the only evidence is that the server sent more responses than a login needs. A
   // connection without a SYN began before the capture, so its TLS handshake would not be visible.

@@ -26,13 +26,11 @@ interface HeartbeatGaps {
   readonly longest: Removal;
 }
 
-/**
- * An expired session is a problem, because nobody read the member's partitions meanwhile. It is harmless only if the member is known to
- * have had no partitions. `loop` has the rebalances of the consumers that were removed and rejoined repeatedly, if there were any.
- */
+/** `loop` has the rebalances of the consumers that were removed and rejoined repeatedly, if there were any. */
 export function describeRemovals(model: Model, membership: Membership, removals: NonEmpty<Removal>, loop: LoopRebalances | null): Finding {
   const longest = removals.reduce((one, other) => (other.millis > one.millis ? other : one));
-  const span = spanOf(removals.flatMap((each) => [each, each.request]));
+  // The span covers each gap between heartbeats, and the request that revealed the removal.
+  const span = spanOf(removals.flatMap((removal) => [removal, removal.request]));
   const fields = timeoutFields(model, membership, removals, span, loop);
   const { clients, errors } = fields.about;
 
@@ -41,8 +39,7 @@ export function describeRemovals(model: Model, membership: Membership, removals:
   const hasRejoinedAfterError = errors.length > 0 && successorOf(model, longest.member) !== undefined;
   const rejoinSentence = hasRejoinedAfterError && message`the same process then joined again as a new member`;
 
-  const harmfulRemovals = removals.filter(({ member }) => member.assignment?.partitions !== 0);
-  const millisPerClient = sumOf(harmfulRemovals, ({ millis }) => millis) / clients.length;
+  const millisPerClient = unreadMillis(removals) / clients.length;
 
   return {
     ...explanation,
@@ -50,6 +47,11 @@ export function describeRemovals(model: Model, membership: Membership, removals:
     more: [...(explanation.more ?? []), rejoinSentence, ...fields.more],
     harm: millisPerClient > 0 ? { kind: 'blocked', clients: clients.length, millis: millisPerClient, effect: explanation.title } : null,
   };
+}
+
+/** For how long in total nobody read the removed members' partitions. A member with an unknown assignment is assumed to have had some. */
+function unreadMillis(removals: readonly Removal[]): number {
+  return sumOf(removals, ({ member, millis }) => (member.assignment?.partitions === 0 ? 0 : millis));
 }
 
 /** The title, the cause and the advice. */
@@ -120,11 +122,14 @@ function describeLatePoll(gaps: HeartbeatGaps, pollMillis: number): PartialFindi
 }
 
 function removalSentences({ clients, errors, longest: { member } }: HeartbeatGaps): Message {
-  const wasFirstRequestRefused = member.end?.request === member.request;
-  return joinSentences(
+  const { request: firstRequest, end } = member;
+  const wasFirstRequestRefused = end?.request === firstRequest;
+  const outcome =
     errors.length > 0
       ? message`the coordinator had removed the ${say.plural(clients.length, 'member')}, and responded with ${say.list(errors.map(say.error))}`
-      : message`the consumer then joined as a new member`,
+      : message`the consumer then joined as a new member`;
+  return joinSentences(
+    outcome,
     wasFirstRequestRefused && message`the member's first request in the capture already got this error, so the fault began earlier`,
   );
 }
