@@ -31,18 +31,18 @@ export interface FailurePart extends Failure {
 }
 
 /**
- * The failures in `errors`, each with the whole episode in which it began. Without a filter, `errors` is `model.errors`. With a filter, it
- * is a second store, which has recorded only the matching exchanges.
+ * The failures that match the user's filter, each with the whole episode in which it began. `matchingErrors` is a store that has recorded
+ * only the matching exchanges. Without a filter, it is `model.errors`.
  */
-export function failurePartsOf(model: Model, errors: Model['errors']): FailurePart[] {
-  const isUnfiltered = errors === model.errors;
+export function failurePartsOf(model: Model, matchingErrors: Model['errors']): FailurePart[] {
+  const isUnfiltered = matchingErrors === model.errors;
   if (isUnfiltered) return failuresOf(model).map(markAsWholeEpisode);
 
   const keyOf = ({ request, effectiveCode, resource }: Failure) =>
     `${request.client.serial} ${request.apiKey} ${effectiveCode} ${resource?.name}`;
   const episodes = groupBy(failuresOf(model), keyOf);
 
-  return errors.all().map((stored) => {
+  return matchingErrors.all().map((stored) => {
     const part = resolvedFailure(model, stored);
     const containsStartOfPart = ({ first, last }: Failure) => !isBefore(part.first, first) && !isAfter(part.first, last);
     const episode = episodes.get(keyOf(part))?.find(containsStartOfPart);
@@ -94,7 +94,7 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
     broker: brokerAt(model, request.server),
     topic,
     group: groupId === null ? null : groupAt(model, groupId, request.server),
-    // A topic whose name is unknown has its id as its `name`.
+    // The response gave an id, and `topicAt` found no name to replace it with.
     isForUnnamedTopic: resource?.isId === true && topic?.name === resource.name,
   };
 }
@@ -113,7 +113,8 @@ export function mayBeCoordinatorError({ code, details: { transactionalId, apiVer
 /** The resource that the response names, else the group of the request. */
 export function resourceOfFailure({ resource, topic, group }: Failure): AnyResource | null {
   if (topic !== null) return topic;
-  return resource === null || resource.typeName === 'GROUP' ? group : resource;
+  if (resource !== null && resource.typeName !== 'GROUP') return resource;
+  return group;
 }
 
 /** The brokers that returned these errors. */

@@ -121,9 +121,11 @@ export function lagSums(offsets: readonly CommittedOffset[], times: readonly num
     const lastLag = knownLagAt(offset, lastChangeTime);
     for (let i = 0; i < times.length; i++) {
       const time = times[i] as number;
-      if (time <= lagKnownSince) (sums[i] as number) += firstLag;
-      else if (time >= lastChangeTime) (sums[i] as number) += lastLag;
-      else (sums[i] as number) += knownLagAt(offset, time);
+      let lag: number;
+      if (time <= lagKnownSince) lag = firstLag;
+      else if (time >= lastChangeTime) lag = lastLag;
+      else lag = knownLagAt(offset, time);
+      sums[i] = (sums[i] ?? 0) + lag;
     }
   }
 
@@ -156,6 +158,7 @@ function lagDeltas(offset: CommittedOffset, lagKnownSince: number): Point[] {
   const deltas: Point[] = [];
   let previousLag = knownLagAt(offset, lagKnownSince);
   for (const { time } of points) {
+    // Points before `lagKnownSince` get the first known lag, so they add no delta.
     const lag = knownLagAt(offset, Math.max(time, lagKnownSince));
     const isFirstPoint = time === lagKnownSince;
     if (isFirstPoint || lag !== previousLag) deltas.push({ time, value: lag - previousLag });

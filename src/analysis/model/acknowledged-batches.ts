@@ -76,15 +76,19 @@ export class AcknowledgedBatches {
     const hasHigherEpoch = this.#lookup.epochAsLeader(event) > current.epoch;
     if (!hasHigherEpoch) return 'continues';
 
-    const wasEpochKnown = current.epoch >= 0;
-    return wasEpochKnown || seemsInterrupted ? 'new-leadership' : 'continues-and-reveals-epoch';
+    // An unknown epoch is negative, so an epoch that has only now become known is higher too. That alone shows no change of leader.
+    const wasEpochUnknown = current.epoch < 0;
+    if (wasEpochUnknown && !seemsInterrupted) return 'continues-and-reveals-epoch';
+    return 'new-leadership';
   }
 
   /** A recreated topic has a new id. */
   #isTopicRecreated(current: Leadership, event: Produced, seemsInterrupted: boolean): boolean {
-    // An id that is looked up by name is no proof by itself, because the topic may have been recreated only after this request.
-    const isIdTrusted = this.#lookup.isIdWithKnownName(event.topic) || seemsInterrupted;
-    return isIdTrusted && !mayBeSameTopic(current.topicId, this.#lookup.topicIdOf(event));
+    // If the request has only a name, the id that is looked up may belong to a topic that was recreated later. That needs more evidence.
+    const hasKnownIdInRequest = this.#lookup.isIdWithKnownName(event.topic);
+    if (!hasKnownIdInRequest && !seemsInterrupted) return false;
+
+    return !mayBeSameTopic(current.topicId, this.#lookup.topicIdOf(event));
   }
 
   /**
@@ -94,8 +98,8 @@ export class AcknowledgedBatches {
   #addBelowEnd(history: LogHistory, current: Leadership, range: BatchRange, event: Produced): void {
     // Some servers that only imitate a broker give every batch the same offset. Such a batch is ignored, or it would look like a
     // truncation.
-    const repeatsOnlyOffset = current.batchCount === 1 && current.from === range.from;
-    if (repeatsOnlyOffset) return;
+    const haveAllBatchesSameOffset = current.batchCount === 1 && current.from === range.from;
+    if (haveAllBatchesSameOffset) return;
 
     const existingRange = current.rangeAt(range);
     if (hasLogShrunk(current, range, existingRange)) {
@@ -141,9 +145,10 @@ function leadershipOf({ leaderships }: LogHistory, request: RequestInfo): Leader
 function lastedBeyond({ end, lastRequest }: Leadership, request: RequestInfo): boolean {
   if (end === null) return true;
 
-  // A leadership counts as lasting until its last batch was sent, or until the refused request if an error ended it.
-  const finalRequest = end.errorCode === NO_ERROR ? lastRequest : end.request;
-  return isAfter(finalRequest.sentAt, request.answeredAt);
+  // The exact time of the end is unknown. The refused request stands for it, or else the request with the last batch.
+  const wasEndedByError = end.errorCode !== NO_ERROR;
+  const endedAt = wasEndedByError ? end.request.sentAt : lastRequest.sentAt;
+  return isAfter(endedAt, request.answeredAt);
 }
 
 /** Whether a batch below the end of a leadership shows that the log has become shorter. `existing` is the range at its offsets. */

@@ -31,13 +31,14 @@ export function withCaveats(model: Model, { resource, server }: Configured, valu
   // A caveat on the whole resource takes precedence over the caveats on single keys.
   const resourceCaveat = subscriptionCaveat(model, resource, server);
 
-  // A caveat may depend on other configs, which normally belong to the same resource. The exception is `process.roles`: a topic has no such
-  // key, so it is looked up in the configs of the broker that described the value.
-  const relatedEntry = (key: string, broker: string | null) => {
+  // Looks up another config on which a caveat depends.
+  const relatedEntry = (key: string, describingBroker: string | null) => {
     if (valuesByKey.has(key)) return valuesByKey.get(key);
-    if (key !== ROLES || broker === null) return undefined;
+    if (key !== ROLES || describingBroker === null) return undefined;
+
+    // A topic has no `process.roles`, so the broker's value is used.
     const atEndOfCapture = undefined;
-    return model.configs.valueAt({ type: BROKER, name: broker }, ROLES, atEndOfCapture, server) ?? undefined;
+    return model.configs.valueAt({ type: BROKER, name: describingBroker }, ROLES, atEndOfCapture, server) ?? undefined;
   };
 
   return values.map((value) => ({
@@ -79,12 +80,12 @@ function* notesOn(configured: Configured, changes: readonly ConfigChange[], opti
     const isInTables = change !== undefined || (!onlyChanges && scope.selectsKey(key));
     if (!isInTables) continue;
 
-    // A caveat says that a value may have no effect. It is left out for a change that is already known to have had none.
-    if (caveat !== null && change?.effect !== 'not-applied') yield { key, kind: 'caveat', text: literal(caveat) };
-    if (change === undefined) {
-      const text = replacedMessage(configured, lastValue);
-      if (text !== null) yield { key, kind: 'replaced', text };
-    }
+    // A caveat only says that a value may have no effect, which adds nothing once that is certain.
+    const isKnownToHaveNoEffect = change?.effect === 'not-applied';
+    if (caveat !== null && !isKnownToHaveNoEffect) yield { key, kind: 'caveat', text: literal(caveat) };
+
+    const doubt = change === undefined ? doubtAboutValue(configured, lastValue) : null;
+    if (doubt !== null) yield { key, kind: 'replaced', text: doubt };
   }
 
   for (const [key, change] of lastChanges) {
@@ -93,7 +94,7 @@ function* notesOn(configured: Configured, changes: readonly ConfigChange[], opti
 }
 
 /** Says why a config's current value may differ from the one in its last response; null if there is no such doubt. */
-function replacedMessage({ resource }: Configured, lastValue: LastValue): Message | null {
+function doubtAboutValue({ resource }: Configured, lastValue: LastValue): Message | null {
   if (lastValue.value === null || lastValue.isSecret) return null;
 
   const value = () => valueWithSourceMessage(resource, lastValue.key, lastValue);

@@ -49,8 +49,8 @@ export class Hooks {
     if (hooks === undefined) return;
     for (let i = 0; i < hooks.length; i++) {
       const hook = hooks[i] as ExchangeHook;
-      const mustWithhold = hasMalformedMessage && !this.#hooksOfMalformed.has(hook);
-      hook(mustWithhold ? wellFormed : exchange, this.#model, this.#counts, this.#partitions);
+      const getsMalformed = hasMalformedMessage && this.#hooksOfMalformed.has(hook);
+      hook(getsMalformed ? exchange : wellFormed, this.#model, this.#counts, this.#partitions);
     }
   }
 }
@@ -86,10 +86,13 @@ function hooksByApi(handlers: readonly Handler[]): Map<number, ExchangeHook[]> {
  * those bytes, and act on the same fields (`RequestContext.parseRequest`).
  */
 function withoutMalformed(exchange: ReadExchange): ReadExchange {
-  const { request: requestInfo, decoded, connectionState } = exchange;
-  const hasUndecodableRequest = Boolean(decoded.request?.error) && isMalformed(decoded.request, decoded.exchange.request);
-  const request = hasUndecodableRequest ? null : decoded.request;
-  const response = isMalformed(decoded.response, decoded.exchange.response) ? null : decoded.response;
-  if (request === decoded.request && response === decoded.response) return exchange;
-  return new ReadExchange(requestInfo, { ...decoded, request, response }, connectionState);
+  const { decoded } = exchange;
+  const frames = decoded.exchange;
+  const hasRequestDecodingError = Boolean(decoded.request?.error);
+  const dropsRequest = hasRequestDecodingError && isMalformed(decoded.request, frames.request);
+  const dropsResponse = isMalformed(decoded.response, frames.response);
+  if (!dropsRequest && !dropsResponse) return exchange;
+
+  const wellFormed = { ...decoded, request: dropsRequest ? null : decoded.request, response: dropsResponse ? null : decoded.response };
+  return new ReadExchange(exchange.request, wellFormed, exchange.connectionState);
 }

@@ -12,17 +12,22 @@ import type { Scope } from './scope.ts';
 
 /** A time without a date, such as `--since 18:15`, is unambiguous in a capture of at most this length. */
 const UNAMBIGUOUS_MILLIS = 22 * 3_600_000;
+const SINCE_ROUNDING_MILLIS = 100;
+const UNTIL_ROUNDING_MILLIS = 1000;
 
 /** In milliseconds since 1970; `until` is exclusive. */
 type TimeRange = Record<'since' | 'until', number>;
 
-/** The `--since` and `--until` options. A bound that lies outside the capture is left out. */
+/** The `--since` and `--until` options that select a finding's evidence. A bound that lies outside the capture is left out. */
 export function timeOptions(finding: Finding, evidence: Evidence, scope: Scope): OptionWords[] {
   const { start, end } = scope.model.capture;
   const provenAt = finding.proof ?? finding.first;
-  if (provenAt === null || start === null || end === null || isoTime(provenAt) === null) return [];
+  if (provenAt === null || start === null || end === null) return [];
+  const hasValidTimestamp = isoTime(provenAt) !== null;
+  if (!hasValidTimestamp) return [];
 
-  let { since, until } = evidence.counted ? rangeOfRequests(evidence.counted) : contextRange(finding, evidence, provenAt, scope.model);
+  const countedRequests = evidence.counted;
+  let { since, until } = countedRequests ? rangeOfRequests(countedRequests) : contextRange(finding, evidence, provenAt, scope.model);
 
   // Stay within the user's own time window, unless that would cut off the packet that proves the finding.
   const userWindow = scope.span;
@@ -31,7 +36,8 @@ export function timeOptions(finding: Finding, evidence: Evidence, scope: Scope):
 
   const options: OptionWords[] = [];
   if (since > epochMillis(start)) options.push(['--since', timeText(since, scope)]);
-  if (until > epochMillis(start) && until < epochMillis(end)) options.push(['--until', timeText(until, scope)]);
+  const endsWithinCapture = until > epochMillis(start) && until < epochMillis(end);
+  if (endsWithinCapture) options.push(['--until', timeText(until, scope)]);
   return options;
 }
 
@@ -57,10 +63,13 @@ function contextRange(finding: Finding, evidence: Evidence, provenAt: PacketTime
   const end = finding.last ?? model.capture.end ?? provenAt;
   const untilMillis = Math.max(epochMillis(end), epochMillis(provenAt)) + maxShiftMillis(model.capture) + RECOVERY_MILLIS;
 
-  return { since: Math.floor(sinceMillis / QUICK_MILLIS) * QUICK_MILLIS, until: Math.ceil(untilMillis / 1000) * 1000 };
+  return {
+    since: Math.floor(sinceMillis / SINCE_ROUNDING_MILLIS) * SINCE_ROUNDING_MILLIS,
+    until: Math.ceil(untilMillis / UNTIL_ROUNDING_MILLIS) * UNTIL_ROUNDING_MILLIS,
+  };
 }
 
-/** The model has the request of each slow response. Any other request was sent at most `QUICK_MILLIS` before its response. */
+/** A time just before the request that `packet` answers. Only slow exchanges are stored; any other took at most `QUICK_MILLIS`. */
 function millisBeforeRequestOf(packet: PacketTime, { connections }: Model): number {
   const slowRequestAt = connections.requestOfSlowResponse.get(packet);
   return epochMillis(slowRequestAt ?? packet) - QUICK_MILLIS;

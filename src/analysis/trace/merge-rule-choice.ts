@@ -26,6 +26,8 @@ export function mergeRuleOf(
 ): MergeRule {
   const { exchange, reason, forwarded } = decoded;
   const { apiKey } = forwarded ?? exchange;
+
+  // An expected interruption is no error, and gets the least prominent rule. The line for the close mentions the request anyway.
   if (isInterrupted(decoded) && isUsuallyInFlight(apiKey, transfer)) return mergeRules.setup;
 
   if (exchange.responseState === 'unanswered' || exchange.responseState === 'cut-short' || reason === 'malformed') return mergeRules.error;
@@ -37,12 +39,12 @@ export function mergeRuleOf(
   return description === null ? mergeRules.run : mergeRuleOfApi(apiKey, exchange.apiVersion, description);
 }
 
-/**
- * Whether the end of the connection or of the capture interrupted an exchange. If later requests were answered first
- * ('not-answered-in-order'), the client also waited until the end, but the end is not why the response is missing.
- */
+/** Whether the end of the connection or of the capture interrupted an exchange. */
 function isInterrupted({ exchange, reason }: DecodedExchange): boolean {
-  return isClosed(reason) || reason === 'capture-ended' || (wasLeftWaiting(exchange.responseState) && reason !== 'not-answered-in-order');
+  const wasSkippedByServer = reason === 'not-answered-in-order';
+  if (wasSkippedByServer) return false;
+
+  return isClosed(reason) || reason === 'capture-ended' || wasLeftWaiting(exchange.responseState);
 }
 
 /** Whether the response has an error other than those that are a normal step of the protocol. */
@@ -51,10 +53,7 @@ function hasRealError({ forwarded, response }: DecodedExchange, apiKey: number):
   return body !== null && firstError(body, (code) => !isProtocolStep(apiKey, code)) !== NO_ENTRY;
 }
 
-/**
- * Clients nearly always have a Fetch, Metadata or heartbeat request in flight, so it is no error if a close interrupts one. Such a request
- * gets the least prominent rule, `setup`. The line for the close mentions the request anyway.
- */
+/** Clients nearly always have a Fetch, Metadata or heartbeat request in flight. */
 function isUsuallyInFlight(apiKey: number, transfer: Transfer | null): boolean {
   const isOrdinaryFetch = transfer?.kind === 'fetch' && !isUnusual(transfer);
   return isOrdinaryFetch || apiKey === METADATA || heartbeatApis.has(apiKey);
@@ -72,20 +71,19 @@ function mergeRuleOfApi(apiKey: number, apiVersion: number, { request, response,
   if (request.isChange || response.isChange) return heartbeatApis.has(apiKey) ? mergeRules.change : mergeRules.anomaly;
   if (steadyWorkApis.has(apiKey)) return mergeRules.run;
 
-  // Serious failures already got the rule `error`. A minor one, such as a routine error code, only raises `setup` to `background`.
-  const setupIfSuccessful = isBad ? mergeRules.background : mergeRules.setup;
-  if (setupApis.has(apiKey)) return setupIfSuccessful;
+  // `isBad` can only be a minor failure here, such as a routine error code. Serious failures already got the rule `error`.
+  if (setupApis.has(apiKey)) return isBad ? mergeRules.background : mergeRules.setup;
   if (lookupApis.has(apiKey)) return mergeRules.lookup;
 
   // `isSetup` marks a message that only prepares work, such as a Metadata request for no topics or the first round of a SCRAM login.
   switch (apiKey) {
     case METADATA:
-      return request.isSetup ? setupIfSuccessful : mergeRules.background;
-    case SASL_HANDSHAKE:
-      // After SaslHandshake v0, the SASL tokens have no Kafka header, so the handshake is the only visible part of the login.
-      return apiVersion > 0 ? setupIfSuccessful : mergeRules.background;
+      return request.isSetup && !isBad ? mergeRules.setup : mergeRules.background;
     case SASL_AUTHENTICATE:
-      return response.isSetup ? setupIfSuccessful : mergeRules.background;
+      return response.isSetup && !isBad ? mergeRules.setup : mergeRules.background;
+    case SASL_HANDSHAKE:
+      // Version 0 is more prominent, because it is the only visible part of its login: the SASL tokens after it have no Kafka header.
+      return apiVersion > 0 && !isBad ? mergeRules.setup : mergeRules.background;
     default:
       return request.isSetup ? mergeRules.setup : mergeRules.change;
   }

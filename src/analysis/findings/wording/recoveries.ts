@@ -35,9 +35,8 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
   const lastEpisodes = episodesPerError.map(latestOf);
   if (lastEpisodes.some(({ recoveredAt, isResent }) => recoveredAt === null || isResent)) return null;
 
-  const comparableSuccesses = lastEpisodes.flatMap(({ comparableSuccess }) => comparableSuccess ?? []);
-  if (comparableSuccesses.length < lastEpisodes.length) {
-    // Some error was followed by a success, but not by a comparable one. That happens only with size errors.
+  if (lastEpisodes.some(({ comparableSuccess }) => comparableSuccess === null)) {
+    // Only a size error can be followed by a success that is not comparable.
     const areRefusedSizesKnown = lastEpisodes.every(({ smallestBatchBytes }) => smallestBatchBytes > 0);
     const which = areRefusedSizesKnown ? 'smaller' : 'other';
     return message`${which} batches were accepted, but that does not show that the limit was raised`;
@@ -53,6 +52,7 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
   const elsewhereSentence = successElsewhereSentence(model, failures, lastEpisodes);
   if (elsewhereSentence !== null) return elsewhereSentence;
 
+  const comparableSuccesses = lastEpisodes.flatMap(({ comparableSuccess }) => comparableSuccess ?? []);
   const millis = Math.max(0, elapsed(last, spanOf(comparableSuccesses).last));
   const delay = Number.isNaN(millis) ? message`later` : message`${say.duration(millis)} later`;
   return message`the errors stopped, and a comparable request succeeded ${delay}`;
@@ -68,7 +68,7 @@ function successElsewhereSentence(model: Model, failures: readonly Failure[], la
   if (otherBrokers.length === 0) return null;
 
   const hasRefusingBrokerAccepted = acceptingBrokers.some((broker) => refusingBrokers.includes(broker));
-  // After a size error, only the first accepted large batch is recorded. The refusing broker may have accepted later ones.
+  // After a size error, "instead" could be wrong: only the first accepted large batch is recorded, and later ones may have gone anywhere.
   const hasSizeError = lastEpisodes.some(({ code }) => sizeErrors.has(code));
   const clients = say.plural(unique(failures, ({ request }) => request.client).length, 'client');
   if (hasRefusingBrokerAccepted || hasSizeError) return message`the ${clients} then succeeded, for example at ${say.brokers(otherBrokers)}`;
@@ -96,10 +96,12 @@ function persistentErrorSentence(model: Model, failures: NonEmpty<Failure>, end:
   const when = beforeEnd(model, last, end);
 
   // If a client's retries stop, it may have succeeded at a broker that isn't captured, or with a new topic id.
-  const mayHaveSucceededUnseen = isApiRetried(failures[0]) && elapsed(last, end) > RECOVERY_MILLIS;
-  if (!mayHaveSucceededUnseen) return message`the error was still there at the last attempt, ${when}`;
-  if (rejoinErrors.has(failures[0].code)) return message`the last of these errors came ${when}`;
-  return message`the last of these errors came ${when}, and it is unknown whether a later retry succeeded`;
+  const haveRetriesStopped = isApiRetried(failures[0]) && elapsed(last, end) > RECOVERY_MILLIS;
+  if (haveRetriesStopped) {
+    if (rejoinErrors.has(failures[0].code)) return message`the last of these errors came ${when}`;
+    return message`the last of these errors came ${when}, and it is unknown whether a later retry succeeded`;
+  }
+  return message`the error was still there at the last attempt, ${when}`;
 }
 
 /** Producers and consumers repeat their requests until they succeed, but admin clients don't. */

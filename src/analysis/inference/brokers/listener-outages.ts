@@ -22,14 +22,14 @@ export function listenerOutages(model: Model): Outage[] {
   const unprovenSigns = signs.filter(({ isProven }) => !isProven);
   const provenByTime = new IntervalIndex(provenSigns, timeOfSign);
 
-  // Each sign joins an outage that was already found. If none fits, a proven sign itself becomes an outage (`Sign` extends `Outage`), and
-  // later signs are merged into it. So the outages found so far are those entries of `provenByTime` that are in this set.
+  // The first proven sign of an outage serves as that outage, and the other signs are merged into it.
   const outages = new Set<Outage>();
   for (const sign of [...provenSigns, ...unprovenSigns]) {
     // Weaker evidence must be closer in time.
     const marginMillis = sign.isProven ? SAME_OUTAGE_MILLIS : EARLY_MILLIS;
     const aroundSign = interval(stoppedAt(sign), stoppedAt(sign), { millisBefore: marginMillis, millisAfter: marginMillis });
-    const outage = provenByTime.findLast(aroundSign, (candidate) => outages.has(candidate) && belongsTo(model, sign, candidate));
+    const isOutageOfSign = (candidate: Outage) => outages.has(candidate) && belongsTo(model, sign, candidate);
+    const outage = provenByTime.findLast(aroundSign, isOutageOfSign);
 
     if (outage !== undefined) mergeInto(outage, sign);
     else if (sign.isProven) outages.add(sign);
@@ -60,10 +60,9 @@ function belongsTo(model: Model, sign: OutageSign, outage: Outage): boolean {
   if (!isSameBroker(sign, outage) || !mayBeOneCluster(model, outage.observedServer, sign.observedServer)) return false;
 
   if (isFreeze(sign) && !isFreeze(outage)) {
-    // If the capture lacks a connection's FIN, that connection seems to keep waiting, and the stopped broker looks frozen too.
-    // `elapsed` is negative if the freeze began after the stop.
-    const frozeOnlyNearOrAfterStop = elapsed(sign.first, stoppedAt(outage)) < SILENCE_MILLIS;
-    return frozeOnlyNearOrAfterStop;
+    // A stopped broker also looks frozen if the capture lacks a FIN. So a freeze is separate only if it began well before the stop.
+    const millisFrozenBeforeStop = elapsed(sign.first, stoppedAt(outage));
+    return millisFrozenBeforeStop < SILENCE_MILLIS;
   }
 
   const failedInSameWay = isFreeze(sign) === isFreeze(outage);
@@ -82,8 +81,7 @@ function isSameBroker({ nodeId, observedServer: server, stops }: OutageSign, out
   const hasOtherName = server.isShared && server.name !== null && server.name !== outage.observedServer.name;
   if (!hasOtherName) return true;
 
-  // What is left is two names at one host, and the sign's has no node id. If the outage's has one, the sign's is taken for a bootstrap
-  // name, which can lead to any broker.
+  // If only the outage has a node id, the sign's server name is assumed to be a bootstrap name, which can lead to any broker.
   const isSignAtBootstrapName = outage.nodeId !== null;
   if (isSignAtBootstrapName) return true;
 

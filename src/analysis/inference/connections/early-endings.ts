@@ -31,7 +31,7 @@ export function endingOf(model: Model, connection: CapturedConnection, longestKe
   const { stream, outcome, serverBytes, clientFirstBytes, serverFirstBytes } = connection;
   if (!isShort(model, connection) || proxyFailures(model).has(connection) || lacksOneDirection(model, connection)) return null;
 
-  if (serverBytes === 0) return longestKept !== null && isRejected(model, connection, longestKept) ? 'rejected' : null;
+  if (serverBytes === 0) return isRejected(model, connection, longestKept) ? 'rejected' : null;
 
   const hasKafkaRequest = model.network.byStream.has(stream);
   if (hasKafkaRequest) return outcome === 'closed-by-client' ? 'completed' : null;
@@ -40,7 +40,8 @@ export function endingOf(model: Model, connection: CapturedConnection, longestKe
 }
 
 function isShort(model: Model, { synCount, answer, first, last, ended, clientFirstBytes }: CapturedConnection): boolean {
-  const isStartCaptured = synCount > 0 || isTls(clientFirstBytes);
+  const beginsWithTlsHandshake = isTls(clientFirstBytes);
+  const isStartCaptured = synCount > 0 || beginsWithTlsHandshake;
   // A capture that was filtered on export may have no FINs. The last packet then stands for the end, which is enough to find aborted
   // handshakes.
   const end = wouldShowClosing(model) ? ended : last;
@@ -48,7 +49,9 @@ function isShort(model: Model, { synCount, answer, first, last, ended, clientFir
 }
 
 /** Whether the server closed a valid new connection at once while it kept the `older` one open, as it does at a connection limit. */
-function isRejected(model: Model, connection: CapturedConnection, older: CapturedConnection): boolean {
+function isRejected(model: Model, connection: CapturedConnection, older: CapturedConnection | null): boolean {
+  if (older === null) return false;
+
   const { first, ended, outcome } = connection;
   const isClosedAtOnce = outcome === 'closed-by-server' && elapsed(first, ended) < REJECTION_MILLIS;
 
@@ -69,13 +72,12 @@ function beginsValidly(model: Model, connection: CapturedConnection, older: Capt
   const { clientFirstBytes, clientBytes, server } = connection;
   if (clientBytes === 0) return true;
   if (!speaksPlaintextKafka(model, server)) return isTls(clientFirstBytes) && !lacksUsualServerName(model, connection);
+  if (!isApiVersionsRequest(clientFirstBytes)) return false;
 
-  // Clients begin with ApiVersions, but a broker before Kafka 0.10 closes the connection on that request. To rule this out, the broker must
-  // have answered an ApiVersions request. That is not required if the capture lacks the start of the older connection, where the answer
-  // would have been.
+  // ApiVersions is valid only if the broker supports it. A broker before Kafka 0.10 closes the connection on that request.
   const hasAnsweredApiVersions = model.servers.states.get(server)?.apis.has(API_VERSIONS) === true;
-  const lacksOlderStart = older.synCount === 0;
-  return isApiVersionsRequest(clientFirstBytes) && (hasAnsweredApiVersions || lacksOlderStart);
+  const mayHaveAnsweredBeforeCapture = older.synCount === 0;
+  return hasAnsweredApiVersions || mayHaveAnsweredBeforeCapture;
 }
 
 /** A request begins with its size in four bytes, of which the upper two are zero for a small one. The API key follows. */
@@ -85,6 +87,7 @@ function isApiVersionsRequest(bytes: Uint8Array): boolean {
 
 function encryptedEnding(connection: CapturedConnection): ConnectionEnding | null {
   if (isHandshakeUnfinished(connection)) {
+    // A client that aborts a handshake sends an alert. If the alert is encrypted, only its size shows.
     const mayHaveSentAlert = bytesAfterHello(connection) >= ALERT_BYTES;
     return mayHaveSentAlert ? 'handshake-aborted' : null;
   }

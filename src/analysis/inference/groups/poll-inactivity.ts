@@ -23,10 +23,11 @@ export function firstLongGap(gaps: readonly PollGap[], intervalMillis: number | 
   return gaps.find(({ millis }) => millis >= minMillis) ?? null;
 }
 
+/** Whether a member seems to have stopped polling for a whole poll interval, and then joined its group again. */
 export function isProbableTimeout(model: Model, member: Member, inactivity: Inactivity, offsets: readonly CommittedOffset[]): boolean {
   if (hasCommittedRecently(inactivity) || !hasRejoined(model, member)) return false;
 
-  // Without a long gap, the capture shows nothing early enough to be the last poll. That poll may still have preceded the capture.
+  // Without a long gap, a timeout is possible only if the last poll came before the capture began.
   const { intervalMillis, longGap } = inactivity;
   const joinedBeforeCapture = !member.isNew;
   if (longGap === null) return joinedBeforeCapture;
@@ -44,19 +45,20 @@ function hasCommittedRecently({ intervalMillis, commitGap }: Inactivity): boolea
 
   const committedJustBeforeLeaving = commitGap.millis <= 2 * POLL_TOLERANCE_MILLIS;
   if (committedJustBeforeLeaving) return true;
+  if (intervalMillis === null) return false;
 
-  // An automatic commit may come up to 5 s after the last poll. With a poll interval of 30 s, a member that timed out has therefore not
-  // advanced an offset in the 25 s before it left.
-  return intervalMillis !== null && commitGap.millis <= intervalMillis - AUTO_COMMIT_MILLIS - POLL_TOLERANCE_MILLIS;
+  // An automatic commit comes at most one commit interval after the last poll.
+  const minCommitGapOfTimeout = intervalMillis - AUTO_COMMIT_MILLIS - POLL_TOLERANCE_MILLIS;
+  return commitGap.millis <= minCommitGapOfTimeout;
 }
 
-/** The best estimate of the time since the last poll; null if there is none. */
+/** For a member that timed out, the best estimate of the time since its last poll; null if there is none. */
 export function gapSinceLastPoll({ intervalMillis, longGap, commitGap }: Inactivity): PollGap | null {
   if (commitGap === null) return longGap;
   // A Fetch is better evidence of a poll than a commit is.
   if (longGap?.since === 'fetch') return longGap;
 
-  // An event less than one poll interval before the member left can't have been its last poll.
+  // The last poll was at least one poll interval before the timeout, so a more recent commit doesn't show when it was.
   const isTooRecent = intervalMillis !== null && commitGap.millis < intervalMillis - POLL_TOLERANCE_MILLIS;
   return isTooRecent ? null : commitGap;
 }

@@ -29,8 +29,9 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
   const settings = profiles.flatMap(settingsOf);
   if (settings.length === 0) return { title: 'Settings', note: literal('not seen') };
 
-  const { listedKeys, omittedDefaults } = selectKeys(facts, settings);
-  const rows = listedKeys.toSorted((one, other) => rankOf(other) - rankOf(one)).flatMap(groupByValue);
+  const { settingsPerKey, omittedDefaults } = selectSettings(facts, settings);
+  // Each row is a list of equal settings, one for each client that has the value.
+  const rows = settingsPerKey.toSorted((one, other) => rankOf(other) - rankOf(one)).flatMap(groupByValue);
 
   const libraries = unique(settings, ({ profile }) => libraryOf(profile)?.name);
   const nameOf = namesOnOwnPage(clients);
@@ -46,7 +47,7 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
       { heading: 'key', of: ([{ profile, key }]) => literal(keyInLibrary(profile, key)) },
       { heading: 'value', of: ([{ profile, key, value }]) => withMeaning(key, value, messageOf(profile.configs, key) ?? []) },
       {
-        // An unknown library has no name, but no known defaults either, and the table leaves out an empty column.
+        // If the only library is unknown, this column is empty, and the table leaves it out.
         heading: libraries.length > 1 ? "its library's default" : `${libraries[0]}'s default`,
         of: ([{ key, defaultValue }]) => (defaultValue === null ? null : withMeaning(key, defaultValue, literal(defaultValue))),
       },
@@ -57,7 +58,7 @@ export function settingSection(facts: ScopeFacts, profiles: readonly Profiled[],
         '; ',
         sampleNote(profiles, clients),
         libraries.every((library) => library === undefined) && literal('the library and its defaults are not known'),
-        omittedKeysNote(omittedDefaults, listedKeys.length, libraries),
+        omittedKeysNote(omittedDefaults, settingsPerKey.length, libraries),
       ),
       weightOf: rankOf,
       toneOf: ([setting]) => toneOf(setting),
@@ -73,13 +74,13 @@ function settingsOf({ client, profile }: Profiled): Setting[] {
 type KeySettings = NonEmpty<Setting>;
 
 /** Without `--full`, a key that all clients leave at the same default is only counted. */
-function selectKeys({ isFull }: ScopeFacts, settings: readonly Setting[]): { listedKeys: KeySettings[]; omittedDefaults: number } {
-  const allKeys = [...groupBy(settings, ({ key }) => key).values()];
-  if (isFull) return { listedKeys: allKeys, omittedDefaults: 0 };
+function selectSettings({ isFull }: ScopeFacts, settings: readonly Setting[]): { settingsPerKey: KeySettings[]; omittedDefaults: number } {
+  const settingsPerKey = [...groupBy(settings, ({ key }) => key).values()];
+  if (isFull) return { settingsPerKey, omittedDefaults: 0 };
 
-  const relevantKeys = allKeys.filter(([{ key }]) => !isShownElsewhere(key));
-  const listedKeys = relevantKeys.filter((keySettings) => !areAllAtSameDefault(keySettings));
-  return { listedKeys, omittedDefaults: relevantKeys.length - listedKeys.length };
+  const relevant = settingsPerKey.filter(([{ key }]) => !isShownElsewhere(key));
+  const listed = relevant.filter((keySettings) => !areAllAtSameDefault(keySettings));
+  return { settingsPerKey: listed, omittedDefaults: relevant.length - listed.length };
 }
 
 function areAllAtSameDefault(settings: NonEmpty<Setting>): boolean {

@@ -47,12 +47,14 @@ export function unusualClosesAbout(facts: ScopeFacts, subjects: Subjects): Close
   return closesWithAnyKey(facts, [...lookupKeysOf(subjects), ...topicClients.map(closedByServerKey)]);
 }
 
-/** Indexes each unusual close under the keys that the callback returns. */
-const closesWithAnyKey = indexedLookup(unusualCloses, ({ by, request: { client, server }, sentRequest }, { model }) => {
+const closesWithAnyKey = indexedLookup(unusualCloses, lookupKeysOfClose);
+
+function lookupKeysOfClose({ by, request, sentRequest }: ClosedConnection, { model }: ScopeFacts) {
+  const { client, server } = request;
   const topics = sentRequest.topics.map(({ topic }) => topicAt(model, topic, server));
   const subjectKeys = lookupKeysOf({ clients: [client], brokers: [brokerAt(model, server)], topics });
   return by === 'server' ? [closedByServerKey(client), ...subjectKeys] : subjectKeys;
-});
+}
 
 function closedByServerKey(client: Client): string {
   return `closed by server: ${client.serial}`;
@@ -72,14 +74,16 @@ function closedConnection(close: Close, streamsEndedByNetwork: ReadonlySet<numbe
   const { call } = close.sentRequest;
   // A broker may still respond after the client's FIN. At the time of the close, that request was waiting.
   const isAnsweredAfterClose = call.response !== null && isAfter(call.response.first, close.at);
-  const requestPackets = { first: call.first, last: call.last };
-  const lastFrame = call.response === null || isAnsweredAfterClose ? requestPackets : call.response;
+  const requestFrame = { first: call.first, last: call.last };
+  const responseBeforeClose = isAnsweredAfterClose ? null : call.response;
+  const frameBeforeClose = responseBeforeClose ?? requestFrame;
+  const lastPacket = frameBeforeClose.last ?? frameBeforeClose.first;
 
   return {
     ...close,
     closer: streamsEndedByNetwork.has(call.connection.stream) ? 'network' : close.by,
     stage: isAnsweredAfterClose ? 'waiting' : STAGES[call.responseState],
-    delayMillis: Math.max(0, elapsed(lastFrame.last ?? lastFrame.first, close.at)),
+    delayMillis: Math.max(0, elapsed(lastPacket, close.at)),
   };
 }
 

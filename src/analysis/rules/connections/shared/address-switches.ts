@@ -24,33 +24,35 @@ export interface HostOutcome {
 }
 
 export function hostOutcomeOf(model: Model, attempts: NonEmpty<CapturedConnection>, broker: Broker): HostOutcome {
-  const [{ host, first }] = attempts;
-  const newConnection = connectionToNewAddress(model, attempts, broker);
+  const [{ host, first, server: oldServer }] = attempts;
+  const newConnection = switchAfterLastAttempt(model, attempts, broker) ?? switchOfAllClients(model, host, oldServer, broker) ?? null;
   return { host, newConnection, hasSwitchedSoon: newConnection !== null && elapsed(first, newConnection.first) <= DNS_CACHE_MILLIS };
 }
 
-/** The connection with which one host switched to what may be the broker's new address; null if it did not switch. */
-function connectionToNewAddress(model: Model, attempts: NonEmpty<CapturedConnection>, broker: Broker): CapturedConnection | null {
+/** The host's first connection after its last failed attempt that may go to the broker's new address. */
+function switchAfterLastAttempt(model: Model, attempts: NonEmpty<CapturedConnection>, broker: Broker): CapturedConnection | undefined {
   const [{ host, server: oldServer }] = attempts;
   const lastAttemptAt = spanOf(attempts.map(({ first }) => first)).last;
   const hostConnections = servedConnectionsByHost(model).get(host) ?? [];
 
-  const laterConnection = hostConnections.find((each) => {
+  return hostConnections.find((each) => {
     if (!isAfter(each.first, lastAttemptAt)) return false;
     const mayBeSameBroker = each.broker === broker || isToUnidentifiedBroker(model, each);
     return mayBeSameBroker && mayReplace(model, each.server, oldServer);
   });
-  if (laterConnection !== undefined) return laterConnection;
+}
 
-  // An earlier connection counts only if every former client has one, because one process may have switched while another kept failing.
+/**
+ * A connection to the new address at any time, provided that every client of the old address on `host` has one. A single client is not
+ * enough, because one process may have switched while another kept failing.
+ */
+function switchOfAllClients(model: Model, host: string, oldServer: Server, broker: Broker): CapturedConnection | undefined {
   const clients = formerClients(model, host, oldServer);
-  if (clients.length === 0) return null;
-
   const isToNewAddress = (each: CapturedConnection) =>
     each.broker === broker && each.serverBytes > 0 && mayReplace(model, each.server, oldServer);
   const newConnections = clients.map((client) => connectionsOf(model, client).find(isToNewAddress));
   const haveAllClientsSwitched = newConnections.every((connection) => connection !== undefined);
-  return haveAllClientsSwitched ? (newConnections.at(-1) ?? null) : null;
+  return haveAllClientsSwitched ? newConnections.at(-1) : undefined;
 }
 
 /**
