@@ -60,8 +60,8 @@ export function comparedWithPeer<Candidate>(
 function successSentence({ peer, otherTime, differences }: PeerComparison, success: Message, sharesClientId: boolean): Message {
   // If the peer has the same client id as a failed client, only its host tells it apart.
   const name = sharesClientId && peer.client !== null ? say.clientOnHost(peer.client) : nameOf(peer);
-  const loginClause =
-    peer.principal && differences.some(isMissingLogin) ? message`, which logged in as ${say.principal(peer.principal)},` : '';
+  const failedWithoutLogin = differences.some(isMissingLogin);
+  const loginClause = failedWithoutLogin && peer.principal ? message`, which logged in as ${say.principal(peer.principal)},` : '';
   const timeClause = otherTime === null ? '' : literal(` ${otherTime}`);
   return message`${markedAsPeer(name)}${loginClause} ${success}${timeClause}`;
 }
@@ -84,7 +84,10 @@ function nameOf({ client, host }: ClientAttempt): Message {
 
 /** The finding is not about the peer, so a filter for the peer's name must not select it. */
 function markedAsPeer(name: Message): Message {
-  return name.map((part) => (typeof part !== 'string' && 'value' in part ? { ...part, isPeer: true } : part));
+  return name.map((part) => {
+    const isNamedValue = typeof part !== 'string' && 'value' in part;
+    return isNamedValue ? { ...part, isPeer: true } : part;
+  });
 }
 
 /** The API version of the latest request of this client that the server answered without an error; null if there was none. */
@@ -121,10 +124,12 @@ export function comparedWithSuccessfulClient(
   const [{ server }] = failed;
   const excluded = new Set(failingClients);
   const toPeer = ({ client, principals }: Profile) => {
+    if (excluded.has(client)) return null;
     const sender = { client, server, principal: onlyOne(principals) };
-    return excluded.has(client) ? null : { ...attemptOf(model, sender), api: lastSuccessfulApiVersion(model, sender, apiKey) };
+    return { ...attemptOf(model, sender), api: lastSuccessfulApiVersion(model, sender, apiKey) };
   };
 
   const success = message`succeeded with ${say.api(apiKey)} at the same listener`;
-  return comparedWithPeer(failed, servedProfiles(model).get(`${server} ${apiKey}`), toPeer, () => success);
+  const candidates = servedProfiles(model).get(`${server} ${apiKey}`);
+  return comparedWithPeer(failed, candidates, toPeer, () => success);
 }

@@ -26,7 +26,7 @@ export const lacksPureAcks = memoized((model) => {
   const connections = tcpConnections(model);
   if (!hasTcpHeaders(model) || connections.some(({ hasPureAck }) => hasPureAck)) return false;
 
-  const hasOnlyDataSegments = !wouldShowClosing(model);
+  const hasOnlyDataSegments = !connections.some(({ hasBareSegment }) => hasBareSegment);
   if (hasOnlyDataSegments) return true;
 
   // A completed handshake ends with a pure ACK, but a capture of failed attempts rightly has none.
@@ -44,7 +44,8 @@ const pathsByServer = memoized((model) => groupBy(pathFacts(model), ({ server })
 const oneWayPaths = memoized((model) => {
   if (!hasTcpHeaders(model)) return new Set<string>();
   const oneWay = pathFacts(model).filter(({ toServer, toClient }) => !toServer.isSeen || !toClient.isSeen);
-  return new Set(oneWay.map((path) => withCorrectSides(model, path)).map((path) => `${peerHost(path)} ${path.server}`));
+  const orientedPaths = oneWay.map((path) => withCorrectSides(model, path));
+  return new Set(orientedPaths.map((path) => `${peerHost(path)} ${path.server}`));
 });
 
 /**
@@ -67,8 +68,10 @@ export function onlyCapturedSide(model: Model): 'requests' | 'responses' | null 
   if (hasRequests === hasResponses) return null;
 
   const connections = tcpConnections(model).filter((each) => each.clientBytes + each.serverBytes > 0 && carriesKafka(model, each.server));
-  const isOneWayCapture = connections.some(({ isOneWay }) => isOneWay) && connections.every((each) => lacksOneDirection(model, each));
-  if (!isOneWayCapture) return null;
+  const isAnyProvenOneWay = connections.some(({ isOneWay }) => isOneWay);
+  if (!isAnyProvenOneWay) return null;
+  const mayAllBeOneWay = connections.every((each) => lacksOneDirection(model, each));
+  if (!mayAllBeOneWay) return null;
   return hasRequests ? 'requests' : 'responses';
 }
 
@@ -82,5 +85,7 @@ export const NO_TCP_EVIDENCE = message`the capture lacks the TCP evidence to tel
 export function lacksTcpEvidence(model: Model, server: Server): boolean {
   if (lacksPureAcks(model)) return true;
   const paths = pathsByServer(model).get(server.address);
-  return paths?.every(({ toServer, toClient }) => !toServer.isSeen && !toClient.isSeen) === true;
+  if (paths === undefined) return false;
+  const hasHeaders = paths.some(({ toServer, toClient }) => toServer.isSeen || toClient.isSeen);
+  return !hasHeaders;
 }

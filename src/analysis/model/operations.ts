@@ -42,7 +42,7 @@ export class Operations extends PerClusterStore {
   /** The periodic actions that have been recorded, by client and action. */
   readonly #periodicActions = this.perCluster<string, true>('admin operations', MAX_SUMMARY_ROWS);
   /** By partition and topic, the replicas that a listed reassignment was adding. */
-  readonly #addingReplicas = this.perCluster<string, readonly number[]>('reassignments', MAX_SUMMARY_ROWS, ({ length }) => length);
+  readonly #addingReplicas = this.perCluster<string, readonly number[]>('reassignments', MAX_SUMMARY_ROWS, (nodeIds) => nodeIds.length);
   #recordedCount = 0;
 
   /** False once the oldest operations have been dropped. */
@@ -51,15 +51,18 @@ export class Operations extends PerClusterStore {
   }
 
   recordAction(request: RequestInfo, action: Action): void {
-    const isRepetition = this.#trackRepetition(request, action);
-    if (isRepetition) return;
+    // Only the first occurrence of a periodic action is recorded.
+    if (isPeriodic(action)) {
+      const periodicKey = JSON.stringify([request.client.serial, action]);
+      if (this.#periodicActions.get(request.server, periodicKey)) return;
+      this.#periodicActions.set(request.server, periodicKey, true);
+    }
 
-    // Actions are recorded in the order of their responses. A forwarded copy is answered before its original, so `previous` may be a copy.
     const key = JSON.stringify([request.client.id, action]);
-    const previous = this.#latestByAction.get(request.server, key);
-    if (previous !== undefined && isForwardedCopy(previous.request, request)) {
-      // The original replaces the copy, whose host is that of the forwarder.
-      previous.request = { ...request, principal: request.principal ?? previous.request.principal };
+    const stored = this.#latestByAction.get(request.server, key);
+    if (stored !== undefined && isForwardedCopy(stored.request, request)) {
+      // Credit the stored operation to the original request, which has the client's host and not the forwarder's.
+      stored.request = { ...request, principal: request.principal ?? stored.request.principal };
       return;
     }
 
@@ -69,19 +72,6 @@ export class Operations extends PerClusterStore {
     this.#recordedCount++;
     this.#operations.push(operation);
     this.#latestByAction.set(request.server, key, operation);
-  }
-
-  /**
-   * Remembers a periodic action, and returns whether it has occurred before. Consumers that assign their own partitions commit offsets
-   * every few seconds, and Kafka Streams deletes records as often. Only the first occurrence is recorded.
-   */
-  #trackRepetition({ client, server }: RequestInfo, action: Action): boolean {
-    if (action.kind !== 'offsets-set' && action.kind !== 'records-deleted') return false;
-
-    const key = JSON.stringify([client.serial, action]);
-    if (this.#periodicActions.get(server, key)) return true;
-    this.#periodicActions.set(server, key, true);
-    return false;
   }
 
   recordAddingReplicas(server: Server, topic: string, partition: number, nodeIds: readonly number[]): void {
@@ -101,11 +91,16 @@ export class Operations extends PerClusterStore {
   }
 }
 
+/** Consumers that assign their own partitions commit offsets every few seconds, and Kafka Streams deletes records as often. */
+function isPeriodic({ kind }: Action): boolean {
+  return kind === 'offsets-set' || kind === 'records-deleted';
+}
+
 /**
- * If a broker or a proxy forwards a request, the capture has the action twice, in this order: original sent, copy sent, copy answered,
- * original answered. So the request that was answered first is a copy if it was sent last, or at the same time.
+ * Whether `stored` is a copy of `current` that a broker or a proxy forwarded. A copy is sent no earlier than its original, but is answered
+ * first, and so is stored first.
  */
-function isForwardedCopy(answeredFirst: RequestInfo, answeredLast: RequestInfo): boolean {
-  const forwardingMillis = elapsed(answeredLast.sentAt, answeredFirst.sentAt);
+function isForwardedCopy(stored: RequestInfo, current: RequestInfo): boolean {
+  const forwardingMillis = elapsed(current.sentAt, stored.sentAt);
   return forwardingMillis >= 0;
 }

@@ -31,15 +31,9 @@ export interface ServerState {
   lastProduce: PacketPosition | null;
   /** The time of its latest entry in {@link Servers.redirects}. */
   lastRedirect: PacketPosition | null;
-  /**
-   * A server that serves a partition must be its leader, so read/node-ids.ts infers the server's node id by looking up that leader. This
-   * counts the look-ups, which stop at a limit.
-   */
+  /** How often read/node-ids.ts has looked up the leader of a partition that this server served, to infer the server's node id. */
   leaderLookups: number;
-  /**
-   * The number of look-ups at the end of the server's last silence. The limit applies anew from there, because another broker may have
-   * taken over the address.
-   */
+  /** The limit on `leaderLookups` counts from here, because another broker may have taken over the address during a silence. */
   leaderLookupsAtLastSilence: number;
   /** The API versions in its ApiVersions response, with the size and the packet of that response. */
   offer: {
@@ -50,10 +44,12 @@ export interface ServerState {
 }
 
 /** A period in which a server sent no response. `from` or `to` is null if that end lies outside the capture. */
-export interface ResponseSilence extends Readonly<Pick<ServerState, 'lastProduce'>> {
+export interface ResponseSilence {
   readonly server: Server;
   readonly from: PacketPosition | null;
   readonly to: PacketPosition | null;
+  /** The server's last response to a Produce before the silence. */
+  readonly lastProduce: PacketPosition | null;
 }
 
 export type AnnouncementKind = 'shutdown' | 'handed-over' | 'start';
@@ -107,7 +103,7 @@ export class Servers extends PerClusterStore {
   /** The latest response that told each client the leader of a partition. */
   readonly leaderUpdates = new WeakMap<Client, Pick<RequestInfo, 'server' | 'answeredAt'>>();
   readonly #silences = this.list<ResponseSilence>('pauses of servers', MAX_SUMMARY_ROWS);
-  /** By node id, the silence since each follower's latest Fetch. */
+  /** By node id, the period since each follower's latest Fetch, however short. */
   readonly #sinceLastFetch = this.perCluster<number, FollowerSilence>('followers', MAX_BROKER_ADDRESSES);
   readonly #followerSilences = this.list<FollowerSilence>('pauses of followers', MAX_SUMMARY_ROWS);
 
@@ -123,7 +119,8 @@ export class Servers extends PerClusterStore {
   recordResponse(server: Server, apiKey: number, at: PacketPosition): ServerState {
     const state = this.ensure(server);
     const isFirstResponse = state.lastResponse === null;
-    if (isFirstResponse || isSilence(state.lastResponse, at)) {
+    const endsSilence = isFirstResponse || isSilence(state.lastResponse, at);
+    if (endsSilence) {
       this.#silences.push(silenceOf(state, at));
       state.leaderLookupsAtLastSilence = state.leaderLookups;
     }
@@ -166,9 +163,10 @@ export class Servers extends PerClusterStore {
   }
 
   recordFollowerFetch(nodeId: number, request: RequestInfo): void {
-    const silence = this.#sinceLastFetch.ensure(request.server, nodeId, () => ({ nodeId, lastFetch: request, to: null }));
-    if (isSilence(silence.lastFetch.answeredAt, request.sentAt)) this.#followerSilences.push({ ...silence, to: request.sentAt });
-    if (isKnownBefore(silence.lastFetch.answeredAt, request.answeredAt)) silence.lastFetch = request;
+    const follower = this.#sinceLastFetch.ensure(request.server, nodeId, () => ({ nodeId, lastFetch: request, to: null }));
+    const { lastFetch } = follower;
+    if (isSilence(lastFetch.answeredAt, request.sentAt)) this.#followerSilences.push({ nodeId, lastFetch, to: request.sentAt });
+    if (isKnownBefore(lastFetch.answeredAt, request.answeredAt)) follower.lastFetch = request;
   }
 
   /**

@@ -12,8 +12,8 @@ export function readMetadataLog(
   model: Model,
 ): void {
   const { response, context, exchange } = decoded;
-  // `last` is the packet that completed the response, so a response that never ended is skipped.
-  if (response === null || context === null || !exchange.response?.last) return;
+  const isResponseComplete = Boolean(exchange.response?.last);
+  if (response === null || context === null || !isResponseComplete) return;
   const clusterId = requestBody?.clusterId ?? null;
 
   // The metadata log is one partition of one topic.
@@ -26,7 +26,7 @@ export function readMetadataLog(
 
   const isSnapshot = request.apiKey === FETCH_SNAPSHOT;
   for (const { key, value, isOfCreation, offset, timestamp, ...resource } of loggedConfigs(response, context)) {
-    // A starting broker fetches the creation records of all topics. Only the re-creation of a topic matters, because it clears the configs.
+    // A record without a key creates or deletes a topic. A creation matters only if the topic existed before: it clears the old configs.
     const isTopicCreation = key === null && isOfCreation;
     if (isTopicCreation && !mayShowRecreation(resource.name, isSnapshot, model)) continue;
 
@@ -42,7 +42,8 @@ export function readMetadataLog(
 function mayShowRecreation(topic: string, isSnapshot: boolean, { configs }: Model): boolean {
   // A snapshot lists all existing topics, however old.
   if (isSnapshot) return false;
-  return Boolean(configs.get(TOPIC, topic));
+  const isKnownTopic = Boolean(configs.get(TOPIC, topic));
+  return isKnownTopic;
 }
 
 /**

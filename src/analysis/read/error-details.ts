@@ -55,17 +55,16 @@ export function errorDetailsOf(exchange: ReadExchange, response: Decoded, code: 
   const { apiKey } = request;
   const body = (requestBody ?? {}) as AnyRequest;
   const { mechanism, allowAutoTopicCreation } = body;
-  const isHandshake = mechanism !== undefined;
-  // If only a part of the request failed, and a field has several values, it is unknown which value belongs to the failed part. The field
-  // is then listed only if all its values are the same.
+  const hasMechanism = mechanism !== undefined;
+  // If only a part of the request failed, list only the fields with a single value: of several, we can't tell which is that part's.
   const maxValues = isTopLevel ? LISTED_VALUES : 1;
 
   return {
     message: null,
     group: groupOf(body),
     transactionalId: transactionalIdOf(body),
-    fields: decoded.request === null || isHandshake ? [] : fieldValues(decoded.request, errorFacts(apiKey, code).fields, maxValues),
-    login: isHandshake ? { mechanism, user: null } : decoded.sasl,
+    fields: decoded.request === null || hasMechanism ? [] : fieldValues(decoded.request, errorFacts(apiKey, code).fields, maxValues),
+    login: hasMechanism ? { mechanism, user: null } : decoded.sasl,
     offeredMechanisms: apiKey === SASL_HANDSHAKE ? offeredMechanisms(response) : NO_DETAILS.offeredMechanisms,
     unlistedNodeIds: apiKey === METADATA && code === LISTENER_NOT_FOUND ? unlistedNodeIds(response) : NO_DETAILS.unlistedNodeIds,
     hasOtherNonce: connectionState.hasOtherNonce,
@@ -77,8 +76,9 @@ export function errorDetailsOf(exchange: ReadExchange, response: Decoded, code: 
 }
 
 function groupOf(body: AnyRequest): string | null {
-  if (body.keyType !== undefined && body.keyType !== GROUP_KEY) return null;
-  return body.groupId ?? coordinatorKeyOf(body);
+  const { keyType = GROUP_KEY, groupId } = body;
+  if (keyType !== GROUP_KEY) return null;
+  return groupId ?? coordinatorKeyOf(body);
 }
 
 function transactionalIdOf(body: AnyRequest): string | null {
@@ -138,9 +138,10 @@ function printableValue(request: Decoded, field: number, name: string): string |
  */
 export function brokerMessageOf(response: Decoded, struct: number): string | null {
   const recordErrors = memberEntry(response, struct, 'recordErrors');
-  const [firstRecordError] = fieldsNamed(response, recordErrors, ['batchIndexErrorMessage']);
-  const recordMessage = textAt(response, firstRecordError ?? NO_ENTRY)?.replace(/ in topic partition \S+$/, '');
-  if (recordMessage) return recordMessage;
+  const [firstRecordError = NO_ENTRY] = fieldsNamed(response, recordErrors, ['batchIndexErrorMessage']);
+  const recordMessage = textAt(response, firstRecordError);
+  const withoutPartition = recordMessage?.replace(/ in topic partition \S+$/, '');
+  if (withoutPartition) return withoutPartition;
 
   return textAt(response, memberEntry(response, struct, 'errorMessage')) || null;
 }

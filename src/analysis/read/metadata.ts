@@ -25,8 +25,7 @@ export const partitionStates: Handler = {
       model.bootstraps.sharedAddresses.ensure(request.server, address, newEntry);
     }
 
-    // Metadata lists only the running brokers that have the listener to which the client is connected. The model adds the brokers that
-    // earlier responses listed for the same listener.
+    // Metadata lists only the running brokers that have the client's listener. `nodesWithListener` also has those of earlier responses.
     const nodeIds = brokers.map(({ nodeId }) => nodeId);
     const nodesWithListener = brokers.length === 0 ? null : model.brokers.recordListedTogether([...byAddress.keys()], nodeIds);
     readTopics(exchange, nodesWithListener, model);
@@ -55,17 +54,22 @@ function readControllerRequest(exchange: ReadExchange<'LeaderAndIsr' | 'UpdateMe
   const { sentAt: since, server } = request;
 
   // Old versions have one flat list of partitions, each with the name of its topic.
-  const ungrouped = { topicName: '', topicId: undefined, partitionStates: requestBody.ungroupedPartitionStates ?? [] };
-  for (const topic of requestBody.topicStates ?? [ungrouped]) {
+  const topicStates = requestBody.topicStates ?? [
+    { topicName: '', topicId: undefined, partitionStates: requestBody.ungroupedPartitionStates ?? [] },
+  ];
+  for (const topic of topicStates) {
     topics.recordName(topic.topicId, topic.topicName, sightingOf(request));
     for (const state of topic.partitionStates) {
       const { partitionIndex, leader, leaderEpoch, isr, replicas } = state;
       const topicName = state.topicName ?? topic.topicName;
+      if (leader === BEING_DELETED) {
+        topics.deletePartition(topicName, partitionIndex, server);
+        continue;
+      }
+
       // Only UpdateMetadata has this field.
       const { offlineReplicas } = state as Pick<ReplicationState, 'offlineReplicas'>;
-      if (leader === BEING_DELETED) topics.deletePartition(topicName, partitionIndex, server);
-      else
-        topics.recordState(topicName, partitionIndex, { leader, leaderEpoch, isr, replicas, offlineReplicas, since, server }, 'controller');
+      topics.recordState(topicName, partitionIndex, { leader, leaderEpoch, isr, replicas, offlineReplicas, since, server }, 'controller');
     }
   }
 }
@@ -102,13 +106,11 @@ function readTopics(
     }
 
     if (partitionCount === 0) continue;
-    if (name === continuedTopic) topics.recordMinPartitionCount(name, partitionCount, server);
-    else
-      topics.recordPartitionCount(name, {
-        count: partitionCount,
-        topicId: topicId === NO_TOPIC_ID ? null : topicId,
-        leaderEpoch: epochOfPartition0,
-        request: sighting,
-      });
+    if (name === continuedTopic) {
+      topics.recordMinPartitionCount(name, partitionCount, server);
+    } else {
+      const knownId = topicId === NO_TOPIC_ID ? null : topicId;
+      topics.recordPartitionCount(name, { count: partitionCount, topicId: knownId, leaderEpoch: epochOfPartition0, request: sighting });
+    }
   }
 }

@@ -16,12 +16,13 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<AdminOp
   if (firstOutcome === undefined) return null;
 
   // For a single change, say how long it lasted, even if it was made again later.
-  const nextState = operations.length === 1 ? firstOutcome.replacement() : undefined;
-  if (nextState !== undefined) {
+  const nextChange = operations.length === 1 ? firstOutcome.replacement() : undefined;
+  if (nextChange !== undefined) {
     const endState = endStateClause(firstOperation, firstOutcome.end);
-    const duration = say.duration(elapsed(firstOperation.request.sentAt, nextState.first));
-    const isDurationExact = nextState.isSetByRequest;
-    return message`the change lasted ${isDurationExact ? '' : 'at most '}${duration}, and at the end of the capture ${endState}`;
+    const duration = say.duration(elapsed(firstOperation.request.sentAt, nextChange.first));
+    // Without the request that made the next change, we only know when its result was first seen.
+    const atMost = nextChange.isSetByRequest ? '' : 'at most ';
+    return message`the change lasted ${atMost}${duration}, and at the end of the capture ${endState}`;
   }
 
   const undoneCount = outcomes.filter(({ stillHolds }) => !stillHolds).length;
@@ -37,7 +38,8 @@ export function accessOutcomeSentence(model: Model, operations: NonEmpty<AdminOp
 
 /** `end` is whether an ACL exists, or the value of a quota (null if it is not set). */
 function endStateClause(operation: AdminOperation, end: boolean | number | null): Message {
-  if (typeof end === 'boolean') return message`the ACL ${end ? 'existed' : 'did not exist'}`;
+  const isAcl = typeof end === 'boolean';
+  if (isAcl) return message`the ACL ${end ? 'existed' : 'did not exist'}`;
   if (typeof end === 'number' && 'key' in operation) return message`the quota was ${quotaValueMessage({ key: operation.key, value: end })}`;
   return message`the quota was not set`;
 }

@@ -13,20 +13,16 @@ import { SHUTDOWN_MILLIS } from './stop-timings.ts';
  * outage is marked as a shutdown instead.
  */
 export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
-  const closings = outages.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
-  // A closing of connections matches a shutdown request that came up to SHUTDOWN_MILLIS before it, or up to EARLY_MILLIS after it.
-  const closingsByTime = new IntervalIndex(closings, ({ at }) =>
-    interval(at, at, { millisBefore: SHUTDOWN_MILLIS, millisAfter: EARLY_MILLIS }),
-  );
+  const stops = indexStops(outages);
 
-  /** Turns the outage that matches a shutdown request into a shutdown or, if none matches, appends a new one to `outages`. */
   function beginShutdown(nodeId: number, controller: Server, at: PacketPosition): Outage {
-    const closing = closingsByTime.overlapping(interval(at, at)).find(({ outage }) => mayBeOfNode(model, outage, nodeId, controller));
-    if (closing !== undefined) {
-      closing.outage.kind = 'shutdown';
-      closing.outage.nodeId = nodeId;
-      closing.outage.first = at;
-      return closing.outage;
+    const nearbyOutages = stops.overlapping(interval(at, at)).map(({ outage }) => outage);
+    const knownOutage = nearbyOutages.find((outage) => mayBeOfNode(model, outage, nodeId, controller));
+    if (knownOutage !== undefined) {
+      knownOutage.kind = 'shutdown';
+      knownOutage.nodeId = nodeId;
+      knownOutage.first = at;
+      return knownOutage;
     }
 
     const shutdown: Outage = { kind: 'shutdown', nodeId, servers: [], observedServer: controller, first: at, recoveredAt: null, stops: [] };
@@ -42,9 +38,8 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
     let shutdown = currentShutdowns.get(broker);
 
     if (kind === 'start') {
-      // The broker registered with the controller again. If its listeners were captured, their connections show the end instead.
-      const hasNoCapturedListener = shutdown?.servers.length === 0;
-      if (shutdown && hasNoCapturedListener) shutdown.recoveredAt = at;
+      // Registering with the controller ends the shutdown, unless the broker has captured listeners, whose connections show the end.
+      if (shutdown !== undefined && shutdown.servers.length === 0) shutdown.recoveredAt = at;
       currentShutdowns.delete(broker);
       continue;
     }
@@ -55,9 +50,15 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
       shutdown = beginShutdown(nodeId, server, at);
       currentShutdowns.set(broker, shutdown);
     }
-    // `handed-over` means that the controller allowed the shutdown. A repeated request must not overwrite that.
-    if (shutdown.announced !== 'handed-over') shutdown.announced = kind;
+    const hasControllerApproved = shutdown.announced === 'handed-over';
+    if (!hasControllerApproved) shutdown.announced = kind;
   }
+}
+
+/** Indexes each stop (a listener closing its connections) by the period in which a shutdown request may belong to that stop. */
+function indexStops(outages: readonly Outage[]) {
+  const stops = outages.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
+  return new IntervalIndex(stops, ({ at }) => interval(at, at, { millisBefore: SHUTDOWN_MILLIS, millisAfter: EARLY_MILLIS }));
 }
 
 function mayBeOfNode(model: Model, outage: Outage, nodeId: number, controller: Server): boolean {

@@ -21,9 +21,8 @@ export function endWhenSeenRunning(outage: Outage, runningAt: PacketPosition | n
     return;
   }
 
-  const isAfterFailures = outage.stops.every(
-    ({ at, failedAttempts }) => isAfter(runningAt, at) && failedAttempts.every(({ last }) => isAfter(runningAt, last)),
-  );
+  const failureTimes = outage.stops.flatMap(({ at, failedAttempts }) => [at, ...failedAttempts.map(({ last }) => last)]);
+  const isAfterFailures = failureTimes.every((failedAt) => isAfter(runningAt, failedAt));
   if (isAfterFailures && isBefore(runningAt, outage.recoveredAt)) outage.recoveredAt = runningAt;
 }
 
@@ -32,7 +31,8 @@ export function endWhenSeenRunning(outage: Outage, runningAt: PacketPosition | n
  * follower long before it leads a partition and clients connect to it.
  */
 export function resumedFetchingAt(model: Model, outage: Outage): PacketPosition | null {
-  return followerSilencesAtStart(model, outage).findLast(({ nodeId }) => nodeId === outage.nodeId)?.to ?? null;
+  const silence = followerSilencesAtStart(model, outage).findLast(({ nodeId }) => nodeId === outage.nodeId);
+  return silence?.to ?? null;
 }
 
 /** Ends an outage no later than the broker's first connection at a new address, even if connections to the old one failed after that. */
@@ -42,12 +42,10 @@ export function endAtNewAddress(model: Model, outage: Outage): void {
   if (outage.recoveredAt === null || isBefore(connection.first, outage.recoveredAt)) outage.recoveredAt = connection.first;
 }
 
-/** The first connection that the broker of an outage served at another address, if the old address never served one again. */
+/** The first connection that the broker of an outage served at a new address, unless the old address responded after the outage. */
 export function newAddressOf(model: Model, outage: Outage): CapturedConnection | undefined {
   const broker = brokerOf(model, outage);
-  const respondedAgain = (server: Server) =>
-    outage.recoveredAt !== null && elapsed(outage.recoveredAt, model.servers.of(server).lastResponse) >= 0;
-  const abandonedServers = outage.servers.filter((server) => !respondedAgain(server));
+  const abandonedServers = outage.servers.filter((server) => !respondedAfterOutage(model, server, outage));
 
   const firstConnections = abandonedServers
     .map((server) => laterServersOf(model, server, broker).find(({ first }) => isAfter(first, outage.first)))
@@ -55,15 +53,21 @@ export function newAddressOf(model: Model, outage: Outage): CapturedConnection |
   return inOrder(firstConnections)[0];
 }
 
-/**
- * When a broker that had stopped was first seen in an ISR again. A listing within EARLY_MILLIS of the stop is too early to show a restart.
- */
+function respondedAfterOutage(model: Model, server: Server, { recoveredAt }: Outage): boolean {
+  const { lastResponse } = model.servers.of(server);
+  if (recoveredAt === null || lastResponse === null) return false;
+  return elapsed(recoveredAt, lastResponse) >= 0;
+}
+
+/** When a broker that had stopped was first seen in an ISR again. */
 export function rejoinedIsrAt(model: Model, outage: Outage): PacketPosition | null {
-  // The broker may have left the ISR before its outage was noticed, so search from ISR_REMOVAL_MILLIS earlier, with no end (null).
-  const searchInterval = interval(outage.first, null, { millisBefore: ISR_REMOVAL_MILLIS });
-  const rejoinTimes = outOfSyncPeriodsWithin(model, outage.observedServer, searchInterval)
+  // The broker may have left the ISR before its outage was noticed.
+  const sinceShortlyBeforeOutage = interval(outage.first, null, { millisBefore: ISR_REMOVAL_MILLIS });
+  const isLateEnoughForRestart = (at: PacketPosition) => elapsed(stoppedAt(outage), at) > EARLY_MILLIS;
+
+  const rejoinTimes = outOfSyncPeriodsWithin(model, outage.observedServer, sinceShortlyBeforeOutage)
     .filter(({ nodeId }) => nodeId === outage.nodeId)
     .flatMap(({ rejoinedAt }) => rejoinedAt ?? [])
-    .filter((rejoinedAt) => elapsed(stoppedAt(outage), rejoinedAt) > EARLY_MILLIS);
+    .filter(isLateEnoughForRestart);
   return rejoinTimes.length === 0 ? null : spanOf(rejoinTimes).first;
 }

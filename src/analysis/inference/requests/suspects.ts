@@ -7,12 +7,12 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
-import { topicOfConfig } from '../../entities/resources.ts';
+import { topicAt } from '../../entities/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { canBreakRequests, configCauses, operationCauses } from './change-effects.ts';
 import { adjacentOperations } from './operations.ts';
 
-/** At most this many of the latest changes are examined for one failure. */
+/** Of each list of suspects, such as those of one topic, only this many of the latest are examined. */
 const MAX_SUSPECTS = 1000;
 
 /** A change that can make requests fail. Until it is blamed for a failure, it is called a suspect. */
@@ -35,17 +35,24 @@ export const allSuspects = memoized((model): CausingChange[] => {
 
   const suspectByChange = new Map(suspects.map((suspect) => [suspect.change, suspect]));
   for (const suspect of suspects) {
-    const nextChange = isConfigChange(suspect.change) ? suspect.change.next : adjacentOperations(model).get(suspect.change)?.next;
+    const { change } = suspect;
+    const nextChange = isConfigChange(change) ? change.next : adjacentOperations(model).get(change)?.next;
     if (nextChange) suspect.next = suspectByChange.get(nextChange);
   }
   return suspects.sort((one, other) => compareTimes(one.at, other.at));
 });
 
-/** Leaves out the initial configs of new topics, and values that changed only because the default that they inherit was changed. */
+function isConfigSuspect(change: ConfigChange): boolean {
+  const isOfNewTopic = change.op === 'CREATE';
+  const onlyInheritsNewDefault = change.writesToDefault.length > 0;
+  if (isOfNewTopic || onlyInheritsNewDefault) return false;
+  return canBreakRequests(change) && mayHaveEffect(change);
+}
+
 function configSuspects(model: Model): CausingChange[] {
   return model.configs
     .changes()
-    .filter((change) => canBreakRequests(change) && change.writesToDefault.length === 0 && change.op !== 'CREATE' && mayHaveEffect(change))
+    .filter(isConfigSuspect)
     .map((change) => ({
       change,
       request: change.madeBy,
@@ -88,7 +95,7 @@ export function suspectsForTopicOf(model: Model, { topic }: Failure): CausingCha
 export const suspectsWithUnknownIds = memoized((model) => {
   const suspects = [...suspectsByTopic(model)].flatMap(([name, suspectsOfTopic]) => {
     if (name === ANY_TOPIC) return [];
-    return suspectsOfTopic.filter(({ server }) => topicOfConfig(model, { resource: { type: TOPIC, name }, server }).id === null);
+    return suspectsOfTopic.filter(({ server }) => topicAt(model, name, server).id === null);
   });
   return suspects.slice(-MAX_SUSPECTS);
 });

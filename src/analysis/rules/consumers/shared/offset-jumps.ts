@@ -15,6 +15,7 @@ export interface Jump extends OffsetReset, ConsumerRead {
   readonly logEnd: number;
 }
 
+/** Null if the consumer got no OFFSET_OUT_OF_RANGE, or got it for a valid offset. */
 export function jumpOf(model: Model, position: FetchPosition): Jump | null {
   const { reset, topic, partition, group } = position;
   if (reset === null) return null;
@@ -23,9 +24,13 @@ export function jumpOf(model: Model, position: FetchPosition): Jump | null {
   const to = isKnownOffset(reset.to) ? reset.to : firstOffsetOnNextConnection(model, position, reset);
   const logStart = isKnownOffset(reset.logStart) ? reset.logStart : (log?.logStartOffset ?? UNKNOWN_OFFSET);
   const logEndAtError = log?.highWatermark.at(secondsOf(reset.request.answeredAt)) ?? null;
-  if (wasOffsetValid({ from: reset.from, to, logStart }, logEndAtError)) return null;
 
-  const logEnd = logEndAtError ?? log?.highWatermark.first?.value ?? UNKNOWN_OFFSET;
+  // A follower or a new leader that is slightly behind also rejects valid offsets (KIP-392).
+  const wasOffsetValid = isKnownOffset(to) ? to === reset.from : isKnownToBeInLog(reset.from, logStart, logEndAtError);
+  if (wasOffsetValid) return null;
+
+  const firstCapturedLogEnd = log?.highWatermark.first?.value ?? UNKNOWN_OFFSET;
+  const logEnd = logEndAtError ?? firstCapturedLogEnd;
   const jump = { ...reset, topic, partition, group, to, logStart, logEnd };
   return { ...jump, kind: kindOf(jump) };
 }
@@ -39,25 +44,25 @@ function firstOffsetOnNextConnection(model: Model, position: FetchPosition, { re
   return positionsOfConsumer(model, position).find(isLaterAndValid)?.firstOffset ?? UNKNOWN_OFFSET;
 }
 
-/** A follower or a new leader that is slightly behind also rejects valid offsets (KIP-392). */
-function wasOffsetValid({ from, to, logStart }: Pick<Jump, 'from' | 'to' | 'logStart'>, logEnd: number | null): boolean {
-  const continuedAtSameOffset = to === from;
-  if (isKnownOffset(to)) return continuedAtSameOffset;
+function isKnownToBeInLog(offset: number, logStart: number, logEnd: number | null): boolean {
   if (!isKnownOffset(logStart) || logEnd === null) return false;
-  return from >= logStart && from <= logEnd;
+  return offset >= logStart && offset <= logEnd;
 }
 
 function kindOf({ request, partition, from, to, logStart, logEnd }: Omit<Jump, 'kind'>): Jump['kind'] {
   if (isKnownOffset(from) && isKnownOffset(to)) return to > from ? 'forward' : 'back';
 
   // A high watermark from long before proves nothing, because the log may have grown since.
-  const isLogEndCurrent = elapsed(partition.log?.highWatermark.lastSeenAt ?? null, request.sentAt) < PROPAGATION_MILLIS;
+  const logEndSeenAt = partition.log?.highWatermark.lastSeenAt;
+  if (!logEndSeenAt) return 'unknown';
+  const isLogEndCurrent = elapsed(logEndSeenAt, request.sentAt) < PROPAGATION_MILLIS;
   const isBeyondLog = from > logStart && from > logEnd;
   return isLogEndCurrent && isBeyondLog ? 'beyond-log-end' : 'unknown';
 }
 
 export function isJumpToLogEnd({ kind, to, logStart, logEnd }: Jump): boolean {
-  return kind === 'forward' && isKnownOffset(logStart) && to > logStart && to >= logEnd;
+  const wentPastLogStart = isKnownOffset(logStart) && to > logStart;
+  return kind === 'forward' && wentPastLogStart && to >= logEnd;
 }
 
 export function wasOffsetDeleted({ from, logStart }: Jump): boolean {

@@ -21,6 +21,7 @@ const MAY_BE_TAKEN_OVER: DoubtFields = {
   doubt: message`a consumer outside the capture may have taken over`,
   actionInDoubt: message`check with kafka-consumer-groups --describe whether the group has members, and whether its offsets advance`,
 };
+// These read: "the capture is too short to tell <first argument>", and "capture again for more than <second argument>".
 const MAY_RUN_AGAIN = tooShortToTell(message`whether this is a job that will run again`, message`the time between two of its runs`);
 // A capture of four intervals includes three whole ones, which are needed to know the usual interval.
 const MAY_BE_SCHEDULED = tooShortToTell(message`whether this is a scheduled job`, message`four times this pause`);
@@ -38,16 +39,14 @@ export function doubtOf(model: Model, stall: CommitStall): DoubtFields | null {
   if (!isCommitIntervalKnown(stall) && isFetching) return MAY_COMMIT_RARELY;
 
   const hasKnownCause = abandonedFetchOf(model, stall) !== null;
-  if (hasKnownCause || lengthOf(stall) >= minHangSeconds(stall)) return null;
+  const isLongEnoughForHang = lengthOf(stall) >= minHangSeconds(stall);
+  if (hasKnownCause || isLongEnoughForHang) return null;
 
   // A new capture would begin during the stall and show no commits, so it must outlast the slowest allowed poll.
   const neededCaptureMillis = Math.max(owner?.assumedPollIntervalMillis ?? 0, POLL_INTERVAL_MILLIS);
-  const question = isGone ? message`whether the consumer is only restarting` : message`a hang from a slow poll or a pause`;
-  return tooShortToTell(
-    question,
-    say.duration(neededCaptureMillis),
-    message`check with kafka-consumer-groups --describe whether the offsets advance in that time`,
-  );
+  const cannotTell = isGone ? message`whether the consumer is only restarting` : message`a hang from a slow poll or a pause`;
+  const otherCheck = message`check with kafka-consumer-groups --describe whether the offsets advance in that time`;
+  return tooShortToTell(cannotTell, say.duration(neededCaptureMillis), otherCheck);
 }
 
 /** A hang lasts longer than a restart. If the usual commit interval is unknown, it also lasts longer than one poll may take. */
