@@ -58,6 +58,7 @@ export class LeaderSigns extends PerClusterStore {
   /** Linked lists, newest first: most partitions have one sign, and an array would double its memory. */
   readonly latest = new Map<PartitionKey, LeaderSign>();
   readonly #budget = this.budget('further observations of partition leaders', MAX_TRAFFIC_PARTITIONS, SIGN_BYTES);
+  /** Partitions whose first sign is the same request share one period, which `#unshareLatest` copies before it can change. */
   #sharedPeriod: ServingPeriod | undefined;
 
   /** Records that a server handled a request as the leader. That extends the server's current period, or begins a new one. */
@@ -69,12 +70,8 @@ export class LeaderSigns extends PerClusterStore {
       return;
     }
 
-    const isFirstSign = latestSign === undefined;
-    const isOnlyConfirmation = isFirstSign && listedLeaders.get(key)?.leader === this.brokers.nodeAt(request.server);
-    if (isOnlyConfirmation && this.latest.size >= MANY_PARTITIONS) return;
-    if (!this.#budget.take()) return;
-
-    this.latest.set(key, isFirstSign ? this.#sharedFirstPeriod(kind, request) : newPeriod(kind, request, latestSign));
+    if (latestSign === undefined) this.#addFirstPeriod(key, request, kind, listedLeaders);
+    else if (this.#budget.take()) this.latest.set(key, newPeriod(kind, request, latestSign));
   }
 
   /** `leaderEpoch` is -1 if the message has none. */
@@ -90,16 +87,17 @@ export class LeaderSigns extends PerClusterStore {
     return this.latest.delete(key);
   }
 
-  /**
-   * One period for all partitions that get their first sign from this request. Sharing saves memory for idle partitions, which appear only
-   * in a follower's first Fetch.
-   */
-  #sharedFirstPeriod(kind: ServingPeriod['kind'], request: RequestInfo): ServingPeriod {
+  #addFirstPeriod(key: PartitionKey, request: RequestInfo, kind: ServingPeriod['kind'], listedLeaders: ListedLeaders): void {
+    const confirmsListedLeader = listedLeaders.get(key)?.leader === this.brokers.nodeAt(request.server);
+    if (confirmsListedLeader && this.latest.size >= MANY_PARTITIONS) return;
+    if (!this.#budget.take()) return;
+
+    // Sharing saves memory for idle partitions, which appear only in a follower's first Fetch.
     if (this.#sharedPeriod?.firstRequest !== request) this.#sharedPeriod = newPeriod(kind, request);
-    return this.#sharedPeriod;
+    this.latest.set(key, this.#sharedPeriod);
   }
 
-  /** A partition's latest sign, safe to modify: a period that may be from `#sharedFirstPeriod` is replaced by a copy. */
+  /** Gives a partition its own copy of a period that may be shared, and returns the partition's latest sign. */
   #unshareLatest(key: PartitionKey): LeaderSign | undefined {
     const sign = this.latest.get(key);
     if (sign === undefined || sign.kind === 'named') return sign;
@@ -128,13 +126,15 @@ export class LeaderSigns extends PerClusterStore {
   }
 
   #mayHaveOtherLeaderAfter(key: PartitionKey, period: ServingPeriod): boolean {
-    const brokerOf = ({ firstRequest: { server } }: ServingPeriod) => this.brokers.nodeAt(server) ?? server.host;
-
     for (let sign = this.latest.get(key); sign !== undefined && sign !== period; sign = sign.previous) {
-      const mayBeOtherLeader = sign.kind === 'named' || brokerOf(sign) !== brokerOf(period);
+      const mayBeOtherLeader = sign.kind === 'named' || this.#nodeOrHostOf(sign) !== this.#nodeOrHostOf(period);
       if (mayBeOtherLeader && isAfter(sign.firstRequest.answeredAt, period.last)) return true;
     }
     return false;
+  }
+
+  #nodeOrHostOf({ firstRequest: { server } }: ServingPeriod) {
+    return this.brokers.nodeAt(server) ?? server.host;
   }
 }
 
@@ -151,7 +151,8 @@ function extendPeriod(period: ServingPeriod, { sentAt }: RequestInfo, kind: Serv
   const isOutOfOrder = isKnownBefore(sentAt, period.last);
   if (!isOutOfOrder) period.last = sentAt;
 
-  if (kind !== period.kind && STRENGTHS[kind] > STRENGTHS[period.kind]) period.kind = kind;
+  if (kind === period.kind) return;
+  if (STRENGTHS[kind] > STRENGTHS[period.kind]) period.kind = kind;
 }
 
 function newPeriod(kind: ServingPeriod['kind'], firstRequest: RequestInfo, previous?: LeaderSign): ServingPeriod {

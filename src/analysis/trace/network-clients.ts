@@ -21,7 +21,7 @@ export function networkStepsByClient(tracer: Tracer, model: Model, packets: Pack
   const { registry, stoppedAt } = tracer;
   const hostsWithSteps = new Set(tracer.clients.filter(hasSteps).map(({ client }) => client.host));
   const alerts = tracer.alerts.map((each) => withServerAndHost(model, each));
-  // On a `forwarded` stream, a proxy passes on requests that were already read on another stream.
+  // A proxy's `forwarded` stream counts as readable, because its requests were already read on another stream.
   const hasReadableRequest = (stream: number) => registry.ownerOf(stream) !== undefined || model.network.forwarded.has(stream);
 
   const stepsByOwnerOrHost = new Map<TracedClient | string, ClientSteps>();
@@ -30,10 +30,12 @@ export function networkStepsByClient(tracer: Tracer, model: Model, packets: Pack
 
     // The client that sent the stream's requests; undefined if no request was read.
     const owner = registry.ownerOf(entry.stream);
-    if (owner === 'filtered-out' || !isShown(entry, owner, hostsWithSteps, tracer)) continue;
+    if (owner === 'filtered-out') continue;
+    if (!isShown(entry, owner, hostsWithSteps, tracer)) continue;
 
     const client = { id: owner?.client.id ?? null, host: hostOf(entry.client) };
-    const { merger } = getOrCreate(stepsByOwnerOrHost, owner ?? client.host, () => ({ client, merger: new StepMerger() }));
+    const ownerOrHost = owner ?? client.host;
+    const { merger } = getOrCreate(stepsByOwnerOrHost, ownerOrHost, () => ({ client, merger: new StepMerger() }));
     merger.add(entry);
   }
   return stepsByOwnerOrHost.values();

@@ -24,16 +24,16 @@ export class StepTiming {
   #lastRequestAt: PacketPosition;
   #waitedMillis = 0;
 
-  constructor(first: PacketPosition, latencyMillis: number | null) {
-    this.#firstRequestAt = first;
-    this.#lastRequestAt = first;
+  constructor(sentAt: PacketPosition, latencyMillis: number | null) {
+    this.#firstRequestAt = sentAt;
+    this.#lastRequestAt = sentAt;
     if (latencyMillis !== null) this.latencies.add(latencyMillis);
   }
 
-  add(first: PacketPosition, latencyMillis: number | null): void {
+  add(sentAt: PacketPosition, latencyMillis: number | null): void {
     // Exchanges arrive in order of completion, so a request on another connection may be older than the previous request.
-    const intervalMillis = Math.max(0, elapsed(this.#lastRequestAt, first));
-    if (intervalMillis > 0) this.#lastRequestAt = first;
+    const intervalMillis = Math.max(0, elapsed(this.#lastRequestAt, sentAt));
+    if (intervalMillis > 0) this.#lastRequestAt = sentAt;
     this.intervals.add(intervalMillis);
 
     if (latencyMillis === null) return;
@@ -49,11 +49,11 @@ export class StepTiming {
 
     const meanMillis = spanMillis / this.intervals.count;
     const medianMillis = this.intervals.millis;
-    const isRegular = medianMillis * REGULAR_FACTOR > meanMillis && medianMillis < meanMillis * REGULAR_FACTOR;
+    const isRegular = meanMillis < medianMillis * REGULAR_FACTOR && medianMillis < meanMillis * REGULAR_FACTOR;
     const movesRecords = kind === 'produce' || kind === 'fetch';
     // The mean interval of a recurring step is misleading, because it includes the time between the rounds.
-    const isMeanInformative = movesRecords && !isRecurring;
-    if (!isRegular && !isMeanInformative) return null;
+    const isIntervalInformative = isRegular || (movesRecords && !isRecurring);
+    if (!isIntervalInformative) return null;
 
     const latencyMillis = this.latencies.millis;
     const latencyText = `answered in ${roundedText(latencyMillis)}`;

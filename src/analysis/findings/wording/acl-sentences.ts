@@ -97,10 +97,7 @@ function explainRefusalDespiteAllow(model: Model, { failure: { request, lastRequ
 
   // A period is a time in which the ACL was known to exist, or known not to exist (its `entry` is then null).
   const periods = accessControlAt(model, request.server).acls.periodsOf(acl);
-  const periodsBeforeRefusal = periods.filter(({ first }) => {
-    const millisUntilRefusal = elapsed(first, request.sentAt);
-    return millisUntilRefusal >= 0;
-  });
+  const periodsBeforeRefusal = periods.filter((period) => elapsed(period.first, request.sentAt) >= 0);
   if (periodsBeforeRefusal.length === 0) {
     return {
       acl,
@@ -157,7 +154,7 @@ function explainNoMatch(model: Model, { outcome, failure: { request }, access, a
     sentences: [
       showsAllAcls && outcome === 'no-acls' && message`${aclResourceMessage(access)} has no ACL at all`,
       acl && message`the most similar ACL ${grantMessage(acl)}`,
-      acl && message`it does not match, because ${say.list(mismatchesOf(acl, access).map((part) => mismatchMessage(part, acl, access)))}`,
+      acl && mismatchSentence(acl, access),
       caveat,
     ],
   };
@@ -165,7 +162,7 @@ function explainNoMatch(model: Model, { outcome, failure: { request }, access, a
 
 /**
  * The ALLOW that was most likely meant for this access: the one that differs in the fewest of resource, principal, operation and host. In a
- * tie, the most similar spelling of each pair of `names` wins. A wildcard is passed as null, which counts as no difference.
+ * tie, the most similar spelling of the resource name and the principal wins. Wildcards have no spelling to compare, so they become null.
  */
 function mostSimilarAllow(acls: readonly Acl[], access: Access): Acl | undefined {
   const allows = acls.filter(({ permission }) => permission === 'ALLOW');
@@ -176,6 +173,11 @@ function mostSimilarAllow(acls: readonly Acl[], access: Access): Acl | undefined
       [acl.principal === ANY_PRINCIPAL ? null : acl.principal, access.principal],
     ],
   }));
+}
+
+function mismatchSentence(acl: Acl, access: Access): Message {
+  const reasons = mismatchesOf(acl, access).map((part) => mismatchMessage(part, acl, access));
+  return message`it does not match, because ${say.list(reasons)}`;
 }
 
 /** Completes the sentence "it does not match, because ...", in which "it" is the ACL. */

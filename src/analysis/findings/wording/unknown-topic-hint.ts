@@ -12,19 +12,19 @@ import { type Hint, hintWithSameRowText } from './hint.ts';
 
 /** Relates the errors to when the topic was created, deleted, and listed in Metadata. */
 export function unknownTopicHint(model: Model, topic: Topic, failure: Failure, lastErrorAt: PacketPosition): Hint {
+  // The output row for a refused DescribeConfigs has its own wording of the hint.
   const ofRefusalRow = message`the broker has no topic of this name: misspelt, deleted, or of another cluster`;
-  if ([failure.first, lastErrorAt].some((at) => replacementAt(model, topic, at)))
+  const wasRecreated = [failure.first, lastErrorAt].some((at) => replacementAt(model, topic, at));
+  if (wasRecreated)
     return {
       sentence: message`the topic had been deleted, and was created again later`,
       action: message`ask who deleted the topic, and check that the client uses the new one`,
       ofRefusalRow,
     };
 
-  const lastCreationOrDeletion = creationsAndDeletions(model)
-    .get(topic)
-    ?.findLast(({ request }) => isBefore(request.sentAt, lastErrorAt));
-  const deletedAt = lastCreationOrDeletion?.kind === 'topic-deleted' ? lastCreationOrDeletion.request.answeredAt : undefined;
-  if (deletedAt !== undefined && !isListedAfter(topic, deletedAt))
+  const changes = creationsAndDeletions(model).get(topic);
+  const lastChange = changes?.findLast(({ request }) => isBefore(request.sentAt, lastErrorAt));
+  if (lastChange?.kind === 'topic-deleted' && !isListedAfter(topic, lastChange.request.answeredAt))
     return {
       sentence: message`the topic had been deleted`,
       action: message`if the topic is still needed, create it again; its records cannot be restored. Otherwise remove it from the client's config`,
@@ -38,8 +38,7 @@ export function unknownTopicHint(model: Model, topic: Topic, failure: Failure, l
       ofRefusalRow: message`the topic did not exist yet: it was created later`,
     };
 
-  const createdAt = lastCreationOrDeletion?.kind === 'topic-created' ? lastCreationOrDeletion.request.answeredAt : undefined;
-  if (createdAt !== undefined && elapsed(createdAt, lastErrorAt) < PROPAGATION_MILLIS)
+  if (lastChange?.kind === 'topic-created' && elapsed(lastChange.request.answeredAt, lastErrorAt) < PROPAGATION_MILLIS)
     return {
       ...hintWithSameRowText(message`the topic had just been created, and this broker did not know it yet`),
       action: message`make the client retry for a few seconds after a topic is created`,
@@ -48,12 +47,12 @@ export function unknownTopicHint(model: Model, topic: Topic, failure: Failure, l
   if (listedSince(topic) === undefined) return { sentence: message`the broker has no such topic`, ofRefusalRow };
 
   const isListedLater = isListedAfter(topic, lastErrorAt);
+  const existsNow = isListedLater && failure.recoveredAt !== null;
   return {
     sentence: message`the broker did not know the topic or the partition, but ${isListedLater ? 'a later' : 'an earlier'} Metadata response lists the topic`,
-    action:
-      isListedLater && failure.recoveredAt !== null
-        ? message`the topic exists now. To prevent this, create topics and partitions before their clients start`
-        : message`check with kafka-topics --describe that the topic still exists and has the requested partition. If it is missing but needed, create it`,
+    action: existsNow
+      ? message`the topic exists now. To prevent this, create topics and partitions before their clients start`
+      : message`check with kafka-topics --describe that the topic still exists and has the requested partition. If it is missing but needed, create it`,
     ofRefusalRow,
   };
 }

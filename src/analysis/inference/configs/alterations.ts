@@ -10,14 +10,17 @@ import { type Model, memoized } from '../../model/model.ts';
 /** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */
 export const alterations = memoized((model) => model.configs.changes().filter((change) => isAlteration(change, model)));
 
-/** `madeBy` is the request that altered this config, if captured. `writesToDefault` lists those that altered a default that it inherits. */
 function isAlteration(change: ConfigChange, model: Model): boolean {
-  const { madeBy, op, effect, writesToDefault, from, to, at } = change;
-  const onlyFollowsDefault = writesToDefault.length > 0;
-  if (op === 'CREATE' || !mayHaveEffect(change) || onlyFollowsDefault) return false;
-  if (madeBy !== null) return true;
+  const followsAlteredDefault = change.writesToDefault.length > 0;
+  if (change.op === 'CREATE' || !mayHaveEffect(change) || followsAlteredDefault) return false;
 
-  // Without a request, the change is inferred from responses or from the metadata log, which can mislead.
+  const isRequestCaptured = change.madeBy !== null;
+  return isRequestCaptured || isCredibleWithoutRequest(change, model);
+}
+
+/** Without a request, a change is inferred from responses or from the metadata log, and both can mislead. */
+function isCredibleWithoutRequest(change: ConfigChange, model: Model): boolean {
+  const { effect, from, to, at } = change;
   if (effect !== 'changed' || isOnlyDisagreement(change, model) || alternates(change)) return false;
 
   // Only a resource's own override (`isSet`) or a cluster-wide default can have been altered through the API.
@@ -37,19 +40,22 @@ export function alternates(change: ConfigChange): boolean {
   const hasUndo = [previous, change, next].some((each) => each?.isUndo);
   if (!hasUndo) return false;
 
-  // A change and its undo are normal. Alternation takes a third change, which no captured request made.
-  const possibleThirdChanges = [previous?.previous, next?.next];
-  if (previous !== null) possibleThirdChanges.push(next);
-  return possibleThirdChanges.some((third) => third?.madeBy === null);
+  // A change and its undo are normal. Alternation takes three changes in a row, and this change may be the first, middle or last one.
+  const lacksRequest = (other: ConfigChange | null | undefined) => other?.madeBy === null;
+  const isFirstOfThree = lacksRequest(next?.next);
+  const isMiddleOfThree = previous !== null && lacksRequest(next);
+  const isLastOfThree = lacksRequest(previous?.previous);
+  return isFirstOfThree || isMiddleOfThree || isLastOfThree;
 }
 
 /**
  * Whether an apparent change is only a disagreement: two brokers keep reporting different values, and neither was seen to change. Then we
  * can't tell which value is older.
  */
-function isOnlyDisagreement({ resource, key, from, to, at, server, evidence, previous, next }: ConfigChange, model: Model): boolean {
-  const isOnlyChange = previous === null && next === null;
-  if (resource.type !== TOPIC || !isOnlyChange || evidence.includes('metadata-log')) return false;
+function isOnlyDisagreement(change: ConfigChange, model: Model): boolean {
+  const { resource, key, from, to, at, server } = change;
+  const hasOtherChanges = change.previous !== null || change.next !== null;
+  if (resource.type !== TOPIC || hasOtherChanges || change.evidence.includes('metadata-log')) return false;
 
   const descriptions = model.configs.get(resource.type, resource.name, server)?.descriptions ?? [];
   const reportsOf = ({ value }: ConfigValue) => descriptions.filter(({ configs }) => isSameValue(configs.get(key)?.value ?? null, value));
@@ -61,6 +67,5 @@ function isOnlyDisagreement({ resource, key, from, to, at, server, evidence, pre
   if (!bothValuesPersist) return false;
 
   const brokerWithNewValue = brokerAt(model, server);
-  const hasReportedBothValues = oldValueReports.some((report) => brokerAt(model, report.server) === brokerWithNewValue);
-  return !hasReportedBothValues;
+  return oldValueReports.every((report) => brokerAt(model, report.server) !== brokerWithNewValue);
 }

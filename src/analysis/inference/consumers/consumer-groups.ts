@@ -10,12 +10,13 @@ import { type Model, memoized } from '../../model/model.ts';
 import { adminOperations } from '../requests/operations.ts';
 
 /** In an index key, stands for all topics of which the capture has the name but not the id. */
-const ANY_TOPIC_WITHOUT_ID = null;
+const ANY_TOPIC_WITHOUT_ID = 'any';
 
 /** The first commit of each client that is not a member of the group: a consumer that calls `assign()`, or a tool that resets offsets. */
 export const commitsWithoutJoining = memoized((model) => {
-  const resets = new Set<RequestInfo>(adminOperations(model).map(({ request }) => request));
-  return operationsOf(model).flatMap((each) => (each.kind === 'offsets-set' ? { ...each, isReset: resets.has(each.request) } : []));
+  const adminRequests = new Set<RequestInfo>(adminOperations(model).map(({ request }) => request));
+  const commits = operationsOf(model).flatMap((operation) => (operation.kind === 'offsets-set' ? [operation] : []));
+  return commits.map((commit) => ({ ...commit, isReset: adminRequests.has(commit.request) }));
 });
 
 /**
@@ -23,19 +24,21 @@ export const commitsWithoutJoining = memoized((model) => {
  * no group, so there are several groups if processes with one client id on one host are in different groups.
  */
 export function groupsOfFlow(model: Model, { role, request, topic, group }: Flow): Group[] {
-  const groups = new Set(group ? [group] : []);
-  if (role !== 'consumer') return [...groups];
+  const knownGroups = group ? [group] : [];
+  if (role !== 'consumer') return knownGroups;
 
   const index = groupsByConsumer(model);
-  for (const each of index.get(keyOf(request.client, topic)) ?? []) groups.add(each);
-  if (groups.size > 0 || !topic.isUnnamed) return [...groups];
-
-  // The capture has only the id of this topic, so it may be any of the topics of which the capture has only the name.
-  return [...(index.get(keyOf(request.client, ANY_TOPIC_WITHOUT_ID)) ?? [])];
+  const inferredGroups = index.get(keyOf(request.client, topic)) ?? [];
+  const groups = new Set([...knownGroups, ...inferredGroups]);
+  if (groups.size === 0 && topic.isUnnamed) {
+    // The capture has only the id of this topic, so it may be any of the topics of which the capture has only the name.
+    return [...(index.get(keyOf(request.client, ANY_TOPIC_WITHOUT_ID)) ?? [])];
+  }
+  return [...groups];
 }
 
 function keyOf(client: Client, topic: Topic | typeof ANY_TOPIC_WITHOUT_ID): string {
-  return `${client.serial} ${topic?.serial}`;
+  return `${client.serial} ${topic === ANY_TOPIC_WITHOUT_ID ? topic : topic.serial}`;
 }
 
 /** The groups of each client and topic (see {@link keyOf}), as subscriptions, assignments and commits show them. */

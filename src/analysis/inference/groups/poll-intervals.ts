@@ -37,15 +37,15 @@ export function pollGapsUntil({ fetchedAt, assignment, request: firstRequest, is
  * as it gives up its partitions, which shows no poll. So a commit just before the leave is skipped in favour of the previous one.
  */
 export function gapSinceCommit(member: Member, leftAt: PacketPosition): PollGap | null {
-  const { advancedAt, previouslyAdvancedAt } = member;
-  // These are the last two such commits, newest first. A missing one is null, and is skipped because `elapsed` then returns NaN.
-  for (const committedAt of [advancedAt, previouslyAdvancedAt]) {
+  const lastCommitTimes = [member.advancedAt, member.previouslyAdvancedAt].filter((at) => at !== null);
+  for (const committedAt of lastCommitTimes) {
     const millis = elapsed(committedAt, leftAt);
     if (millis > POLL_TOLERANCE_MILLIS) return { since: 'commit', millis };
   }
 
-  // Any commits were just before the leave. A single one shows no poll, but two show that the member made progress until the end.
-  return previouslyAdvancedAt === null ? null : { since: 'commit', millis: 0 };
+  // Two commits just before the leave show that the member made progress until the end.
+  const hasCommittedTwice = member.previouslyAdvancedAt !== null;
+  return hasCommittedTwice ? { since: 'commit', millis: 0 } : null;
 }
 
 /** Whether a gap is as long as the poll interval. The tolerance is smaller for very short intervals. */
@@ -66,11 +66,11 @@ export function pollIntervalOf(model: Model, member: Member, { gaps, hasStatedRe
 
   const rebalanceTimeoutMillis = source.assumedPollIntervalMillis;
   const isPollInterval = sendsPollInterval(model, source.lastRequest.client);
-  if (isPollInterval !== null) return isPollInterval ? rebalanceTimeoutMillis : null;
-
-  // The library is unknown. A value that equals the session timeout needs confirmation: aiokafka sends its session timeout there by
-  // default, and version 0 of JoinGroup has no such field.
+  const isLibraryKnown = isPollInterval !== null;
+  if (isLibraryKnown) return isPollInterval ? rebalanceTimeoutMillis : null;
   if (rebalanceTimeoutMillis !== source.assumedSessionTimeoutMillis) return rebalanceTimeoutMillis;
+
+  // The value may be only a copy of the session timeout: aiokafka sends that by default, and JoinGroup version 0 has no rebalance timeout.
   const isConfirmed = hasStatedReason || gaps.some((gap) => equalsInterval(gap, rebalanceTimeoutMillis));
   return isConfirmed ? rebalanceTimeoutMillis : null;
 }
@@ -82,9 +82,11 @@ export function pollIntervalOf(model: Model, member: Member, { gaps, hasStatedRe
 export function pollIntervalCausingRemoval(model: Model, { member, first: lastRequestAt, timeout }: Removal): number | null {
   // After a poll timeout, most members leave the group at once, so their sessions don't expire. There are two exceptions: a static member
   // doesn't leave (KIP-345), and librdkafka with the consumer protocol (KIP-848) leaves only at the next poll.
-  const wouldHaveLeft = member.instanceId === null && member.protocol !== 'consumer';
-  // The second test excludes the members that have no `max.poll.interval.ms` (POLL_KEY), such as Connect workers.
-  if (wouldHaveLeft || pollLimitKeyOf(model, member) !== POLL_KEY) return null;
+  const staysAfterPollTimeout = member.instanceId !== null || member.protocol === 'consumer';
+  if (!staysAfterPollTimeout) return null;
+
+  // Some members, such as Connect workers, have no `max.poll.interval.ms`.
+  if (pollLimitKeyOf(model, member) !== POLL_KEY) return null;
 
   const gaps = pollGapsUntil(member, lastRequestAt);
   const intervalMillis = pollIntervalOf(model, member, { gaps, hasStatedReason: false });

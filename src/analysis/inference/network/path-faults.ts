@@ -22,7 +22,7 @@ import { extent, groupSimultaneous, isExplainedByLoss, longestOf, stallCaseOf } 
 /** The codes of the network findings that can delay a client, the most serious first. */
 export const networkFindingCodes = ['never-acknowledged', 'zero-window', 'window-limited', 'packet-loss'] as const satisfies FindingCode[];
 
-/** The kinds of faults, the most serious first. Occurrences of a kind that are at most this far apart are merged into one fault. */
+/** Faults of one kind that are at most this far apart are merged. The order of the keys is that of {@link faultKinds}. */
 const MAX_GAP_MILLIS: Record<PathFaultKind, number> = {
   cut: RECOVERY_MILLIS,
   mtu: IDLE_MILLIS,
@@ -38,6 +38,7 @@ const MAX_GAP_MILLIS: Record<PathFaultKind, number> = {
   nagle: Number.POSITIVE_INFINITY,
 };
 
+/** The kinds of faults, the most serious first. */
 export const faultKinds = Object.keys(MAX_GAP_MILLIS) as PathFaultKind[];
 
 export interface PathEpisode extends Episode {
@@ -76,6 +77,13 @@ function findFaultsOnPath(model: Model, path: NetworkPath): PathFault[] {
     .map((episode): JudgedEpisode => ({ ...episode, verdict: judgeEpisode(episode, path) }))
     .filter(({ verdict }) => verdict.causes.length > 0);
 
+  const { stallFaults, stallsByEpisode } = classifyUnacknowledgedStalls(model, path, episodes);
+  const episodeFaults = episodes.map((episode) => episodeFault(model, path, episode, stallsByEpisode.get(episode) ?? []));
+  return [...stallFaults, ...resetAndWindowFaults(path), ...episodeFaults];
+}
+
+/** Separates the stalls that are faults of their own from those that are only long delays within an episode of packet loss. */
+function classifyUnacknowledgedStalls(model: Model, path: NetworkPath, episodes: readonly JudgedEpisode[]) {
   const stallFaults: PathFault[] = [];
   const stallsByEpisode = new Map<JudgedEpisode, TcpStall[]>();
   for (const stalls of groupSimultaneous(path.stalls.filter(({ kind }) => kind === 'unacknowledged'))) {
@@ -83,18 +91,15 @@ function findFaultsOnPath(model: Model, path: NetworkPath): PathFault[] {
     const verdict = judgeStalls(stallCaseOf(model, stalls, path, { isLikelyByLoss: lossEpisode !== undefined }));
 
     if (lossEpisode !== undefined && verdict.causes.includes('loss')) {
-      // These stalls are no fault of their own, but long delays within the episode.
       getOrCreate(stallsByEpisode, lossEpisode, () => []).push(longestOf(stalls));
       continue;
     }
 
     // Segment sizes can show an MTU problem even if no stall is confirmed.
-    const hasEvidence = verdict.causes.includes('mtu') || !stalls.every(isUnconfirmed);
+    const hasEvidence = verdict.causes.includes('mtu') || stalls.some((stall) => !isUnconfirmed(stall));
     if (hasEvidence) stallFaults.push(stallFault(kindOf(verdict.causes), path, stalls, verdict));
   }
-
-  const episodeFaults = episodes.map((episode) => episodeFault(model, path, episode, stallsByEpisode.get(episode) ?? []));
-  return [...stallFaults, ...resetAndWindowFaults(path), ...episodeFaults];
+  return { stallFaults, stallsByEpisode };
 }
 
 /**
@@ -149,14 +154,18 @@ function mergeFaults(faults: readonly PathFault[], keyOf: (fault: PathFault) => 
     const causes = fault.kind === 'cut' ? null : fault.causes;
     return [fault.kind, causes, fault.episodes[0]?.sender, keyOf(fault)];
   });
-  return groups.flatMap((group) => runsBetweenPauses(inOrder(group), MAX_GAP_MILLIS[group[0].kind])).map(asOneFault);
+  return groups.flatMap((similarFaults) => {
+    const maxGapMillis = MAX_GAP_MILLIS[similarFaults[0].kind];
+    return runsBetweenPauses(inOrder(similarFaults), maxGapMillis).map(asOneFault);
+  });
 }
 
 function asOneFault(faults: NonEmpty<PathFault>): PathFault {
+  const commonCauses = faults[0].causes.filter((cause) => faults.every((fault) => fault.causes.includes(cause)));
   return {
     kind: faults[0].kind,
     signs: [...new Set(faults.flatMap(({ signs }) => signs))],
-    causes: faults[0].causes.filter((cause) => faults.every(({ causes }) => causes.includes(cause))),
+    causes: commonCauses,
     paths: [...new Set(faults.flatMap((fault) => fault.paths))] as NonEmpty<NetworkPath>,
     stalls: inOrder(faults.flatMap(({ stalls }) => stalls)),
     episodes: faults.flatMap(({ episodes }) => episodes),

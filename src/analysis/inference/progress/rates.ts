@@ -1,5 +1,4 @@
 import { maxOf, sumOf } from '../../../base/collections.ts';
-import type { Gauge } from '../../model/gauge.ts';
 import { AUTO_COMMIT_MILLIS } from '../../model/members.ts';
 import { secondsAt } from '../../model/series.ts';
 import { lengthOf, middleOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
@@ -30,26 +29,30 @@ export interface Advance extends SecondsSpan {
   readonly writtenAtMost: number;
 }
 
-/**
- * The advance of a whole group; null without two commits that differ. To get a usable write rate, the measurement is narrowed to the
- * partitions and the time with known log ends, provided that those still represent the group.
- */
+/** The time from which a partition can be measured. */
+type KnownFrom = (partition: PartitionProgress) => number;
+
+/** The advance of a whole group; null without two commits that differ. */
 export function groupAdvance(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
   const withCommits = partitions.filter(({ committed }) => committed !== null);
-  const fullAdvance = advanceBetweenCommits(withCommits, span, ({ committed }) => risingSince(committed));
+  const fullAdvance = advanceBetweenCommits(withCommits, span, commitsKnownFrom);
   if (fullAdvance === null) return null;
 
-  const withKnownLag = withCommits.filter(({ status }) => status !== 'unknown');
-  const hasUnknownLag = withCommits.some(({ status }) => status === 'unknown');
+  // Prefer a measurement that also gives a write rate, if it covers at least half of the time.
+  const narrowed = narrowedAdvance(withCommits, span);
+  return narrowed !== null && lengthOf(narrowed) >= lengthOf(fullAdvance) / 2 ? narrowed : fullAdvance;
+}
+
+/** The advance of the partitions whose lag is known; null unless they represent the group and give a usable write rate. */
+function narrowedAdvance(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
+  const withKnownLag = partitions.filter(({ status }) => status !== 'unknown');
+  const omitsPartitions = partitions.some(({ status }) => status === 'unknown');
   const hasBacklog = withKnownLag.some(({ status }) => status !== 'up-to-date');
   // A consumer with a backlog commits one partition at a time, so a subset of its partitions doesn't represent it.
-  if (hasUnknownLag && hasBacklog) return fullAdvance;
+  if (omitsPartitions && hasBacklog) return null;
 
-  const narrowedAdvance = advanceWithWrites(withKnownLag, span);
-  if (narrowedAdvance === null) return fullAdvance;
-
-  const keepsHalfOfTime = lengthOf(narrowedAdvance) >= lengthOf(fullAdvance) / 2;
-  return keepsHalfOfTime && areWriteBoundsClose(narrowedAdvance) ? narrowedAdvance : fullAdvance;
+  const advance = advanceWithWrites(withKnownLag, span);
+  return advance !== null && areWriteBoundsClose(advance) ? advance : null;
 }
 
 /** Whether the bounds of the writes are close enough to be given as one rate. */
@@ -64,11 +67,9 @@ export function isOutpaced({ committed, writtenAtLeast }: Advance): boolean {
 
 /** The advance in the part of a span in which both the commits and the log ends are known. */
 export function advanceWithWrites(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
-  return advanceBetweenCommits(partitions, span, ({ committed, logEnd }) => Math.max(risingSince(committed), logEnd?.first?.time ?? 0));
+  const bothKnownFrom: KnownFrom = (partition) => Math.max(commitsKnownFrom(partition), partition.logEnd?.first?.time ?? 0);
+  return advanceBetweenCommits(partitions, span, bothKnownFrom);
 }
-
-/** The time from which a partition can be measured. */
-type KnownFrom = (partition: PartitionProgress) => number;
 
 /** The advance from the first commit at which all partitions can be measured, to the last commit. */
 function advanceBetweenCommits(candidates: readonly PartitionProgress[], span: SecondsSpan, knownFrom: KnownFrom): Advance | null {
@@ -90,9 +91,9 @@ function withoutLatePartitions(partitions: readonly PartitionProgress[], span: S
   return partitions.filter((partition) => partition.status !== 'up-to-date' || knownFrom(partition) <= halfway);
 }
 
-/** When an offset was first seen, or was last reset to a lower value. */
-function risingSince(offset: Gauge | null): number {
-  const points = offset?.points() ?? [];
+/** When the committed offset was first seen, or was last reset to a lower value. */
+function commitsKnownFrom({ committed }: PartitionProgress): number {
+  const points = committed?.points() ?? [];
   const start = rewindsAmong(points).at(-1) ?? points[0];
   return start?.time ?? 0;
 }
@@ -120,15 +121,15 @@ function logEndAt({ logEnd, status }: PartitionProgress, time: number): { atLeas
   if (logEnd === null || value === null || status === 'unknown') return { atLeast: 0, atMost: Number.POSITIVE_INFINITY };
   if (status === 'up-to-date') return { atLeast: value, atMost: value };
 
-  // The two stored points of the log end that surround the time.
-  const [interval] = logEnd.intervals(time, time);
-  if (interval === undefined) {
+  const [enclosingInterval] = logEnd.intervals(time, time);
+  if (enclosingInterval === undefined) {
     // There is no later value, and the last one holds only for a short time.
     const isCurrent = time - secondsAt(logEnd.lastSeenAt) <= COMMIT_SECONDS;
     return { atLeast: value, atMost: isCurrent ? value : Number.POSITIVE_INFINITY };
   }
 
-  // Where points were dropped to save memory, the value is interpolated.
-  const isInterpolated = interval.dropped !== null;
-  return { atLeast: value, atMost: isInterpolated ? value + logEnd.maxInterpolationError(time) : interval.to.value };
+  if (enclosingInterval.dropped === null) return { atLeast: value, atMost: enclosingInterval.to.value };
+
+  // Points of this interval were dropped to save memory, so the value is interpolated.
+  return { atLeast: value, atMost: value + logEnd.maxInterpolationError(time) };
 }

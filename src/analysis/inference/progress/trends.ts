@@ -64,15 +64,18 @@ function directionOf(advance: Advance): Trend['direction'] | null {
   const { partitions, committed, writtenAtLeast, writtenAtMost } = advance;
   const margin = marginOf(advance);
 
-  // The consumer's last commit left out records that were already one commit interval old.
-  const leftRecordsWaiting = (partition: PartitionProgress) => {
-    const lastCommitAt = partition.consumer.advancedAt ?? advance.to;
-    return hasWaitedSince(partition, lastCommitAt - COMMIT_SECONDS);
-  };
+  const hasLagGrown = writtenAtLeast - committed > margin;
+  if (hasLagGrown && partitions.some((partition) => leftRecordsWaiting(partition, advance.to))) return 'falls-behind';
 
-  if (writtenAtLeast - committed > margin && partitions.some(leftRecordsWaiting)) return 'falls-behind';
-  if (committed - writtenAtMost > margin && partitions.some(({ status }) => status === 'behind')) return 'catches-up';
+  const hasLagShrunk = committed - writtenAtMost > margin;
+  if (hasLagShrunk && partitions.some(({ status }) => status === 'behind')) return 'catches-up';
   return null;
+}
+
+/** Whether the consumer's last commit left out records that were already one commit interval old. */
+function leftRecordsWaiting(partition: PartitionProgress, spanEnd: number): boolean {
+  const lastCommitAt = partition.consumer.advancedAt ?? spanEnd;
+  return hasWaitedSince(partition, lastCommitAt - COMMIT_SECONDS);
 }
 
 /** By how many offsets the commits may differ from the writes by chance. */
@@ -108,17 +111,18 @@ function timingErrorOf(advance: Advance): number {
 function mayBeBalancedElsewhere({ direction, advance }: Trend, partitions: readonly PartitionProgress[], partitionCount: number): boolean {
   const consumers = new Set(advance.partitions.map(({ consumer }) => consumer));
   const partitionsWithUnknownLag = partitions.filter(({ status, consumer }) => status === 'unknown' && consumers.has(consumer));
-  // A partition without any commit may be waiting for the consumer to get to it. Its lag can only grow, so it may cancel `catches-up`, but
-  // not `falls-behind`.
-  const uncommittedCount = direction === 'catches-up' ? partitionCount - partitions.length : 0;
-  const unknownCount = partitionsWithUnknownLag.length + uncommittedCount;
+  // The lag of a partition without any commit can only grow, so such a partition can cancel only `catches-up`.
+  const uncommittedCount = partitionCount - partitions.length;
+  let unknownCount = partitionsWithUnknownLag.length;
+  if (direction === 'catches-up') unknownCount += uncommittedCount;
   if (unknownCount === 0) return false;
 
   // Assume that each unknown partition gets as many records as a measured one. With 2 measured and 4 unknown, the writes are tripled.
   const scale = 1 + unknownCount / advance.partitions.length;
+  const committedElsewhere = advanceIn(partitionsWithUnknownLag, { from: advance.from, to: advance.to }).committed;
   const extrapolatedAdvance = {
     ...advance,
-    committed: advance.committed + advanceIn(partitionsWithUnknownLag, advance).committed,
+    committed: advance.committed + committedElsewhere,
     writtenAtLeast: scale * advance.writtenAtLeast,
     writtenAtMost: scale * advance.writtenAtMost,
   };

@@ -34,7 +34,15 @@ export function hadAccess(model: Model, requester: RequestInfo, access: Access, 
   if (operation.startsWith('DESCRIBE') && describedConfigsBefore(model, requester, access, time)) return true;
   if (operation === 'CREATE') return createdTopicBefore(model, requester, time);
   if (typeName === 'TRANSACTIONAL_ID') return flowsBefore(model, requester, time).length > 0 && usesTransactionalId(model, requester, name);
+  return usedGroupOrTopicBefore(model, requester, access, time);
+}
 
+function usedGroupOrTopicBefore(
+  model: Model,
+  requester: RequestInfo,
+  { typeName, name, operation }: Access,
+  time: PacketPosition,
+): boolean {
   const flows = flowsBefore(model, requester, time).filter(({ role }) => provesOperation(role, operation));
   // Committing an offset requires READ on the group and the topic, so a commit proves as much as consuming does.
   const commits = provesOperation('consumer', operation) ? commitsBefore(model, requester, time) : [];
@@ -52,10 +60,10 @@ function usesTransactionalId(model: Model, { client, server }: RequestInfo, tran
   return writers.some(({ request }) => request.client === client && mayBeOneCluster(model, request.server, server));
 }
 
-/** Whether successful traffic in a role proves the right to an operation. READ and WRITE imply only DESCRIBE (`AclOperation`). */
+/** Whether successful traffic in a role proves the right to an operation. READ and WRITE imply only DESCRIBE (Kafka's `AclOperation`). */
 function provesOperation(role: Flow['role'], operation: string): boolean {
-  if (operation === 'WRITE') return role !== 'consumer';
-  if (operation === 'READ') return role !== 'producer';
+  if (operation === 'WRITE') return role === 'producer' || role === 'follower';
+  if (operation === 'READ') return role === 'consumer' || role === 'follower';
   return operation === 'DESCRIBE';
 }
 
@@ -65,9 +73,6 @@ function commitsBefore(model: Model, { client, server }: RequestInfo, time: Pack
   return offsets.filter((offset) => mayBeOneCluster(model, offset.server, server) && offset.committed.at(secondsOf(time)) !== null);
 }
 
-/**
- * Whether the client had described the resource's configs before. For ACLs, broker configs belong to the cluster resource (`ConfigHelper`).
- */
 function describedConfigsBefore(model: Model, { client, server }: RequestInfo, access: Access, time: PacketPosition): boolean {
   const descriptions = configResourcesOf(model, access).flatMap((resource) => resource?.descriptions ?? []);
   const apisByServer = model.profiles.of(client)?.servedVersions;
@@ -83,6 +88,7 @@ function describedConfigsBefore(model: Model, { client, server }: RequestInfo, a
 }
 
 function configResourcesOf({ configs }: Model, { typeName, name }: Access) {
+  // For ACLs, broker configs belong to the cluster resource (Kafka's `ConfigHelper`).
   if (typeName === 'CLUSTER') return [...configs.resources(BROKER)];
   if (typeName === 'TOPIC') return [configs.get(TOPIC, name)];
   if (typeName === 'GROUP') return [configs.get(GROUP, name)];

@@ -10,6 +10,8 @@ import { indexedLookup, sentByFlow } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { FlowView } from './flow-rows.ts';
 
+type Duplicates = ReturnType<typeof duplicatesOf>[number];
+
 /** The notes on duplicates and transactions below a table of producers. A flow is one client's traffic in one topic. */
 export function writeFootnotes(facts: ScopeFacts, flows: readonly Flow[], view: FlowView): Sentences {
   const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => facts.scope.isInWindow(retry.request.sentAt));
@@ -27,11 +29,12 @@ const duplicatesInFlows = indexedLookup(
   ({ retry }) => [flowKey(retry)],
 );
 
-function duplicateSentence({ extraCopies, distinctRecords, isProven, original, retry }: ReturnType<typeof duplicatesOf>[number]): Message {
+function duplicateSentence({ extraCopies, distinctRecords, isProven, original, retry }: Duplicates): Message {
+  const howOften = extraCopies > distinctRecords ? 'more than once' : 'twice';
   const outcome = isProven
     ? message`the first such batch was acknowledged at offsets ${original.baseOffset} and ${retry.baseOffset}`
     : literal('one of the copies got no acknowledgement');
-  return message`${say.client(retry.request.client)} sent ${say.pluralize(distinctRecords, 'record')} ${distinctRecords < extraCopies ? 'more than once' : 'twice'}; ${outcome}`;
+  return message`${say.client(retry.request.client)} sent ${say.pluralize(distinctRecords, 'record')} ${howOften}; ${outcome}`;
 }
 
 /** A broker takes a batch with a known sequence number for a retry, and acknowledges it without appending it. */
@@ -40,15 +43,20 @@ function deduplicationSentences(facts: ScopeFacts, flow: Flow): Sentences {
   if (deduplicatedRecords === 0) return [];
 
   const who = say.client(flow.request.client);
-  // A real retry repeats the contents of the earlier batch. These records had the same sequence number but other contents, so the broker
-  // dropped new data. They are counted separately, and the minimum keeps "3 of those" from exceeding the total that it refers to.
-  const recordsWithUsedSequence = sumOf(sentByFlow(facts).get(flowKey(flow)) ?? [], (each) => each.withUsedSequence);
-  const newRecords = Math.min(deduplicatedRecords, recordsWithUsedSequence);
+  const newRecords = newRecordsTakenForRetries(facts, flow);
   return [
     message`${say.pluralize(deduplicatedRecords, 'record')} of ${who} got the offset of an earlier acknowledged batch, so the broker did not append ${deduplicatedRecords > 1 ? 'them' : 'it'}`,
     newRecords > 0 &&
       message`${newRecords === deduplicatedRecords ? 'all' : say.number(newRecords)} of those were new records, but had the sequence number of that earlier batch`,
   ];
+}
+
+/** How many of the deduplicated records had the sequence number of an earlier batch, but other contents. */
+function newRecordsTakenForRetries(facts: ScopeFacts, flow: Flow): number {
+  const sentToPartitions = sentByFlow(facts).get(flowKey(flow)) ?? [];
+  const recordsWithUsedSequence = sumOf(sentToPartitions, (each) => each.withUsedSequence);
+  // The two numbers are counted separately, so the part could otherwise exceed the total.
+  return Math.min(recordsWithUsedSequence, flow.recordsDeduplicated);
 }
 
 function transactionSentence(facts: ScopeFacts, { request, topic, transactionsCommitted, transactionsAborted }: Flow): Message | null {

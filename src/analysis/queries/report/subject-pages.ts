@@ -9,9 +9,9 @@ import type { PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../..
 import type { ChartActivity } from '../../model/activity.ts';
 import { pageOf } from '../describe/pages.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
+import { NO_SUBJECTS } from '../shared/subjects.ts';
 import type { ReportContext } from './context.ts';
-import type { Labels, SubjectLabel } from './labels.ts';
+import type { Labels } from './labels.ts';
 import { linkedSection } from './linked-section.ts';
 import { rankCandidates } from './page-ranks.ts';
 import { subjectCharts } from './subject-charts.ts';
@@ -25,6 +25,8 @@ const MAX_VISITED_ITEMS = 1_000_000;
 const MIN_PAGES = 20;
 const MAX_RELATED = 12;
 
+type Ranking = ReturnType<typeof rankCandidates>;
+
 /**
  * The pages of `describe` that the report includes. They are built in order of rank until the report has no more room, and the remaining
  * subjects are listed without content. With `isFiltered`, only the subjects that the report names elsewhere are listed.
@@ -37,32 +39,46 @@ export function subjectPages(
   isFiltered: boolean,
 ): SubjectPage[] {
   const ranking = rankCandidates(facts, context, analysis, isFiltered).slice(0, MAX_REPORT_SUBJECTS);
-
-  // A page refers to a related page by the options of its `describe` command, but a link needs a subject key, such as `topic orders`.
-  // `keys[0]` is a page's own key, and the others are its aliases.
-  const byOptions = groupBy(ranking, ({ candidate }) => candidate.options.join(' '));
-  const keysForOptions = (options: readonly string[]) => byOptions.get(options.join(' '))?.map(({ keys }) => keys[0]) ?? [];
-  const contentOf = (label: SubjectLabel, subjects: Subjects): PageContent => ({
-    ...linkedPage(pageOf(facts, subjects), context, keysForOptions),
-    charts: subjectCharts(context, activity, facts, label, subjects),
-  });
-
+  const contents = contentsWithinLimits(facts, context, activity, ranking);
   const filterOptions = filterWords(facts.scope.filter?.options ?? {});
-  let remainingChars = scaledToHeap(MAX_REPORT_SUBJECT_TEXT);
-  return ranking.map(({ candidate: { label, options, subjects, service }, keys }, index) => {
-    const isWithinWorkLimit = index < MIN_PAGES || facts.visitedItems < MAX_VISITED_ITEMS;
-    let content: string | null = null;
-    if (remainingChars > 0 && isWithinWorkLimit) {
-      const json = JSON.stringify(contentOf(label, { ...NO_SUBJECTS, ...subjects }));
-      if (json.length <= remainingChars) content = json;
-      // A page that doesn't fit makes this negative, so that no further page is built.
-      remainingChars -= json.length;
-    }
 
-    const see = withSubjectWords(withOptions(['describe', ...options], filterOptions));
-    // A `SubjectPage` lists its subjects by their keys.
-    return { name: label.name, subjects: keys, ...(service && { service }), see, content };
-  });
+  return ranking.map(({ candidate: { label, options, service }, keys }, index) => ({
+    name: label.name,
+    subjects: keys,
+    ...(service && { service }),
+    see: withSubjectWords(withOptions(['describe', ...options], filterOptions)),
+    content: contents[index] ?? null,
+  }));
+}
+
+/** The JSON of the first pages of the ranking, as many as the limits on size and work allow. */
+function contentsWithinLimits(facts: ScopeFacts, context: ReportContext, activity: ChartActivity, ranking: Ranking): string[] {
+  const keysForOptions = subjectKeyLookup(ranking);
+  const contents: string[] = [];
+  let remainingChars = scaledToHeap(MAX_REPORT_SUBJECT_TEXT);
+
+  for (const { candidate } of ranking) {
+    const hasReachedWorkLimit = contents.length >= MIN_PAGES && facts.visitedItems >= MAX_VISITED_ITEMS;
+    if (remainingChars <= 0 || hasReachedWorkLimit) break;
+
+    const subjects = { ...NO_SUBJECTS, ...candidate.subjects };
+    const content: PageContent = {
+      ...linkedPage(pageOf(facts, subjects), context, keysForOptions),
+      charts: subjectCharts(context, activity, facts, candidate.label, subjects),
+    };
+    const json = JSON.stringify(content);
+    if (json.length > remainingChars) break;
+
+    contents.push(json);
+    remainingChars -= json.length;
+  }
+  return contents;
+}
+
+/** Translates the `describe` options of a related page, such as `--topic orders`, to the keys that links need, such as `topic orders`. */
+function subjectKeyLookup(ranking: Ranking): (options: readonly string[]) => SubjectKey[] {
+  const pagesByOptions = groupBy(ranking, ({ candidate }) => candidate.options.join(' '));
+  return (options) => pagesByOptions.get(options.join(' '))?.map(({ keys: [mainKey] }) => mainKey) ?? [];
 }
 
 function linkedPage(

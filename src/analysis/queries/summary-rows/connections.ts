@@ -31,8 +31,8 @@ export function* connectionRows(scope: Scope, packets: PacketNames): Generator<S
 function* notKafkaRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
   for (const connection of scope.model.connections.foreign.all()) {
     // `withCorrectSides` swaps the client and the server if they were mistaken for each other.
-    const { at, ...members } = connection.protocol === 'TLS' ? withCorrectSides(scope.model, connection) : connection;
-    if (scope.selectsNetworkEvent({ ...members, first: at })) yield { type: 'notKafka', ...members, ...packets.ref(at) };
+    const { at, ...fields } = connection.protocol === 'TLS' ? withCorrectSides(scope.model, connection) : connection;
+    if (scope.selectsNetworkEvent({ ...fields, first: at })) yield { type: 'notKafka', ...fields, ...packets.ref(at) };
   }
 }
 
@@ -49,7 +49,8 @@ function* tlsRows(scope: Scope, packets: PacketNames): Generator<TlsRow> {
  * The model has already grouped the connections. They are grouped again, because correcting a swapped client and server changes the key.
  */
 function tlsGroups(model: Model): TlsGroup[] {
-  return groupByFields(model.connections.tls.values(), ({ facts }) => tlsKey(withCorrectSides(model, facts))).map((entries) => ({
+  const regrouped = groupByFields(model.connections.tls.values(), ({ facts }) => tlsKey(withCorrectSides(model, facts)));
+  return regrouped.map((entries) => ({
     facts: withCorrectSides(model, entries[0].facts),
     connections: sumOf(entries, ({ connections }) => connections),
     decrypted: sumOf(entries, ({ decrypted }) => decrypted),
@@ -113,5 +114,6 @@ function exposureMatchesFilter({ apiName, first, client, sender }: Exposure, sco
 
   const senderFilters = scope.filter?.head;
   const matchesClientId = senderFilters?.clientId?.(client.id) ?? true;
-  return matchesClientId && (senderFilters?.principal?.(sender.principal ?? null) ?? true);
+  if (!matchesClientId) return false;
+  return senderFilters?.principal?.(sender.principal ?? null) ?? true;
 }

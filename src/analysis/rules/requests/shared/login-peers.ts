@@ -23,14 +23,20 @@ export function comparedLogins(model: Model, summary: ErrorSummary): Sentences {
   const failedAttempts = attemptsLikeFirst(model, summary, (other) => userOf(other) === user);
 
   const failingProcesses = new Set(failedAttempts.map(processKey));
-  const toPeer = ({ request, software, mechanism, last }: AcceptedLogin) => {
-    const peer = { ...attemptOf(model, request), span: { first: request.sentAt, last }, software, mechanism };
-    return isOneCluster(model, request.server, server) && !failingProcesses.has(processKey(peer)) ? peer : null;
+  const toPeerIfComparable = (login: AcceptedLogin) => {
+    if (!isOneCluster(model, login.request.server, server)) return null;
+
+    const peer = successfulAttempt(model, login);
+    return failingProcesses.has(processKey(peer)) ? null : peer;
   };
 
-  if (user === null)
-    return comparedWithPeer(failedAttempts, loginsByServer(model).get(server), toPeer, () => message`logged in at the same listener`);
-  return comparedWithPeer(failedAttempts, loginsByUser(model).get(user), toPeer, () => message`logged in as the same user`);
+  const acceptedLogins = user === null ? loginsByServer(model).get(server) : loginsByUser(model).get(user);
+  const success = user === null ? message`logged in at the same listener` : message`logged in as the same user`;
+  return comparedWithPeer(failedAttempts, acceptedLogins, toPeerIfComparable, () => success);
+}
+
+function successfulAttempt(model: Model, { request, software, mechanism, last }: AcceptedLogin): ClientAttempt {
+  return { ...attemptOf(model, request), span: { first: request.sentAt, last }, software, mechanism };
 }
 
 /** Processes on one host may share a client id, so their software and mechanism help to tell them apart. */
