@@ -16,7 +16,10 @@ export function deeperSymptom({ symptoms }: LinkedFinding): LinkedFinding | unde
 
 /** The worst symptom in which a config turned this finding into failed requests, such as min.insync.replicas while a broker is down. */
 export function configSymptom(linked: LinkedFinding): LinkedFinding | undefined {
-  return informativeSymptoms(linked).find(({ rule, finding }) => REFUSALS.has(rule.code) && finding.harm && finding.showValuesOf?.length);
+  return informativeSymptoms(linked).find(({ rule, finding }) => {
+    const relevantConfigKeys = finding.showValuesOf ?? [];
+    return REFUSALS.has(rule.code) && finding.harm && relevantConfigKeys.length > 0;
+  });
 }
 
 /** A symptom that needs a remedy of its own, such as a producer that stays stopped. */
@@ -50,7 +53,8 @@ function informativeSymptoms(linked: LinkedFinding): LinkedFinding[] {
   const symptoms = allSymptoms(linked);
   const refusals = symptoms.filter(({ rule, finding }) => REFUSALS.has(rule.code) && !repeatsCause(finding.about));
   const others = symptoms.filter(({ rule }) => !REFUSALS.has(rule.code));
-  return [...refusals, ...others].sort((one, other) => compareHarm(one.finding.harm, other.finding.harm));
+  const refusalsFirst = [...refusals, ...others];
+  return refusalsFirst.sort((one, other) => compareHarm(one.finding.harm, other.finding.harm));
 }
 
 function allSymptoms({ symptoms }: LinkedFinding): LinkedFinding[] {

@@ -21,12 +21,17 @@ const UNKNOWN_LAG_WEIGHT = -1;
 const RESUMED_WEIGHT = 0.5;
 
 /** The `group` rows of `traffic`: one for each group and topic, the largest lag first. */
-export function* groupRows({ model, span }: Scope, lag: LagQuery, allOffsets: readonly Offset[], maxRows?: number): Generator<GroupRow> {
+export function* groupRows(
+  { model, span }: Scope,
+  lagQuery: LagQuery,
+  allOffsets: readonly Offset[],
+  maxRows?: number,
+): Generator<GroupRow> {
   const offsetsPerRow = groupByFields(allOffsets, (offset) => [offset.group.serial, offset.topic.serial, isCommitted(offset)]);
 
   for (const offsets of largestFirst(offsetsPerRow, (each) => weightOf(model, each)).slice(0, maxRows)) {
     const [{ group, topic }] = offsets;
-    const progress = lag.progressOf(group);
+    const progress = lagQuery.progressOf(group);
     yield {
       type: 'group',
       group: group.id,
@@ -36,8 +41,8 @@ export function* groupRows({ model, span }: Scope, lag: LagQuery, allOffsets: re
       resumedAfter: offsetCountBeforeResumption(model, offsets),
       partitions: Math.max(offsets.length, topic.partitionCount ?? 0),
       partitionsKnown: offsets.filter(hasLag).length,
-      ...lag.rowMembers(offsets),
-      lagOverTime: lag.overTime(offsets),
+      ...lagQuery.rowMembers(offsets),
+      lagOverTime: lagQuery.overTime(offsets),
       progress: progress.state,
       isProgressPartial: progress.isPartial,
     };
@@ -52,8 +57,8 @@ function weightOf(model: Model, offsets: NonEmpty<Offset>): number {
 }
 
 /**
- * Explains why a group reads nothing from a topic that has records. If its consumers started from earlier commits that equal the log end in
- * every partition, this returns how many offsets the logs have before those commits. Otherwise it returns null.
+ * If a group reads nothing because it resumed from commits at the log end of every partition: how many offsets the logs have before those
+ * commits. Otherwise null.
  */
 function offsetCountBeforeResumption(model: Model, offsets: NonEmpty<Offset>): number | null {
   const hasAllPartitions = offsets.length >= (offsets[0].topic.partitionCount ?? 0);
@@ -61,7 +66,7 @@ function offsetCountBeforeResumption(model: Model, offsets: NonEmpty<Offset>): n
 }
 
 /** The `lag` rows of `traffic`: one for each group and partition, the largest lag first. */
-export function* lagRows({ model, filteredCounts }: Scope, lag: LagQuery, offsets: readonly Offset[]): Generator<LagRow> {
+export function* lagRows({ model, filteredCounts }: Scope, lagQuery: LagQuery, offsets: readonly Offset[]): Generator<LagRow> {
   for (const offset of largestFirst(offsets, (each) => lagOf(each) ?? UNKNOWN_LAG_WEIGHT)) {
     const log = isCommitted(offset) ? offset.log : logsOf(model, filteredCounts.offsets.traffic).get(offset.partition);
     yield {
@@ -71,7 +76,7 @@ export function* lagRows({ model, filteredCounts }: Scope, lag: LagQuery, offset
       ...committedFields(offset),
       highWatermark: log?.highWatermark.value ?? null,
       highWatermarkTime: log?.highWatermark.lastSeenAt ? isoTime(log.highWatermark.lastSeenAt) : null,
-      ...lag.rowMembers([offset]),
+      ...lagQuery.rowMembers([offset]),
     };
   }
 }

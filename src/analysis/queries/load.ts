@@ -37,8 +37,8 @@ interface InstanceLoad {
 
 /** The largest shares of each measure, by service and API. */
 export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
-  // A client with a node id is a broker. Its load is replication, and is not part of the total.
   const allLoads = [...filteredCounts.requests.requests.byClient.values()];
+  // A client with a node id is a broker. Its load is replication, and is not part of the total.
   const followerLoads = allLoads.filter(({ client }) => client.nodeId !== null);
   const clientLoads = allLoads.filter(({ client }) => client.nodeId === null);
   const loadsPerService = [...groupBy(clientLoads, ({ client }) => serviceKeyOfClient(model, client)).values()];
@@ -67,7 +67,7 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
         total,
         replication,
         requests: amountsByApi(share.clientLoads, 'requests').get(apiKey) ?? null,
-        instances: instances.slice(0, LISTED_CLIENTS).map(instanceMembers),
+        instances: instances.slice(0, LISTED_CLIENTS).map(instanceFields),
         instanceCount: instances.length,
         totalClients: clientLoads.length,
         totalClientIds: clientCount.ids,
@@ -103,7 +103,7 @@ function contributingInstances({ clientLoads, apiKey }: Share, measure: LoadMeas
     .sort((one, other) => other.amount - one.amount) as NonEmpty<InstanceLoad>;
 }
 
-function instanceMembers({ client, amount }: InstanceLoad) {
+function instanceFields({ client, amount }: InstanceLoad) {
   return { clientId: client.id, client: hostText(client.host), amount };
 }
 
@@ -140,13 +140,13 @@ function shareName(model: Model, { apiKey, amount }: Share, instances: NonEmpty<
 }
 
 /** Adds the host of a single client, or of the instance that stands out, unless the name has a host already. */
-function withHost(name: Message, instances: NonEmpty<InstanceLoad>, total: number): Message {
+function withHost(name: Message, instances: NonEmpty<InstanceLoad>, serviceAmount: number): Message {
   const hasHost = name.some((part) => typeof part !== 'string' && part.kind === 'host');
-  const namesOneClient = instances.length === 1 || hasDominantInstance(instances, total);
+  const namesOneClient = instances.length === 1 || hasDominantInstance(instances, serviceAmount);
   return namesOneClient && !hasHost ? message`${name} on ${say.host(instances[0].client.host)}` : name;
 }
 
-function hasDominantInstance(instances: NonEmpty<InstanceLoad>, total: number): boolean {
+function hasDominantInstance(instances: NonEmpty<InstanceLoad>, serviceAmount: number): boolean {
   const [busiest] = instances;
-  return instances.length > 1 && busiest.amount > DOMINANCE_FACTOR * (total - busiest.amount);
+  return instances.length > 1 && busiest.amount > DOMINANCE_FACTOR * (serviceAmount - busiest.amount);
 }

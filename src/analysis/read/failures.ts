@@ -35,6 +35,7 @@ export function readErrors(
   statistics.errors++;
   if (failedResults.every(({ code }) => isProtocolStep(apiKey, code))) statistics.routineErrors++;
 
+  // Only its first failure counts the response, so that a sum over all failures gives the number of failed responses.
   let isFirstFailure = true;
   for (const [code, resultsWithCode] of groupBy(failedResults, (result) => result.code)) {
     const isTopLevel = resultsWithCode[0].struct === bodyEntry(response);
@@ -47,7 +48,6 @@ export function readErrors(
     const details = errorDetailsOf(exchange, response, code, isTopLevel);
     for (const resultsOfFailure of groupByFields(resultsWithCode, (result) => failureKey(apiKey, response, result))) {
       const failure = recordFailure(request, response, resultsOfFailure, details, counts);
-      // Only one failure counts this response, so that a sum over failures gives the number of failed responses.
       if (isFirstFailure) failure.responsesAsFirstFailure++;
       isFirstFailure = false;
       if (batches !== null) countRefusedBatches(failure, resultsOfFailure, batches, counts);
@@ -55,10 +55,9 @@ export function readErrors(
   }
 }
 
+/** Outside DescribeConfigs, a normal step of the protocol, such as MEMBER_ID_REQUIRED, is no failure. */
 function countsAsFailure(apiKey: number, code: number): boolean {
-  if (apiKey === DESCRIBE_CONFIGS) return true;
-  // Some errors, such as MEMBER_ID_REQUIRED, are normal steps of the protocol.
-  return !isProtocolStep(apiKey, code);
+  return apiKey === DESCRIBE_CONFIGS || !isProtocolStep(apiKey, code);
 }
 
 function recordFailure(
@@ -86,9 +85,9 @@ function countRefusedBatches(
   }
 }
 
-/** The results of a response that have the same code and the same key are one failure. */
+/** Results with the same error code are one failure if their keys are equal as JSON. Usually, that makes one failure per resource. */
 function failureKey(apiKey: number, response: Decoded, { code, resource, struct }: Result): unknown {
-  // Each result of DescribeConfigs is a failure of its own.
+  // Results of DescribeConfigs are never merged, so the key is the result's position.
   if (apiKey === DESCRIBE_CONFIGS) return struct;
   // In Produce, one code can have several causes, which only the broker's message tells apart.
   if (apiKey === PRODUCE) return [resource, effectiveErrorCode(code, brokerMessageOf(response, struct))];

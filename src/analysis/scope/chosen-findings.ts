@@ -19,6 +19,7 @@ export function chosenFindings(findings: readonly LinkedFinding[], scope: Scope)
   if (filter === null) return new Set(findings);
 
   const inExchanges = namesInMatchingExchanges(scope, filter);
+  // Only a match passes on to its symptoms. A finding that is kept for another reason does not.
   const matchingFindings = new Set<LinkedFinding>();
   const keptFindings = new Set<LinkedFinding>();
   for (const linked of findings) {
@@ -49,7 +50,8 @@ function endOf({ first, last, until, harm }: Finding): PacketTime | null {
   const end = until ? laterOf(last, until) : last;
   if (first === null || harm?.kind !== 'blocked') return end;
 
-  const unblockedAt = { seconds: first.seconds, nanos: first.nanos + harm.millis * 1e6 };
+  const blockedNanos = harm.millis * 1e6;
+  const unblockedAt = { seconds: first.seconds, nanos: first.nanos + blockedNanos };
   return laterOf(end, unblockedAt);
 }
 
@@ -65,8 +67,12 @@ function laterOf(one: PacketTime | null, other: PacketTime): PacketTime | null {
  */
 function tookPartInMatch(names: ComparedNames): boolean {
   const { stated } = names;
-  const isAboutClientOrGroup = stated.clientIds.size > 0 || stated.ofType(GROUP).size > 0;
-  if (isAboutClientOrGroup) return isClientOrGroupFindingRelevant(names);
+  if (isAboutClientOrGroup(names)) {
+    if (sharesClientOrGroup(names)) return !isAboutOtherTopics(names);
+
+    // The finding is about other clients or groups, so it is relevant only if it is about a server too.
+    return stated.servers.size > 0 && (sharesTopic(names) || sharesAddress(names));
+  }
 
   const isAboutTopic = stated.ofType(TOPIC).size > 0;
   if (isAboutTopic) return sharesTopic(names);
@@ -74,11 +80,8 @@ function tookPartInMatch(names: ComparedNames): boolean {
   return isAboutWholeCapture(names) || sharesTopic(names) || sharesAddress(names);
 }
 
-function isClientOrGroupFindingRelevant(names: ComparedNames): boolean {
-  if (sharesClientOrGroup(names)) return !isAboutOtherTopics(names);
-
-  const isAlsoAboutServer = names.stated.servers.size > 0;
-  return isAlsoAboutServer && (sharesTopic(names) || sharesAddress(names));
+function isAboutClientOrGroup({ stated }: ComparedNames): boolean {
+  return stated.clientIds.size > 0 || stated.ofType(GROUP).size > 0;
 }
 
 function isAboutOtherTopics(names: ComparedNames): boolean {

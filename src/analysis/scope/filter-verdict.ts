@@ -49,15 +49,29 @@ function exchangeVerdicts(
 
   const { head, error, options } = filter;
   const verdicts: Verdict[] = [];
-  if (head.clientId) verdicts.push(verdict(some(related.clientIds, head.clientId), stated.clientIds.size > 0));
-  if (head.principal) {
-    // A finding without a principal matches if one of its clients logged in as that user.
-    const hasMatch = principal ? head.principal(principal) : intersects(related.clientIds, inExchanges.clientIds);
-    verdicts.push(verdict(hasMatch, Boolean(principal) || stated.clientIds.size > 0));
+  if (head.clientId) {
+    const hasMatch = some(related.clientIds, head.clientId);
+    verdicts.push(verdict(hasMatch, stated.clientIds.size > 0));
   }
-  if (head.client) verdicts.push(verdict(some(related.clientAddresses, head.client), stated.clientAddresses.size > 0));
-  if (head.server) verdicts.push(verdict([...related.servers].map(({ address }) => address).some(head.server), stated.servers.size > 0));
-  if (error) verdicts.push(verdict(some(related.errorCodes, error), stated.errorCodes.size > 0));
+  if (head.principal && principal) {
+    verdicts.push(head.principal(principal) ? 'match' : 'mismatch');
+  } else if (head.principal) {
+    // The finding names no principal. It matches if one of its clients sent a matching request, and so had logged in as that user.
+    const hasMatch = intersects(related.clientIds, inExchanges.clientIds);
+    verdicts.push(verdict(hasMatch, stated.clientIds.size > 0));
+  }
+  if (head.client) {
+    const hasMatch = some(related.clientAddresses, head.client);
+    verdicts.push(verdict(hasMatch, stated.clientAddresses.size > 0));
+  }
+  if (head.server) {
+    const hasMatch = [...related.servers].map(({ address }) => address).some(head.server);
+    verdicts.push(verdict(hasMatch, stated.servers.size > 0));
+  }
+  if (error) {
+    const hasMatch = some(related.errorCodes, error);
+    verdicts.push(verdict(hasMatch, stated.errorCodes.size > 0));
+  }
 
   // A finding names nothing that these options could test.
   if (options.stream || options.status || options.delayedBy || head.choosesRequests) verdicts.push('undecided');

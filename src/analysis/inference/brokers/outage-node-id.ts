@@ -31,20 +31,23 @@ function suspectedNodeIds(model: Model, outage: Outage, outages: IntervalIndex<O
   return outOfSyncPeriodsWithin(model, outage.observedServer, duringOutage).map(({ nodeId }) => nodeId);
 }
 
-const followerSilences = memoized(
-  ({ servers }) => new IntervalIndex(servers.followerSilences(), ({ lastFetch: { answeredAt } }) => interval(answeredAt, answeredAt)),
+const silencesByLastFetch = memoized(
+  (model) => new IntervalIndex(model.servers.followerSilences(), ({ lastFetch }) => interval(lastFetch.answeredAt, lastFetch.answeredAt)),
 );
 
 /** The followers that stopped fetching when an outage began. */
 export function followerSilencesAtStart(model: Model, outage: Outage) {
-  return followerSilences(model)
+  return silencesByLastFetch(model)
     .overlapping(interval(outage.first, stoppedAt(outage), { millisBefore: EARLY_MILLIS, millisAfter: EARLY_MILLIS }))
     .filter(({ lastFetch }) => mayBeOneCluster(model, outage.observedServer, lastFetch.server));
 }
 
 function wasWorking(model: Model, server: Server, at: PacketPosition, outages: IntervalIndex<Outage>): boolean {
-  const respondedLater = elapsed(at, model.servers.of(server).lastResponse) > SILENCE_MILLIS;
-  return respondedLater && outages.findLast(interval(at, at), (outage) => outage.servers.includes(server)) === undefined;
+  const keptResponding = elapsed(at, model.servers.of(server).lastResponse) > SILENCE_MILLIS;
+  if (!keptResponding) return false;
+
+  const ongoingOutage = outages.findLast(interval(at, at), ({ servers }) => servers.includes(server));
+  return ongoingOutage === undefined;
 }
 
 /**
@@ -53,9 +56,9 @@ function wasWorking(model: Model, server: Server, at: PacketPosition, outages: I
 function fitsAddress(model: Model, outage: Outage, nodeId: number): boolean {
   const broker = brokerWithId(model, nodeId, outage.observedServer);
   const laterHosts = new Set(laterServersOf(model, outage.observedServer, broker).map(({ server }) => server.host));
-  const knownListener = broker.servers.find(({ host }) => !laterHosts.has(host));
-  if (knownListener !== undefined) return knownListener.host === outage.observedServer.host;
+  const earlierListener = broker.servers.find(({ host }) => !laterHosts.has(host));
+  if (earlierListener !== undefined) return earlierListener.host === outage.observedServer.host;
 
-  // No address of the node is known. The node holds replicas, so it is a broker, and is not matched with the outage of a controller.
+  // The node's earlier host is unknown. Only the outage of a controller is ruled out, because a node with replicas is a broker.
   return !isController(model, outage);
 }

@@ -45,13 +45,13 @@ function retentionLimit(value: string): number {
 function pushedConsumersOutOfRange({ resource, at, server }: ConfigChange, model: Model): boolean {
   if (resource.type !== TOPIC) return false;
 
-  const positions = resetsByTopic(model).get(topicOfConfig(model, { resource, server })) ?? [];
+  const positions = outOfRangePositionsByTopic(model).get(topicOfConfig(model, { resource, server })) ?? [];
   const errorTimes = positions.map(({ reset }) => reset?.request.answeredAt ?? null);
   const precedesAllErrors = errorTimes.every((errorAt) => isKnownBefore(at, errorAt));
   return precedesAllErrors && errorTimes.some((errorAt) => elapsed(at, errorAt) < DELETION_MILLIS);
 }
 
-const resetsByTopic = memoized((model) =>
+const outOfRangePositionsByTopic = memoized((model) =>
   groupBy(
     positionsOf(model).filter(({ reset }) => reset !== null),
     ({ topic }) => topic,
@@ -65,12 +65,12 @@ function isHiddenByFinerUnit({ resource, key, at, server }: ConfigChange, model:
   const finerKeys = keysFinestFirst.includes(key) ? keysFinestFirst.slice(0, keysFinestFirst.indexOf(key)) : [];
   if (finerKeys.length === 0) return false;
 
-  // The resource's last DescribeConfigs result up to the change.
-  const description = model.configs.get(resource.type, resource.name, server)?.descriptions.findLast(({ first }) => !isAfter(first, at));
-  return finerKeys.some((finer) => description?.configs.get(finer)?.value);
+  const descriptions = model.configs.get(resource.type, resource.name, server)?.descriptions ?? [];
+  const configsAtChange = descriptions.findLast(({ first: describedAt }) => !isAfter(describedAt, at))?.configs;
+  return finerKeys.some((finerKey) => configsAtChange?.get(finerKey)?.value);
 }
 
-/** Retention doesn't apply to a topic that is only compacted (`UnifiedLog.deleteOldSegments`). */
+/** Whether `cleanup.policy` has `delete` at the change or at the capture's end. Retention needs that (`UnifiedLog.deleteOldSegments`). */
 function isSubjectToRetention({ resource, notAfter: changedAt, server }: ConfigChange, { configs }: Model): boolean {
   const policyAtChange = configs.valueAt(resource, 'cleanup.policy', changedAt, server);
   const policyAtEnd = configs.valueAt(resource, 'cleanup.policy', CAPTURE_END, server);

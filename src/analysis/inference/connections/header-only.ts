@@ -14,8 +14,7 @@ import { medianMillis, repliesOf } from './reply-times.ts';
 
 /** A wait is unusual from this many times its connection's median. */
 const UNUSUAL_RATIO = 4;
-/** A silence in which only one connection waits is usually a JoinGroup. It counts only if the server has at least this many silences. */
-const MIN_LONE_SILENCES = 3;
+const MIN_RECURRING_SILENCES = 3;
 
 /** The established connections without a readable request, at the addresses where such connections carry most of the bytes. */
 export const headerOnlyConnections = memoized((model): ReadonlySet<CapturedConnection> => {
@@ -34,10 +33,10 @@ function headerOnlyAmong(model: Model, connections: NonEmpty<CapturedConnection>
   const hasReadableKafka = Boolean(model.capture.record?.connections.kafka);
   if (!hasReadableKafka) return unreadConnections;
 
-  // The capture has readable Kafka traffic too. Unreadable connections are then usually failed logins, health checks or a proxy's copies of
-  // readable ones. They count only if the address has undecrypted TLS, and some connection carried more than a login.
-  const hidesRequests = undecryptedAddresses(model).has(server.address) && !unreadConnections.every(mayBeOnlyLogin);
-  return hidesRequests ? unreadConnections : [];
+  // Beside readable Kafka traffic, unreadable connections are usually failed logins, health checks or a proxy's copies of readable ones.
+  const hasUndecryptedTls = undecryptedAddresses(model).has(server.address);
+  if (!hasUndecryptedTls) return [];
+  return unreadConnections.every(mayBeOnlyLogin) ? [] : unreadConnections;
 }
 
 function isUnread(model: Model, connection: CapturedConnection): boolean {
@@ -66,7 +65,9 @@ export const notableSilences = memoized((model): ReadonlySet<WaitInSilence> => {
 function notableSilencesAmong(model: Model, connections: readonly CapturedConnection[]): WaitInSilence[] {
   const waits = connections.flatMap((each) => unusualWaitsOf(model, each));
   const waitsBySilence = [...groupBy(waits, ({ id }) => id).values()];
-  if (waitsBySilence.length >= MIN_LONE_SILENCES) return waitsBySilence.flat();
+  if (waitsBySilence.length >= MIN_RECURRING_SILENCES) return waitsBySilence.flat();
+
+  // An occasional silence counts only if several connections waited in it, because a single wait is usually a JoinGroup.
   return waitsBySilence.filter((simultaneousWaits) => simultaneousWaits.length > 1).flat();
 }
 
@@ -76,5 +77,7 @@ function unusualWaitsOf(model: Model, connection: CapturedConnection): WaitInSil
   if (!replies?.silences.length) return [];
 
   const unusualMillis = UNUSUAL_RATIO * medianMillis([replies]);
-  return replies.silences.filter((each) => each.millis >= unusualMillis && isServerAtFault(model, { client, server, ...each }));
+  return replies.silences.filter(
+    ({ first, millis }) => millis >= unusualMillis && isServerAtFault(model, { client, server, first, millis }),
+  );
 }

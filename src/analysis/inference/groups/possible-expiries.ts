@@ -18,27 +18,18 @@ export interface Expiry {
   readonly partitions: readonly Partition[];
 }
 
-/** A member that stopped sending requests while it had partitions. */
+/** A member that stopped sending requests, with the partitions that it is known to own. */
 type SilentOwner = Pick<Expiry, 'member' | 'partitions'>;
 
 /** Finds the rebalance that removed each silent member. A member with an empty assignment is skipped, since it left nothing unread. */
 export function possibleExpiries(model: Model, silentMembers: readonly Member[], rebalances: readonly Rebalance[]): Expiry[] {
-  const latestFirst = rebalances.toReversed();
-  const expiriesByTimeout: Expiry[] = [];
-  const silentOwners: SilentOwner[] = [];
+  const owners = silentMembers.map((member) => ({ member, partitions: exclusivePartitionsOf(model, member) }));
 
-  for (const member of silentMembers) {
-    const partitions = exclusivePartitionsOf(model, member);
-    const hasEmptyAssignment = member.assignment?.partitions === 0;
-    if (member.protocol !== 'classic' && partitions.length > 0) {
-      // Only classic members send their session timeout. For the others, look for the rebalance that reassigned their partitions.
-      silentOwners.push({ member, partitions });
-    } else if (!hasEmptyAssignment) {
-      const rebalance = firstRebalanceAfterTimeout(model, member, latestFirst);
-      if (rebalance !== undefined && mayHaveRemoved(rebalance, member)) expiriesByTimeout.push({ member, rebalance, partitions });
-    }
-  }
-  return [...expiriesByTimeout, ...expiriesByReassignment(model, silentOwners, rebalances)];
+  // Only classic members send their session timeout. The others are traced by their partitions, if those are known.
+  const isTracedByPartitions = ({ member, partitions }: SilentOwner) => member.protocol !== 'classic' && partitions.length > 0;
+  const tracedByPartitions = owners.filter(isTracedByPartitions);
+  const tracedByTimeout = owners.filter((owner) => !isTracedByPartitions(owner));
+  return [...expiriesByTimeout(model, tracedByTimeout, rebalances), ...expiriesByReassignment(model, tracedByPartitions, rebalances)];
 }
 
 /** The partitions that only this member reads. In a share group there are none, because several members may read one partition. */
@@ -47,6 +38,17 @@ function exclusivePartitionsOf(model: Model, member: Member): readonly Partition
 
   const participant = model.groups.participants.of(member);
   return participant ? assignedPartitions(model, participant) : [];
+}
+
+function expiriesByTimeout(model: Model, owners: readonly SilentOwner[], rebalances: readonly Rebalance[]): Expiry[] {
+  const latestFirst = rebalances.toReversed();
+  return owners.flatMap(({ member, partitions }) => {
+    const hasEmptyAssignment = member.assignment?.partitions === 0;
+    if (hasEmptyAssignment) return [];
+
+    const rebalance = firstRebalanceAfterTimeout(model, member, latestFirst);
+    return rebalance !== undefined && mayHaveRemoved(rebalance, member) ? [{ member, rebalance, partitions }] : [];
+  });
 }
 
 function firstRebalanceAfterTimeout(model: Model, member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
@@ -64,7 +66,7 @@ function firstRebalanceAfterTimeout(model: Model, member: Member, latestFirst: r
   return firstRebalanceAfterSilence(member, defaultTimeoutMillis, latestFirst);
 }
 
-/** Binary search for the earliest rebalance that began after the member had been silent for `millis`. */
+/** The earliest rebalance that began after the member had been silent for `millis`. In `latestFirst`, that is the last match. */
 function firstRebalanceAfterSilence(member: Member, millis: number, latestFirst: readonly Rebalance[]): Rebalance | undefined {
   const silentSince = member.lastRequest.answeredAt;
   return lastWhere(latestFirst, ({ first: beganAt }) => elapsed(silentSince, beganAt) >= millis - TOLERANCE_MILLIS);
@@ -92,22 +94,28 @@ function expiriesByReassignment(model: Model, owners: readonly SilentOwner[], re
 
   const expiries = new Map<Member, Expiry>();
   for (const rebalance of rebalances) {
-    for (const partition of rebalance.participants.flatMap((participant) => assignedPartitions(model, participant))) {
-      const queue = queues.get(partition) ?? [];
-      while (isNonEmpty(queue) && fellSilentBefore(queue[0].member, rebalance)) {
-        const [owner] = queue;
-        if (!expiries.has(owner.member)) expiries.set(owner.member, { ...owner, rebalance });
-        queue.shift();
-      }
+    const partitions = rebalance.participants.flatMap((participant) => assignedPartitions(model, participant));
+    const replacedOwners = partitions.flatMap((partition) => dequeueSilentBefore(queues.get(partition) ?? [], rebalance));
+    for (const owner of replacedOwners) {
+      if (!expiries.has(owner.member)) expiries.set(owner.member, { ...owner, rebalance });
     }
   }
   return [...expiries.values()];
 }
 
+function dequeueSilentBefore(queue: SilentOwner[], rebalance: Rebalance): SilentOwner[] {
+  const dequeued: SilentOwner[] = [];
+  while (isNonEmpty(queue) && fellSilentBefore(queue[0].member, rebalance)) {
+    dequeued.push(queue[0]);
+    queue.shift();
+  }
+  return dequeued;
+}
+
 /** Whether a member sent its last request before a rebalance began, without leaving the group. */
 export function fellSilentBefore({ end, generation, lastRequest }: Member, rebalance: Rebalance | undefined): boolean {
-  if (rebalance === undefined || end !== null) return false;
-
-  const isOfEarlierGeneration = generation > NO_GENERATION && generation < (rebalance.generation ?? NO_GENERATION);
-  return isOfEarlierGeneration && isBefore(lastRequest.answeredAt, rebalance.first);
+  const hasJoined = generation > NO_GENERATION;
+  const hasLeft = end !== null;
+  if (!hasJoined || hasLeft || !rebalance?.generation) return false;
+  return generation < rebalance.generation && isBefore(lastRequest.answeredAt, rebalance.first);
 }

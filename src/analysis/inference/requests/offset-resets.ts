@@ -13,12 +13,12 @@ type CommitWithoutMemberId = Extract<AdminOperation, { kind: 'offsets-set' | 'of
  * (`ConsumerGroupCommand.resetOffsets`).
  */
 export function isOffsetReset(model: Model, commit: CommitWithoutMemberId, committer: NonMemberClient): boolean {
-  const assignsOwnPartitions = !isMemberOf(model, commit.request.client, commit.group) && commitsWhatItRead(model, commit, committer);
+  const hasEverJoined = isMemberOf(model, commit.request.client, commit.group);
+  const assignsOwnPartitions = !hasEverJoined && commitsWhatItRead(model, commit, committer);
   if (assignsOwnPartitions) return false;
 
-  // `firstMove` is how the client's first commit moved the offsets; null if no earlier offset is known. `back` is the distance rewound.
-  const hasRewound = committer.firstMove !== null && committer.firstMove.back > 0;
-  const actsLikeTool = !committer.commitsRepeatedly && (committer.hasDescribedGroup || hasRewound);
+  const rewoundOffsetCount = committer.firstMove?.back ?? 0;
+  const actsLikeTool = !committer.commitsRepeatedly && (committer.hasDescribedGroup || rewoundOffsetCount > 0);
   if (actsLikeTool) return true;
 
   // The client acts neither like a self-assigning consumer nor like a tool. Its commit counts as a reset only if the group has members, and
@@ -47,5 +47,6 @@ function commitsWhatItRead(
   if (commitsRepeatedly || firstMove === null) return earlierReads.length > 0;
 
   // A script that resets offsets may fetch too. So after a single commit, the new offset must lie in the fetched range.
-  return earlierReads.some(({ firstOffset, furthestOffset }) => firstOffset < firstMove.to && firstMove.to <= furthestOffset);
+  const newOffset = firstMove.to;
+  return earlierReads.some(({ firstOffset, furthestOffset }) => firstOffset < newOffset && newOffset <= furthestOffset);
 }

@@ -44,7 +44,11 @@ export function clientRows({ model, filteredCounts }: Scope, options: ClientRowO
 
 /** One row for each service, except that an instance with a storm of requests keeps its own. */
 function serviceRows(model: Model, usages: readonly ClientUsage[], options: ClientRowOptions): ClientRow[] {
-  const usagesByRow = groupBy(usages, (usage) => (hasStorm(usage) ? usage : serviceKey(usage.id)));
+  const usagesByRow = groupBy(usages, (usage) => {
+    // As a key, the object equals no other key.
+    if (hasStorm(usage)) return usage;
+    return serviceKey(usage.id);
+  });
   return Array.from(usagesByRow.values(), (instances) => serviceRow(model, instances, options));
 }
 
@@ -55,11 +59,11 @@ function serviceRow(model: Model, instances: NonEmpty<ClientUsage>, options: Cli
 
   // These requests are counted by client id, so the instances have no host.
   const clients = instances.map(({ id }) => ({ id, host: '' })) as NonEmpty<ClientOnHost>;
-  const service = countedServiceId(clients, knownIds(model));
-  const pattern = serviceId(clients, knownIds(model));
-  // `service` is the label of the row. `pattern` is for `--client-id`, so it is built from the raw values, without formatting.
-  const row: ServiceClientRow = { ...totals, service: messageText(service), pattern: messageText(pattern, ({ value }) => value) };
-  return withMessages(row, { service });
+  const label = countedServiceId(clients, knownIds(model));
+  // The pattern is an argument for `--client-id`, so it has the raw value, without quotes.
+  const pattern = messageText(serviceId(clients, knownIds(model)), ({ value }) => value);
+  const row: ServiceClientRow = { ...totals, service: messageText(label), pattern };
+  return withMessages(row, { service: label });
 }
 
 /** Counts are summed over all clusters. The busiest minute and storms are judged for each cluster alone, as the finding on storms does. */

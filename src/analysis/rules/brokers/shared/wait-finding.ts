@@ -32,7 +32,8 @@ const controllerApis = apiKeysOf(
 export function describeWaits(model: Model, waits: NonEmpty<ResponseWait>, allResponses: readonly DelayedResponse[] = waits) {
   const about = partiesOf(waits);
   const words = wordsFor(model, waits, allResponses);
-  const millis = maxOf(waits, (wait) => wait.overdueMillis);
+  const longestOverdueMillis = maxOf(waits, (wait) => wait.overdueMillis);
+  const harm = { kind: 'blocked', clients: about.clients.length, millis: longestOverdueMillis, effect: words.effect } as const;
 
   const fields = {
     count: waits.length,
@@ -40,7 +41,7 @@ export function describeWaits(model: Model, waits: NonEmpty<ResponseWait>, allRe
     ...senderFields(waits[0].request),
     about,
     evidence: evidenceOf(waits, allResponses),
-    harm: millis >= TIMEOUT_MILLIS ? ({ kind: 'blocked', clients: about.clients.length, millis, effect: words.effect } as const) : null,
+    harm: longestOverdueMillis >= TIMEOUT_MILLIS ? harm : null,
   };
   return { words, fields };
 }
@@ -60,6 +61,7 @@ function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, allResponses: rea
 
   const apiNames = unique(waits, ({ request }) => request.apiKey).map(say.api);
   const apiList = say.list(apiNames);
+  const requestsOfSenders = (count: number) => message`${apiList} ${say.plural(count, 'request')} of ${senders}`;
 
   const isOneResponse = allResponses.length === 1;
   const longestDelay = say.duration(maxOf(allResponses, ({ delayMillis }) => delayMillis));
@@ -67,9 +69,9 @@ function wordsFor(model: Model, waits: NonEmpty<ResponseWait>, allResponses: rea
 
   return {
     /** `3 Produce requests of client "shop"`. The number leaves out the queued requests. */
-    requests: message`${isOneResponse ? 'one' : say.number(waits.length)} ${apiList} ${say.plural(waits.length, 'request')} of ${senders}`,
+    requests: message`${isOneResponse ? 'one' : say.number(waits.length)} ${requestsOfSenders(waits.length)}`,
     /** `Produce requests of client "shop" waited up to 10 s`. The plural and the duration include the queued requests. */
-    effect: message`${isOneResponse ? 'one ' : ''}${apiList} ${say.plural(allResponses.length, 'request')} of ${senders} waited ${duration}`,
+    effect: message`${isOneResponse ? 'one ' : ''}${requestsOfSenders(allResponses.length)} waited ${duration}`,
     apis: say.list(apiNames, /* maxListed: the default */ undefined, 'other APIs'),
     clients: senders,
     /** The brokers with their addresses. */

@@ -36,7 +36,8 @@ const resourceIndependentErrors = errorCodesOf('UNSUPPORTED_VERSION', 'CLUSTER_A
 /** Compares the clients of a finding about errors with a peer. Empty if the errors ended, or have a known cause. */
 export function peerSentences(model: Model, summary: ErrorSummary): Sentences {
   const { errors, failure, clients, hasRecovered, isResent } = summary;
-  if (hasRecovered || isResent || errors.some(({ cause }) => cause !== undefined)) return [];
+  const hasKnownCause = errors.some(({ cause }) => cause !== undefined);
+  if (hasRecovered || isResent || hasKnownCause) return [];
   if (errors[0].family === 'login') return comparedLogins(model, summary);
 
   const { topic, group } = failure;
@@ -52,7 +53,8 @@ export function peerSentences(model: Model, summary: ErrorSummary): Sentences {
 /** False for an error that describes the state of the cluster or of a group. */
 function dependsOnClient(apiKey: number, code: number): boolean {
   if (membershipErrors.has(code)) return false;
-  return errorFacts(apiKey, code).kind === 'failure' || clientSpecificRetriable.has(code);
+  const isNonRetriable = errorFacts(apiKey, code).kind === 'failure';
+  return isNonRetriable || clientSpecificRetriable.has(code);
 }
 
 function isSameTask(one: Failure, other: Failure): boolean {
@@ -79,16 +81,13 @@ function comparedInGroup(
   const { apiKey } = failure.request;
   const failingClients = new Set(clients);
   const toPeer = ({ request: firstRequest, lastRequest, generation }: Member) => {
-    const api = lastSuccessfulApiVersion(model, lastRequest, apiKey);
     const hasJoined = generation !== NO_GENERATION;
-    if (api === null || !hasJoined || failingClients.has(lastRequest.client)) return null;
-    return { ...attemptOf(model, lastRequest), span: { first: firstRequest.sentAt, last: lastRequest.answeredAt }, api };
-  };
+    if (!hasJoined || failingClients.has(lastRequest.client)) return null;
 
-  return comparedWithPeer(
-    failedAttempts,
-    membersOf(model, group),
-    toPeer,
-    () => message`succeeded with ${say.api(apiKey)} as a member of ${say.group(group)}`,
-  );
+    const successfulVersion = lastSuccessfulApiVersion(model, lastRequest, apiKey);
+    if (successfulVersion === null) return null;
+    return { ...attemptOf(model, lastRequest), span: { first: firstRequest.sentAt, last: lastRequest.answeredAt }, api: successfulVersion };
+  };
+  const describeSuccess = () => message`succeeded with ${say.api(apiKey)} as a member of ${say.group(group)}`;
+  return comparedWithPeer(failedAttempts, membersOf(model, group), toPeer, describeSuccess);
 }
