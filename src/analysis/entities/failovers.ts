@@ -1,6 +1,5 @@
 // A partition's log can become shorter through a failover, or because its topic was deleted and created again. This file looks for a
-// failover. A "leadership" is what one broker appended while it led the partition. The failover would be from the leadership
-// `lastTruncated` to its `successor`, whose log goes on at `offset`, as the exchange `proof` shows.
+// failover. A "leadership" is what one broker appended while it led the partition.
 
 import { elapsed, isAfter, isBefore } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
@@ -14,32 +13,35 @@ import type { Partition } from './topics.ts';
 import type { TruncatedLeadership, Truncation } from './truncations.ts';
 
 /**
- * Whether a stopped broker or a leader change explains why the successor's log is shorter. `truncated.leadership` wrote the records in
- * question. It is the same as `lastTruncated`, unless the successor also truncated a later leadership.
+ * Whether a stopped broker or a leader change explains why the log went on at a lower offset. Up to three leaderships are involved, in this
+ * order: `writer` appended the lost records, `predecessor` led last before the truncation (and may be `writer`), and `successor` led next.
  */
 export function isExplainedByFailover(model: Model, truncated: TruncatedLeadership, truncation: Truncation): boolean {
-  const { offset, proof, lastTruncated, successor } = truncation;
+  const { leadership: writer, partition } = truncated;
+  const { lastTruncated: predecessor, successor, offset, proof } = truncation;
   if (successor === null) return false;
 
-  // `listedEpoch` is the epoch that Metadata had last listed when the successor began. With a known topic id, a rise of it is enough.
-  const isTopicIdKnown = truncated.leadership.topicId !== null;
-  if (isTopicIdKnown && continuesEpochsOf(lastTruncated, successor.listedEpoch)) return true;
-  if (hasBrokerStopped(lastTruncated, proof)) return true;
+  // A higher epoch in Metadata is enough if the topic id is known, because truncations.ts then accepts no successor with another id.
+  if (writer.topicId !== null && continuesEpochsOf(predecessor, successor.listedEpoch)) return true;
+  if (hasBrokerStopped(predecessor, proof)) return true;
 
   const newLeader = brokerAt(model, proof.server);
-  const oldLeader = brokerAt(model, lastTruncated.firstRequest.server);
+  const oldLeader = brokerAt(model, predecessor.firstRequest.server);
   if (newLeader === oldLeader) return false;
 
   // An unclean election can lose any records, but a clean one keeps those that were written with acks=all.
-  const wasUncleanElection = wasOutsideIsr(model, truncated.partition, newLeader, proof);
+  const wasUncleanElection = wasOutsideIsr(model, partition, newLeader, proof);
   if (wasUncleanElection) return true;
-  if (hasAcksAllFrom(lastTruncated, offset) || hasAcksAllFrom(truncated.leadership, offset)) return false;
+  if (hasAcksAllFrom(predecessor, offset) || hasAcksAllFrom(writer, offset)) return false;
 
-  // What is left is a leader change that lost no acks=all records. A new topic would begin again at epoch 0 and offset 0, so check the
-  // successor's own epoch and its offset. Half is a heuristic: after a log that ended at 1,000, going on at 990 looks like a failover, and
-  // going on at 3 like a new topic.
-  const hasLaterEpoch = successor.epoch > 0 && successor.epoch > highestEpochOf(lastTruncated);
-  const keptHalfOfLog = offset >= lastTruncated.to / 2;
+  return looksLikeSameLog(predecessor, successor.epoch, offset);
+}
+
+/** Whether a log that goes on at this epoch and offset looks like the predecessor's. A new topic would begin at epoch 0 and offset 0. */
+function looksLikeSameLog(predecessor: Leadership, epoch: number, offset: number): boolean {
+  const hasLaterEpoch = epoch > 0 && epoch > highestEpochOf(predecessor);
+  // A heuristic: after a log that ended at 1,000, going on at 990 looks like a failover, and going on at 3 like a new topic.
+  const keptHalfOfLog = offset >= predecessor.to / 2;
   return hasLaterEpoch || keptHalfOfLog;
 }
 
@@ -75,9 +77,11 @@ export function hasBrokerStopped({ ranges, lastRequest }: Leadership, proof: Req
  */
 export function wasOutsideIsr(model: Model, partition: Partition, { nodeId }: Broker, servedAsLeader: RequestInfo): boolean {
   const states = historiesOf(model, partition).flatMap((history) => history.states);
-  const stateBefore = states.findLast(
-    ({ leader, isr, since }) => leader !== nodeId && isr.length > 0 && isBefore(since, servedAsLeader.answeredAt),
-  );
+  const stateBefore = states.findLast(({ leader, isr, since }) => {
+    const isBeforeElection = leader !== nodeId && isBefore(since, servedAsLeader.answeredAt);
+    const listsIsr = isr.length > 0;
+    return isBeforeElection && listsIsr;
+  });
   if (stateBefore === undefined || nodeId === null) return false;
 
   return stateBefore.replicas.includes(nodeId) && !stateBefore.isr.includes(nodeId);

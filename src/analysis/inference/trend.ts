@@ -51,10 +51,13 @@ export function risesIn(points: readonly Point[], findRise: (points: readonly Po
   return [...rises.filter(({ end }) => end === null), ...rises.filter(({ end }) => end !== null)];
 }
 
-/** Cuts a series into half windows, which are numbered back from its latest point, and joins each with the one before it. */
+/** Cuts a series into half windows, and joins each with the one before it: the halves A, B and C give the windows A, AB and BC. */
 function overlappingWindows(points: readonly Point[], latest: Point): Point[][] {
-  const halves = groupBy(points, ({ time }) => Math.floor((latest.time - time) / (WINDOW_SECONDS / 2)));
-  return Array.from(halves, ([age, half]) => [...(halves.get(age + 1) ?? []), ...half]);
+  const halvesByAge = groupBy(points, ({ time }) => Math.floor((latest.time - time) / (WINDOW_SECONDS / 2)));
+  return Array.from(halvesByAge, ([age, half]) => {
+    const olderHalf = halvesByAge.get(age + 1) ?? [];
+    return [...olderHalf, ...half];
+  });
 }
 
 /** A rise that has not ended within its window may end later in the whole series. */
@@ -72,8 +75,9 @@ export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | 
   if (latest === undefined) return null;
 
   const peak = points.reduce((highest, point) => (point.value > highest.value ? point : highest));
-  const beforePeak = points.slice(0, points.indexOf(peak));
-  const afterPeak = points.slice(beforePeak.length + 1);
+  const peakIndex = points.indexOf(peak);
+  const beforePeak = points.slice(0, peakIndex);
+  const afterPeak = points.slice(peakIndex + 1);
   const levels = levelsOf(beforePeak, peak);
 
   // A flat stretch before the rise is no part of it.
@@ -83,11 +87,11 @@ export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | 
     return { from, peak, end: afterPeak.find(({ value }) => value <= levels.bottom) ?? null, latest };
   }
 
-  // The peak was a jump, so search again from the lowest point after it.
-  if (jumpsLeft === 0) return null;
+  if (jumpsLeft === 0 || afterPeak.length === 0) return null;
+
+  // No gradual rise leads to this peak, so search again from the lowest point after it.
   const trough = afterPeak.reduce((lowest, point) => (point.value <= lowest.value ? point : lowest), peak);
-  const endsAtPeak = trough === peak;
-  return endsAtPeak ? null : riseOf(afterPeak.slice(afterPeak.indexOf(trough)), jumpsLeft - 1);
+  return riseOf(afterPeak.slice(afterPeak.indexOf(trough)), jumpsLeft - 1);
 }
 
 /** The thresholds for one rise. The examples are for a rise from 0 to 100. */
@@ -138,7 +142,8 @@ export function sumOfSeries(series: readonly (readonly Point[])[]): Point[] {
   const sums: Point[] = [];
   for (const { time, value } of deltas.sort(byTime)) {
     sum += value;
-    if (sums.at(-1)?.time === time) sums.pop();
+    const replacesLastSum = sums.at(-1)?.time === time;
+    if (replacesLastSum) sums.pop();
     sums.push({ time, value: sum });
   }
   return sums;

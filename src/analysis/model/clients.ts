@@ -9,8 +9,8 @@ import { secondsOf } from './series.ts';
 import type { Limits } from './store-limits.ts';
 
 /**
- * A connected period begins when a client without any open connection connects. A client with this many keeps returning. Two prove nothing,
- * because a short-lived client may close its bootstrap connection before it opens the next one.
+ * A client "keeps returning" once it has gone from no open connection to one this many times. Even a short-lived client may do that twice:
+ * once to bootstrap, and once for its work.
  */
 const MIN_CONNECTED_PERIODS = 4;
 /** If this many clients of a host have gone, and their ids differ only in a variable part, their service keeps making up new ids. */
@@ -36,8 +36,8 @@ export function oldestEndedQuarter<Item>(
   latestOf: (item: Item) => { readonly request: RequestInfo },
 ): Set<Item> {
   const ended = items.filter((item) => !isConnected(latestOf(item).request.client) && limits.priorityOf(latestOf(item)) !== 'chosen');
-  const [, oldestQuarter] = withoutQuarter(ended, (item) => secondsOf(latestOf(item).request.answeredAt));
-  return oldestQuarter;
+  const [, dropped] = withoutQuarter(ended, (item) => secondsOf(latestOf(item).request.answeredAt));
+  return dropped;
 }
 
 /**
@@ -50,11 +50,11 @@ export class Clients extends Store {
   /** Whether the user's filter may select this id. Such an id is never folded. */
   isSelected: (id: string | null) => boolean = () => false;
   readonly #clients = this.map<string, Client>('clients', MAX_CLIENTS).keepWhile(isLongLived);
-  #nextSerial = 0;
+  #createdCount = 0;
   /** The services whose ids may be folded, each as the `clientIdentity` of its folded id and its host. */
   #foldableServices = new Set<string>();
-  /** Updating `#foldableServices` reads all clients. So after an update with 1,000 stored clients, the next one waits for 500 new clients. */
-  #serialOfNextUpdate = 0;
+  /** The `#createdCount` at which `#foldableServices` is updated next. Updates are spaced out because each one reads all clients. */
+  #nextUpdateAtCount = 0;
 
   all(): Iterable<Client> {
     return this.#clients.values();
@@ -62,12 +62,12 @@ export class Clients extends Store {
 
   /** Finds or creates the client with an id on a host. */
   ensure(id: string | null, host: string): Client {
-    return this.#clients.get(clientIdentity(id, host)) ?? this.#ensureFolded(id, host) ?? this.#ensure(id, host);
+    return this.#clients.get(clientIdentity(id, host)) ?? this.#tryToFold(id, host) ?? this.#ensureExactId(id, host);
   }
 
-  #ensure(id: string | null, host: string): Client {
+  #ensureExactId(id: string | null, host: string): Client {
     return this.#clients.ensure(clientIdentity(id, host), () => ({
-      serial: this.#nextSerial++,
+      serial: this.#createdCount++,
       id,
       host,
       nodeId: null,
@@ -78,16 +78,16 @@ export class Clients extends Store {
   }
 
   /** The folded client that stands for a new id; undefined if the id should get a client of its own. */
-  #ensureFolded(id: string | null, host: string): Client | undefined {
+  #tryToFold(id: string | null, host: string): Client | undefined {
     const isFull = this.limits.heap.isUsedUp || this.#clients.hasEvicted;
     if (!isFull || id === null || this.isSelected(id)) return undefined;
 
-    if (this.#nextSerial >= this.#serialOfNextUpdate) this.#updateFoldable();
+    if (this.#createdCount >= this.#nextUpdateAtCount) this.#updateFoldable();
     const folded = foldedId(id);
     if (!this.#foldableServices.has(clientIdentity(folded, host))) return undefined;
 
     this.limits.countDropped('client ids of further connections');
-    const client = this.#ensure(folded, host);
+    const client = this.#ensureExactId(folded, host);
     // This object stands for several clients, so a count of clients that includes it is only a lower bound.
     client.hasUncountedPeers = true;
     return client;
@@ -101,7 +101,7 @@ export class Clients extends Store {
     for (const [identity, endedClients] of services) {
       if (endedClients.length >= MIN_ENDED_IDS) this.#foldableServices.add(identity);
     }
-    this.#serialOfNextUpdate = this.#nextSerial + this.#clients.size / 2;
+    this.#nextUpdateAtCount = this.#createdCount + this.#clients.size / 2;
   }
 
   /** If anything was dropped at a limit, marks the short-lived clients, because their number may be too low. Call this before a query. */

@@ -58,7 +58,8 @@ export class ConnectionTimer {
   add(breakdown: RequestTimeBreakdown, { sentAt, answeredAt }: RequestInfo, times: ExchangeTimes): number {
     const previousResponseAt = this.#previousResponseAt;
     const isPipelined = isKnownBefore(sentAt, previousResponseAt);
-    const exchangeMillis = elapsed(isPipelined ? previousResponseAt : sentAt, answeredAt);
+    const exchangeStart = isPipelined ? previousResponseAt : sentAt;
+    const exchangeMillis = elapsed(exchangeStart, answeredAt);
     // An exchange is skipped if its packets have no times, or times in the wrong order.
     if (Number.isNaN(exchangeMillis) || exchangeMillis < 0) return 0;
 
@@ -69,7 +70,8 @@ export class ConnectionTimer {
 
     // The time has three parts: the client's pause before the request, the time for which the broker held it, and the transit.
     const pauseMillis = previousResponseAt === null ? 0 : Math.max(0, elapsed(previousResponseAt, sentAt));
-    const heldMillis = millisAtBroker(times, previousResponseAt ?? sentAt);
+    const brokerFreeAt = previousResponseAt ?? sentAt;
+    const heldMillis = millisAtBroker(times, brokerFreeAt);
     breakdown.transitMillis += Math.max(0, exchangeMillis - heldMillis);
     this.addPauseAndHold(breakdown, pauseMillis, heldMillis, times.allowedWaitMillis);
 
@@ -107,13 +109,13 @@ export class ConnectionTimer {
   }
 }
 
-/** How long the broker held a request; 0 without a response. */
-function millisAtBroker({ requestEnd, responseStart, roundTripMillis }: ExchangeTimes, earliestStart: PacketPosition): number {
+/** How long the broker held a request, from when the request had arrived and the broker was free for it; 0 without a response. */
+function millisAtBroker({ requestEnd, responseStart, roundTripMillis }: ExchangeTimes, brokerFreeAt: PacketPosition): number {
   const sinceArrivalMillis = elapsed(requestEnd, responseStart) - roundTripMillis;
   if (Number.isNaN(sinceArrivalMillis) || sinceArrivalMillis <= 0) return 0;
 
   // A broker handles a connection's requests one at a time, so it starts on a pipelined request only after the previous response. Both
   // responses take equally long to reach the capture point, so no round trip is subtracted here.
-  const sinceEarliestStartMillis = elapsed(earliestStart, responseStart);
-  return Math.max(0, Math.min(sinceArrivalMillis, sinceEarliestStartMillis));
+  const sinceFreeMillis = elapsed(brokerFreeAt, responseStart);
+  return Math.max(0, Math.min(sinceArrivalMillis, sinceFreeMillis));
 }

@@ -93,11 +93,14 @@ export class Transactions extends PerClusterStore {
    */
   recordCoordinator(request: RequestInfo, transactionalId: string, stream: number, isCoordinator: boolean): void {
     const state = this.#ensureState(request, transactionalId);
-    const latest = state.transactions.at(-1);
     state.hasCoordinator = isCoordinator;
-    // The coordinator has moved away, so the end of the open transaction will be seen only if this id's WriteTxnMarkers are captured.
-    if (!isCoordinator && latest?.outcome === null) latest.areEndsCaptured = state.hasMarkers;
     this.#byStream.set(stream, state);
+    if (isCoordinator) return;
+
+    // The EndTxn will go to another broker, so only captured WriteTxnMarkers can be relied on to show the end of an open transaction.
+    const latest = state.transactions.at(-1);
+    const isOpen = latest?.outcome === null;
+    if (isOpen) latest.areEndsCaptured = state.hasMarkers;
   }
 
   /** Records that bytes of a connection to a coordinator are missing. They may have held an EndTxn. */
@@ -130,15 +133,16 @@ export class Transactions extends PerClusterStore {
     if (client === undefined) return undefined;
 
     const latest = state.transactions.at(-1);
-    if (latest?.producer.producerId === producer.producerId) {
-      const latestEpoch = latest.producer.producerEpoch;
-      if (producer.producerEpoch < latestEpoch) return undefined;
-      if (producer.producerEpoch === latestEpoch && latest.endedAt === null) {
-        latest.lastRequest = request;
-        return latest;
-      }
-    }
-    return this.#begin(state, request, producer, client);
+    if (latest === undefined || latest.producer.producerId !== producer.producerId) return this.#begin(state, request, producer, client);
+
+    const latestEpoch = latest.producer.producerEpoch;
+    if (producer.producerEpoch < latestEpoch) return undefined;
+
+    const continuesLatest = producer.producerEpoch === latestEpoch && latest.endedAt === null;
+    if (!continuesLatest) return this.#begin(state, request, producer, client);
+
+    latest.lastRequest = request;
+    return latest;
   }
 
   /**
@@ -158,21 +162,24 @@ export class Transactions extends PerClusterStore {
     if (isUnfilteredCount) this.#recordWriter(transactionalId, event);
     if (batches.producerId < 0) return;
 
-    const transaction = this.beginOrContinue(request, producer);
-    // A log is a partition's entry in one set of traffic counts. The unfiltered one identifies the partition in every call for this event,
-    // and `log` is where this call's outcome will be counted.
-    const unfilteredLog = this.#unfilteredTraffic.logOf(event);
+    this.#addToTransaction(producer, traffic, flow, event, isV2);
+  }
+
+  #addToTransaction(producer: TransactionalProducer, traffic: Traffic, flow: StoredFlow, event: Produced, isV2: boolean): void {
+    const transaction = this.beginOrContinue(event.request, producer);
+    // Each `Traffic` has its own log object for a partition. The unfiltered one is the partition's key in `transaction.writes`.
+    const partitionKey = this.#unfilteredTraffic.logOf(event);
     const log = traffic.logOf(event);
-    if (!transaction || !unfilteredLog || !log) return;
+    if (!transaction || !partitionKey || !log) return;
 
     // The transaction may have ended unseen before this batch. That is ruled out if its EndTxn or markers would have been captured, if a
     // new epoch would have shown it (v2), or if the batch's offset leaves no room for a marker (`isContinuedBy`).
     const wouldNoticeEnd = transaction.areEndsCaptured || isV2;
-    const isCertainlySameTransaction = wouldNoticeEnd || transaction.isContinuedBy(unfilteredLog, event);
+    const isCertainlySameTransaction = wouldNoticeEnd || transaction.isContinuedBy(partitionKey, event);
     if (!isCertainlySameTransaction) transaction.hasGap = true;
 
-    const hasRoom = transaction.writes.has(unfilteredLog) || this.#budget.take();
-    if (hasRoom) transaction.recordWrite(unfilteredLog, flow, log, event);
+    const hasRoom = transaction.writes.has(partitionKey) || this.#budget.take();
+    if (hasRoom) transaction.recordWrite(partitionKey, flow, log, event);
   }
 
   /** Records an EndTxn that was accepted. `outcome` is null if it has no response. */
@@ -213,8 +220,10 @@ export class Transactions extends PerClusterStore {
     const { transactionalId, init, transactions } = state;
     const previous = transactions.at(-1);
     if (previous !== undefined) {
+      // An id has one transaction at a time, so the previous one has ended by now.
       previous.endedAt ??= request.sentAt;
-      if (transactions.length === KEPT_TRANSACTIONS || this.#budget.isUsedUp) this.#retireOldest(transactions);
+      const needsRoom = transactions.length === KEPT_TRANSACTIONS || this.#budget.isUsedUp;
+      if (needsRoom) this.#retireOldest(transactions);
     }
     if (!this.#budget.take()) return undefined;
 

@@ -51,7 +51,7 @@ export function* createdRows(model: Model, options: ConfigOptions): Generator<Cr
 
 /** The deletions of each topic name in all clusters, in order of time. */
 const deletionsByTopic = memoized(({ operations, topics }) => {
-  const deletions = operations.all().flatMap((operation) => (operation.kind === 'topic-deleted' ? operation : []));
+  const deletions = operations.all().flatMap((operation) => (operation.kind === 'topic-deleted' ? [operation] : []));
   return groupBy(deletions, ({ topic }) => topics.name(topic));
 });
 
@@ -69,8 +69,8 @@ export function deletionMembers(write: ConfigWrite | null, model: Model, { packe
 /** The first request that deleted the created topic in the same cluster. */
 function nextDeletionAfter(creation: ConfigWrite, model: Model): RequestInfo | undefined {
   const deletions = deletionsByTopic(model).get(creation.resource.name) ?? [];
-  const earlierCount = countUntil(deletions, creation.sentAt, ({ request }) => request.sentAt);
-  const laterDeletions = deletions.slice(earlierCount, earlierCount + MAX_SEARCHED_ITEMS);
+  const firstLaterIndex = countUntil(deletions, creation.sentAt, ({ request }) => request.sentAt);
+  const laterDeletions = deletions.slice(firstLaterIndex, firstLaterIndex + MAX_SEARCHED_ITEMS);
   return laterDeletions.find(({ request }) => model.brokers.mayBeOneCluster(request.server, creation.server))?.request;
 }
 
@@ -84,7 +84,10 @@ function selectedWrites({ configs }: Model, { scope }: ConfigOptions): ConfigWri
 
 function changesOf({ resource, edits }: ConfigWrite, { showSecrets, scope }: ConfigOptions): AlterationRow['changes'] {
   const { secrecy } = scope.model.configs.history;
-  return edits.map(({ key, op, value }) => ({ key, op, ...redactable(value, !showSecrets && secrecy.isSecret(resource.type, key)) }));
+  return edits.map(({ key, op, value }) => {
+    const isRedacted = !showSecrets && secrecy.isSecret(resource.type, key);
+    return { key, op, ...redactable(value, isRedacted) };
+  });
 }
 
 function senderMembers({ apiVersion, client, endpoint, server, principal }: ConfigWrite) {

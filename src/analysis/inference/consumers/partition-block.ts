@@ -49,20 +49,23 @@ export function blockOf(model: Model, fetch: UncommittedFetch, { advancedOffsets
 
   const advanced = advancedOffsets.filter((other) => movedAt(other) > span.from);
   if (advanced.length === 0) return null;
-  if (lengthOf(span) <= STALL_FACTOR * longestUsualWait(committedOffset)) return null;
+
+  const isOrdinaryWait = lengthOf(span) <= STALL_FACTOR * longestUsualWait(committedOffset);
+  if (isOrdinaryWait) return null;
 
   const survivedRestart = hasSurvivedRestart(model, fetch, owner);
   // As a heuristic, an activity counts as continuing if it was seen in the second half of the span.
   const isFetching = lastRecordsTime(position) > middleOf(span);
 
-  // A consumer may first work off the backlog of its other partitions, so only the time after that counts as blocked. Where their log end
-  // is unknown, a backlog is assumed, unless the consumer still fetches this partition or stopped at the same offset after a restart.
-  const mayBeBusyElsewhere = !isFetching && !survivedRestart;
-  if (secondsAfterBacklog(advanced, span, { assumesBacklog: mayBeBusyElsewhere }) < MIN_STALL_SECONDS) return null;
+  // Time spent on the backlog of other partitions doesn't count as blocked. Where the capture doesn't show whether they had a backlog,
+  // assume that they did, unless there is another sign of a block.
+  const hasOtherSignOfBlock = isFetching || survivedRestart;
+  const blockedSeconds = secondsAfterBacklog(advanced, span, { assumesBacklog: !hasOtherSignOfBlock });
+  if (blockedSeconds < MIN_STALL_SECONDS) return null;
 
-  // Rare commits are ruled out if the consumer keeps committing the unchanged offset, or if its usual interval is known.
-  const repeatsCommit = secondsAt(committedOffset.lastCommit?.answeredAt) > middleOf(span);
-  const isOverdue = repeatsCommit || showsUsualInterval(committedOffset);
+  // The wait is longer than usual. That makes a commit overdue only if the usual interval is well known, or commits are still being sent.
+  const keepsCommittingSameOffset = secondsAt(committedOffset.lastCommit?.answeredAt) > middleOf(span);
+  const isOverdue = keepsCommittingSameOffset || showsUsualInterval(committedOffset);
   return { ...span, ...fetch, advanced, survivedRestart, isFetching, isOverdue };
 }
 
@@ -93,10 +96,10 @@ function hasSurvivedRestart(model: Model, fetch: UncommittedFetch, owner: Member
 
   // The predecessor is taken to be the member that fell silent last before the owner joined.
   const joinedAt = secondsOf(owner.request.sentAt);
-  const memberEnds = lastRequestTimesByGroup(model).get(committedOffset.group) ?? [];
-  const predecessorEnd = lastWhere(memberEnds, (time) => time < joinedAt) ?? 0;
-  const secondsToCommit = predecessorEnd - waitStartOf(fetch);
-  return secondsToCommit >= AUTO_COMMIT_MILLIS / 1000;
+  const lastRequestTimes = lastRequestTimesByGroup(model).get(committedOffset.group) ?? [];
+  const predecessorLastSeenAt = lastWhere(lastRequestTimes, (time) => time < joinedAt) ?? 0;
+  const secondsAvailableToCommit = predecessorLastSeenAt - waitStartOf(fetch);
+  return secondsAvailableToCommit >= AUTO_COMMIT_MILLIS / 1000;
 }
 
 /** The time of each member's last request, in ascending order. */

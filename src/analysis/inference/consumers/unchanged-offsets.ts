@@ -23,12 +23,14 @@ export function confirmedUntil(model: Model, offset: CommittedOffset, owner: Mem
   const lastSeenAt = offset.committed.lastSeenAt;
   if (owner === null || lastSeenAt === null || !hasOwnedSince(model, offset, owner, lastSeenAt)) return secondsAt(lastSeenAt);
 
-  // The connections on which a new commit could have been sent. Each is identified by one of its requests.
-  const connections: ServerOrConnection[] = [owner.lastRequest];
-  // The owner's commits may use a second connection: with transactions, its producer sends them in the owner's name.
-  const isLastCommitter = offset.member === owner;
-  if (isLastCommitter && offset.lastCommit !== null) connections.push(offset.lastCommit);
-  return completeUntil(model, connections, lastSeenAt, owner.lastRequest.answeredAt);
+  return completeUntil(model, commitConnections(offset, owner), lastSeenAt, owner.lastRequest.answeredAt);
+}
+
+/** The connections on which the owner could have committed. Each is identified by one of its requests. */
+function commitConnections({ member: lastCommitter, lastCommit }: CommittedOffset, owner: Member): ServerOrConnection[] {
+  // With transactions, a producer commits in the owner's name, on a connection of its own.
+  if (lastCommitter === owner && lastCommit !== null) return [owner.lastRequest, lastCommit];
+  return [owner.lastRequest];
 }
 
 /**
@@ -43,10 +45,8 @@ export function completeUntil(
 ): number {
   const from = secondsOf(first);
   const to = Math.max(from, secondsOf(last));
-  const evenlySpacedTimes = Array.from({ length: SEARCH_STEPS }, (_, step) => {
-    const stepsBeforeEnd = SEARCH_STEPS - 1 - step;
-    return to - ((to - from) * stepsBeforeEnd) / SEARCH_STEPS;
-  });
+  const stepSeconds = (to - from) / SEARCH_STEPS;
+  const evenlySpacedTimes = Array.from({ length: SEARCH_STEPS }, (_, stepsBack) => to - stepsBack * stepSeconds).reverse();
 
   const isCompleteUntil = (time: number) => connections.every((connection) => wouldShowTraffic(model, connection, first, instantAt(time)));
   return lastWhere(evenlySpacedTimes, isCompleteUntil) ?? from;
@@ -58,11 +58,13 @@ function hasOwnedSince(model: Model, offset: CommittedOffset, owner: Member, sin
   if (hasSameGenerationAndConnection) return true;
 
   const hasReconnected = secondsOf(owner.connectedSince) > secondsOf(since);
-  const isLastCommitter = offset.member === owner;
-  if (!isLastCommitter || hasReconnected) return false;
+  if (hasReconnected) return false;
 
-  // The member has rebalanced since then. An incremental rebalance leaves a member most of its partitions, so check that each new
-  // assignment included this partition.
+  // Only the generation has changed, and an incremental rebalance leaves a member most of its partitions. The member kept this one if it
+  // made the last commit, and every assignment since then included the partition.
+  const isLastCommitter = offset.member === owner;
+  if (!isLastCommitter) return false;
+
   const participations = participationsByMember(model).get(owner) ?? [];
   return participations
     .filter(({ request }) => isAfter(request.answeredAt, since))

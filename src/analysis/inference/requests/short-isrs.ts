@@ -28,9 +28,12 @@ function mayCoincide(period: OutOfSyncPeriod, failure: Failure): boolean {
 
   const lastSeenInSyncAt = period.inSyncState?.lastSeenAt ?? null;
   const firstSeenOutOfSyncAt = period.state.since;
+  // If a time is unknown, `elapsed` is NaN and rules nothing out.
   const wasInSyncAfterErrors = elapsed(failure.last, lastSeenInSyncAt) > PROPAGATION_MILLIS;
-  const leftAfterRecovery = elapsed(failure.recoveredAt, firstSeenOutOfSyncAt) > PROPAGATION_MILLIS;
-  return !wasInSyncAfterErrors && !leftAfterRecovery;
+  if (wasInSyncAfterErrors) return false;
+
+  const leftIsrAfterRecovery = elapsed(failure.recoveredAt, firstSeenOutOfSyncAt) > PROPAGATION_MILLIS;
+  return !leftIsrAfterRecovery;
 }
 
 /** Whether the partition's leader may have returned the error because this ISR was smaller than `min.insync.replicas`. */
@@ -40,12 +43,12 @@ function mayBeTooShort(model: Model, { partition, state }: OutOfSyncPeriod, fail
 
   const topic = { type: TOPIC, name: partition.topic.name };
   const configValue = model.configs.undisputedValueAt(topic, 'min.insync.replicas', failure.first, state.server)?.value ?? null;
-  const minIsr = Number(configValue);
-  const isMinIsrUnknown = configValue === null || Number.isNaN(minIsr);
+  const minIsr = configValue === null ? Number.NaN : Number(configValue);
   // Without the config, trust the error code, unless the leader may have sent it in place of an error of the transaction coordinator.
-  if (isMinIsrUnknown) return !mayBeCoordinatorError(failure);
+  if (Number.isNaN(minIsr)) return !mayBeCoordinatorError(failure);
 
-  // If min.insync.replicas exceeds the replication factor, a full ISR would not have helped. Empty `replicas` mean an unknown factor.
-  const hasTooFewReplicas = state.replicas.length > 0 && state.replicas.length < minIsr;
-  return state.isr.length < minIsr && !hasTooFewReplicas;
+  // With fewer replicas than min.insync.replicas, even a full ISR would not have helped.
+  const areReplicasKnown = state.replicas.length > 0;
+  if (areReplicasKnown && state.replicas.length < minIsr) return false;
+  return state.isr.length < minIsr;
 }

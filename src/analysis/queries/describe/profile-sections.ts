@@ -22,15 +22,16 @@ export interface Profiled {
   readonly profile: ProfileRow;
 }
 
-/** The clients' software, principals and SASL mechanisms. */
-export function identityOf({ model }: ScopeFacts, clients: readonly Client[], profiles: readonly Profiled[]): Message[] {
-  const storedProfiles = clients.flatMap((client) => model.profiles.of(client) ?? []);
-  const software = storedProfiles.flatMap((profile) => profile.software).map((each) => literal(`${each.name} ${each.version}`));
-  const principals = storedProfiles.flatMap((profile) => profile.principals).map(loginOf);
-  const mechanisms = profiles.map(({ profile }) => messageOf(profile.configs, 'sasl.mechanism')).filter((each) => each !== null);
-  const logins = principals.length === 0 && profiles.length > 0 ? [literal('principal not seen')] : principals;
+/** The software and principals of all clients, and the SASL mechanisms of those in the sample. */
+export function identityOf({ model }: ScopeFacts, clients: readonly Client[], sample: readonly Profiled[]): Message[] {
+  const identities = clients.flatMap((client) => model.profiles.of(client) ?? []);
+  const software = identities.flatMap((each) => each.software).map((each) => literal(`${each.name} ${each.version}`));
 
-  return [software, logins, mechanisms].filter(({ length }) => length > 0).map((each) => say.list(each));
+  const logins = identities.flatMap((each) => each.principals).map(loginOf);
+  if (logins.length === 0 && sample.length > 0) logins.push(literal('principal not seen'));
+
+  const mechanisms = sample.map(({ profile }) => messageOf(profile.configs, 'sasl.mechanism')).filter((each) => each !== null);
+  return [software, logins, mechanisms].filter((list) => list.length > 0).map((list) => say.list(list));
 }
 
 function loginOf(principal: string): Message {
@@ -63,11 +64,7 @@ export function activitySection(
   isOnlyUnusual: boolean,
 ): Section {
   const sample = sampleNote(profiles, clients);
-  const isSample = sample !== null;
-  const bySentences = ({ profile }: Profiled) => profile.lines.map((line) => textOf(facts, line));
-  const byClient = ({ client }: Profiled) => client.serial;
-  // In a sample, the names matter less, so clients with the same sentences are listed together.
-  const profileGroups = groupByFields(profiles, isSample ? bySentences : byClient);
+  const profileGroups = groupProfiles(facts, profiles, { isSample: sample !== null });
   const rows = profileGroups.flatMap((equalProfiles) => rowsOf(facts, equalProfiles, isOnlyUnusual));
 
   const nameOf = namesOnOwnPage(clients);
@@ -92,6 +89,12 @@ export function activitySection(
   );
 }
 
+/** In a sample, clients with the same sentences are listed together. Otherwise each client is listed alone. */
+function groupProfiles(facts: ScopeFacts, profiles: readonly Profiled[], { isSample }: { isSample: boolean }) {
+  if (isSample) return groupByFields(profiles, ({ profile }) => profile.lines.map((line) => textOf(facts, line)));
+  return groupByFields(profiles, ({ client }) => client.serial);
+}
+
 /**
  * A sentence may have a brief form, without the totals that the page's tables already show. With a filter the full text is used, because
  * the tables then count only the selected traffic, while the profile counts the whole capture.
@@ -105,14 +108,15 @@ function rowsOf(facts: ScopeFacts, profiles: NonEmpty<Profiled>, isOnlyUnusual: 
   const linesWithText = profiles[0].profile.lines.filter((line) => textOf(facts, line)?.length);
   const listedLines = isOnlyUnusual ? linesWithText.filter(({ isUnusual }) => isUnusual) : linesWithText;
 
-  // Each unusual sentence has a row, and the others share one.
-  const linesByRow = groupBy(listedLines, (line) => (line.isUnusual ? line : 'ordinary'));
+  // An unusual sentence is its own key, so it gets its own row. The ordinary sentences share one row.
+  const linesByRow = groupBy(listedLines, (line) => (line.isUnusual ? line : 'shared row'));
   return Array.from(linesByRow.values(), (lines, index) => ({ profiles, lines, isUnusual: lines[0].isUnusual, showsNames: index === 0 }));
 }
 
 /** A table that is too long keeps the rows with the clients' names first, and then the unusual ones. */
 function weightOf({ showsNames, isUnusual }: ActivityRow): number {
-  return (showsNames ? 2 : 0) + (isUnusual ? 1 : 0);
+  if (showsNames) return isUnusual ? 3 : 2;
+  return isUnusual ? 1 : 0;
 }
 
 function describedConfigsSentence(facts: ScopeFacts, clients: readonly Client[]): Message | null {

@@ -25,7 +25,7 @@ export function groupLanes(context: ReportContext): Lane[] {
     if (axisSpan === null || !context.isFeatured(label.subject)) return [];
 
     const lane = laneOf(label, axisSpan, rebalancesByGroup.get(group) ?? [], members);
-    return lane === null ? [] : { lane, subject: label.subject, weight: lane.bands.length };
+    return lane === null ? [] : [{ lane, subject: label.subject, weight: lane.bands.length }];
   });
   return context.takeAndCountOmitted(context.ranked(candidates), GROUP_LANES, 'group lane').map(({ lane }) => lane);
 }
@@ -37,7 +37,8 @@ function laneOf(label: SubjectLabel, axisSpan: TimeSpan, rebalances: readonly Re
     if (start === null) return [];
 
     const end = Math.max(millisOf(last) ?? start, start + minWidthMillis);
-    return start < axisSpan.end && end > axisSpan.start ? [band(tone, text, start, end)] : [];
+    const overlapsAxis = start < axisSpan.end && end > axisSpan.start;
+    return overlapsAxis ? [band(tone, text, start, end)] : [];
   };
 
   const endings = members.flatMap(({ end }) => end ?? []);
@@ -45,11 +46,12 @@ function laneOf(label: SubjectLabel, axisSpan: TimeSpan, rebalances: readonly Re
   const rebalanceBands = rebalances.flatMap(({ first, last }) => bandIfVisible('notice', 'rebalance', first, last));
   if (rebalanceBands.length === 0 && endingBands.length === 0) return null;
 
+  const background = band('original', '', axisSpan.start, axisSpan.end);
   const layers = [...lastPerSlot(rebalanceBands, minWidthMillis), ...lastPerSlot(endingBands, minWidthMillis)];
   return {
     ...label,
     detail: rebalanceBands.length > 0 ? `${pluralize(rebalanceBands.length, 'rebalance')} in total` : '',
-    bands: flattened(layers, band('original', '', axisSpan.start, axisSpan.end)),
+    bands: flattened(layers, background),
   };
 }
 

@@ -34,10 +34,10 @@ export const secretsReadable: Rule = {
 
     const clients = unique(exposures, ({ client }) => client);
     const unknownKeys = exposures.map(unknownConfigKeyOf).filter((key) => key !== null);
-    const hasCertainSecret = unknownKeys.length < exposures.length;
+    const areAllUnknownKeys = unknownKeys.length === exposures.length;
 
     yield {
-      ...(hasCertainSecret ? describeSecrets(clients, exposures) : describeUnknownKeys(clients, unknownKeys)),
+      ...(areAllUnknownKeys ? describeUnknownKeys(clients, unknownKeys) : describeSecrets(clients, exposures)),
       count: exposures.length,
       ...spanOf(exposures.map((each) => each.first)),
       clientId: first.client.id,
@@ -60,7 +60,8 @@ function withoutForwardedCopies(exposures: readonly Exposure[]): Exposure[] {
  */
 function unknownConfigKeyOf({ key, apiName }: Exposure): string | null {
   if (key === null || !APIS_THAT_SET_CONFIGS.test(apiName)) return null;
-  return isSecretKey(key) || SECRET_WORDS.test(key) ? null : key;
+  const isSecretByName = isSecretKey(key) || SECRET_WORDS.test(key);
+  return isSecretByName ? null : key;
 }
 
 function describeSecrets(clients: readonly Client[], exposures: readonly Exposure[]): Description {
@@ -90,19 +91,19 @@ function countedSecrets(loginCount: number, otherCount: number) {
 }
 
 function describeUnknownKeys(clients: readonly Client[], sentKeys: readonly string[]): Description {
-  const keys = [...new Set(sentKeys)];
-  const dottedKeys = dottedKeysOf(keys);
-  const areAllMisspelled = dottedKeys.length === keys.length;
+  const distinctKeys = [...new Set(sentKeys)];
+  const correctedKeys = dottedKeysOf(distinctKeys);
+  const areAllMisspelled = correctedKeys.length === distinctKeys.length;
 
   return {
-    title: message`${clientsInBrief(clients)} sent ${say.pluralize(keys.length, 'unknown broker config')} in plaintext`,
+    title: message`${clientsInBrief(clients)} sent ${say.pluralize(distinctKeys.length, 'unknown broker config')} in plaintext`,
     text: [
-      message`${say.clients(clients)} sent the value of ${say.list(keys.map(say.configKey))} in plaintext`,
+      message`${say.clients(clients)} sent the value of ${say.list(distinctKeys.map(say.configKey))} in plaintext`,
       message`Apache Kafka defines no such broker config${areAllMisspelled ? '' : ", so the value may be a plugin's secret"}`,
-      dottedKeys.length > 0 && message`it has ${say.list(dottedKeys.map(say.configKey))}, with dots instead of underscores`,
+      correctedKeys.length > 0 && message`it has ${say.list(correctedKeys.map(say.configKey))}, with dots instead of underscores`,
     ],
     action: areAllMisspelled
-      ? message`if the server is Apache Kafka, write ${say.list(dottedKeys.map(say.configKey))} instead, and delete the ${say.plural(keys.length, 'key')} with underscores`
+      ? message`if the server is Apache Kafka, write ${say.list(correctedKeys.map(say.configKey))} instead, and delete the ${say.plural(distinctKeys.length, 'key')} with underscores`
       : 'If the value is a secret, replace it over a TLS listener, and share the capture only through --redact.',
     about: { clients, configKeys: [...sentKeys, ...dottedKeysOf(sentKeys)] },
     harm: null,

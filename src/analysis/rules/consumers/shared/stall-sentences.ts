@@ -24,8 +24,8 @@ export function stallTitle(model: Model, stalls: NonEmpty<CommitStall>): Message
 
 function durationOf(stalls: NonEmpty<CommitStall>): Message {
   const [longest] = stalls;
-  const hasShorter = stalls.some((stall) => stall.hasShorter || isMuchShorter(stall, longest));
-  return message`${hasShorter ? 'up to ' : ''}${say.duration(lengthOf(longest) * 1000)}`;
+  const durationsDiffer = stalls.some((stall) => stall.hasShorter || isMuchShorter(stall, longest));
+  return message`${durationsDiffer ? 'up to ' : ''}${say.duration(lengthOf(longest) * 1000)}`;
 }
 
 /** If one of several members owns all the partitions, its name says more than their topics do. */
@@ -81,7 +81,7 @@ export function whatConsumerDid(model: Model, stall: CommitStall, members: reado
 }
 
 function resumptionSentence(stall: CommitStall): Message {
-  // A stall also ends where the capture has a gap, so the next captured commit may be much later.
+  // A stall covers only the time in which the capture would have shown a commit. After a gap, the next captured commit may be much later.
   const nextCommitAt = secondsAt(stall.pause?.endedBy.answeredAt);
   const spanUntilNextCommit = { from: stall.from, to: nextCommitAt };
   const isCutShortByGap = isMuchShorter(stall, spanUntilNextCommit);
@@ -92,20 +92,20 @@ function resumptionSentence(stall: CommitStall): Message {
 
 function whatOwnerDid(model: Model, stall: CommitStall, owner: Member, members: readonly Member[]): Message | null {
   const { state, isFetching } = stall;
-  const names = memberNames(model, members);
-  if (state === 'overtaken') return message`${names} went on with other partitions`;
+  const allOwners = memberNames(model, members);
+  if (state === 'overtaken') return message`${allOwners} went on with other partitions`;
 
   if (owner.end?.how === 'fenced') return message`the coordinator fenced ${memberName(model, owner)}`;
   if (owner.end?.how === 'removed') return message`the coordinator removed ${memberName(model, owner)} from the group`;
-  if (state === 'silent') return message`${names} fell silent without leaving the group`;
+  if (state === 'silent') return message`${allOwners} fell silent without leaving the group`;
   if (state === 'left') {
     const reason = owner.end?.reason;
-    return reason ? message`${names} left the group (${say.quoted(reason)})` : message`${names} left the group`;
+    return reason ? message`${allOwners} left the group (${say.quoted(reason)})` : message`${allOwners} left the group`;
   }
 
   if (hasJoinedAfter(owner, stall.from)) return message`${memberName(model, owner)} joined the group during that time`;
   if (!members.every((member) => isMemberThroughout(member, stall))) return null;
-  return message`${names} stayed in the group${isFetching ? ' and was still fetching' : ''}`;
+  return message`${allOwners} stayed in the group${isFetching ? ' and was still fetching' : ''}`;
 }
 
 /** For a client that is not known to be the member that owns the partitions. */
