@@ -40,8 +40,6 @@ export interface EntryMoment {
   readonly isJustBefore?: boolean;
 }
 
-type IndexedListing<Filter, Entry> = EntryListing<Filter, Entry> & { readonly byId: ReadonlyMap<string, Entry> };
-
 /**
  * The history of one cluster's ACLs, or of its quotas. It is built from changes (such as CreateAcls) and from listings (the responses to
  * DescribeAcls or DescribeClientQuotas).
@@ -49,7 +47,7 @@ type IndexedListing<Filter, Entry> = EntryListing<Filter, Entry> & { readonly by
 export class EntryHistory<Target, Entry extends Target, Filter> {
   /** All targets that a change or a listing names. */
   readonly targets: readonly Target[];
-  readonly listings: readonly IndexedListing<Filter, Entry>[];
+  readonly listings: readonly (EntryListing<Filter, Entry> & { readonly byId: ReadonlyMap<string, Entry> })[];
   readonly #kind: EntryKind<Target, Entry, Filter>;
   readonly #changes: ReadonlyMap<string, readonly EntryChange<Target, Entry>[]>;
   readonly #periods = new Map<string, Period<Target, Entry>[]>();
@@ -61,8 +59,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
   ) {
     this.#kind = kind;
     this.#changes = groupBy(changes, ({ target }) => kind.idOf(target));
-    const indexById = (entries: readonly Entry[]) => new Map(entries.map((entry) => [kind.idOf(entry), entry]));
-    this.listings = listings.map((listing) => ({ ...listing, byId: indexById(listing.entries) }));
+    this.listings = listings.map((each) => ({ ...each, byId: new Map(each.entries.map((entry) => [kind.idOf(entry), entry])) }));
 
     const targetsById = new Map<string, Target>();
     for (const { byId } of this.listings) {
@@ -86,9 +83,9 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
     const { at } = moment;
     const periods = this.periodsOf(target);
     const hasBegun = ({ first }: Period<Target, Entry>) => (moment.isJustBefore ? isBefore(first, at) : !isAfter(first, at));
-    const begunCount = periods.findLastIndex(hasBegun) + 1;
-    const currentPeriod = begunCount > 0 ? periods[begunCount - 1] : undefined;
-    const nextPeriod = periods[begunCount];
+    const index = periods.findLastIndex(hasBegun);
+    const currentPeriod = periods[index];
+    const nextPeriod = periods[index + 1];
 
     if (nextPeriod === undefined) return currentPeriod?.entry;
     // The moment is before the first observation. A state that was only listed is assumed to have held earlier too.

@@ -99,11 +99,11 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
   }
 
   override set(key: Key, value: Value): this {
-    const replacedTextLength = this.#textLengthOfEntry(key, this.get(key));
-    this.#textLength.take(this.#textLengthOfEntry(key, value) - replacedTextLength);
+    const addedText = this.#textLengthOfEntry(key, value) - this.#textLengthOfEntry(key, this.get(key));
+    this.#textLength.take(addedText);
     super.set(key, value);
-    const uncountedEntries = this.size - this.#entryCount.used;
-    this.#entryCount.take(uncountedEntries);
+    const addedEntries = this.size - this.#entryCount.used;
+    this.#entryCount.take(addedEntries);
 
     while (this.#isOverLimit()) {
       if (this.#hasSkippedAll()) this.#evictSkippedEntry();
@@ -136,31 +136,26 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     this.#evict(queue.shift());
   }
 
-  /** There must be an entry that was not skipped yet. All such entries are ahead of the cursor. */
   #evictOrSkipAtCursor(): void {
     this.#evictionCursor ??= this.keys();
     const key: Key = this.#evictionCursor.next().value;
     const value = this.get(key) as Value;
     const priority = this.#limits.priorityOf(this.#priorityFieldsOf(value));
-    if (priority === 'chosen') {
-      this.#skippedChosen.add(key);
-    } else if (priority === 'context' && this.#isInUse(value, key)) {
-      this.#skippedInUse.add(key);
-      this.#enforceInUseLimit(key);
-    } else {
-      this.#evict(key, priority);
-    }
+    if (priority === 'chosen') this.#skippedChosen.add(key);
+    else if (priority === 'context' && this.#isInUse(value, key)) this.#skipInUse(key);
+    else this.#evict(key, priority);
   }
 
-  /** If too many entries were skipped as in use, evicts one: the first in the queue if it is no longer in use, and otherwise the newest. */
-  #enforceInUseLimit(newestKey: Key): void {
+  /** Protects an entry that is in use from eviction, unless too many are protected already. */
+  #skipInUse(key: Key): void {
+    this.#skippedInUse.add(key);
     const maxInUse = MAX_IN_USE_SHARE * (this.size - this.#skippedChosen.size);
     if (this.#skippedInUse.size <= maxInUse) return;
 
-    // The first key moves to the back of the queue, so that the next call checks another.
-    const firstKey = this.#skippedInUse.rotate();
-    const isStillInUse = this.#isInUse(this.get(firstKey) as Value, firstKey);
-    this.#evict(isStillInUse ? newestKey : firstKey);
+    // Too many entries are protected. Recheck one of them, each in its turn: if it has fallen out of use, it is evicted in place of `key`.
+    const recheckedKey = this.#skippedInUse.rotate();
+    const isStillInUse = this.#isInUse(this.get(recheckedKey) as Value, recheckedKey);
+    this.#evict(isStillInUse ? key : recheckedKey);
   }
 
   #evict(key: Key, priority: Priority = 'context'): void {

@@ -6,29 +6,26 @@ import type { Server } from '../../request/server.ts';
 import type { Brokers } from './brokers.ts';
 import type { EpochEnd, Leadership } from './leadership.ts';
 
-/** Whether a leadership lost its records beyond `end.endOffset`. The caller has checked that it has such records. */
+/** Whether the end of an epoch applies to a leadership that has records beyond it. */
 export function isTruncatedBy(leadership: Leadership, end: EpochEnd, brokers: Brokers): boolean {
-  const leader = leadership.firstRequest.server;
-  // Records that a leader appended after its own report of the end are new, not lost. They can be read before that report, because a gap
-  // in a TCP stream delays the exchanges behind it.
-  const hasAppendedSinceReport = leader === end.request.server && isAfter(leadership.lastRequest.sentAt, end.request.sentAt);
-  if (hasAppendedSinceReport) return false;
+  const { server } = leadership.firstRequest;
+  // Exchanges after a gap in a TCP stream are reported late. If the server that reported the end has appended more since it was asked,
+  // the records beyond that end are simply newer.
+  const isOutdated = server === end.request.server && isAfter(leadership.lastRequest.sentAt, end.request.sentAt);
+  if (isOutdated) return false;
 
-  const isReportToConsumer = end.replicaId < 0;
-  if (isReportToConsumer) return fetchesProveTruncation(leadership, end);
+  // A follower cuts its own log at the end that it is told. That affects this leadership if the follower is its former leader.
+  const isAskedByFollower = end.replicaId >= 0;
+  if (isAskedByFollower) return isAskingFollower(server, end, brokers) && isInFollowersLog(leadership, end);
 
-  // A follower truncates its own log at the reported end. So the records are lost if that follower is the broker that appended them.
-  return isReportTo(leader, end, brokers) && isInFollowersLog(leadership, end);
-}
-
-/** Whether records beyond the end were fetched, although they belong to the ended epoch or an earlier one. */
-function fetchesProveTruncation({ epoch, fetchedTo }: Leadership, end: EpochEnd): boolean {
-  const isEpochKnown = epoch >= 0;
-  return isEpochKnown && epoch <= end.epoch && fetchedTo > end.endOffset;
+  // A consumer asked, so a Fetch must have shown that records beyond the end were of that epoch or an earlier one.
+  const isOfEndedEpoch = leadership.epoch >= 0 && leadership.epoch <= end.epoch;
+  const wasFetchedBeyondEnd = leadership.fetchedTo > end.endOffset;
+  return isOfEndedEpoch && wasFetchedBeyondEnd;
 }
 
 /** Whether a former leader is the follower that asked for the end of the epoch. */
-function isReportTo(formerLeader: Server, { request, replicaId }: EpochEnd, brokers: Brokers): boolean {
+function isAskingFollower(formerLeader: Server, { request, replicaId }: EpochEnd, brokers: Brokers): boolean {
   const nodeId = brokers.nodeAt(formerLeader);
   if (nodeId !== null) return nodeId === replicaId;
   // Without a node id, the request must come from the former leader's host. That proves nothing if the new leader is on that host too.

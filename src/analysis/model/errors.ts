@@ -41,9 +41,8 @@ export class Errors extends PerClusterStore {
     details: ErrorDetails,
   ): StoredFailure {
     const failure = this.#ensureEpisode(request, code, resource, details);
-    const isNewEpisode = failure.count === 0;
-    const hadRecovered = failure.recoveredAt !== null;
-    if (code !== THROTTLED && (isNewEpisode || hadRecovered)) this.#countUnrecovered(request, 1);
+    const beginsToFail = failure.count === 0 || failure.recoveredAt !== null;
+    if (beginsToFail && code !== THROTTLED) this.#countUnrecovered(request, 1);
     failure.recordError(request, partitions);
     return failure;
   }
@@ -88,8 +87,10 @@ export class Errors extends PerClusterStore {
   }
 
   recordSuccess(request: RequestInfo, success: Success): void {
-    // A retry may use another connection, and the principal is null on a connection that began before the capture. So a success also ends
-    // the client's failures with a null principal or, if its own principal is null, the anonymous ones.
+    // Failures are stored by principal, which is unknown (null) on a connection that began before the capture. A retry may use another
+    // connection than the request that failed, so a second principal is tried:
+    // - A success of a known principal also ends the client's failures with an unknown principal.
+    // - A success of an unknown principal also ends the client's anonymous failures.
     const otherPrincipal = request.principal === null ? ANONYMOUS : null;
     for (const principal of [request.principal, otherPrincipal]) {
       const key = keyOf({ ...request, principal }, success.resource);
@@ -128,8 +129,7 @@ function textLengthOf({ request, resource, details: { message, group, transactio
 }
 
 function keyOf({ client, apiKey, principal, server }: RequestInfo, resource: NamedResource | null, login: SaslFacts | null = null): string {
-  if (login === null) return [client.serial, apiKey, principal, resource?.typeName, resource?.name].join(' ');
-
-  const loginKey = [server, login.mechanism, login.user].join();
-  return [client.serial, apiKey, principal, loginKey, resource?.name].join(' ');
+  // Failed logins are told apart by their server, mechanism and user.
+  const target = login === null ? resource?.typeName : [server, login.mechanism, login.user];
+  return [client.serial, apiKey, principal, target, resource?.name].join(' ');
 }

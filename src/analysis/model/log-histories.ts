@@ -7,7 +7,10 @@ import type { PartitionEvent } from './traffic-events.ts';
 /** Leaves room for an average of four batches for each partition. */
 const MAX_HISTORIES = MAX_ACKNOWLEDGED_BATCHES / 4;
 
-/** The history of each partition's leaders. The model has a log for each server of a partition, and all those logs share one history. */
+/**
+ * A "history" has the successive leaderships of one partition. A "log" is the model's entry for a partition at one server. All logs of a
+ * partition share one history, which each caches in `log.history`: undefined before the search, and null if none was found.
+ */
 export class LogHistories {
   readonly all: LogHistory[] = [];
   readonly #lookup: PartitionLookup;
@@ -17,17 +20,13 @@ export class LogHistories {
   }
 
   find(event: PartitionEvent): LogHistory | null {
-    const logWithHistory = this.#lookup.logsOfPartition(event).find((log) => log.history);
-    return logWithHistory?.history ?? null;
+    return this.#lookup.logsOfPartition(event).find(({ history }) => history)?.history ?? null;
   }
 
-  /** Like {@link find}, but caches the result in `log.history`, even if it is null. */
   findCached(log: StoredPartitionLog, event: PartitionEvent): LogHistory | null {
-    if (log.history !== undefined) return log.history;
-    if (this.all.length === 0) return null;
-
-    log.history = this.find(event);
-    return log.history;
+    const wasSearched = log.history !== undefined;
+    if (!wasSearched && this.all.length > 0) log.history = this.find(event);
+    return log.history ?? null;
   }
 
   /** Finds or creates the history of a log's partition; null if there are too many. */

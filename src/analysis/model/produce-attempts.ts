@@ -38,18 +38,17 @@ export class ProduceAttempts {
   countLatestAttempt(flow: StoredFlow, log: StoredPartitionLog, event: Produced, outcome: Outcome, topicSerial: number): boolean {
     const { request, batches } = event;
     const previousAttempt = this.#retries.takeFailedAttempt(topicSerial, event);
-    // A refused retry doesn't show whether an unconfirmed attempt was written, so the records stay unconfirmed.
+    if (previousAttempt !== undefined) countAttempt(previousAttempt, SUBTRACT);
+
+    // An unconfirmed attempt may have been written even though its retry is refused. In that case the unconfirmed attempt is put back into
+    // the totals, instead of the retry.
     const staysUnconfirmed = previousAttempt?.outcome === 'unconfirmed' && outcome === 'refused';
     const attempt = staysUnconfirmed ? previousAttempt : { flow, log, outcome, batches, time: secondsOf(request.sentAt) };
 
-    let isPartOfSplit = false;
-    if (previousAttempt !== undefined) {
-      countAttempt(previousAttempt, SUBTRACT);
-    } else {
-      isPartOfSplit = this.#splits.recordBatch(event);
-      // The records of a part were already counted as refused, in the oversized batch that the producer then split.
-      if (isPartOfSplit) countAttempt({ ...attempt, outcome: 'refused' }, SUBTRACT);
-    }
+    // A producer may split a batch that was refused as too large, and send the parts. All records of the large batch were counted as
+    // refused, so each part subtracts its own records from that count.
+    const isPartOfSplit = previousAttempt === undefined && this.#splits.recordBatch(event);
+    if (isPartOfSplit) countAttempt({ ...attempt, outcome: 'refused' }, SUBTRACT);
 
     countAttempt(attempt, ADD);
     if (mayBeReplaced(event, outcome)) this.#retries.recordFailedAttempt(topicSerial, event, attempt);
@@ -67,14 +66,12 @@ export class ProduceAttempts {
  * log.
  */
 function mayBeReplaced({ batches, errorCode }: Produced, outcome: Outcome): boolean {
-  const isIdempotent = batches.producerId >= 0;
-  if (outcome === 'unconfirmed') return isIdempotent;
+  if (outcome === 'unconfirmed') return batches.producerId >= 0;
   return outcome === 'refused' && errorFacts(PRODUCE, errorCode ?? 0).kind === 'retriable';
 }
 
 /** Adds an attempt to the counts of its flow and its partition, or subtracts it from them. */
 function countAttempt({ flow, log, outcome, batches, time }: Attempt, factor: CountFactor): void {
-  // A partition's counts are null until its first Produce.
   log.recordsProduced ??= 0;
   log.bytesProduced ??= 0;
   log.recordsRefused ??= 0;

@@ -42,9 +42,7 @@ interface Waits {
 /** Begins, extends or ends the wait of a read_committed consumer at the last stable offset. */
 export function trackWait(waits: Waits, fetchOffset: number, event: Fetched, run: SessionRun): void {
   const { request, batches, highWatermark, lastStableOffset } = event;
-  const currentWait = waits.transactionWait;
-  const hasStableOffsetMoved = currentWait !== null && currentWait.offset !== lastStableOffset;
-  if (hasStableOffsetMoved) endWait(waits, currentWait, run);
+  if (waits.transactionWait !== null && waits.transactionWait.offset !== lastStableOffset) endWait(waits, waits.transactionWait, run);
 
   const hasOpenTransaction = lastStableOffset >= 0 && lastStableOffset < highWatermark;
   // If the fetch offset is unknown, an empty response shows that the consumer has read all that it may.
@@ -76,15 +74,13 @@ function endWait(waits: Waits, wait: StableOffsetWait, run: SessionRun): void {
   waits.waitedMillis += wholeMillis(millis);
 
   const { longestPastWait } = waits;
-  const isNewLongest = longestPastWait === null || millis > waitMillis(longestPastWait);
-  if (isNewLongest) waits.longestPastWait = wait;
+  if (longestPastWait === null || millis > waitMillis(longestPastWait)) waits.longestPastWait = wait;
   else longestPastWait.longestOtherMillis = Math.max(longestPastWait.longestOtherMillis, millis);
 }
 
-/** Fixes the end of a wait at the run's previous response. */
+/** If the end of a wait still advances with `run`, fixes it at the run's previous response. An end that is already fixed stays. */
 export function freezeWaitEnd(wait: StableOffsetWait | null, run: SessionRun): void {
-  const advancesWithRun = wait !== null && wait.until === run;
-  if (advancesWithRun) wait.until = { last: run.previous };
+  if (wait?.until === run) wait.until = { last: run.previous };
 }
 
 export function waitMillis(wait: StableOffsetWait | null): number {

@@ -72,7 +72,9 @@ export class StoredFailure {
    * episodes, but to this number in only one. So the sum over episodes is the number of failed responses.
    */
   responsesAsFirstFailure = 0;
-  /** Records in refused batches, counted at each retry. Records that the producer resent in smaller batches are subtracted. */
+  /**
+   * Records in rejected batches. A retried batch counts each time. Of a batch that was split, only the records that were not resent count.
+   */
   records = 0;
   /** The producer split the batches, and sent all their records again. */
   isResent = false;
@@ -87,8 +89,8 @@ export class StoredFailure {
   /** The success after the last error; null if none was seen. */
   recoveredAt: PacketPosition | null = null;
   /**
-   * A successful request that shows that the cause of the error is gone. After a size error, this is the first request with a batch at
-   * least as large as the smallest refused one. After any other error, it is the request that was answered at `recoveredAt`.
+   * A successful request that shows that the cause of the error is gone. Usually it is that of the recovery. After a size error, a
+   * smaller batch proves nothing, so it is the first request with a batch at least as large as the smallest refused one.
    */
   comparableSuccess: RequestInfo | null = null;
   /** The longest time between two errors that had a success between them. */
@@ -162,7 +164,11 @@ export class StoredFailure {
 
   /** Records a success on a partition. Returns true once all the partitions of the latest error have succeeded. */
   recordSuccess(request: RequestInfo, { partition, group, batchBytes }: Success): boolean {
-    if (this.isForOtherBroker(request) || this.isOtherGroup(group)) return false;
+    const isAboutBroker = this.resource === null && perBrokerApis.has(request.apiKey);
+    if (isAboutBroker && request.server !== this.lastRequest.server) return false;
+    // Consumers of different groups may share a client id.
+    const isOfOtherGroup = group !== null && this.details.group !== null && group !== this.details.group;
+    if (isOfOtherGroup) return false;
 
     const isSizeError = sizeErrors.has(this.code);
     const isAsLargeAsRefused = this.smallestBatchBytes > 0 && batchBytes >= this.smallestBatchBytes;
@@ -176,15 +182,5 @@ export class StoredFailure {
     if (!isSizeError) this.comparableSuccess = request;
     this.#failingPartitions = null;
     return true;
-  }
-
-  private isForOtherBroker(request: RequestInfo): boolean {
-    const isErrorAboutBroker = this.resource === null && perBrokerApis.has(request.apiKey);
-    return isErrorAboutBroker && request.server !== this.lastRequest.server;
-  }
-
-  /** Consumers of different groups may share a client id. */
-  private isOtherGroup(group: string | null): boolean {
-    return group !== null && this.details.group !== null && group !== this.details.group;
   }
 }

@@ -35,7 +35,8 @@ export interface TopicEntry {
  * The name of a topic id has three sources, in order of precedence:
  *
  * 1. It is "stated": a message has both the id and the name.
- * 2. The same record batch appeared under the id and under the name (batch-names.ts).
+ * 2. The same record batch appeared under the id and under the name (batch-names.ts). If such a name is passed to `recordInferredName`, it
+ *    counts as stated from then on.
  * 3. It is "inferred" from consumers' commits and subscriptions (offset-names.ts). Such a name may be withdrawn later.
  *
  * A topic is "in use" while a connected client writes or reads it. Full maps evict such topics last.
@@ -43,7 +44,6 @@ export interface TopicEntry {
 export abstract class TopicCatalog extends PerClusterStore {
   readonly countIncreases = this.list<CountIncrease>('changes of partition counts', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
   readonly idChanges = this.list<IdChange>('changes of topic ids', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
-
   readonly batchNames: BatchNames = new BatchNames(this.limits, (id, name) => this.#isEitherStated(id, name));
   /** Topic ids are unique over all clusters, so one map serves all of them. */
   readonly #statedNamesById = this.map<string, string>('topic names', MAX_TOPIC_NAMES, textLength).keepWhile(
@@ -52,16 +52,13 @@ export abstract class TopicCatalog extends PerClusterStore {
   /** The names by id, and the ids by name, that offset-names.ts inferred. */
   readonly #inferredNames = new Map<string, string>();
   readonly #inferredIds = new Map<string, string>();
-
   protected readonly entries = this.perCluster<string, TopicEntry>(STORE_NAMES.topics, MAX_TOPIC_NAMES).keepWhile(({ serial }) =>
     this.isSerialInUse(serial),
   );
   /** For each topic, one client that writes or reads it. */
   readonly #clientsBySerial = new BoundedMap<number, Client>(this.limits.separate(), UNREPORTED, MAX_TOPIC_NAMES).keepWhile(isConnected);
-  /** The changes of topic ids, by the id that was replaced. Unlike `idChanges`, it includes changes back to an earlier id. */
   readonly #changesByFormerId = this.map<string, IdChange>('changes of topic ids', MAX_SUMMARY_ROWS);
   #nextSerial = 0;
-  /** The entry that `ensureSerial` used last. */
   #cachedEntry: TopicEntry | undefined;
 
   /** Called when a topic was deleted and created again, since its partitions and their leader epochs then start over. */
@@ -102,20 +99,22 @@ export abstract class TopicCatalog extends PerClusterStore {
   #recordIdChange({ topic, lastSightingOfId }: TopicEntry, formerId: string, newId: string, sighting: Sighting): void {
     // Kafka doesn't reuse topic ids. So if a name goes from id A to B and back to A, both changes are refuted: the messages were read out
     // of order, or are of two clusters.
-    const changeAwayFromNewId = this.#changesByFormerId.get(newId);
-    const hasOldIdReturned = changeAwayFromNewId !== undefined;
-    if (hasOldIdReturned) changeAwayFromNewId.hasOldIdReturned = true;
-
-    // A change is recorded only with an exchange for each of the two ids.
+    const earlierChange = this.#changesByFormerId.get(newId);
+    const isChangeBack = earlierChange !== undefined;
+    if (isChangeBack) earlierChange.hasOldIdReturned = true;
     if (lastSightingOfId === null) return;
 
     const clusterId = this.brokers.clusterOf(sighting.server);
-    const change = { topic, from: lastSightingOfId, to: sighting, clusterId, hasOldIdReturned };
-    if (!hasOldIdReturned) this.idChanges.push(change);
+    const change = { topic, from: lastSightingOfId, to: sighting, clusterId, hasOldIdReturned: isChangeBack };
+    // A change back is not reported, but `isFormerId` still looks it up.
+    if (!isChangeBack) this.idChanges.push(change);
     this.#changesByFormerId.set(formerId, change);
   }
 
-  /** Whether `id` was replaced so recently that the exchange may come from a broker that doesn't know the topic's new id yet. */
+  /**
+   * Whether `id` is that of a deleted topic whose name has just got a new id, so that the exchange may come from a broker whose metadata
+   * lags.
+   */
   isFormerId(id: string, sighting: Sighting): boolean {
     const change = this.#changesByFormerId.get(id);
     return change !== undefined && mayLagBehind(change, sighting, this.brokers.clusterOf(sighting.server));
@@ -193,10 +192,7 @@ export abstract class TopicCatalog extends PerClusterStore {
    */
   recordUnknownTopic(name: string, server: Server): void {
     const entry = this.entries.get(server, name);
-    if (!entry?.highestCount) return;
-
-    const lacksTopicId = entry.highestCount.topicId === null;
-    if (lacksTopicId) entry.highestCount = null;
+    if (entry?.highestCount?.topicId === null) entry.highestCount = null;
   }
 
   partitionCount(topic: string, server?: Server): number | null {

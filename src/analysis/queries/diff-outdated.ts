@@ -47,24 +47,22 @@ function isDescribedAfter(side: ComparedSide, { resource, key, firstShownAt }: C
   if (firstShownAt === null) return false;
 
   const descriptions = side.model.configs.get(resource.type, resource.name)?.descriptions ?? [];
-  return descriptions
-    .filter((description) => coversKey(description, key))
-    .some(({ server, last: describedAt }) => {
-      if (isBefore(describedAt, firstShownAt)) return false;
-      return belongsToSide(side, resource, server, describedAt) && side.scope.isInWindow(describedAt);
-    });
-}
+  return descriptions.some(({ configs, isComplete, absentKeys, server, last }) => {
+    const predatesNewValue = isBefore(last, firstShownAt);
+    if (predatesNewValue) return false;
 
-/** Whether a description has a key's value, or shows that the key is not set. */
-function coversKey({ configs, isComplete, absentKeys }: ResourceDescription, key: string): boolean {
-  return isComplete || configs.get(key) !== undefined || absentKeys.includes(key);
+    // A response also settles a key by lacking it, if the response lists all keys or the request asked for this one (`absentKeys`).
+    const coversKey = isComplete || configs.get(key) !== undefined || absentKeys.includes(key);
+    return coversKey && belongsToSide(side, resource, server, last) && side.scope.isInWindow(last);
+  });
 }
 
 /** The configs of one broker or topic that inherit a value which has changed since they were described. */
 function outdatedInheritedConfigs(side: ComparedSide, resourceInAnyCluster: ConfigResource): OutdatedConfig[] {
   const { model, scope } = side;
   const descriptions = descriptionsOf(side, resourceInAnyCluster);
-  // Several clusters may have a resource of this name. Take the one in the cluster that sent the side's last description.
+  // The side described the resource, so there is a last description. Several clusters may have a resource of this name, and the server of
+  // that description selects the right one.
   const { server } = descriptions.at(-1) as ResourceDescription;
   const resource = model.configs.get(resourceInAnyCluster.type, resourceInAnyCluster.name, server) ?? resourceInAnyCluster;
 
@@ -76,12 +74,14 @@ function outdatedInheritedConfigs(side: ComparedSide, resourceInAnyCluster: Conf
 }
 
 function inheritsNewValue(latest: LastConfig, describedEntry: ConfigEntry | undefined): boolean {
-  const isKnownToInherit = latest.isSet === false;
-  if (!isKnownToInherit || describedEntry === undefined) return false;
+  // `isSet` says whether the resource overrides the default, and is null if that is unknown.
+  const isInherited = latest.isSet === false;
+  if (!isInherited || describedEntry === undefined) return false;
 
-  const mayHaveUnknownNewValue = latest.isOutdated;
-  if (mayHaveUnknownNewValue) return true;
+  // A change may have replaced even the last known value, with an unknown result. The described value then counts as stale too.
+  if (latest.isOutdated) return true;
 
-  const wasReportedByBroker = latest.broker !== null;
-  return !wasReportedByBroker && hasChanged(describedEntry, latest);
+  // Otherwise the last value counts as new only if it was worked out from a change, and not read from the response of a `broker`.
+  const isDerivedFromChange = latest.broker === null;
+  return isDerivedFromChange && hasChanged(describedEntry, latest);
 }

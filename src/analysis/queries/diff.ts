@@ -72,9 +72,18 @@ export function compare(left: ComparedSide, right: ComparedSide, options: DiffOp
     compared += result.compared;
     neverAsked += result.neverAsked;
 
-    const differences = options.onlySet ? result.differences.filter((pair) => !hasOnlyDefaults(resource, pair)) : result.differences;
     const names = explicitRightName === null ? {} : bothNames(resource, counterpart);
-    for (const difference of differences) rows.push({ ...differenceRow(resource, difference.key, difference, options), ...names });
+    for (const difference of result.differences) {
+      if (options.onlySet && hasOnlyDefaults(resource, difference)) continue;
+      rows.push({
+        type: 'difference',
+        ...resourceMembers(resource),
+        key: difference.key,
+        left: sideValue(resource, difference.left, options),
+        right: sideValue(resource, difference.right, options),
+        ...names,
+      });
+    }
   }
 
   const outdated = [...outdatedConfigs(left, leftResources), ...outdatedConfigs(right, [...rightResources])];
@@ -109,23 +118,12 @@ function hasOnlyDefaults({ type }: Resource, { left, right }: ValuePair): boolea
   return [left, right].every((value) => value === undefined || isDefaultConfig(type, value.entry));
 }
 
-function differenceRow(resource: ConfigResource, key: string, { left, right }: ValuePair, options: DiffOptions): DifferenceRow {
-  return {
-    type: 'difference',
-    ...resourceMembers(resource),
-    key,
-    left: sideValue(resource, left, options),
-    right: sideValue(resource, right, options),
-  };
-}
-
 function sideValue({ type }: Resource, value: SnapshotValue | undefined, { showSecrets }: DiffOptions): SideValue | null {
   if (value === undefined) return null;
 
   // `inEffect` differs from the listed `entry` if another key applies, such as `log.retention.hours` while `log.retention.ms` is null.
   const isSensitive = isSecretEntry(value.inEffect);
-  const isRedacted = isSensitive && !showSecrets;
-  return Object.assign(sourcedValue(type, value.inEffect, isRedacted), { time: isoTime(value.at), isSensitive });
+  return Object.assign(sourcedValue(type, value.inEffect, isSensitive && !showSecrets), { time: isoTime(value.at), isSensitive });
 }
 
 function byName(one: DifferenceRow, other: DifferenceRow): number {

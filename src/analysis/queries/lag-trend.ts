@@ -41,17 +41,22 @@ export class LagTrend {
     return { first, latest, isAtCommits, isLowerBound };
   }
 
-  /** The lag of one partition at both ends of its commit period, or else of the window. A cutoff replaces the end. */
+  /**
+   * The lag of one partition at the group's first and last commit. Without a commit period, it is measured at the start of the window, and
+   * at the cutoff or else the end of the window.
+   */
   #measurePartition(offset: CommittedOffset): MeasuredLag & { readonly first: number } {
+    const window = this.#window;
     const commitPeriod = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
-    const period = commitPeriod ?? this.#window;
-    const measuredAt = cutoffOf(this.#model, offset, this.#window) ?? period.end;
-    // Offsets that are unknown or in doubt add nothing to the group's lag.
-    const lagAtWindowEnd = lagOf(offset) ?? 0;
+    const { start, end } = commitPeriod ?? window;
+    const measuredAt = cutoffOf(this.#model, offset, window) ?? end;
+    const isMeasuredAtWindowEnd = measuredAt === window.end;
+    // `lagOf` uses the last offsets seen, and is null if they are in doubt. `lagAt` looks a time up in their history, without that check.
+    const finalLag = lagOf(offset) ?? 0;
 
     return {
-      first: lagAt(offset, period.start),
-      latest: measuredAt === this.#window.end ? lagAtWindowEnd : lagAt(offset, measuredAt),
+      first: lagAt(offset, start),
+      latest: isMeasuredAtWindowEnd ? finalLag : lagAt(offset, measuredAt),
       isAtCommits: commitPeriod !== null,
       // If the high watermark was last seen long before `measuredAt`, the log may have grown in between.
       isLowerBound: offset.log ? isLogEndOld(this.#model, offset.log, measuredAt, offset.committed) : false,

@@ -17,19 +17,23 @@ export function firstLagOf(offsets: readonly CommittedOffset[], start: number): 
   return sumOf(offsets, (offset) => lagAt(offset, since));
 }
 
-/** The first time from `start` on at which the lags can be summed. For lags known from second 2 and from second 5, that is second 5. */
+/**
+ * The first time from `start` on at which the lags of all partitions are known. If one lag is known from second 2 and another from second
+ * 5, both are taken at second 5, because the group never had the sum of lags from different times.
+ *
+ * A partition whose first known lag is 0 adds nothing, and is not waited for. (`lagAt` returns the first known lag for any earlier time.)
+ */
 export function allKnownSince(offsets: readonly CommittedOffset[], start: number): number {
-  const latestKnownSince = maxOf(offsets, (offset) => {
-    // A partition that begins without lag adds nothing to the sum, so it need not be known yet.
-    const firstKnownLag = lagAt(offset, start);
-    return firstKnownLag > 0 ? (knownSince(offset) ?? start) : start;
-  });
-  return Math.max(start, latestKnownSince);
+  const laggingOffsets = offsets.filter((offset) => lagAt(offset, start) > 0);
+  const since = maxOf(laggingOffsets, (offset) => knownSince(offset) ?? 0);
+  return Math.max(start, since);
 }
 
-/** The time after which commits outside the capture may have lowered the lag. Null if the lag is reliable up to the window's end. */
+/**
+ * The time after which the capture would not show a commit of this offset; null if it would show one up to the end of the window. A final
+ * lag of 0 has no cutoff, since an unseen commit could not have lowered it.
+ */
 export function cutoffOf(model: Model, offset: CommittedOffset, window: LagTimeWindow): number | null {
-  // No commit can lower a lag of 0.
   if (lagOf(offset) === 0) return null;
   return commitsSeenUntil(model, offset, window.end);
 }

@@ -23,12 +23,12 @@ export function openConnectionRows(
   const { model } = scope;
   const openConnections = openAtEnd(scope, connections).filter((each) => isKafkaClient(model, each) && matchesFilter(scope, each));
   const { count: total, isLowerBound } = countConnections(openConnections);
-  const connectionsByService = groupBy(openConnections, (each) => serviceKey(model, each));
-  const largestServices = largestFirst([...connectionsByService.values()], (each) => connectionCount(each)).slice(0, LISTED_SERVICES);
+  const byOwner = groupBy(openConnections, (each) => ownerKey(model, each));
+  const largestOwners = largestFirst([...byOwner.values()], (group) => connectionCount(group)).slice(0, LISTED_SERVICES);
 
-  return largestServices.map((serviceConnections) => {
+  return largestOwners.map((serviceConnections) => {
     const byHost = groupBy(serviceConnections, ({ host }) => host);
-    const service = serviceName(model, serviceConnections);
+    const service = ownerName(model, serviceConnections);
     const row: OpenConnectionsRow = {
       type: 'openConnections',
       service: messageText(service),
@@ -98,16 +98,17 @@ function clientOf({ network }: Model, { stream }: CapturedConnection): Client | 
 
 /** The clients of each host on which the capture shows only one service. */
 const singleServiceHosts = memoized((model) => {
-  const areOneService = (clients: readonly Client[]) => unique(clients, (client) => serviceKeyOfClient(model, client)).length === 1;
-  const clientsByHost = [...groupBy(model.clients.all(), ({ host }) => host)];
-  return new Map(clientsByHost.filter(([, clients]) => areOneService(clients)));
+  const byHost = [...groupBy(model.clients.all(), ({ host }) => host)];
+  return new Map(
+    byHost.filter(([, clients]) => clients.every((client) => serviceKeyOfClient(model, client) === serviceKeyOfClient(model, clients[0]))),
+  );
 });
 
 /**
  * The key by which connections are grouped into rows. An idle or encrypted connection has no client id. It may belong to the only service
  * on its host, but that is not certain, so it is counted apart from that service.
  */
-function serviceKey(model: Model, connection: CapturedConnection): string {
+function ownerKey(model: Model, connection: CapturedConnection): string {
   const client = clientOf(model, connection);
   if (client !== undefined) return `service ${serviceKeyOfClient(model, client)}`;
 
@@ -115,20 +116,14 @@ function serviceKey(model: Model, connection: CapturedConnection): string {
   return clientOnSameHost === undefined ? 'unknown' : `unknown on a host of ${serviceKeyOfClient(model, clientOnSameHost)}`;
 }
 
-/** The name for connections with the same {@link serviceKey}: that of their service, or `unknown, on 3 hosts of cart-*`. */
-function serviceName(model: Model, connections: NonEmpty<CapturedConnection>): Message {
-  const knownClients = connections.flatMap((each) => clientOf(model, each) ?? []);
-  const service = commonService(model, knownClients);
-  if (service !== undefined) return service.name;
+/** Names the owner of connections with the same {@link ownerKey}: a service, or `unknown, on 3 hosts of cart-*`. */
+function ownerName(model: Model, connections: NonEmpty<CapturedConnection>): Message {
+  const serviceWith = (clients: readonly Client[]): ClientService<Client> | undefined => byService(model, clients, (client) => client)[0];
+  const owner = serviceWith(connections.flatMap((each) => clientOf(model, each) ?? []));
+  if (owner !== undefined) return owner.name;
 
   const hosts = unique(connections, ({ host }) => host);
-  const clientsOnHosts = hosts.flatMap((host) => singleServiceHosts(model).get(host) ?? []);
-  const serviceOnHosts = commonService(model, clientsOnHosts);
+  const serviceOnHosts = serviceWith(hosts.flatMap((host) => singleServiceHosts(model).get(host) ?? []));
   const unknown = message`unknown, on ${say.pluralize(hosts.length, 'host')}`;
   return serviceOnHosts === undefined ? unknown : message`${unknown} of ${serviceOnHosts.id}`;
-}
-
-/** The service that all these clients belong to; undefined if there are no clients. */
-function commonService(model: Model, clients: readonly Client[]): ClientService<Client> | undefined {
-  return byService(model, clients, (client) => client)[0];
 }

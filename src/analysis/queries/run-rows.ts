@@ -48,7 +48,7 @@ function changeRow(view: ConfigView, previousRun: ResponseRun, run: CausedRun, h
   const causes = run.causes
     ? { by: run.causes, inherited: [] }
     : history.causesOf(resource, entry.key, { server, to: reported(resource, entry.value, entry.source), notBefore, notAfter });
-  const causeFields = causeMembers(causes, entry.isSensitive, options);
+  const requests = causeMembers(causes, entry.isSensitive, options);
 
   return {
     type: 'change',
@@ -57,14 +57,15 @@ function changeRow(view: ConfigView, previousRun: ResponseRun, run: CausedRun, h
     to: valueMembers(resource, run, options),
     notBefore: isoTime(notBefore),
     notAfter: isoTime(notAfter),
-    ...causeFields,
-    ...authorOf(causeFields),
+    ...requests,
+    ...authorOf(requests),
   };
 }
 
 function valueRow(view: ConfigView, selectedRun: SelectedRun, history: ConfigHistory, options: ConfigOptions): ValueRow {
   const run = selectedRun.selectedPart;
   const first = beginsWithLogRecord(view, selectedRun) ? endOfMillisecond(run.first) : run.first;
+  // A run of one instant moves as a whole, or it would end before it begins.
   const isSingleInstant = run.last === run.first;
   const last = isSingleInstant ? first : run.last;
   const firstCapture = options.packets.captureOf(first);
@@ -111,9 +112,12 @@ function valueMembers(resource: ConfigResource, { entry }: ResponseRun, { showSe
 }
 
 /**
- * How many responses of a run each client got. A description stands for a series of equal responses, and has up to two observations: its
- * first and its last response. They are counted separately, because they fall into different runs if another listener of the broker
- * reported a different value in between.
+ * How many responses of a run each client got.
+ *
+ * Equal responses are stored as one description. Its `count` covers only the first client (`clientId`), and `otherClients` has the rest.
+ *
+ * Runs hold only the first and the last response of a description, as "observations". The two fall into different runs if another listener
+ * of the broker reported a different value in between. So the last observation counts as one response, and the first as all the others.
  */
 function countResponsesByClient({ observations }: ResponseRun): [clientId: string, count: number][] {
   const counts = new Map<string, number>();
@@ -123,15 +127,14 @@ function countResponsesByClient({ observations }: ResponseRun): [clientId: strin
   };
 
   for (const { description, isLast } of observations) {
-    const { clientId: firstClientId, count: firstClientCount, otherClients } = description;
+    const { clientId, count, otherClients, first, last } = description;
     if (isLast) {
-      add(firstClientId, 1);
-    } else {
-      // The first observation accounts for all other responses.
-      const hasLastObservation = description.first !== description.last;
-      add(firstClientId, hasLastObservation ? firstClientCount - 1 : firstClientCount);
-      for (const [clientId, count] of otherClients ?? []) add(clientId, count);
+      add(clientId, 1);
+      continue;
     }
+    const isLastCountedSeparately = first !== last;
+    add(clientId, isLastCountedSeparately ? count - 1 : count);
+    for (const [otherId, otherCount] of otherClients ?? []) add(otherId, otherCount);
   }
   return [...counts].filter(([, count]) => count > 0);
 }

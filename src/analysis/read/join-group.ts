@@ -25,9 +25,11 @@ export function readJoin(exchange: ReadExchange<'JoinGroup'>, { groups }: Model)
   const restartedMember = restartedStaticMember(exchange, groups, generation, isWithoutRebalance);
   if (restartedMember !== null) groups.recordRestart(restartedMember, request, memberId);
 
-  // A new member may send two requests: the first gets its id, and the second its first generation.
+  // A new member may send two requests: the first gets its id, and the second its first generation. `isNew` is true for both. It is
+  // undefined if that can't be told, because this is not a first request and the capture hasn't shown the member before.
   const isFirstJoinRequest = requestBody.memberId === '' && restartedMember === null && !isWithoutRebalance;
-  const isNew = isFirstJoinRequest ? true : awaitsFirstGeneration(groups.member(groupId, memberId, request.server));
+  const isSecondJoinRequest = !isFirstJoinRequest && awaitsFirstGeneration(groups.member(groupId, memberId, request.server));
+  const isNew = isFirstJoinRequest || isSecondJoinRequest;
 
   // Only the first request begins a membership. The second continues it.
   const member = groups.recordRequest(request, groupId, memberId, generation, isFirstJoinRequest);
@@ -55,9 +57,8 @@ function recordParticipants(
 
   const generation = responseBody.generationId;
   if (isWithoutRebalance) {
-    // The member stays in the present generation, in which it may have been recorded already.
-    if (participants.of(member) !== undefined) return;
-    participants.record(request, member.groupId, generation, memberId, { ...facts, isWithoutRebalance });
+    const isRecorded = participants.of(member) !== undefined;
+    if (!isRecorded) participants.record(request, member.groupId, generation, memberId, { ...facts, isWithoutRebalance });
     return;
   }
 
@@ -90,7 +91,7 @@ function applyJoinRequest(member: Member, { protocolType, sessionTimeoutMs, reba
 /** Records and returns the topics of a JoinGroup; undefined if they can't be decoded, or if the member is no consumer. */
 function recordSubscriptions(groups: Groups, member: Member, { protocolType, protocols }: JoinRequest): string[] | undefined {
   if (protocolType !== 'consumer') {
-    // Without an empty subscription, the client's fetches could be attributed to this group.
+    // This records that the member subscribes to nothing, so that its client's fetches aren't attributed to this group by default.
     const noTopic = null;
     groups.recordSubscription(member, noTopic);
     return undefined;

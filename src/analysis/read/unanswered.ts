@@ -74,8 +74,8 @@ export function noteUnanswered(call: Call, connectionState: ConnectionState, mod
 export function completeUnanswered(exchange: ReadExchange): void {
   const { request, decoded, connectionState } = exchange;
   const { unanswered } = connectionState;
-  const isSentInSamePacket = unanswered?.request.sentAt.number === request.sentAt.number;
-  if (!isSentInSamePacket) return;
+  const isSameRequest = unanswered?.request.sentAt.number === request.sentAt.number;
+  if (!isSameRequest) return;
 
   unanswered.allowedWait = allowedWaitOf(request.apiKey, exchange);
   unanswered.dueAfterMillis = decoded.dueAfterMillis ?? unanswered.allowedWait.allowedMillis;
@@ -102,17 +102,17 @@ function loginProblem({ apiKey, first }: Call, connectionState: ConnectionState)
   if (mayListenerRequireLogin && !preLoginApis.has(apiKey)) return 'missing';
 
   // Before SaslAuthenticate version 1, a broker can't tell the client its session's lifetime (KIP-368), so it may expire unnoticed.
-  const wasNeverToldLifetime = !knowsLifetime && !hasGap;
-  if (usesSasl && hasServedRequest && wasNeverToldLifetime) return 'lifetime-unknown';
+  const hadWorkingSession = usesSasl && hasServedRequest;
+  const mayHaveBeenToldLifetime = knowsLifetime || hasGap;
+  if (hadWorkingSession && !mayHaveBeenToldLifetime) return 'lifetime-unknown';
   return null;
 }
 
 /** What the broker may wait for before it responds. Without the exchange, this is judged by the API alone. */
 export function allowedWaitOf(apiKey: number, exchange: ReadExchange | null): AllowedWait {
   const request = exchange?.decoded.request ?? null;
-  const allowedMillis = allowedWaitMillis(apiKey, request);
-
   const isDecodedProduce = apiKey === PRODUCE && request?.error === null;
-  if (isDecodedProduce && exchange?.requestOutline) return { allowedMillis, needsIsr: exchange.requestOutline.acks === ACKS_ALL };
-  return { allowedMillis, needsIsr: replicatedApis.has(apiKey) };
+  const produce = isDecodedProduce ? exchange?.requestOutline : null;
+  const needsIsr = produce ? produce.acks === ACKS_ALL : replicatedApis.has(apiKey);
+  return { allowedMillis: allowedWaitMillis(apiKey, request), needsIsr };
 }

@@ -3,6 +3,9 @@
 // supplies the words. Who a client is, when it restarted and whether it left its group come from the model. An entry is one exchange or
 // event before merging, and a transfer is the records or offsets of a Produce, Fetch or commit.
 //
+// A "break reason" tells the merger why an entry should begin a new step: the client paused, the response differs from the previous one
+// (`changed`), or the offsets jumped or the connection is new (both `jump`).
+//
 // For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `NameFormatter`
 // (`phrases/words.ts`), and a test over all APIs checks that `--redact` covers it.
 
@@ -104,25 +107,18 @@ export class Tracer {
     // These two calls keep state for later exchanges, so they must also see the exchanges that the filter rejects.
     const breakReason = this.#breakDetector.recordAndDetect(entry, client, traced, connection);
     traced.recordExchange(entry, exchange);
-
-    const isRejectedByFilter = selectedPart === null;
-    if (isRejectedByFilter) return;
+    if (selectedPart === null) return;
 
     if (!traced.hasSelectedExchange) this.#traceConnect(client, connection, traced);
-    this.#addExchange(client, traced, entry, breakReason);
-  }
-
-  #addExchange(client: TracedClient, traced: TracedConnection, entry: TraceEntry, breakReason: BreakReason): void {
     traced.hasSelectedExchange = true;
     if (entry.transfer !== null) client.lastTransferAt = entry.first;
 
-    // A changed response, such as a new coordinator, is not part of the client's setup.
-    const isChangedSetup = breakReason === 'changed' && entry.mergeRule === mergeRules.setup;
-    const addedEntry = isChangedSetup ? { ...entry, mergeRule: mergeRules.background } : entry;
-    this.#add(client, addedEntry, breakReason);
+    // A changed response, such as a new coordinator, is merged as housekeeping (`background`), not into the client's preparation (`setup`).
+    if (breakReason === 'changed' && entry.mergeRule === mergeRules.setup) entry = { ...entry, mergeRule: mergeRules.background };
+    this.#add(client, entry, breakReason);
 
-    // `recordClose` may mark this step as abandoned.
-    if (traced.isLastOldestUnanswered) traced.unansweredStep = client.merger.latestStepFor(addedEntry);
+    // If this exchange is the oldest that the close left unanswered, keep its step, which `recordClose` may mark as abandoned.
+    if (traced.isLastOldestUnanswered) traced.unansweredStep = client.merger.latestStepFor(entry);
   }
 
   /** A request of an API that Apache Kafka doesn't have. */
@@ -131,7 +127,7 @@ export class Tracer {
 
     const { connection } = call;
     const client = this.#assignClient(this.#tracedConnectionOf(connection), connection, request);
-    if (!this.filter.isInWindow(request.sentAt) || !this.#selectsConnection(client, connection)) return;
+    if (!this.filter.isInWindow(request.sentAt) || !this.filter.selectsWholeConnection(connection, client.client.id)) return;
 
     this.#add(client, unknownApiEntry(call, request));
   }
@@ -152,11 +148,10 @@ export class Tracer {
 
     const { client, oldestUnanswered, unansweredStep } = traced;
     const at = copyPosition(closing.at);
-    const hasTimedOut = oldestUnanswered && elapsed(oldestUnanswered.sentAt, at) >= TIMEOUT_MILLIS;
-    if (unansweredStep && hasTimedOut) unansweredStep.wasAbandoned = true;
-    if (!this.filter.isInWindow(at)) return;
+    if (oldestUnanswered && unansweredStep && elapsed(oldestUnanswered.sentAt, at) >= TIMEOUT_MILLIS) unansweredStep.wasAbandoned = true;
 
-    const isShown = traced.hasSelectedExchange || this.#selectsConnection(client, connection);
+    const isShown =
+      this.filter.isInWindow(at) && (traced.hasSelectedExchange || this.filter.selectsWholeConnection(connection, client.client.id));
     if (isShown) this.#add(client, closeEntry(connection, { ...closing, at }, traced, client.lifeCycle));
   }
 
@@ -169,24 +164,27 @@ export class Tracer {
     return filter?.head.clientId?.(client.id) ?? true;
   }
 
-  /** Adds one step for a client's latest reconnect, and counts a restart in that step once later requests reveal one. */
+  /**
+   * Adds the step for a client's latest reconnect, unless it has one. Only later requests show the model whether a reconnect was a restart
+   * of the process, so this is checked again at each exchange.
+   */
   #traceReconnect(client: TracedClient, connection: KafkaConnection): void {
     const { lifeCycle } = client;
     if (!lifeCycle?.lastReconnect) return;
 
     const reconnect = lifeCycle.lastReconnect;
     if (!this.#tracedReconnects.has(reconnect)) this.#addReconnect(client, connection, lifeCycle, reconnect);
-    if (!reconnect.isRestart) return;
 
     const step = this.#possibleRestarts.get(reconnect);
-    if (step === undefined) return;
-    step.restarts++;
-    this.#possibleRestarts.delete(reconnect);
+    if (step !== undefined && reconnect.isRestart) {
+      step.restarts++;
+      this.#possibleRestarts.delete(reconnect);
+    }
   }
 
   #addReconnect(client: TracedClient, connection: KafkaConnection, lifeCycle: LifeCycle, reconnect: Reconnect): void {
     this.#tracedReconnects.add(reconnect);
-    if (!this.filter.isInWindow(reconnect.at) || !this.#selectsConnection(client, connection)) return;
+    if (!this.filter.isInWindow(reconnect.at) || !this.filter.selectsWholeConnection(connection, client.client.id)) return;
 
     const entry = reconnectEntry(connection, reconnect, lifeCycle);
     this.#add(client, entry, 'jump');
@@ -204,14 +202,8 @@ export class Tracer {
     this.#add(client, entry, hasTransferredSince ? 'jump' : null);
   }
 
-  #selectsConnection({ client }: TracedClient, connection: KafkaConnection): boolean {
-    return this.filter.selectsWholeConnection(connection, client.id);
-  }
-
-  /** `breakReason` says why the entry should begin a new step. For a new connection, as for a jump in offsets, it is `jump`. */
-  #add({ merger }: TracedClient, entry: TraceEntry, breakReason: BreakReason = null): void {
-    const addedBytes = merger.add(entry, breakReason);
-    this.#memory.spend(addedBytes, entry.first);
+  #add({ merger }: TracedClient, entry: TraceEntry, reason: BreakReason = null): void {
+    this.#memory.spend(merger.add(entry, reason), entry.first);
   }
 
   #tracedConnectionOf(connection: KafkaConnection): TracedConnection {

@@ -112,20 +112,23 @@ export function clientOnHost({ id, host: address }: Pick<Client, 'id' | 'host'>)
 /** `client "a"`, `clients "a" and cart-* (6 pods)`; `client "a" on 3 hosts`. */
 export function clients(senders: readonly ClientOnHost[], maxListed = MAX_LISTED): Message {
   const knownIds = new KnownIds(senders);
-  const isNamedAlone = senders.length > 0 && hasOneId(senders);
+  const isOnlyId = senders.length > 0 && hasOneId(senders);
   const nameOf = (instances: NonEmpty<ClientOnHost>) =>
-    hasOneId(instances) ? idWithHosts(instances, isNamedAlone) : serviceName(instances, knownIds);
-  return message`${isNamedAlone ? 'client' : 'clients'} ${clientList(groupByDisplayName(senders), nameOf, maxListed)}`;
+    hasOneId(instances) ? idWithHosts(instances, isOnlyId) : serviceName(instances, knownIds);
+  return message`${isOnlyId ? 'client' : 'clients'} ${clientList(groupByDisplayName(senders), nameOf, maxListed)}`;
 }
 
-/** The id that these clients share: `"till"`, `"rdkafka" on 10.0.0.8`; `"till" on 3 hosts` if the sentence names no other id. */
-function idWithHosts(instances: NonEmpty<ClientOnHost>, isNamedAlone: boolean): Message {
+/**
+ * The id that these clients share. Their hosts are added if the id is missing or a library default: `"rdkafka" on 10.0.0.8`. They are also
+ * added if the sentence names no other id (`isOnlyId`) and there are several hosts: `"till" on 3 hosts`.
+ */
+function idWithHosts(instances: NonEmpty<ClientOnHost>, isOnlyId: boolean): Message {
   const [{ id }] = instances;
   const addresses = unique(instances, (instance) => instance.host).map(host);
   const hostList = addresses.length >= MAX_LISTED ? message`${addresses.length} hosts` : list(addresses);
   if (!id) return message`(no id) on ${hostList}`;
 
-  const needsHosts = isDefaultId(id) || (isNamedAlone && addresses.length > 1);
+  const needsHosts = isDefaultId(id) || (isOnlyId && addresses.length > 1);
   return needsHosts ? message`${clientId(id)} on ${hostList}` : clientId(id);
 }
 
@@ -314,8 +317,7 @@ export function atLeast(amounts: readonly number[], phrase: (amount: number) => 
 export function list(items: readonly Message[], maxListed = MAX_LISTED, wordForRest = 'more'): Message {
   if (items.length === 1) return items[0] as Message;
 
-  const distinctByText = new Map(items.map((item) => [messageText(item), item]));
-  let entries = [...distinctByText.values()];
+  let entries = [...new Map(items.map((item) => [messageText(item), item])).values()];
   const restCount = entries.length - maxListed;
   if (restCount > 1) entries = [...entries.slice(0, maxListed), message`${restCount} ${literal(wordForRest)}`];
 

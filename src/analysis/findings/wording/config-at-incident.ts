@@ -32,10 +32,9 @@ export function valueAtStart(resource: Resource, key: string, incident: Incident
   if (state === null) return null;
 
   // If a change set this value but the responses after it have another, mention both: the broker may lag, or the change was undone.
-  const { contradictedChange } = state;
-  if (contradictedChange?.conflictingRead) {
-    const laterState = contradictedChange.conflictingRead.state;
-    const conflict = conflictMessage(contradictedChange, laterState);
+  const change = state.contradictedChange;
+  if (change?.conflictingRead) {
+    const conflict = conflictMessage(change, change.conflictingRead.state);
     return message`changed to ${valueMessage(key, state.value)}, but a later DescribeConfigs response ${conflict}`;
   }
   return valueWithSourceMessage(resource, key, state, observationRemark(resource, key, state.value, incident));
@@ -52,8 +51,7 @@ export function valueWithSourceMessage(
 ): Message {
   const knownSource = source === UNKNOWN_SOURCE ? null : source;
   const origin = sourceText({ key, source: knownSource, isDefault: isDefaultConfig(type, { key, value, source }) });
-  const parenthetical = say.joined(', ', literal(origin), remark);
-  return valueMessage(key, value ?? '', messageText(parenthetical));
+  return valueMessage(key, value ?? '', messageText(say.joined(', ', literal(origin), remark)));
 }
 
 /**
@@ -78,20 +76,22 @@ function observationRemark({ type, name }: Resource, key: string, value: string,
   const descriptions = allDescriptions(resource).filter(({ configs }) => isSameValue(configs.get(key)?.value ?? null, value));
   const changesToValue = model.configs.history.changesOf(resource, key, server).filter(({ to }) => isSameValue(to.value, value));
   const observations: Span[] = [...descriptions, ...changesToValue.map(({ at, notAfter }) => ({ first: at, last: notAfter }))];
+  const millisSinceEarlier = millisSinceLastObservation(observations, start);
+  const millisUntilLater = millisUntilNextObservation(observations, start);
+  const wasSeenEarlier = millisSinceEarlier !== null;
+  const wasSeenLater = millisUntilLater !== null;
 
-  const millisSinceSeen = millisSinceLastObservation(observations, start);
-  const millisUntilSeen = millisUntilNextObservation(observations, start);
+  if (wasSeenEarlier && !wasSeenLater) {
+    const isStale = millisSinceEarlier > MAX_LAG_MILLIS;
+    if (isStale) return message`last seen ${say.duration(millisSinceEarlier)} earlier`;
+  }
 
-  const wasSeenOnlyEarlier = millisSinceSeen !== null && millisUntilSeen === null;
-  if (wasSeenOnlyEarlier && millisSinceSeen > MAX_LAG_MILLIS) return message`last seen ${say.duration(millisSinceSeen)} earlier`;
-
-  const wasSeenOnlyLater = millisSinceSeen === null && millisUntilSeen !== null;
-  if (!wasSeenOnlyLater) return null;
-
-  const wasSetLater = changesToValue.length > 0;
-  // A change that the capture lacks may be what ended the incident.
-  const wasFirstSeenAfterEnd = millisUntilSeen > elapsed(start, end);
-  if (wasSetLater || wasFirstSeenAfterEnd) return message`first observed ${say.duration(millisUntilSeen)} later`;
+  if (wasSeenLater && !wasSeenEarlier) {
+    const wasSetInCapture = changesToValue.length > 0;
+    // A change that the capture lacks may be what ended the incident.
+    const wasSeenOnlyAfterIncident = millisUntilLater > elapsed(start, end);
+    if (wasSetInCapture || wasSeenOnlyAfterIncident) return message`first observed ${say.duration(millisUntilLater)} later`;
+  }
   return null;
 }
 

@@ -11,8 +11,8 @@ import { configsMessage, keysInShort, keysMessage, resourcesMessage } from './co
 type Verb = 'changed' | 'set' | 'cut';
 
 /**
- * Who did what to which configs, with the old and the new values. If a client sets the same 2 values on 10 topics, one request each,
- * `changes` has all 20 changes and `changesOfOneRequest` has 2.
+ * Who did what to which configs, with the old and the new values. A batch has all `changes` that one client made to the same keys of one or
+ * more resources. If its requests had the same values, `changesOfOneRequest` stands for them all; otherwise that is null.
  */
 export function batchSentences({ changes, changesOfOneRequest }: Batch, verb: Verb = changedOrSet(changes)): Sentences {
   const caveat = unconfirmedSentence(changes[0]);
@@ -32,13 +32,9 @@ function mixedBatchSentences(changes: Changes, verb: Verb): Sentences {
   ];
 }
 
-/** `client "ops" changed min.insync.replicas of topic "orders" from 2 to 1` */
 function oneKeySentences(changes: Changes, changesOfOneRequest: readonly ConfigChange[], verb: Verb): Sentences {
   const [first] = changes;
-  if (verb === 'cut') {
-    const opening = openingClause(changes, verb, keysMessage(changesOfOneRequest));
-    return [message`${opening}${valuesMessage(first)}`];
-  }
+  if (verb === 'cut') return [message`${openingClause(changes, verb, keysMessage(changesOfOneRequest))}${valuesMessage(first)}`];
   return [message`${authorMessage(first)} ${actionMessage(first, configsMessage(changes))}`, listEditSentence(changesOfOneRequest)];
 }
 
@@ -49,17 +45,20 @@ function severalKeysSentences(changes: Changes, changesOfOneRequest: readonly Co
   // A blind delete removes a key that may never have been set, so there are no values to show.
   const blindDeletes = changesOfOneRequest.filter(isBlindDelete);
   const editsWithValues = changesOfOneRequest.filter((change) => !isBlindDelete(change));
-
-  const fitsInTwoSentences = editsWithValues.length <= 2 * KEYS_PER_SENTENCE;
-  const shownValueCount = fitsInTwoSentences ? editsWithValues.length : KEYS_PER_SENTENCE + 1;
   const firstEdits = editsWithValues.slice(0, KEYS_PER_SENTENCE);
-  const nextEdits = editsWithValues.slice(KEYS_PER_SENTENCE, shownValueCount);
-  const otherEdits = editsWithValues.slice(shownValueCount);
+  const furtherEdits = editsWithValues.slice(KEYS_PER_SENTENCE);
 
   const sentences = [openingClause(changes, verb, keysInShort(changesOfOneRequest))];
   if (firstEdits.length > 0) sentences.push(message`it ${valuesClause(firstEdits, verb)}`);
-  if (nextEdits.length > 0) sentences.push(message`it also ${valuesClause(nextEdits, verb)}`);
-  if (otherEdits.length > 0) sentences.push(message`the others were ${keysMessage(otherEdits)}`);
+
+  // If the remaining keys don't fit into one more sentence, only one of them is shown with its values, and the others are just named.
+  if (furtherEdits.length > KEYS_PER_SENTENCE) {
+    sentences.push(message`it also ${valuesClause(furtherEdits.slice(0, 1), verb)}`);
+    sentences.push(message`the others were ${keysMessage(furtherEdits.slice(1))}`);
+  } else if (furtherEdits.length > 0) {
+    sentences.push(message`it also ${valuesClause(furtherEdits, verb)}`);
+  }
+
   if (blindDeletes.length > 0) sentences.push(message`it deleted ${keysMessage(blindDeletes)}`);
   return [...sentences, listEditSentence(changesOfOneRequest)];
 }

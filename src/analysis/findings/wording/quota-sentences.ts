@@ -31,15 +31,16 @@ export function explainThrottle(model: Model, failure: Failure): Explanation {
   const { request } = failure;
   const keys = quotaKeysOf(request.apiKey);
   // For each key that limits this API, the quotas that match the client, in order of precedence.
-  const [matches = [], matchesOfOtherKey = []] = keys.map((key) => quotasFor(model, request, key)).filter((quotas) => quotas.length > 0);
-  const [quota, overridden] = matches;
+  const matchesPerKey = keys.map((key) => quotasFor(model, request, key)).filter((matches) => matches.length > 0);
+  const [matchesOfFirstKey, matchesOfOtherKey] = matchesPerKey;
+  const [quota, overridden] = matchesOfFirstKey ?? [];
+  const quotaOfOtherKey = matchesOfOtherKey?.[0];
 
   // If the capture doesn't show the client's user, the quota of any user may be the one that applied.
   const userQuotas = quotasOfPossibleUsers(model, request);
   if (isNonEmpty(userQuotas)) return explainUnknownUser(model, failure, userQuotas, quota);
   if (quota === undefined) return explainNoQuota(model, failure, keys);
 
-  const [quotaOfOtherKey] = matchesOfOtherKey;
   const isFarBelow = sentFarLessThan(model, quota, failure);
   // A quota of higher precedence may exist that the capture doesn't show.
   const isCertain = showsAllOverridingQuotas(model, request, quota.key, quota);
@@ -62,10 +63,10 @@ export function explainThrottle(model: Model, failure: Failure): Explanation {
 /** `userQuotas` are those of the users that the client may be. They take precedence over `fallback`, which applies to other users. */
 function explainUnknownUser(model: Model, { request }: Failure, userQuotas: NonEmpty<Quota>, fallback: Quota | undefined): Explanation {
   const [first] = userQuotas;
-  const users = unique(userQuotas, userOfQuota);
-  const otherUsers = users.slice(1).map((name) => typed('user', name ?? ''));
-  const { key } = fallback ?? first;
-  const isCertain = showsAllOverridingQuotas(model, request, key, fallback);
+  const otherUsers = unique(userQuotas, userOfQuota)
+    .slice(1)
+    .map((name) => typed('user', name ?? ''));
+  const isCertain = showsAllOverridingQuotas(model, request, (fallback ?? first).key, fallback);
 
   return {
     sentences: [
@@ -85,18 +86,18 @@ function explainNoQuota(model: Model, { request }: Failure, keys: readonly strin
   if (showsNoQuotas) return { sentences: [], quotas: [] };
 
   const client = quotaClientOf(model, request);
-  const mismatchesOf = ({ entity, key }: Quota) => {
-    const entityMismatches = entity.flatMap((part) => entityMismatch(part, client));
-    return keys.includes(key) ? entityMismatches : [message`it does not limit ${say.api(request.apiKey)}`, ...entityMismatches];
-  };
-  // The nearest quota has the fewest mismatches. A tie is decided by comparing each name in the quota with the client's own.
+  const mismatchesOf = ({ entity, key }: Quota) => [
+    ...(keys.includes(key) ? [] : [message`it does not limit ${say.api(request.apiKey)}`]),
+    ...entity.flatMap((part) => entityMismatch(part, client)),
+  ];
+  // Find the quota that comes closest to applying: it has the fewest mismatches, and then the names most similar to the client's.
   const nearest = nearestBy(quotas.entriesAt({ at: request.answeredAt }), (quota) => ({
     mismatches: mismatchesOf(quota).length,
     names: quota.entity.map(({ type, name }) => [name, type === 'user' ? client.user : client.clientId]),
   }));
 
-  const showsAllQuotasOfClient = (key: string) => showsAllOverridingQuotas(model, request, key, undefined);
-  const isCertain = keys.every(showsAllQuotasOfClient);
+  const noMatchingQuota = undefined;
+  const isCertain = keys.every((key) => showsAllOverridingQuotas(model, request, key, noMatchingQuota));
   return {
     sentences: [
       isCertain

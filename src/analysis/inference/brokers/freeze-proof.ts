@@ -28,10 +28,9 @@ export function provesFreeze(
   blockedWaits: readonly ResponseWait[],
 ): boolean {
   const { server } = silence;
-  if (blockedWaits.every(isFetchPendingAtEnd)) return false;
-
-  const isListenerAtFault = hasEverWorked(model, silence, blockedWaits) && blockedWaits.some(needsNoOtherNode);
-  if (!isListenerAtFault && !leftIsrInInitialSilence(model, silence, frozeAt)) return false;
+  // A Fetch that is still pending at the end proves nothing: the capture of this server may simply have ended.
+  if (blockedWaits.every(({ outcome, request }) => outcome === 'overdue' && request.apiKey === FETCH)) return false;
+  if (!isListenerAtFault(model, silence, frozeAt, blockedWaits)) return false;
 
   const isBetweenResponses = silence.from !== null && silence.to !== null;
   const mayBeCaptureGap = isBetweenResponses && !wouldShowTraffic(model, { server }, frozeAt, silence.to);
@@ -42,18 +41,20 @@ export function provesFreeze(
   return connectionCount > 1 || wasFenced(model, silence, frozeAt);
 }
 
-/** Such a Fetch proves nothing: the capture of this server may simply have ended. */
-function isFetchPendingAtEnd({ request, outcome }: ResponseWait): boolean {
-  return request.apiKey === FETCH && outcome === 'overdue';
-}
+/** A healthy leader with a frozen follower also delays acks=all, so waiting requests alone do not show which broker is at fault. */
+function isListenerAtFault(
+  model: Model,
+  { server, from, to }: ResponseSilence,
+  frozeAt: PacketPosition,
+  blockedWaits: readonly ResponseWait[],
+): boolean {
+  // The listener must have worked at some time. If it froze before the capture began, it has no captured response, but a client that had
+  // already logged in shows that it once worked.
+  const hasResponded = model.servers.of(server).apis.size > 0;
+  const hadServed = hasResponded || blockedWaits.some(({ request }) => wasLoggedInBeforeCapture(model, request));
+  if (hadServed && blockedWaits.some(needsNoOtherNode)) return true;
 
-function hasEverWorked(model: Model, { server }: ResponseSilence, blockedWaits: readonly ResponseWait[]): boolean {
-  const hasCapturedResponse = model.servers.of(server).apis.size > 0;
-  return hasCapturedResponse || blockedWaits.some(({ request }) => wasLoggedInBeforeCapture(model, request));
-}
-
-/** If a broker froze before the capture began, its pending fetches were not captured. Leaving the ISR serves as evidence instead. */
-function leftIsrInInitialSilence(model: Model, { server, from, to }: ResponseSilence, frozeAt: PacketPosition): boolean {
+  // If the broker froze before the capture began, the pending fetches were not captured. Its leaving the ISR is the evidence then.
   const wasSilentFromStart = from === null;
   return wasSilentFromStart && isrExits(model, server, frozeAt, to).length > 0;
 }
@@ -63,7 +64,6 @@ function wasLoggedInBeforeCapture(model: Model, request: RequestInfo): boolean {
   return lacksSyn && !preLoginApis.has(request.apiKey);
 }
 
-/** A request that needs another node can be delayed on a healthy broker, as acks=all is by a frozen follower. */
 function needsNoOtherNode({ request, queuedBehind, needsIsr }: ResponseWait): boolean {
   // A request that is queued behind another on its connection waits for whatever that one needs.
   const blockingRequest = queuedBehind ?? request;

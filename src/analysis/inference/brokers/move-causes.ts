@@ -40,20 +40,16 @@ export function causesOfMoves(model: Model): Map<LeaderMove, MoveCause> {
     previousMoves.set(move.partition, move);
   }
 
-  const unexplainedByTime = new IntervalIndex(unexplainedMoves, timeAround);
+  // A move is no failback if its old leader lost other partitions for no known reason at the same time. That broker has a fault of its own.
+  // "At the same time" means up to PROPAGATION_MILLIS earlier or later.
+  const unexplainedByTime = new IntervalIndex(unexplainedMoves, ({ first }) =>
+    interval(first, first, { millisBefore: PROPAGATION_MILLIS, millisAfter: PROPAGATION_MILLIS }),
+  );
   for (const [move, outage] of possibleFailbacks) {
-    if (!isOldLeaderFailing(move, unexplainedByTime)) causes.set(move, outage);
+    const simultaneousLoss = unexplainedByTime.findLast(interval(move.first, move.first), ({ oldLeader }) => oldLeader === move.oldLeader);
+    if (simultaneousLoss === undefined) causes.set(move, outage);
   }
   return causes;
-}
-
-function timeAround({ first: movedAt }: LeaderMove) {
-  return interval(movedAt, movedAt, { millisBefore: PROPAGATION_MILLIS, millisAfter: PROPAGATION_MILLIS });
-}
-
-/** Whether the old leader lost another partition for no known reason at about the same time. */
-function isOldLeaderFailing({ oldLeader, first: movedAt }: LeaderMove, unexplainedMoves: IntervalIndex<LeaderMove>): boolean {
-  return unexplainedMoves.findLast(interval(movedAt, movedAt), (other) => other.oldLeader === oldLeader) !== undefined;
 }
 
 /** The reassignments and preferred elections of each topic. All other operations are under null. */
@@ -68,10 +64,10 @@ function directCauseOf(model: Model, { partition, from, to, first: movedAt }: Le
   const outage = outageAtStateChange(model, from.leader, to);
   const operations = moveRequestsByTopic(model).get(partition.topic) ?? [];
   const requestedAt = operations.findLast(({ request }) => isBefore(request.sentAt, movedAt))?.request.sentAt;
-  if (outage === undefined) return requestedAt;
-  if (requestedAt === undefined) return outage;
+  if (outage === undefined || requestedAt === undefined) return outage ?? requestedAt;
 
-  // Outages are matched with some tolerance. A recent request is a better explanation than an outage that began only after the move.
+  // Both could explain the move. Outages are matched with some tolerance, so this one may have begun only after the move. In that case a
+  // recent request takes precedence.
   const outageBeganAfterMove = isAfter(outage.first, movedAt);
   const wasJustRequested = elapsed(requestedAt, movedAt) < PROPAGATION_MILLIS;
   return outageBeganAfterMove && wasJustRequested ? requestedAt : outage;
@@ -79,21 +75,18 @@ function directCauseOf(model: Model, { partition, from, to, first: movedAt }: Le
 
 /** The outage of the new leader, if the move may give it back a partition that it led before. */
 function outageBeforeFailback(model: Model, { to }: LeaderMove, previousMove: LeaderMove | undefined): Outage | undefined {
-  const newLeader = to.leader;
-  const reversesPreviousMove = previousMove !== undefined && previousMove.from.leader === newLeader;
-  if (reversesPreviousMove) {
-    const outageAtPreviousMove = outageAtStateChange(model, newLeader, previousMove.to);
+  // The move reverses the previous one, in which the broker may have lost the partition because it was down.
+  if (previousMove?.from.leader === to.leader) {
+    const outageAtPreviousMove = outageAtStateChange(model, to.leader, previousMove.to);
     if (outageAtPreviousMove !== undefined) return outageAtPreviousMove;
   }
 
-  // Kafka fails back only to the preferred leader, which is the first replica. The replicas may be unknown.
-  const preferredLeader = to.replicas[0];
-  if (preferredLeader !== undefined) {
-    if (newLeader !== preferredLeader) return undefined;
+  const areReplicasKnown = to.replicas.length > 0;
+  if (!areReplicasKnown) return outageAtStateChange(model, to.leader, to);
 
-    const isRestart = ({ nodeId, kind }: Outage) => nodeId === newLeader && kind !== 'unresponsive';
-    const recentRestart = outageAt(model, to.server, to.since, isRestart, RETURN_MILLIS);
-    if (recentRestart !== undefined) return recentRestart;
-  }
-  return outageAtStateChange(model, newLeader, to);
+  // Kafka fails back only to the preferred leader, which is the first replica.
+  if (to.leader !== to.replicas[0]) return undefined;
+
+  const isRestart = ({ nodeId, kind }: Outage) => nodeId === to.leader && kind !== 'unresponsive';
+  return outageAt(model, to.server, to.since, isRestart, RETURN_MILLIS) ?? outageAtStateChange(model, to.leader, to);
 }

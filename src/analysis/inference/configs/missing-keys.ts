@@ -11,12 +11,11 @@ import type { Model } from '../../model/model.ts';
 /** Whether a broker accepted a value for a key, but a later description of all the resource's configs lacks that key. */
 export function isKeyMissing(change: ConfigChange, model: Model): boolean {
   const { resource, key, to, evidence, next, notAfter: changedAt } = change;
-  if (resource.type === BROKER_LOGGER) return false;
-
   const setsFinalValue = to.isSet && next === null && mayHaveEffect(change);
-  if (!setsFinalValue) return false;
-  if (!evidence.includes('accepted')) return false;
-  if (evidence.includes('described') || mayBeUnlisted(change)) return false;
+  if (!setsFinalValue || resource.type === BROKER_LOGGER) return false;
+
+  const isAcceptedButNeverDescribed = evidence.includes('accepted') && !evidence.includes('described');
+  if (!isAcceptedButNeverDescribed || mayBeUnlisted(change)) return false;
 
   const description = lastFullDescription(change, model);
   if (description === undefined) return false;
@@ -38,13 +37,18 @@ function mayBeUnlisted({ resource, key }: ConfigChange): boolean {
 function lastFullDescription({ resource, key, op, madeBy, server }: ConfigChange, model: Model): ResourceDescription | undefined {
   const descriptions = model.configs.get(resource.type, resource.name, server)?.descriptions.slice(-MAX_SEARCHED_ITEMS) ?? [];
 
-  // A CreateTopics response confirms the new topic's keys by listing them (KIP-525).
-  const isKeyUnconfirmed = op === 'CREATE' && !madeBy?.createdConfigs?.get(key);
-  return descriptions.findLast((description) => {
-    const wereAllKeysRequested = description.isComplete !== null;
-    if (!wereAllKeysRequested || !isOneCluster(model, description.server, server)) return false;
+  // Normally the description must be known to list all keys. A key that was only in a CreateTopics request, and not among the configs of
+  // the response (KIP-525), was never confirmed. For such a key, it is enough that all keys were requested.
+  const isOnlyInCreateRequest = op === 'CREATE' && !madeBy?.createdConfigs?.get(key);
+  const shouldListKey = isOnlyInCreateRequest ? wereAllKeysRequested : isKnownToListAllKeys;
+  return descriptions.findLast((description) => shouldListKey(description) && isOneCluster(model, description.server, server));
+}
 
-    // A server may omit keys even if all were requested. That doubt is ignored for an unconfirmed key.
-    return description.isComplete || isKeyUnconfirmed;
-  });
+/** `isComplete` is null if only some keys were requested. It is false if all were, but the server may not list them all. */
+function wereAllKeysRequested({ isComplete }: ResourceDescription): boolean {
+  return isComplete !== null;
+}
+
+function isKnownToListAllKeys({ isComplete }: ResourceDescription): boolean {
+  return isComplete === true;
 }

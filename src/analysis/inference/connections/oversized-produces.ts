@@ -21,10 +21,10 @@ export interface OversizedProduces {
 export function oversizedProduces(model: Model, requestsBeforeClose: readonly RequestInfo[]): OversizedProduces | null {
   const suspects = new Set(requestsBeforeClose);
   const clients = unique(requestsBeforeClose, ({ client }) => client);
-  // The model keeps only the last Produce of each connection, with the count and the largest size of the earlier ones.
   const lastProduces = clients.flatMap((client) => lastProducesByClient(model).get(client) ?? []);
   const sizes = lastProduces.filter(({ request }) => suspects.has(request)).map(({ bytes }) => bytes);
 
+  // The other requests are the last ones of the other connections, and the earlier ones of all connections.
   const otherLastProduces = lastProduces.filter(({ request }) => !suspects.has(request));
   const otherCount = otherLastProduces.length + sumOf(lastProduces, ({ earlierCount }) => earlierCount);
   if (otherCount === 0) return null;
@@ -37,6 +37,7 @@ export function oversizedProduces(model: Model, requestsBeforeClose: readonly Re
   return areOversized ? { sizes, otherCount, largestOtherBytes } : null;
 }
 
+/** The last Produce with acks=0 of each connection, with a summary of the earlier ones. */
 const lastProducesByClient = memoized(({ connections }) => {
   const lastProduces = [...connections.closeTriggers.values()].filter((each) => each.kind === 'acks-0');
   return groupBy(lastProduces, ({ request }) => request.client);

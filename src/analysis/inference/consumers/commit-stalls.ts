@@ -19,8 +19,8 @@ export function* stallsOf(model: Model): Generator<CommitStall> {
 }
 
 function* stallsOfGroup(model: Model, groupOffsets: NonEmpty<CommittedOffset>): Generator<CommitStall> {
-  const mayHaveStalls = groupOffsets.some((offset) => mayStillBeStalled(model, offset) || pastStall(model, offset));
-  if (!mayHaveStalls) return;
+  const overdueOffsets = new Set(groupOffsets.filter((offset) => mayStillBeStalled(model, offset)));
+  if (overdueOffsets.size === 0 && !groupOffsets.some((offset) => pastStall(model, offset))) return;
 
   const group = stateOfGroup(model, groupOffsets);
   for (const [memberOrEndpoint, consumerOffsets] of offsetsByConsumer(model, groupOffsets)) {
@@ -30,21 +30,16 @@ function* stallsOfGroup(model: Model, groupOffsets: NonEmpty<CommittedOffset>): 
     const progress = progressOf(isConsumerKnown ? consumerOffsets : groupOffsets);
     const consumer = { group, owner, ...progress };
 
-    for (const topicOffsets of groupBy(consumerOffsets, ({ topic }) => topic).values()) yield* stallsInTopic(model, consumer, topicOffsets);
-  }
-}
+    for (const topicOffsets of groupBy(consumerOffsets, ({ topic }) => topic).values()) {
+      const overdueInTopic = topicOffsets.filter((offset) => overdueOffsets.has(offset));
+      const currentStalls = overdueInTopic.flatMap((offset) => currentStall(model, offset, consumer) ?? []);
+      const pastStalls = topicOffsets.flatMap((offset) => pastStall(model, offset) ?? []);
 
-/** The stalls of one consumer in one topic. Partitions whose stalls are in the same state are reported together. */
-function* stallsInTopic(model: Model, consumer: StalledConsumer, offsets: NonEmpty<CommittedOffset>): Generator<CommitStall> {
-  const currentStalls = offsets
-    .filter((offset) => mayStillBeStalled(model, offset))
-    .flatMap((offset) => currentStall(model, offset, consumer) ?? []);
-  const pastStalls = offsets.flatMap((offset) => pastStall(model, offset) ?? []);
-
-  const stallsByState = groupBy([...currentStalls, ...pastStalls], ({ state }) => state);
-  for (const stalls of stallsByState.values()) {
-    const combined = combineStalls(model, stalls, consumer.owner, offsets);
-    if (combined !== null) yield combined;
+      for (const stalls of groupBy([...currentStalls, ...pastStalls], ({ state }) => state).values()) {
+        const stall = combineStalls(model, stalls, owner, topicOffsets);
+        if (stall !== null) yield stall;
+      }
+    }
   }
 }
 
@@ -70,14 +65,12 @@ function mayHaveUnknownPartitions({ isNew, assignment, request: firstRequest, la
   return !isNew && assignment === null && presentSeconds >= MIN_STALL_SECONDS;
 }
 
-/** When any of the offsets last moved, and when the newest record that they passed was written. */
 function progressOf(offsets: readonly CommittedOffset[]): Pick<StalledConsumer, 'advancedAt' | 'newestWrittenAt'> {
   const movedOffsets = offsets.filter(({ committed }) => committed.first?.value !== committed.value);
-  return { advancedAt: maxOf(movedOffsets, movedAt), newestWrittenAt: maxOf(movedOffsets, lastRecordWrittenAt) };
-}
-
-/** When the high watermark passed the last committed record; 0 if unknown. */
-function lastRecordWrittenAt({ log, committed }: CommittedOffset): number {
-  const nextOffsetToRead = committed.value ?? 0;
-  return log?.highWatermark.roseAboveAt(nextOffsetToRead - 1) ?? 0;
+  const newestWrittenAt = maxOf(movedOffsets, ({ log, committed }) => {
+    // A committed offset names the next record to read. A record was written when the high watermark rose above its offset.
+    const lastCommittedRecord = (committed.value ?? 0) - 1;
+    return log?.highWatermark.roseAboveAt(lastCommittedRecord) ?? 0;
+  });
+  return { advancedAt: maxOf(movedOffsets, movedAt), newestWrittenAt };
 }

@@ -17,15 +17,16 @@ export interface LagGrowth extends Rise {
 }
 
 export function lagGrowthOf({ partitions }: TopicLag): LagGrowth | null {
-  // The trend is the sum of each partition's latest measured lag. Lag is measured only at commits or Fetch responses, so the trend leaves
-  // out the rise and fall between them.
+  // A partition's lag is measured at each commit or Fetch response. The trend is a time series of the total lag, in which each partition
+  // keeps its measured value until its next measurement. That leaves out the rise and fall between commits.
   const trend = sumOfSeries(partitions.map(({ measurements }) => measurements));
 
   for (const rise of risesIn(trend)) {
     if (!exceedsInterpolationError(rise, interpolationErrorOf(partitions, rise))) continue;
     if (!exceedsJitter(rise, producedIn(partitions, rise), trend)) continue;
 
-    // Confirm the rise with the actual lag. The trend adds up measurements of different ages, so it may show a total that never existed.
+    // The trend adds up measurements that were taken at different times, so the consumer may never have had that total lag. The trend
+    // therefore gives only the times of the rise, and the actual lag at those times must have grown too.
     const growth = actualGrowthDuring(partitions, rise);
     if (exceedsJitter(growth, growth.produced, trend)) return growth;
   }
@@ -34,9 +35,7 @@ export function lagGrowthOf({ partitions }: TopicLag): LagGrowth | null {
 
 /** By how many records the total lag may be off, because the time series of a long capture drop points and interpolate them. */
 function interpolationErrorOf(partitions: readonly PartitionLag[], { from, peak }: Rise): number {
-  const errorInPartition = ({ sources }: PartitionLag) =>
-    maxOf(sources, (series) => series?.maxInterpolationError(from.time, peak.time) ?? 0);
-  return sumOf(partitions, errorInPartition);
+  return sumOf(partitions, ({ sources }) => maxOf(sources, (source) => source?.maxInterpolationError(from.time, peak.time) ?? 0));
 }
 
 function producedIn(partitions: readonly PartitionLag[], { from, peak }: Rise): number {
@@ -45,9 +44,9 @@ function producedIn(partitions: readonly PartitionLag[], { from, peak }: Rise): 
 
 /** The same rise, with each total taken from the lag that all partitions had at that instant, even between their measurements. */
 function actualGrowthDuring(allPartitions: readonly PartitionLag[], rise: Rise): LagGrowth {
-  // Partitions whose lag becomes known after the midpoint are left out. Waiting for them would cut off more than half of the rise.
-  const midpoint = (rise.from.time + rise.peak.time) / 2;
-  const partitions = allPartitions.filter(({ knownFrom }) => knownFrom <= midpoint);
+  // The total can start only when the lag of all its partitions is known. Partitions that become known in the second half of the
+  // rise are left out, so that at least half of the rise remains.
+  const partitions = allPartitions.filter(({ knownFrom }) => knownFrom <= (rise.from.time + rise.peak.time) / 2);
   const allKnownFrom = maxOf(partitions, ({ knownFrom }) => knownFrom);
 
   // The totals are cached, because the peak, the end and the latest point are often the same.

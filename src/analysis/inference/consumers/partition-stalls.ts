@@ -66,44 +66,35 @@ export function mayStillBeStalled({ capture }: Model, offset: CommittedOffset): 
 
 /** The stall of an offset that did not move again before the capture ended, and that passes {@link mayStillBeStalled}. */
 export function currentStall(model: Model, committedOffset: CommittedOffset, consumer: StalledConsumer): PartitionStall | null {
-  if (!mayStillBeRead(committedOffset, consumer)) return null;
-
   const { group, owner } = consumer;
+  // Groups keep the offsets of topics that they no longer read. So there must be an owner, regular commits, or a possible owner.
+  const isStillRead = owner !== null || committedOffset.commits > MIN_INTERVALS || group.mayRead(committedOffset.topic);
+  if (!isStillRead) return null;
+
   const stalledOffset = { committedOffset, offset: firstUncommittedOffset(committedOffset) };
   const knownUnchangedUntil = confirmedUntil(model, committedOffset, owner);
 
-  const abandoned = abandonedWait(model, committedOffset, consumer);
-  if (abandoned !== null) {
-    const isMostlyUnobserved = knownUnchangedUntil < middleOf(abandoned);
+  // Case 1: the consumer is gone, and nothing suggests that another took over. This stall may extend beyond `knownUnchangedUntil`.
+  const abandonment = abandonedSpan(model, committedOffset, consumer);
+  if (abandonment !== null) {
+    const isMostlyUnobserved = knownUnchangedUntil < middleOf(abandonment);
     const isUnconfirmed = isMostlyUnobserved && !group.isCertainlyEmpty;
-    return { ...abandoned, ...stalledOffset, state: hasLeft(owner) ? 'left' : 'silent', isUnconfirmed };
+    return { ...abandonment, ...stalledOffset, state: hasLeft(owner) ? 'left' : 'silent', isUnconfirmed };
   }
 
-  const overtaken = overtakenWait(committedOffset, consumer, knownUnchangedUntil);
-  if (overtaken !== null) return { ...overtaken, ...stalledOffset, state: 'overtaken' };
+  // Case 2: this partition waits while the consumer commits much newer records of other partitions, so a backlog is not the reason.
+  const partitionWait = currentWait(committedOffset, { from: movedAt(committedOffset), to: knownUnchangedUntil });
+  const isOvertaken = partitionWait !== null && consumer.newestWrittenAt > middleOf(partitionWait);
+  if (isOvertaken && !hasLeft(owner)) return { ...partitionWait, ...stalledOffset, state: 'overtaken' };
 
-  const idle = currentWait(committedOffset, { from: idleSince(committedOffset, consumer), to: knownUnchangedUntil });
-  if (idle === null) return null;
-  return { ...idle, ...stalledOffset, state: presenceOf(model, committedOffset, owner) };
-}
+  // Case 3: the consumer advances none of its partitions. It may be gone here too, if case 1 could not rule out a successor. The stall
+  // covers only the time in which the offset is known to be unchanged.
+  const consumerWait = currentWait(committedOffset, { from: idleSince(committedOffset, consumer), to: knownUnchangedUntil });
+  if (consumerWait === null) return null;
+  if (hasLeft(owner)) return { ...consumerWait, ...stalledOffset, state: 'left' };
 
-/** Groups keep the offsets of topics that they no longer read. */
-function mayStillBeRead({ commits, topic }: CommittedOffset, { group, owner }: StalledConsumer): boolean {
-  const commitIntervals = commits - 1;
-  return owner !== null || commitIntervals >= MIN_INTERVALS || group.mayRead(topic);
-}
-
-/** A wait during which the consumer committed much newer records of other partitions, so that a backlog is not the reason. */
-function overtakenWait(offset: CommittedOffset, consumer: StalledConsumer, until: number): SecondsSpan | null {
-  const wait = currentWait(offset, { from: movedAt(offset), to: until });
-  if (wait === null || hasLeft(consumer.owner)) return null;
-  return consumer.newestWrittenAt > middleOf(wait) ? wait : null;
-}
-
-function presenceOf(model: Model, offset: CommittedOffset, owner: Member | null): PartitionStall['state'] {
-  if (hasLeft(owner)) return 'left';
-  if (owner !== null && isAbsent(model, offset, owner)) return 'silent';
-  return 'present';
+  const isSilent = owner !== null && isAbsent(model, committedOffset, owner);
+  return { ...consumerWait, ...stalledOffset, state: isSilent ? 'silent' : 'present' };
 }
 
 /** The part of a span in which the records that are still uncommitted were waiting; null if it is too short for a stall. */
@@ -111,8 +102,8 @@ function currentWait(offset: CommittedOffset, span: SecondsSpan): SecondsSpan | 
   return spanWithWaitingRecords(offset, firstUncommittedOffset(offset), span);
 }
 
-/** The wait of a partition whose consumer is gone. Null if the consumer is still there, or if another one may have taken over. */
-function abandonedWait(model: Model, offset: CommittedOffset, consumer: StalledConsumer): SecondsSpan | null {
+/** The time in which records waited after the consumer was gone. Null if it is still there, or if another one may have taken over. */
+function abandonedSpan(model: Model, offset: CommittedOffset, consumer: StalledConsumer): SecondsSpan | null {
   const { group, owner } = consumer;
   // A rebalance after the consumer's last request may have given the partition to one of the remaining members.
   const hasRebalanced = !group.isEmpty && group.rebalancedAt > lastRequestTime(offset, owner);

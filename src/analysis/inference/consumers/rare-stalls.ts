@@ -15,7 +15,7 @@ export const RARE_SHARE = 0.02;
 /** Rare waits also take at most this share of the time. A scheduled job is idle for longer. */
 const RARE_TIME_SHARE = 0.5;
 
-/** The stalls among the waits; empty unless they are rare. */
+/** The stalls among the waits; empty unless they are rare. `longestUsualWait` leaves them out, so that one stall doesn't hide the next. */
 export function rareStalls(waits: readonly CommitWait[], offset: CommittedOffset): CommitWait[] {
   const commonWait = longestCommonWait(waits, offset.committed.changes);
   if (commonWait === null) return [];
@@ -38,26 +38,24 @@ function longestCommonWait(waits: readonly CommitWait[], commitCount: number): C
   return null;
 }
 
-/** About how many waits a `CommitWait` stands for: one, unless points were dropped. */
+/**
+ * About how many waits an entry stands for: one, unless points were dropped. Pauses of 120 s in total, the longest of 30 s, count as four
+ * waits. An interval of 10 s without pauses, whose longest wait is 2 s, counts as five.
+ */
 function occurrencesOf({ interval }: CommitWait): number {
-  const longestSeconds = longestUnchangedSeconds(interval);
   const pausedSeconds = interval.dropped?.pausedSeconds ?? 0;
-  // Pauses of 120 s in total, the longest of 30 s, count as four waits.
-  if (pausedSeconds > 0) return pausedSeconds / longestSeconds;
-
-  // An interval of 10 s without pauses, whose longest wait is 2 s, counts as five.
-  const intervalSeconds = secondsIn(interval);
-  return intervalSeconds === 0 ? 1 : intervalSeconds / longestSeconds;
+  const totalSeconds = pausedSeconds > 0 ? pausedSeconds : secondsIn(interval);
+  return totalSeconds === 0 ? 1 : totalSeconds / longestUnchangedSeconds(interval);
 }
 
 /**
  * Whether at least MIN_INTERVALS long waits followed each other, which makes them usual for that time. For example, a sink commits each
- * full file, and files take long to fill at night.
+ * full file, and files take long to fill at night. The waits may lie in this entry's interval or in the two next to it.
  */
-function isRepeated(wait: CommitWait, index: number, waits: readonly CommitWait[]): boolean {
+function isRepeated({ seconds }: CommitWait, index: number, waits: readonly CommitWait[]): boolean {
   const waitAndNeighbours = waits.slice(Math.max(0, index - 1), index + 2);
-  const isComparablyLong = (other: CommitWait) => wait.seconds <= STALL_FACTOR * other.seconds;
-  const similarWaits = waitAndNeighbours.filter((other) => isComparablyLong(other) && isMostlyPaused(other.interval));
+  const isComparablyLong = (other: CommitWait) => STALL_FACTOR * other.seconds >= seconds;
+  const similarWaits = waitAndNeighbours.filter((wait) => isComparablyLong(wait) && isMostlyPaused(wait.interval));
   return sumOf(similarWaits, occurrencesOf) >= MIN_INTERVALS;
 }
 

@@ -21,9 +21,9 @@ interface ConnectionReread extends Reread {
 export function seekLoops(model: Model): RereadLoop[] {
   const rereads: ConnectionReread[] = [];
   for (const position of positionsOf(model)) {
-    const { mostRepeatedReread: earlierReread, latestReread } = position;
-    if (earlierReread !== null) rereads.push({ ...earlierReread, position });
-    if (latestReread !== null) rereads.push({ ...latestReread, position });
+    if (position.latestReread === null) continue;
+    if (position.mostRepeatedReread !== null) rereads.push({ ...position.mostRepeatedReread, position });
+    rereads.push({ ...position.latestReread, position });
   }
 
   return groupByFields(rereads, ({ position, offset }) => [consumerKey(position), offset])
@@ -51,17 +51,17 @@ function seekLoopOf(model: Model, rereads: NonEmpty<ConnectionReread>): RereadLo
   if (count < MIN_READS) return null;
 
   const { position, offset } = rereads.at(-1) ?? rereads[0];
-  const combinedReread: ConnectionReread = { offset, count, ...spanOf(rereads), position };
+  const loop = { offset, count, ...spanOf(rereads), position };
 
   // If the client id is used in several groups, the committed offset tells which one this is.
   const candidates = committedOffsetsOfConsumer(model, position);
-  const committedOffset = candidates.length === 1 ? candidates[0] : soleOffsetWithValue(candidates, offset, combinedReread.last);
+  const committedOffset = candidates.length === 1 ? candidates[0] : soleOffsetWithValue(candidates, offset, loop.last);
   const group = committedOffset?.group ?? position.group;
 
-  const reloadsOnPurpose = keepsSeekingToBeginning(model, combinedReread) && !isExplainedByRebalances(model, group, count);
+  const reloadsOnPurpose = keepsSeekingToBeginning(model, loop) && !isExplainedByRebalances(model, group, count);
   if (reloadsOnPurpose) return null;
 
-  return { ...combinedReread, group, isRestart: false, isOver: hasMovedOn(model, combinedReread, committedOffset) };
+  return { ...loop, group, isRestart: false, isOver: hasMovedOn(model, loop, committedOffset) };
 }
 
 /** Whether ListOffsets requests for the log start, as `seekToBeginning` sends them, account for at least a third of the reads. */
@@ -78,24 +78,20 @@ export function isExplainedByRebalances(model: Model, group: Group | null, readC
   return rebalanceCount >= readCount / 2;
 }
 
-function hasMovedOn(model: Model, reread: ConnectionReread, committedOffset: CommittedOffset | undefined): boolean {
-  const nowRereadsAnotherOffset = reread.position.latestReread?.offset !== reread.offset;
-  if (nowRereadsAnotherOffset) return true;
-
+function hasMovedOn(model: Model, loop: ConnectionReread, committedOffset: CommittedOffset | undefined): boolean {
+  const rereadsAnotherOffset = loop.position.latestReread?.offset !== loop.offset;
   const lastCommit = committedOffset?.committed.last;
-  if (lastCommit && lastCommit.value > reread.offset && lastCommit.time > secondsOf(reread.last)) return true;
-
-  return gotRecordsLongAfter(model, reread);
+  const committedPastLoop = lastCommit && lastCommit.value > loop.offset && lastCommit.time > secondsOf(loop.last);
+  return rereadsAnotherOffset || committedPastLoop || gotRecordsLongAfter(model, loop);
 }
 
 /** Whether the consumer still got records when its next retry was overdue, so that it must have stopped retrying. */
-function gotRecordsLongAfter(model: Model, reread: ConnectionReread): boolean {
-  return positionsOfConsumer(model, reread.position).some((position) => {
-    const isSameOrLaterConnection = position === reread.position || isAfter(position.request.sentAt, reread.last);
-    // `fetchLag` is measured at each response with records.
-    const lastRecordsAt = position.fetchLag?.lastSeenAt ?? null;
-    return isSameOrLaterConnection && elapsed(reread.last, lastRecordsAt) > maxRetryGapMillis(reread);
-  });
+function gotRecordsLongAfter(model: Model, loop: ConnectionReread): boolean {
+  const isSameOrLaterConnection = (position: FetchPosition) => position === loop.position || isAfter(position.request.sentAt, loop.last);
+  const lastRecordsTimes = positionsOfConsumer(model, loop.position)
+    .filter(isSameOrLaterConnection)
+    .map(({ fetchLag }) => fetchLag?.lastSeenAt ?? null);
+  return lastRecordsTimes.some((lastRecordsAt) => elapsed(loop.last, lastRecordsAt) > maxRetryGapMillis(loop));
 }
 
 /** How long the next reread may take to come: ten times the mean gap, since retries may back off exponentially. */

@@ -18,18 +18,33 @@ export interface Expiry {
   readonly partitions: readonly Partition[];
 }
 
-/** A member that stopped sending requests, with the partitions that it is known to own. */
+/** A member that stopped sending requests while it had partitions. */
 type SilentOwner = Pick<Expiry, 'member' | 'partitions'>;
 
-/** Finds the rebalance that removed each silent member. A member with an empty assignment is skipped, since it left nothing unread. */
+/**
+ * Finds the rebalance that removed each silent member:
+ *
+ * - In a consumer or Streams group, no request has the session timeout. So if the member's partitions are known, this takes the rebalance
+ *   that reassigned them.
+ * - A member that is known to have had no partitions is skipped. Its silence left nothing unread.
+ * - For any other member, this takes the first rebalance after its session timeout.
+ */
 export function possibleExpiries(model: Model, silentMembers: readonly Member[], rebalances: readonly Rebalance[]): Expiry[] {
-  const owners = silentMembers.map((member) => ({ member, partitions: exclusivePartitionsOf(model, member) }));
+  const latestFirst = rebalances.toReversed();
+  const expiriesByTimeout: Expiry[] = [];
+  const silentOwners: SilentOwner[] = [];
 
-  // Only classic members send their session timeout. The others are traced by their partitions, if those are known.
-  const isTracedByPartitions = ({ member, partitions }: SilentOwner) => member.protocol !== 'classic' && partitions.length > 0;
-  const tracedByPartitions = owners.filter(isTracedByPartitions);
-  const tracedByTimeout = owners.filter((owner) => !isTracedByPartitions(owner));
-  return [...expiriesByTimeout(model, tracedByTimeout, rebalances), ...expiriesByReassignment(model, tracedByPartitions, rebalances)];
+  for (const member of silentMembers) {
+    const partitions = exclusivePartitionsOf(model, member);
+    const hasEmptyAssignment = member.assignment?.partitions === 0;
+    if (member.protocol !== 'classic' && partitions.length > 0) {
+      silentOwners.push({ member, partitions });
+    } else if (!hasEmptyAssignment) {
+      const rebalance = firstRebalanceAfterTimeout(model, member, latestFirst);
+      if (rebalance !== undefined && mayHaveRemoved(rebalance, member)) expiriesByTimeout.push({ member, rebalance, partitions });
+    }
+  }
+  return [...expiriesByTimeout, ...expiriesByReassignment(model, silentOwners, rebalances)];
 }
 
 /** The partitions that only this member reads. In a share group there are none, because several members may read one partition. */
@@ -40,36 +55,21 @@ function exclusivePartitionsOf(model: Model, member: Member): readonly Partition
   return participant ? assignedPartitions(model, participant) : [];
 }
 
-function expiriesByTimeout(model: Model, owners: readonly SilentOwner[], rebalances: readonly Rebalance[]): Expiry[] {
-  const latestFirst = rebalances.toReversed();
-  return owners.flatMap(({ member, partitions }) => {
-    const hasEmptyAssignment = member.assignment?.partitions === 0;
-    if (hasEmptyAssignment) return [];
-
-    const rebalance = firstRebalanceAfterTimeout(model, member, latestFirst);
-    return rebalance !== undefined && mayHaveRemoved(rebalance, member) ? [{ member, rebalance, partitions }] : [];
-  });
-}
-
 function firstRebalanceAfterTimeout(model: Model, member: Member, latestFirst: readonly Rebalance[]): Rebalance | undefined {
+  // This is a binary search. The list is reversed, so its last match is the earliest in time.
+  const firstAfterSilenceOf = (millis: number) =>
+    lastWhere(latestFirst, ({ first }) => elapsed(member.lastRequest.answeredAt, first) >= millis - TOLERANCE_MILLIS);
+
   const statedTimeout = sessionTimeoutOf(model, member);
-  if (statedTimeout !== null) return firstRebalanceAfterSilence(member, statedTimeout.millis, latestFirst);
+  if (statedTimeout !== null) return firstAfterSilenceOf(statedTimeout.millis);
 
   // Outside the classic protocol, the broker sets the timeout, perhaps below the default. So a rebalance before the default timeout counts
   // too, unless another member's join or leave explains that rebalance.
   if (member.protocol !== 'classic') {
-    const earliestPossible = firstRebalanceAfterSilence(member, shortestSessionMillis(model, member), latestFirst);
+    const earliestPossible = firstAfterSilenceOf(shortestSessionMillis(model, member));
     if (earliestPossible !== undefined && !hasJoinOrLeave(earliestPossible)) return earliestPossible;
   }
-
-  const defaultTimeoutMillis = member.assumedSessionTimeoutMillis;
-  return firstRebalanceAfterSilence(member, defaultTimeoutMillis, latestFirst);
-}
-
-/** The earliest rebalance that began after the member had been silent for `millis`. In `latestFirst`, that is the last match. */
-function firstRebalanceAfterSilence(member: Member, millis: number, latestFirst: readonly Rebalance[]): Rebalance | undefined {
-  const silentSince = member.lastRequest.answeredAt;
-  return lastWhere(latestFirst, ({ first: beganAt }) => elapsed(silentSince, beganAt) >= millis - TOLERANCE_MILLIS);
+  return firstAfterSilenceOf(member.assumedSessionTimeoutMillis);
 }
 
 function hasJoinOrLeave({ left, participants }: Rebalance): boolean {
@@ -94,28 +94,22 @@ function expiriesByReassignment(model: Model, owners: readonly SilentOwner[], re
 
   const expiries = new Map<Member, Expiry>();
   for (const rebalance of rebalances) {
-    const partitions = rebalance.participants.flatMap((participant) => assignedPartitions(model, participant));
-    const replacedOwners = partitions.flatMap((partition) => dequeueSilentBefore(queues.get(partition) ?? [], rebalance));
-    for (const owner of replacedOwners) {
-      if (!expiries.has(owner.member)) expiries.set(owner.member, { ...owner, rebalance });
+    for (const partition of rebalance.participants.flatMap((participant) => assignedPartitions(model, participant))) {
+      const queue = queues.get(partition) ?? [];
+      while (isNonEmpty(queue) && fellSilentBefore(queue[0].member, rebalance)) {
+        const [owner] = queue;
+        if (!expiries.has(owner.member)) expiries.set(owner.member, { ...owner, rebalance });
+        queue.shift();
+      }
     }
   }
   return [...expiries.values()];
 }
 
-function dequeueSilentBefore(queue: SilentOwner[], rebalance: Rebalance): SilentOwner[] {
-  const dequeued: SilentOwner[] = [];
-  while (isNonEmpty(queue) && fellSilentBefore(queue[0].member, rebalance)) {
-    dequeued.push(queue[0]);
-    queue.shift();
-  }
-  return dequeued;
-}
-
 /** Whether a member sent its last request before a rebalance began, without leaving the group. */
 export function fellSilentBefore({ end, generation, lastRequest }: Member, rebalance: Rebalance | undefined): boolean {
-  const hasJoined = generation > NO_GENERATION;
-  const hasLeft = end !== null;
-  if (!hasJoined || hasLeft || !rebalance?.generation) return false;
-  return generation < rebalance.generation && isBefore(lastRequest.answeredAt, rebalance.first);
+  if (rebalance === undefined || end !== null) return false;
+
+  const isOfEarlierGeneration = generation > NO_GENERATION && generation < (rebalance.generation ?? NO_GENERATION);
+  return isOfEarlierGeneration && isBefore(lastRequest.answeredAt, rebalance.first);
 }

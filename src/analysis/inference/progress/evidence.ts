@@ -1,4 +1,4 @@
-import { groupBy, isNonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isGone, membersOf } from '../../entities/memberships.ts';
 import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
@@ -34,13 +34,12 @@ const readsByGroup = memoized((model) => {
   return groupBy(reads, ({ group }) => group);
 });
 
-/** Finds the evidence about any group. */
+/** Finds the evidence about any group. `stores` has the model's offsets and traffic as they were at the end of the examined time window. */
 export class EvidenceIndex {
   readonly #model: Model;
   readonly #offsets: ReadonlyMap<Group, readonly CommittedOffset[]>;
   readonly #growingLogs: ReadonlyMap<Topic, readonly PartitionLog[]>;
 
-  /** `stores` has the model's offsets and traffic as they were at the end of the examined time window. */
   constructor(model: Model, stores: Pick<Model, 'offsets' | 'traffic'>) {
     this.#model = model;
     this.#offsets = groupBy(committedOffsetsOf(model, stores), ({ group }) => group);
@@ -73,36 +72,33 @@ export class EvidenceIndex {
   }
 
   /** The growing logs for which the capture should have a commit of the group, but has none. */
-  #logsLackingCommits(members: readonly Member[], topics: readonly Topic[], offsets: CommittedOffset[]): PartitionLog[] {
+  #logsLackingCommits(members: readonly Member[], topics: readonly Topic[], offsets: readonly CommittedOffset[]): PartitionLog[] {
     // A consumer that doesn't join its group may assign itself only some of a topic's partitions.
     if (members.length === 0) return [];
-    if (!isNonEmpty(offsets)) return this.#growingLogsOf(topics);
 
-    const logs = this.#growingLogsMissingFrom(offsets);
-    if (isCapturedAtCoordinator(this.#model, offsets[0])) return logs;
+    const growingLogsOf = (topic: Topic) => this.#growingLogs.get(topic) ?? [];
+    const [anyOffset] = offsets;
+    if (anyOffset === undefined) return topics.flatMap(growingLogsOf);
 
-    // Members outside the capture may own some of these logs. Keep those that were fetched, in topics that only one group reads.
-    return logs.filter((log) => log.bytesConsumed && topicsWithOneReader(this.#model).has(log.topic));
-  }
-
-  /** Looks only in the topics of `offsets`. Any other topic may be a duplicate: fetched by its id, but committed by its name (KIP-516). */
-  #growingLogsMissingFrom(offsets: readonly CommittedOffset[]): PartitionLog[] {
-    const topics = unique(offsets, ({ topic }) => topic);
+    // A topic with fetches but without any commit is left out: its fetches may have only its id, and its commits only its name (KIP-516).
+    const committedTopics = unique(offsets, ({ topic }) => topic);
     const partitionsWithOffset = new Set(offsets.map(({ partition }) => partition));
-    return this.#growingLogsOf(topics).filter(({ partition }) => !partitionsWithOffset.has(partition));
-  }
+    const logs = committedTopics.flatMap(growingLogsOf).filter(({ partition }) => !partitionsWithOffset.has(partition));
+    // The offset serves only to identify the group and its coordinator.
+    if (isCapturedAtCoordinator(this.#model, anyOffset)) return logs;
 
-  #growingLogsOf(topics: readonly Topic[]): PartitionLog[] {
-    return topics.flatMap((topic) => this.#growingLogs.get(topic) ?? []);
+    // Away from the coordinator, the capture may lack other members and their commits. So keep only the logs that this group was seen to
+    // fetch: somebody fetched from the log, and no other group reads its topic.
+    return logs.filter((log) => log.bytesConsumed && topicsWithOneReader(this.#model).has(log.topic));
   }
 }
 
+/** Whether a committed offset is known at a time. It is in doubt if it was committed in transactions whose outcome the capture lacks. */
 function isKnownAt(model: Model, offset: CommittedOffset, time: number): boolean {
-  // An offset is in doubt if it was committed in transactions whose outcome the capture lacks.
   if (offset.committed.value === null || isInDoubt(offset)) return false;
 
-  const areCommitsStillVisible = commitsSeenUntil(model, offset, time) === null;
-  return areCommitsStillVisible;
+  const wouldShowAllCommits = commitsSeenUntil(model, offset, time) === null;
+  return wouldShowAllCommits;
 }
 
 /** The consumer of the partitions that have no commit. It is known only if the group has one member, which then has all partitions. */
@@ -117,11 +113,8 @@ export function hasStopped(model: Model, { group, members }: GroupEvidence): boo
 }
 
 function isMemberAt(model: Model, member: Member, time: number): boolean {
-  const appearsLater = secondsOf(member.request.sentAt) > time;
-  if (appearsLater) return false;
-
-  const staysUntilCaptureEnd = !isGone(model, member);
-  return staysUntilCaptureEnd || secondsOf(member.lastRequest.sentAt) > time;
+  if (secondsOf(member.request.sentAt) > time) return false;
+  return !isGone(model, member) || secondsOf(member.lastRequest.sentAt) > time;
 }
 
 export function isShareGroup(model: Model, group: Group): boolean {

@@ -40,11 +40,11 @@ export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advan
   if (!hasOffsets && !isWithinPollInterval) return 'never-commits';
 
   const isBehind = partitions.some(({ status }) => status === 'behind');
-  const isStandingStill = partitions.every(({ consumer }) => consumer.advancedAt === null);
-  if (isStandingStill && members.length === 0) return 'no-members';
-
-  const isCommitExpected = isBehind || !hasOffsets;
-  if (isStandingStill && isCommitExpected) return isWithinPollInterval ? 'may-be-long-batch' : 'too-short';
+  const hasAdvanced = partitions.some(({ consumer }) => consumer.advancedAt !== null);
+  if (!hasAdvanced) {
+    if (members.length === 0) return 'no-members';
+    if (isBehind || !hasOffsets) return isWithinPollInterval ? 'may-be-long-batch' : 'too-short';
+  }
 
   const lacksLogEnd = partitions.some(({ status, committed }) => committed !== null && status === 'unknown');
   const lacksWriteRate = advance !== null && !areWriteBoundsClose(advance);

@@ -64,26 +64,25 @@ export function uncommittedPartition(
   return { partition, consumer, committed: null, committedAt: null, logEnd, offset, status: isDue ? 'behind' : 'unknown' };
 }
 
-/** Whether a record that is still uncommitted was certainly in the log at `time`. Transaction markers take offsets, but are not records. */
+/** Whether records that are still uncommitted were certainly in the log by a time. Up to `markers` offsets may be transaction markers. */
 export function hasWaitedSince(
   { logEnd, offset }: Pick<PartitionProgress, 'logEnd' | 'offset'>,
   time: number,
-  possibleMarkers = MAX_UNSEEN_MARKERS,
+  markers = MAX_UNSEEN_MARKERS,
 ): boolean {
   if (logEnd === null) return false;
 
   const minLogEnd = (logEnd.at(time) ?? 0) - logEnd.maxInterpolationError(time);
-  return minLogEnd - offset > possibleMarkers;
+  return minLogEnd - offset > markers;
 }
 
 /** Whether a record has waited for NORMAL_WAIT_SECONDS. Such a wait may be too short for `behind`, but the group doesn't keep up. */
 export function hasLateRecord({ partition: { log }, consumer, committed, logEnd, offset }: PartitionProgress, end: number): boolean {
   if (committed === null) return false;
 
-  const wasFetched = Boolean(log?.bytesConsumed);
-  const hadMarkers = Boolean(log?.markers?.length);
-  const possibleMarkers = wasFetched && !hadMarkers ? 0 : MAX_UNSEEN_MARKERS;
-  return hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - NORMAL_WAIT_SECONDS, possibleMarkers);
+  // Only fetched records show whether a log has transaction markers.
+  const mayHaveMarkers = !log?.bytesConsumed || Boolean(log.markers?.length);
+  return hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - NORMAL_WAIT_SECONDS, mayHaveMarkers ? MAX_UNSEEN_MARKERS : 0);
 }
 
 function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number): PartitionProgress['status'] {
@@ -91,18 +90,18 @@ function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number
   const dueAt = lagMeasuredAt(consumer, end) - MIN_STALL_SECONDS;
   if (hasWaitedSince({ logEnd, offset }, dueAt)) return 'behind';
 
-  // The records that the log had when it was first seen may have waited for any length of time.
-  const lagOfUnknownAge = (logEnd.first?.value ?? 0) - offset;
-  if (lagOfUnknownAge > FEW_OFFSETS) return 'behind';
-  if (lagOfUnknownAge > MAX_UNSEEN_MARKERS) return 'unknown';
+  // The records that a log had when it was first seen may be of any age. If many of them are still uncommitted, they count as a backlog. A
+  // few leave the status open, unless they are so few that they may all be transaction markers.
+  const recordsOfUnknownAge = (logEnd.first?.value ?? 0) - offset;
+  if (recordsOfUnknownAge > FEW_OFFSETS) return 'behind';
+  if (recordsOfUnknownAge > MAX_UNSEEN_MARKERS) return 'unknown';
 
   const isLogEndRecent = secondsAt(logEnd.lastSeenAt) >= dueAt;
   if (isLogEndRecent) return 'up-to-date';
 
-  const captureMissedRecords = offset > (logEnd.value ?? 0);
-  if (captureMissedRecords) return 'unknown';
-
-  // An old log end is still valid while the consumer fetches: a fetch session omits partitions without new records (KIP-227).
-  const isFetching = consumer.fetches === 'empty' || consumer.fetches === 'active';
-  return isFetching ? 'up-to-date' : 'unknown';
+  // In a fetch session, responses omit a partition without new records (KIP-227). So an old log end holds while the consumer fetches.
+  const wouldShowRecords = consumer.fetches === 'empty' || consumer.fetches === 'active';
+  // A commit beyond the known log end shows that the capture missed records after all.
+  const isLogEndStale = offset > (logEnd.value ?? 0);
+  return wouldShowRecords && !isLogEndStale ? 'up-to-date' : 'unknown';
 }

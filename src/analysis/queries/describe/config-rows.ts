@@ -36,25 +36,23 @@ export function listedValues(
 
   return values.filter((config) => {
     if (isListedAnyway(config)) return true;
-    const isOverride = isNonDefault(resource.type, config) && !mayBeMisplacedStaticValue(resource, config);
-    if (isFull) return isOverride;
-    return isOverride && !restatesBrokerIdentity(resource, config);
+    if (!isNonDefault(resource.type, config) || mayBeMisplacedStaticValue(resource, config)) return false;
+    return isFull || !restatesBrokerIdentity(resource, config);
   });
 }
 
 /**
- * Deleting a dynamic config brings back the static value from a broker's properties file. The model records that value under the resource
- * and key that were deleted, which may not be where the file sets it.
+ * Whether a row might show a value from a broker's properties file under the wrong resource or key. When a dynamic config is deleted, the
+ * file's value applies again, and the model records it under the resource and key of the deleted config.
  */
 function mayBeMisplacedStaticValue(resource: Resource, { key, source, isDescribed }: LastValue): boolean {
   if (resource.type !== BROKER || source !== STATIC_BROKER_CONFIG) return false;
 
-  // A static value belongs to one broker, never to the cluster-wide default.
-  if (isClusterDefault(resource)) return true;
-  // A response has confirmed the value for this key.
-  if (isDescribed) return false;
-  // If `log.retention.ms` was deleted, the file may set `log.retention.hours` instead.
-  return hasUnits(key);
+  // The cluster-wide default has no properties file, so the value belongs to a single broker.
+  const hasWrongResource = isClusterDefault(resource);
+  // The properties file may use another unit, such as `log.retention.hours` instead of `log.retention.ms`.
+  const mayHaveWrongKey = !isDescribed && hasUnits(key);
+  return hasWrongResource || mayHaveWrongKey;
 }
 
 /** `timeOf` gives the time of a value, if the section's note doesn't. */

@@ -29,7 +29,7 @@ export interface FlowView {
   readonly subject?: ActivitySubject;
 }
 
-/** Up to this many clients of a topic are not worth summing by service. */
+/** Where {@link sumsByService} allows sums, a topic with more flows than this gets a row for each service instead of each client. */
 const MAX_INSTANCE_ROWS = 3;
 
 /** A row of a table: the flow of one client, or the sum of the flows of a service's `instances`. */
@@ -40,19 +40,20 @@ export interface FlowTableRow extends Flow {
 }
 
 export function flowRows(facts: ScopeFacts, flows: readonly Flow[], view: FlowView): FlowTableRow[] {
-  if (!maySumByService(facts, view, flows.length)) return flows.map(singleFlowRow);
+  if (!sumsByService(facts, view, flows.length)) return flows.map(singleFlowRow);
 
   return [...groupBy(flows, ({ topic }) => topic).values()].flatMap((topicFlows) => {
     const services = flowsByService(facts.model, topicFlows, MAX_INSTANCE_ROWS);
-    const isWorthSumming = services !== null;
-    return isWorthSumming ? services.map((service) => serviceRow(facts, view, service)) : topicFlows.map(singleFlowRow);
+    const hasTooFewClients = services === null;
+    if (hasTooFewClients) return topicFlows.map(singleFlowRow);
+    return services.map((service) => serviceRow(facts, view, service));
   });
 }
 
-function maySumByService({ isFull, style }: ScopeFacts, { about }: FlowView, flowCount: number): boolean {
+function sumsByService({ isFull, style }: ScopeFacts, { about }: FlowView, flowCount: number): boolean {
   if (about === 'topic') return flowCount > style.maxRows;
   if (about === 'services') return !isFull;
-  // The other pages always have a row for each client.
+  // The page of a group or of one service is about its instances, so it has a row for each.
   return false;
 }
 
@@ -94,10 +95,11 @@ export function nameColumns({ flows, about }: FlowView): NameColumn[] {
   }
 }
 
-/** Like {@link nameColumns}, but with a host column if a topic's page lists individual clients on different hosts. */
+/** Like {@link nameColumns}, but a topic's page has each client's host beside it, unless all have the same host. */
 export function nameAndHostColumns(view: FlowView, rows: readonly FlowTableRow[]): Column<FlowTableRow>[] {
-  const hasCommonHost = commonHostNote(view, rows) !== undefined;
-  if (view.about !== 'topic' || hasServiceRows(rows) || hasCommonHost) return nameColumns(view);
+  const isHostInNote = commonHostNote(view, rows) !== undefined;
+  const needsHosts = view.about === 'topic' && !hasServiceRows(rows) && !isHostInNote;
+  if (!needsHosts) return nameColumns(view);
 
   return [
     { heading: 'client', of: ({ request }) => clientIdCell(request.client.id), titleNoteIfAllEqual: prefixedWith('client') },
@@ -146,10 +148,12 @@ export function sectionWithoutFlows(
   const blindSpot = blindSpotOf(facts.model, noun, subject);
   const isTopicIdUnknown = about === 'topic' && subject.topics?.[0]?.id === null;
   const mayBeUsedById = isTopicIdUnknown && blindSpot === 'topic-id';
-  const role = noun === 'reads' ? 'consumer' : 'producer';
-  const possibleFlows = mayBeUsedById ? flowsOfUnnamedTopics(facts).filter((flow) => flow.role === role) : [];
-  if (possibleFlows.length === 0) return emptySection(title, noun, blindSpot);
+  if (!mayBeUsedById) return emptySection(title, noun, blindSpot);
 
-  const clients = say.clientOrCount(possibleFlows.map(({ request }) => request.client));
+  const role = noun === 'reads' ? 'consumer' : 'producer';
+  const flows = flowsOfUnnamedTopics(facts).filter((flow) => flow.role === role);
+  if (flows.length === 0) return emptySection(title, noun, blindSpot);
+
+  const clients = say.clientOrCount(flows.map(({ request }) => request.client));
   return { title, note: message`unknown: the ${noun} of ${clients} have only a topic id` };
 }

@@ -39,11 +39,11 @@ export function groupPartitionsOf(
   const flowsByGroup = splitByGroup(facts, groups, consumerFlows);
   const pageClients = clients && new Set(clients);
 
-  // A client that uses a new group each time it starts may have more entries than the heap can hold. The last groups are then kept.
-  const lastGroupsFirst = [...flowsByGroup].reverse();
+  // A client that uses a new group each time it starts may have more entries than the heap can hold. The loop goes backwards, so that the
+  // groups at the end of the list are the ones that are kept.
   const entriesByGroup: GroupPartition[][] = [];
   let remainingEntries = spareHeapBytes() / HEAP_BYTES_PER_ENTRY;
-  for (const [group, flows] of lastGroupsFirst) {
+  for (const [group, flows] of [...flowsByGroup].reverse()) {
     if (remainingEntries <= 0) break;
     const entries = entriesOfGroup(facts, group, flows, pageClients);
     entriesByGroup.push(entries);
@@ -75,13 +75,12 @@ function entriesOfGroup(
   const owners = ownersByPartition(facts, members);
   const showsOwners = !isClientPage && owners !== null;
 
-  const readsOf = (flow: Flow) => partitionReadsOf(facts, flow);
-  // A Fetch names no group, so the reads of a client that is in several groups are shown in none of them.
-  const attributableFlows = flows.filter((flow) => facts.groupsOf(flow).length <= 1);
-  const reads = byPartition(attributableFlows.flatMap(readsOf));
+  // A Fetch names no group. So if a client is in several groups, its partitions get an entry in each group, but without its reads.
+  const attributableFlows = flows.filter((flow) => facts.groupsOf(flow).length < 2);
+  const reads = byPartition(attributableFlows.flatMap((flow) => partitionReadsOf(facts, flow)));
   const offsets = byPartition(offsetsAbout(facts, [group]));
 
-  const readPartitions = flows.flatMap(readsOf).map(({ partition }) => partition);
+  const readPartitions = flows.flatMap((flow) => partitionReadsOf(facts, flow)).map(({ partition }) => partition);
   // These get an entry even if nobody read them.
   const expectedPartitions = isClientPage
     ? partitionsOfClients(facts, members, pageClients)

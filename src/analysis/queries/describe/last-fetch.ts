@@ -14,34 +14,22 @@ export interface LastFetch {
 }
 
 /**
- * A Fetch names only its client, so it is attributed to a member by time. If a client joined as member A at 10 s and as member B at 50 s, A
- * gets the last Fetch between 10 s and 50 s, and B gets the last Fetch after 50 s. B is the "successor" of A.
+ * A client that joins again becomes a new member, the "successor" of its previous member. `consecutiveMembers` has the members of those
+ * clients that were never two members at once. Only they can have successors.
  */
-export function lastFetchOf({ model, details }: ScopeFacts, member: Member): LastFetch | null {
-  const turn = turnsByMember(model).get(member);
-  const at = lastFetchBeforeSuccessor(details, member, turn?.successor);
-  if (!at) return null;
+const successionOf = memoized((model) => {
+  const successors = new Map<Member, Member>();
+  const consecutiveMembers = new Set<Member>();
 
-  const isBeforeJoin = member.isNew && isBefore(at, member.request.sentAt);
-  return isBeforeJoin ? null : { at, isShared: turn === undefined };
-}
-
-/** Without a known successor, this is the client's last Fetch of all. */
-function lastFetchBeforeSuccessor(details: ScopeFacts['details'], member: Member, successor: Member | undefined) {
-  const successorActivity = successor && details.activities.get(successor);
-  if (successorActivity) return successorActivity.predecessorFetchAt;
-  return details.lastFetches.get(member.lastRequest.client);
-}
-
-/** The members that took turns on their client. If any members of a client overlap in time, none of its members has an entry. */
-const turnsByMember = memoized((model) => {
-  const turns = new Map<Member, { readonly successor: Member | undefined }>();
-  const membersByClient = groupBy(model.groups.members(), ({ lastRequest }) => lastRequest.client);
-  for (const members of membersByClient.values()) {
+  for (const members of groupBy(model.groups.members(), ({ lastRequest }) => lastRequest.client).values()) {
     if (overlapInTime(members)) continue;
-    for (const [index, member] of members.entries()) turns.set(member, { successor: members[index + 1] });
+    for (const [index, member] of members.entries()) {
+      consecutiveMembers.add(member);
+      const successor = members[index + 1];
+      if (successor) successors.set(member, successor);
+    }
   }
-  return turns;
+  return { successors, consecutiveMembers };
 });
 
 function overlapInTime(members: readonly Member[]): boolean {
@@ -49,4 +37,22 @@ function overlapInTime(members: readonly Member[]): boolean {
     const previous = members[index - 1];
     return previous !== undefined && isBefore(member.request.sentAt, previous.lastRequest.sentAt);
   });
+}
+
+/**
+ * A Fetch names only its client, so it is attributed to a member by time. If a client joined as member A at 10 s and as member B at 50 s, A
+ * gets the last Fetch between 10 s and 50 s, and B gets the last Fetch after 50 s.
+ */
+export function lastFetchOf({ model, details }: ScopeFacts, member: Member): LastFetch | null {
+  const { successors, consecutiveMembers } = successionOf(model);
+  // `lastFetches` has only a client's latest Fetch, which may be a successor's. So each member's activity saves the Fetch that was the
+  // latest when that member appeared, which is the last one of its predecessor.
+  const successor = successors.get(member);
+  const successorActivity = successor && details.activities.get(successor);
+  const at = successorActivity ? successorActivity.predecessorFetchAt : details.lastFetches.get(member.lastRequest.client);
+  if (!at) return null;
+
+  const isBeforeJoin = member.isNew && isBefore(at, member.request.sentAt);
+  const hasSimultaneousMembers = !consecutiveMembers.has(member);
+  return isBeforeJoin ? null : { at, isShared: hasSimultaneousMembers };
 }

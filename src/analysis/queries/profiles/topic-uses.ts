@@ -29,7 +29,7 @@ export interface TopicRead extends TopicUse {
   readonly recordsAborted: number;
   /** Null unless the client reads the topic in a share group. */
   readonly deliveries: DeliveryCounts | null;
-  /** Null if no commit was seen, unless the topic is listed and the capture proves that there was none. */
+  /** Null if the client sent no commit, but the capture might have missed one. */
   readonly commits: Pick<Commits, 'sent' | 'refused'> | null;
 }
 
@@ -50,22 +50,18 @@ export function readsOf(model: Model, profile: Profile, members: readonly Member
     const deliveries = flow.shareGroup === null ? null : totalDeliveries(deliveriesByTopic.get(flow.topic) ?? []);
     const recordsAborted = countAbortedRecords(model, flow, positions);
 
-    // Unlisted topics get only the first count of commits, and no count of rereads.
-    let commits: TopicRead['commits'] = sentCommits[0] ?? null;
-    let recordsAgain = 0;
-    if (isListed) {
-      const areCommitsKnown = sentCommits.length > 0 || canRuleOutCommits(model, profile, members, flow, group);
-      commits = areCommitsKnown ? totalCommits(sentCommits) : null;
-      recordsAgain = countRereadRecords(flow.records, positions);
-    }
-    return { flow, isListed, group, deliveries, recordsAborted, recordsAgain, commits };
+    // The fields are repeated below because a spread takes several times the memory, and a client may have many topics.
+    if (!isListed) return { flow, isListed, group, deliveries, recordsAborted, recordsAgain: 0, commits: sentCommits[0] ?? null };
+
+    const areCommitsKnown = sentCommits.length > 0 || wouldShowCommit(model, profile, members, flow, group);
+    const commits = areCommitsKnown ? totalCommits(sentCommits) : null;
+    return { flow, isListed, group, deliveries, recordsAborted, recordsAgain: countRereadRecords(flow.records, positions), commits };
   });
 }
 
 /** A commit request identifies a topic by its name or by its id, and the profile counts the two separately. */
 function commitsIn({ commits }: Profile, { name, id }: Topic): Commits[] {
-  const hasSeparateId = id !== null && id !== name;
-  const keys = hasSeparateId ? [name, id] : [name];
+  const keys = id === null || id === name ? [name] : [name, id];
   return keys.flatMap((key) => commits?.get(key) ?? []);
 }
 
@@ -81,15 +77,15 @@ function countAbortedRecords(model: Model, flow: Flow, positions: readonly Fetch
   return Math.min(flow.records, inferredCount);
 }
 
-/** For a client that was not seen to commit: whether the capture proves that its offsets were not committed. */
-function canRuleOutCommits(model: Model, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
+/** Whether the capture would show a commit by this client, so that the lack of one proves that there was none. */
+function wouldShowCommit(model: Model, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
   const groupMembers = members.filter(({ groupId }) => groupId === group);
   if (groupMembers.length === 0 || profile.isPartial || hasDroppedAtLimit(model, 'commits')) return false;
 
   // A member of a share group acknowledges records instead of committing (KIP-932).
   if (flow.shareGroup !== null) return false;
 
-  // A transactional producer on the same host may have committed for this consumer, under another client id.
+  // In a transaction the producer commits for the consumer. It runs on the same host, but its client id may differ.
   const hasCommitFromSameHost = commitKeys(model).has(commitKey(profile.client.host, flow.topic, group));
   if (hasCommitFromSameHost) return false;
 

@@ -36,6 +36,9 @@ export function lagOver(facts: ScopeFacts, offsets: readonly Offset[], topics: r
   const writtenSince = lagToLogEnd - measuredLag.latest;
   const hasLogEndMoved = writtenSince !== 0;
 
+  const isTimeLagExact = lagSeconds !== null;
+  const isTimeLagUseful = isTimeLagExact || (lagSecondsAtLeast ?? 0) >= MIN_TIME_LAG_SECONDS;
+
   return {
     lag: {
       value: measuredLag.latest,
@@ -46,17 +49,10 @@ export function lagOver(facts: ScopeFacts, offsets: readonly Offset[], topics: r
     firstLag: measuredLag.first,
     isAtCommits: measuredLag.isAtCommits && hasLogEndMoved,
     writtenSince,
-    seconds: timeLag(lagSeconds, lagSecondsAtLeast),
+    seconds: isTimeLagUseful ? countOrLowerBound(lagSecondsAtLeast, !isTimeLagExact) : null,
     // The markers were counted up to the current log end. If the log has grown, some of them may lie outside the measured lag.
     markers: hasLogEndMoved ? 0 : (markers ?? 0),
   };
-}
-
-function timeLag(exactSeconds: number | null, minSeconds: number | null): Quantity | null {
-  const isLowerBound = exactSeconds === null;
-  const seconds = exactSeconds ?? minSeconds;
-  const isWorthShowing = !isLowerBound || (seconds ?? 0) >= MIN_TIME_LAG_SECONDS;
-  return isWorthShowing ? countOrLowerBound(seconds, isLowerBound) : null;
 }
 
 /** Null if the partition count of any topic is unknown. A topic has at least as many partitions as a group has offsets in it. */
@@ -76,9 +72,9 @@ function totalPartitions(facts: ScopeFacts, topics: readonly Topic[], offsets: r
  * is unknown, so the time lag is only a lower bound.
  */
 export function mayPredateCapture({ lag, seconds }: Lag): boolean {
-  const isLagOutdated = Boolean(lag?.asOf);
-  if (isLagOutdated || lag?.value === 0) return false;
-  return seconds?.bound === 'lower';
+  const isTimeLagLowerBound = seconds?.bound !== undefined;
+  const isLagUpToDate = !lag?.asOf;
+  return isTimeLagLowerBound && isLagUpToDate && lag?.value !== 0;
 }
 
 function timeLagCell({ lag, seconds }: Lag): Message | null {

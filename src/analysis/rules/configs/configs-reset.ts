@@ -33,9 +33,9 @@ export const configsReset: Rule = {
 function describe(model: Model, { changes, changesOfOneRequest }: Batch): Finding {
   const [first] = changes;
   const edits = requestedEdits(changes);
+  const isDeliberate = changes.every((change) => isDeliberateUndo(change, edits));
   const isRetentionCut = changes.some((change) => cutsRetention(change, model));
   const risk = changes.map((change) => riskOf(change, model)).find(Boolean);
-  const endangersRecords = isRetentionCut || Boolean(risk);
 
   const lostOverrides = changesOfOneRequest ? say.list(changesOfOneRequest.map(lostMessage)) : keysMessage(changes);
   const fallback = changes.length === 1 ? fallbackMessage(first.resource, first.to) : literal('the default');
@@ -47,7 +47,7 @@ function describe(model: Model, { changes, changesOfOneRequest }: Batch): Findin
       unconfirmedSentence(first),
     ),
     impact: isRetentionCut ? literal('records are then deleted sooner') : risk?.consequence,
-    action: undoAdvice(changes, endangersRecords),
+    action: undoAdvice(changes, { endangersRecords: isRetentionCut || Boolean(risk) }),
     keys: edits.map(({ key }) => key),
     harmful: {
       adviceAfterUndo:
@@ -55,21 +55,21 @@ function describe(model: Model, { changes, changesOfOneRequest }: Batch): Findin
     },
   });
 
-  const isDeliberate = changes.every((change) => isDeliberateUndo(change, edits));
   if (isDeliberate) return { ...finding, harm: null };
   return { ...finding, harm: { kind: isRetentionCut ? 'records-lost' : 'data-at-risk', count: changes.length } };
 }
 
 /** The configs that the requests did name. */
 function requestedEdits(changes: Changes): ConfigWrite['edits'] {
-  // Every request of a batch reset the same keys, so the resets of any one key lead to each request once.
-  const resetsOfFirstKey = changes.filter(({ key }) => key === changes[0].key);
-  return resetsOfFirstKey.flatMap(({ madeBy }) => madeBy?.edits ?? []);
+  // All requests of a batch reset the same keys.
+  const oneChangePerRequest = changes.filter(({ key }) => key === changes[0].key);
+  return oneChangePerRequest.flatMap(({ madeBy }) => madeBy?.edits ?? []);
 }
 
-function undoAdvice(changes: Changes, resetEndangersRecords: boolean): Message {
-  const mayHaveExtendedRetention = !resetEndangersRecords && changes.some(({ key }) => mayDeleteRecords(key));
-  const warning = mayHaveExtendedRetention ? ', which may delete records' : '';
+function undoAdvice(changes: Changes, reset: { readonly endangersRecords: boolean }): Message {
+  // A reset that endangers no records may have lengthened the retention, which the undo would shorten again.
+  const mayUndoDeleteRecords = !reset.endangersRecords && changes.some(({ key }) => mayDeleteRecords(key));
+  const warning = mayUndoDeleteRecords ? ', which may delete records' : '';
   return message`unless the reset was intended, ${undoMessage(changes)}${warning}. Move the client to IncrementalAlterConfigs, which leaves other configs alone`;
 }
 

@@ -43,8 +43,8 @@ export function whyClosed(model: Model, unanswered: Unanswered, connection: Capt
   // When a SASL session has expired, a broker also drops the pending responses to earlier requests (KIP-368).
   if (endpointsWithExpiredLogin(model).has(request.endpoint)) return 'login-expired';
 
-  const oldVersionRequests = model.requests.belowKafka4.get(versionKey(request, apiVersion));
-  if (oldVersionRequests?.answered === 0) return 'old-version';
+  const versionRemovedInKafka4 = model.requests.belowKafka4.get(versionKey(request, apiVersion));
+  if (versionRemovedInKafka4?.answered === 0) return 'old-version';
 
   // A broker closes the connection as soon as it has read an excessive size (`NetworkReceive`).
   if (bytes > MAX_REQUEST_BYTES || (isLarge && !isSentWhole)) return 'too-large';
@@ -53,7 +53,6 @@ export function whyClosed(model: Model, unanswered: Unanswered, connection: Capt
   if (unanswered.isUnnegotiated && areServerVersionsUnknown && request.apiKey !== API_VERSIONS) return 'unnegotiated';
   if (unanswered.loginProblem === 'missing' && !server.servesWithoutLogin) return 'login-missing';
 
-  // Weaker evidence of a size limit: the request was sent whole, but it was the first to fail.
   const isOldestPendingRequest = unanswered.queuedBehind === null;
   const workedUntilThisRequest = lastResponseAt !== null && isOldestPendingRequest;
   if (isLarge && workedUntilThisRequest) return 'too-large';
@@ -71,8 +70,8 @@ export const requestsEndedByClose = memoized(({ connections }) =>
 );
 
 const endpointsWithExpiredLogin = memoized((model) => {
-  const requestsAfterExpiry = requestsEndedByClose(model).filter(({ loginProblem }) => loginProblem === 'expired');
-  return new Set(requestsAfterExpiry.map(({ request }) => request.endpoint));
+  const lateRequests = requestsEndedByClose(model).filter(({ loginProblem }) => loginProblem === 'expired');
+  return new Set(lateRequests.map(({ request }) => request.endpoint));
 });
 
 /** If the server responds to a version elsewhere, that version doesn't explain the close, even though the server doesn't offer it. */
@@ -84,11 +83,9 @@ export function isVersionUnsupported(model: Model, { request, apiVersion, isUnsu
 const answeredVersions = memoized(({ requests, profiles }) => {
   const refused = [...requests.unsupported.values()].filter(({ outcome }) => outcome === 'error-35');
   const keys = new Set(refused.map(({ request, apiVersion }) => serverVersionKey(request, apiVersion)));
-
-  const versionsByServer = [...profiles.all()].flatMap(({ servedVersions }) => [...(servedVersions ?? [])]);
-  for (const [server, versions] of versionsByServer) {
-    for (const [apiKey, version] of versions) keys.add(serverVersionKey({ server, apiKey }, version));
-  }
+  for (const { servedVersions } of profiles.all())
+    for (const [server, versions] of servedVersions ?? [])
+      for (const [apiKey, version] of versions) keys.add(serverVersionKey({ server, apiKey }, version));
   return keys;
 });
 

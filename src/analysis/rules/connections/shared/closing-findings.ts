@@ -28,7 +28,10 @@ export interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCau
   readonly cause: Sentences;
 }
 
-/** In a finding from {@link closedFor}, the cause follows this many entries of `text`: the missing response, the close and the delay. */
+/**
+ * The `text` of a finding from {@link closedFor} begins with this many entries about the server: the missing response, the close, and the
+ * delay (which may be null). A caller can skip them to get the sentences about the cause.
+ */
 export const SENTENCES_ABOUT_SERVER = 3;
 
 type Explain = (group: NonEmpty<UnansweredClose>, clients: readonly Client[]) => Explanation;
@@ -46,13 +49,12 @@ function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Expla
   const requests = group.map((each) => each.request);
   const clients = unique(requests, ({ client }) => client);
   const connectionCount = unique(requests, (each) => connectionOf(model, each)).length;
-  const idleSince = why === 'idle' ? lastResponseAt : null;
 
   const commonFields: Partial<Finding> = {
     about: aboutServers(model, [server]),
     variant: why,
     count: connectionCount,
-    evidence: { view: 'trace', server, clients, since: idleSince },
+    evidence: { view: 'trace', server, clients, since: why === 'idle' ? lastResponseAt : null },
     harm: isHarmless(group) ? null : blockedDuring(requests),
   };
 
@@ -105,12 +107,9 @@ function delaySentence(delayMillis: number, connectionCount: number): Message | 
   return delayMillis >= NOTABLE_WAIT_MILLIS ? message`the ${connection} ended ${say.duration(delayMillis)} after the request` : null;
 }
 
+/** A capture without TCP headers or ACKs doesn't show whether the server or the network sent a reset. */
 function mayBeResetByNetwork(model: Model, group: NonEmpty<UnansweredClose>): boolean {
   const [{ why, request }] = group;
-  const isCausedByRequest = !NOT_CAUSED_BY_REQUEST.includes(why);
-  if (isCausedByRequest) return false;
-
-  // A capture without TCP headers or ACKs doesn't show whether the server or the network sent a reset.
-  const hasReset = group.some((each) => connectionOf(model, each.request)?.isReset);
-  return hasReset && lacksTcpEvidence(model, request.server);
+  if (!NOT_CAUSED_BY_REQUEST.includes(why)) return false;
+  return group.some((each) => connectionOf(model, each.request)?.isReset) && lacksTcpEvidence(model, request.server);
 }

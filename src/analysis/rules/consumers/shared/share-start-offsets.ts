@@ -22,7 +22,7 @@ export interface ShareStart extends Pick<SharePartition, 'request' | 'group' | '
   /** The first ShareFetch that got records, or else the latest one. */
   readonly confirmingFetch: RequestInfo;
   readonly offset: number;
-  /** True if `offset` is exactly where the group began. False if it is an estimate: the log end, or the first offset that a member got. */
+  /** `offset` is where the group began. Otherwise it is only the last known log end, or the first offset that a captured member got. */
   readonly isOffsetExact: boolean;
   /** The capture shows that the log had records below that offset. */
   readonly hadEarlierRecords: boolean;
@@ -51,21 +51,21 @@ export function startAtLogEnd(model: Model, share: SharePartition): ShareStart |
 
   const fetchedAt = secondsOf(request.sentAt);
   const logEnd = partition.log?.highWatermark.at(fetchedAt);
-  const offset = lowestAcquired?.offset ?? logEnd ?? null;
-  if (offset === null || !isEndOfNonEmptyLog(partition, offset, fetchedAt)) return null;
+  // If neither offset is known, the 0 fails the test below.
+  const offset = lowestAcquired?.offset ?? logEnd ?? 0;
+  if (!isEndOfNonEmptyLog(partition, offset, fetchedAt)) return null;
 
+  // The offset may be only a guess, so one more sign of a skip is needed: the policy demands it, old records would have been delivered by
+  // the time of the confirming fetch, or the members got records but not the older ones that the log is known to have had.
   const confirmingFetch = lowestAcquired?.request ?? session.lastRequest;
-  const millisWithoutRecords = elapsed(request.answeredAt, confirmingFetch.sentAt);
-  const gotRecords = lowestAcquired !== null;
   const hadEarlierRecords = hadRecordsBelow(partition, offset);
-  const gotOnlyLaterRecords = gotRecords && hadEarlierRecords;
-
-  // The offset may be an estimate, so a second sign of a skip is needed.
-  const isSkipEvident = isPolicyLatest || millisWithoutRecords >= FIRST_DELIVERY_MILLIS || gotOnlyLaterRecords;
+  const waitedInVain = elapsed(request.answeredAt, confirmingFetch.sentAt) >= FIRST_DELIVERY_MILLIS;
+  const gotOnlyLaterRecords = hadEarlierRecords && lowestAcquired !== null;
+  const isSkipEvident = isPolicyLatest || waitedInVain || gotOnlyLaterRecords;
   if (!isSkipEvident) return null;
 
-  const rulesOutEarlierDeliveries = hadNoStartOffset || offset === logEnd;
-  const isOffsetExact = gotRecords && rulesOutEarlierDeliveries;
+  // The lowest acquired offset is the group's start only if no member outside the capture can have got lower ones first.
+  const isOffsetExact = lowestAcquired !== null && (hadNoStartOffset || offset === logEnd);
   return {
     request,
     group,

@@ -13,7 +13,6 @@ import type { ErrorSummary } from './error-summary.ts';
 
 /** The start of the message that a broker sends when it has no specific reason (`Errors.INVALID_REQUEST`). */
 const GENERIC_MESSAGE = 'This most likely occurs because of a request being malformed by the client library';
-const SECOND_MILLIS = 1000;
 
 /**
  * The fields of a finding that say why requests failed, and which configs are relevant to the error. `hint` is an explanation drawn from
@@ -23,22 +22,21 @@ export function refusalFields(model: Model, summary: ErrorSummary, hint: Hint | 
   const { failure, resources, isResent } = summary;
   const { brokerMessage, codeMeaning, requestFields } = reasonsOf(failure);
 
+  // The most specific explanation is given as the cause, and the other sentences become supporting facts. If the hint is only background
+  // information, the finding states no cause.
   const bestExplanation = hint?.sentence ?? brokerMessage ?? codeMeaning;
   const cause = hint?.isBackground ? null : bestExplanation;
-
-  const factsBestFirst = [detail, hint?.sentence, brokerMessage, requestFields].filter(Boolean);
-  // The sentence that became the cause is not repeated.
-  const [mainFact, ...otherFacts] = factsBestFirst.filter((fact) => fact !== cause);
+  const [mainFact, ...otherFacts] = [detail, hint?.sentence, brokerMessage, requestFields].filter((fact) => fact && fact !== cause);
 
   // The title names one resource, or none if it is about batches that a producer split and resent.
   const resourcesInTitle = isResent ? 0 : 1;
-  const titleOmitsResources = resources.count > resourcesInTitle;
+  const hasUnnamedResources = resources.count > resourcesInTitle;
   return {
     cause,
     probableCause: hint?.probableCause,
     seen: [mainFact, joinSentences(...peerSentences(model, summary))],
     outcome: successSentence(model, summary.failures),
-    more: [titleOmitsResources && message`the requests were for ${resources.listed}`, ...otherFacts],
+    more: [hasUnnamedResources && message`the requests were for ${resources.listed}`, ...otherFacts],
     showValuesOf: [...configsOfError(failure.request.apiKey, failure.effectiveCode), ...(hint?.configKeys ?? [])],
   } satisfies Partial<Finding>;
 }
@@ -56,6 +54,5 @@ export function reasonsOf({ request: { apiKey }, code, details }: Failure) {
 
 function fieldValue(name: string, value: string | number): Message {
   if (typeof value === 'string') return say.quoted(value);
-  const isLongDuration = name.endsWith('Ms') && value >= SECOND_MILLIS;
-  return isLongDuration ? message`${value} (${say.duration(value)})` : message`${value}`;
+  return name.endsWith('Ms') && value >= 1000 ? message`${value} (${say.duration(value)})` : message`${value}`;
 }
