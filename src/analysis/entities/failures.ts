@@ -174,7 +174,7 @@ const failuresOfNamedTopics = memoized((model) =>
  * Given an error for a topic id whose name is unknown, returns the same errors that the client got for named topics at about the same time.
  * They suggest the missing name. For example, a consumer of a deleted topic fetches it by id, and commits its offsets by name.
  */
-export function sameErrorsByName(model: Model, failure: Failure): Failure[] {
+export function sameErrorsOfNamedTopics(model: Model, failure: Failure): Failure[] {
   const sameErrors = failuresOfNamedTopics(model).get(clientAndError(failure)) ?? [];
   return sameErrors.filter(({ first, request }) => {
     const beganTogether = Math.abs(elapsed(first, failure.first)) < PROPAGATION_MILLIS;

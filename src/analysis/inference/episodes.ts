@@ -16,7 +16,7 @@ export interface Timed {
  * Splits items that are sorted by time into runs of items that follow each other closely. A new run begins with an item that starts more
  * than `pauseMillis` after all earlier items have ended.
  */
-export function runsBetweenPauses<Item extends Timed>(items: readonly Item[], pauseMillis: number): NonEmpty<Item>[] {
+export function splitAtGaps<Item extends Timed>(items: readonly Item[], pauseMillis: number): NonEmpty<Item>[] {
   const runs: NonEmpty<Item>[] = [];
   // Times are relative to the start of the first item.
   let runEndMillis = Number.NEGATIVE_INFINITY;

@@ -9,10 +9,10 @@ import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { LagQuery } from './lag.ts';
 import { largestFirst } from './largest-first.ts';
-import { hasLag, isCommitted, lagOf, lagSum, type Offset } from './offset-lag.ts';
+import { hasLag, isConsumerGroupOffset, lagOf, lagSum, type Offset } from './offset-lag.ts';
 import { partitionMembers, topicMembers } from './topic-members.ts';
 
-// An `Offset` belongs to a consumer group if `isCommitted` is true, and otherwise to a share group. The functions named `…Members` return
+// An `Offset` belongs to either a consumer group or a share group. The functions named `…Members` return
 // fields of a row, not members of a group.
 
 /** Rows are sorted by a weight, which is normally their lag. This weight puts an unknown lag after a lag of 0. */
@@ -27,7 +27,7 @@ export function* groupRows(
   allOffsets: readonly Offset[],
   maxRows?: number,
 ): Generator<GroupRow> {
-  const offsetsPerRow = groupByFields(allOffsets, (offset) => [offset.group.serial, offset.topic.serial, isCommitted(offset)]);
+  const offsetsPerRow = groupByFields(allOffsets, (offset) => [offset.group.serial, offset.topic.serial, isConsumerGroupOffset(offset)]);
 
   for (const offsets of largestFirst(offsetsPerRow, (each) => weightOf(model, each)).slice(0, maxRows)) {
     const [{ group, topic }] = offsets;
@@ -37,7 +37,7 @@ export function* groupRows(
       group: group.id,
       ...topicMembers(topic),
       assignor: latestAssignor(model, group, span.end),
-      isUnsubscribed: isUnsubscribed(model, offsets.filter(isCommitted), span.end),
+      isUnsubscribed: isUnsubscribed(model, offsets.filter(isConsumerGroupOffset), span.end),
       resumedAfter: offsetCountBeforeResumption(model, offsets),
       partitions: Math.max(offsets.length, topic.partitionCount ?? 0),
       partitionsKnown: offsets.filter(hasLag).length,
@@ -62,13 +62,13 @@ function weightOf(model: Model, offsets: NonEmpty<Offset>): number {
  */
 function offsetCountBeforeResumption(model: Model, offsets: NonEmpty<Offset>): number | null {
   const hasAllPartitions = offsets.length >= (offsets[0].topic.partitionCount ?? 0);
-  return hasAllPartitions && offsets.every(isCommitted) ? offsetsBeforeResumption(model, offsets) : null;
+  return hasAllPartitions && offsets.every(isConsumerGroupOffset) ? offsetsBeforeResumption(model, offsets) : null;
 }
 
 /** The `lag` rows of `traffic`: one for each group and partition, the largest lag first. */
 export function* lagRows({ model, filteredCounts }: Scope, lagQuery: LagQuery, offsets: readonly Offset[]): Generator<LagRow> {
   for (const offset of largestFirst(offsets, (each) => lagOf(each) ?? UNKNOWN_LAG_WEIGHT)) {
-    const log = isCommitted(offset) ? offset.log : logsOf(model, filteredCounts.offsets.traffic).get(offset.partition);
+    const log = isConsumerGroupOffset(offset) ? offset.log : logsOf(model, filteredCounts.offsets.traffic).get(offset.partition);
     yield {
       type: 'lag',
       group: offset.group.id,
@@ -83,7 +83,8 @@ export function* lagRows({ model, filteredCounts }: Scope, lagQuery: LagQuery, o
 
 /** A share group commits no offset, so its row has the start offset that the broker last reported. */
 function committedFields(offset: Offset): Pick<LagRow, 'committed' | 'committedTime'> {
-  if (!isCommitted(offset)) return { committed: offset.latest.startOffset, committedTime: isoTime(offset.latest.request.answeredAt) };
+  if (!isConsumerGroupOffset(offset))
+    return { committed: offset.latest.startOffset, committedTime: isoTime(offset.latest.request.answeredAt) };
 
   const { value, lastSeenAt } = offset.committed;
   return { committed: value, committedTime: lastSeenAt && isoTime(lastSeenAt) };

@@ -2,7 +2,7 @@
 
 import { maxOf, sumOf } from '../../base/collections.ts';
 import { type CommittedOffset, knownSince, lagAt } from '../entities/offsets.ts';
-import { commitsSeenUntil } from '../inference/consumers/lag-coverage.ts';
+import { commitsHiddenSince } from '../inference/consumers/lag-coverage.ts';
 import type { Model } from '../model/model.ts';
 import { lagOf } from './offset-lag.ts';
 
@@ -35,5 +35,5 @@ export function allKnownSince(offsets: readonly CommittedOffset[], start: number
  */
 export function cutoffOf(model: Model, offset: CommittedOffset, window: LagTimeWindow): number | null {
   if (lagOf(offset) === 0) return null;
-  return commitsSeenUntil(model, offset, window.end);
+  return commitsHiddenSince(model, offset, window.end);
 }

@@ -21,7 +21,7 @@ import { instantAt, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 import { LagTrend } from './lag-trend.ts';
 import { cutoffOf, firstLagOf, type LagTimeWindow } from './lag-window.ts';
-import { hasLag, isCommitted, isShareOffset, lagSum, type Offset } from './offset-lag.ts';
+import { hasLag, isConsumerGroupOffset, isShareOffset, lagSum, type Offset } from './offset-lag.ts';
 
 const AFTER_ALL_EVENTS = Number.POSITIVE_INFINITY;
 
@@ -54,7 +54,7 @@ export class LagQuery {
   /** The lag as fields of a row: the sum over those of a group's offsets whose lag is known. */
   rowMembers(offsets: readonly Offset[]): LagMembers {
     const offsetsWithLag = offsets.filter(hasLag);
-    if (offsets.every(isCommitted)) return this.#consumerGroupLag(offsetsWithLag.filter(isCommitted));
+    if (offsets.every(isConsumerGroupOffset)) return this.#consumerGroupLag(offsetsWithLag.filter(isConsumerGroupOffset));
     return shareGroupLag(offsetsWithLag.filter(isShareOffset));
   }
 
@@ -66,7 +66,7 @@ export class LagQuery {
 
   /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */
   overTime(offsets: readonly Offset[]): (number | null)[] | null {
-    const offsetsWithLag = offsets.filter(hasLag).filter(isCommitted);
+    const offsetsWithLag = offsets.filter(hasLag).filter(isConsumerGroupOffset);
     if (this.#window === null || offsetsWithLag.length === 0) return null;
 
     const { start, end } = this.#window;

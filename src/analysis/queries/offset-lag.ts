@@ -6,12 +6,12 @@ import { isInDoubt, plus } from '../entities/traffic.ts';
 export type Offset = CommittedOffset | ShareOffset;
 
 /** Whether an offset is that of a consumer group, and not of a share group. */
-export function isCommitted(offset: Offset): offset is CommittedOffset {
+export function isConsumerGroupOffset(offset: Offset): offset is CommittedOffset {
   return 'committed' in offset;
 }
 
 export function isShareOffset(offset: Offset): offset is ShareOffset {
-  return !isCommitted(offset);
+  return !isConsumerGroupOffset(offset);
 }
 
 /**
@@ -19,7 +19,7 @@ export function isShareOffset(offset: Offset): offset is ShareOffset {
  * that is in doubt because the capture lacks the ends of the transactions that committed it.
  */
 export function lagOf(offset: Offset): number | null {
-  if (!isCommitted(offset)) return offset.latest.lag;
+  if (!isConsumerGroupOffset(offset)) return offset.latest.lag;
 
   const committed = offset.committed.value;
   const highWatermark = offset.log?.highWatermark.value ?? null;

@@ -54,7 +54,7 @@ export class ConnectionHistory {
   }
 
   /** Whether the exchange that was just recorded is the oldest that the close left without a response. */
-  get isLastOldestUnanswered(): boolean {
+  get hasJustRecordedOldestUnanswered(): boolean {
     return this.lastFinished === this.oldestUnanswered;
   }
 

@@ -118,7 +118,7 @@ export class Tracer {
     this.#add(client, entry, breakReason);
 
     // If this exchange is the oldest that the close left unanswered, keep its step, which `recordClose` may mark as abandoned.
-    if (traced.isLastOldestUnanswered) traced.unansweredStep = client.merger.latestStepFor(entry);
+    if (traced.hasJustRecordedOldestUnanswered) traced.unansweredStep = client.merger.latestStepFor(entry);
   }
 
   /** A request of an API that Apache Kafka doesn't have. */

@@ -12,7 +12,7 @@ import { interval } from '../intervals.ts';
 import type { Closure } from './closures.ts';
 import { hadRejoinedBefore, outOfSyncPeriodsWithin } from './isr.ts';
 import { endedWithRedirects } from './redirects.ts';
-import { silenceAt } from './stop-silences.ts';
+import { lastSilenceByStop } from './stop-silences.ts';
 import { SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
 
 /** What a broker did just before a listener closed its connections. */
@@ -43,7 +43,7 @@ export function finalActivityOf(model: Model, server: Server, { at, closedConnec
   const cutOffRecordRequests = cutOff.filter(({ apiKey }) => recordApis.has(apiKey));
 
   // The time of the last Produce response before the broker fell silent.
-  const lastProduce = silenceAt(model, server, at)?.lastProduce ?? null;
+  const lastProduce = lastSilenceByStop(model, server, at)?.lastProduce ?? null;
   const hasRedirected = endedWithRedirects(model, server, at, lastProduce);
   const tookWritesUntilStop = !hasRedirected && lastProduce !== null && elapsed(lastProduce, at) < STOP_MILLIS;
   const wasServing = cutOffRecordRequests.length > 0 || tookWritesUntilStop;

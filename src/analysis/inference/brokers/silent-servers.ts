@@ -4,7 +4,7 @@ import { type CapturedConnection, type TcpStall, tcpConnections } from '../../en
 import { isTls } from '../../entities/first-bytes.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { SILENCE_MILLIS } from '../../model/servers.ts';
-import { runsBetweenPauses } from '../episodes.ts';
+import { splitAtGaps } from '../episodes.ts';
 import { faultBehind } from '../network/fault-behind.ts';
 import { stalls } from '../network/paths.ts';
 import type { Outage } from './outage.ts';
@@ -36,7 +36,7 @@ function groupSimultaneous(candidates: readonly TcpStall[]): NonEmpty<TcpStall>[
   // An overlap is a negative pause between the end of one stall and the start of the next.
   const maxPauseMillis = -MIN_OVERLAP_MILLIS;
   const byAddress = groupBy(candidates, ({ server }) => server.address);
-  return [...byAddress.values()].flatMap((stallsOfAddress) => runsBetweenPauses(stallsOfAddress, maxPauseMillis));
+  return [...byAddress.values()].flatMap((stallsOfAddress) => splitAtGaps(stallsOfAddress, maxPauseMillis));
 }
 
 function isUndecoded(model: Model, { server }: TcpStall): boolean {

@@ -4,7 +4,7 @@ import { groupBy, isNonEmpty, maxOf, type NonEmpty } from '../../../base/collect
 import { elapsed } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import type { Model } from '../../model/model.ts';
-import { isFrequent, runsBetweenPauses } from '../episodes.ts';
+import { isFrequent, splitAtGaps } from '../episodes.ts';
 import { brokerOf, type Outage } from './outage.ts';
 import { outageAt } from './outages.ts';
 import { SHUTDOWN_MILLIS } from './stop-timings.ts';
@@ -58,7 +58,7 @@ function longestMillis(waits: readonly ResponseWait[]): number {
 
 function splitAtPauses(model: Model, waits: readonly ResponseWait[]): NonEmpty<ResponseWait>[] {
   const timed = waits.map((wait) => ({ wait, first: wait.request.sentAt, millis: millisWithDowntime(model, wait) }));
-  return runsBetweenPauses(timed, MAX_PAUSE_MILLIS)
+  return splitAtGaps(timed, MAX_PAUSE_MILLIS)
     .map((run) => run.map(({ wait }) => wait))
     .filter(isNonEmpty);
 }

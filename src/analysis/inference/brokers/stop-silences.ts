@@ -15,14 +15,14 @@ import { RESTART_MILLIS, STOP_MILLIS } from './stop-timings.ts';
 const silencesByServer = memoized((model) => groupBy(model.servers.silences(), ({ server }) => server));
 
 /** The last silence that had begun by the end of a stop, which takes up to STOP_MILLIS. That silence may have ended before the stop. */
-export function silenceAt(model: Model, server: Server, stopBeganAt: PacketPosition): ResponseSilence | undefined {
+export function lastSilenceByStop(model: Model, server: Server, stopBeganAt: PacketPosition): ResponseSilence | undefined {
   const silences = silencesByServer(model).get(server) ?? [];
   return lastWhere(silences, ({ from }) => from === null || elapsed(stopBeganAt, from) < STOP_MILLIS);
 }
 
 /** Whether a server that had been responding fell silent for longer than a restart takes. */
 export function fellSilent(model: Model, server: Server, at: PacketPosition): boolean {
-  const silence = silenceAt(model, server, at);
+  const silence = lastSilenceByStop(model, server, at);
   if (silence === undefined || silence.from === null) return false;
   // The broker needs time to finish stopping, and then to start.
   return elapsed(at, silence.to ?? model.capture.end) >= STOP_MILLIS + RESTART_MILLIS;
@@ -37,7 +37,7 @@ export function mayBeEndedByStop(model: Model, connection: CapturedConnection): 
 
   const openedAt = connection.first;
   const closedAt = connection.ended ?? connection.last;
-  const silence = silenceAt(model, connection.server, closedAt);
+  const silence = lastSilenceByStop(model, connection.server, closedAt);
   if (silence === undefined || silence.from === null) return false;
 
   // The connection must have opened before the silence, or so early in it that a stopping broker would still accept connections.
@@ -46,7 +46,7 @@ export function mayBeEndedByStop(model: Model, connection: CapturedConnection): 
 
 /** Whether a server sent no response between `start` + STOP_MILLIS and `end` - EARLY_MILLIS. A null `end` is the end of the capture. */
 export function isSilent(model: Model, server: Server, start: PacketPosition, end: PacketPosition | null): boolean {
-  const silence = silenceAt(model, server, start);
+  const silence = lastSilenceByStop(model, server, start);
   if (silence === undefined) return model.servers.of(server).lastResponse === null;
 
   const respondedAgainAt = silence.to;

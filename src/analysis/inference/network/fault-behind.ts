@@ -4,7 +4,7 @@ import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { elapsed, inOrder } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { runsBetweenPauses, type Timed } from '../episodes.ts';
+import { splitAtGaps, type Timed } from '../episodes.ts';
 import { faultsOf, type PathFault } from './path-faults.ts';
 import { pathKey } from './paths.ts';
 import { extent } from './stall-cases.ts';
@@ -67,7 +67,7 @@ const blockedPeriodsByPath = memoized((model) => {
   const periodsByPath = new Map<string, (Timed & { readonly fault: PathFault })[]>();
   const maxGapMillis = 0;
   for (const [key, stalls] of groupBy(blockingStalls, pathKey)) {
-    const periods = runsBetweenPauses(stalls, maxGapMillis).map((run) => ({ ...extent(run), fault: run[0].fault }));
+    const periods = splitAtGaps(stalls, maxGapMillis).map((run) => ({ ...extent(run), fault: run[0].fault }));
     periodsByPath.set(key, periods);
   }
   return periodsByPath;

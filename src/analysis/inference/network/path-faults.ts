@@ -7,7 +7,7 @@ import { elapsed, inOrder } from '../../../request/instants.ts';
 import { IDLE_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { type TcpStall, type WithServerAndHost, withServerAndHost } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { runsBetweenPauses } from '../episodes.ts';
+import { splitAtGaps } from '../episodes.ts';
 import { judgeEpisode, judgeStalls, type Verdict, verdictOf } from './causes.ts';
 import { type NetworkPath, paths } from './paths.ts';
 import type { NetworkCause } from './sign.ts';
@@ -156,7 +156,7 @@ function mergeFaults(faults: readonly PathFault[], keyOf: (fault: PathFault) => 
   });
   return groups.flatMap((similarFaults) => {
     const maxGapMillis = MAX_GAP_MILLIS[similarFaults[0].kind];
-    return runsBetweenPauses(inOrder(similarFaults), maxGapMillis).map(asOneFault);
+    return splitAtGaps(inOrder(similarFaults), maxGapMillis).map(asOneFault);
   });
 }
 

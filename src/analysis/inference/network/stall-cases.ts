@@ -4,7 +4,7 @@ import { elapsed } from '../../../request/instants.ts';
 import { IDLE_MILLIS as MIN_FIREWALL_TIMEOUT_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { peerHost, type TcpStall } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { runsBetweenPauses, type Timed } from '../episodes.ts';
+import { splitAtGaps, type Timed } from '../episodes.ts';
 import { lossCountsOf } from './episode-counts.ts';
 import { hasDataWithin, type NetworkPath, stalls } from './paths.ts';
 
@@ -70,7 +70,7 @@ function periodsBy(sortedStalls: readonly TcpStall[], keyOf: (stall: TcpStall) =
   const periods = new Map<string, Timed[]>();
   const maxGapMillis = 0;
   for (const [key, group] of groupBy(sortedStalls, keyOf)) {
-    periods.set(key, runsBetweenPauses(group.map(presumedSpan), maxGapMillis).map(extent));
+    periods.set(key, splitAtGaps(group.map(presumedSpan), maxGapMillis).map(extent));
   }
   return periods;
 }
@@ -105,7 +105,7 @@ function expectedStallCount(episode: Episode, stallMillis: number): number {
 /** Groups the stalls that overlap or are at most STALL_MILLIS apart. `stalls` must be sorted by time. */
 export function groupSimultaneous(stalls: readonly TcpStall[]): NonEmpty<TcpStall>[] {
   const spans = stalls.map((stall) => ({ ...presumedSpan(stall), stall }));
-  return runsBetweenPauses(spans, STALL_MILLIS).map((run) => run.map(({ stall }) => stall) as NonEmpty<TcpStall>);
+  return splitAtGaps(spans, STALL_MILLIS).map((run) => run.map(({ stall }) => stall) as NonEmpty<TcpStall>);
 }
 
 export function longestOf(stalls: readonly TcpStall[]): TcpStall {

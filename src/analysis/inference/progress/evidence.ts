@@ -9,7 +9,7 @@ import { type Model, memoized } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/series.ts';
 import { isCapturedAtCoordinator } from '../consumers/commit-coverage.ts';
 import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
-import { commitsSeenUntil } from '../consumers/lag-coverage.ts';
+import { commitsHiddenSince } from '../consumers/lag-coverage.ts';
 import { isUnsubscribed } from '../consumers/subscribers.ts';
 import { type Consumer, UNKNOWN_CONSUMER } from './consumer.ts';
 import { committedPartitions, type PartitionProgress, uncommittedPartition } from './partitions.ts';
@@ -97,7 +97,7 @@ export class EvidenceIndex {
 function isKnownAt(model: Model, offset: CommittedOffset, time: number): boolean {
   if (offset.committed.value === null || isInDoubt(offset)) return false;
 
-  const wouldShowAllCommits = commitsSeenUntil(model, offset, time) === null;
+  const wouldShowAllCommits = commitsHiddenSince(model, offset, time) === null;
   return wouldShowAllCommits;
 }
 

@@ -51,7 +51,7 @@ function narrowedAdvance(partitions: readonly PartitionProgress[], span: Seconds
   // A consumer with a backlog commits one partition at a time, so a subset of its partitions doesn't represent it.
   if (omitsPartitions && hasBacklog) return null;
 
-  const advance = advanceWithWrites(withKnownLag, span);
+  const advance = advanceWithKnownLogEnds(withKnownLag, span);
   return advance !== null && areWriteBoundsClose(advance) ? advance : null;
 }
 
@@ -66,7 +66,7 @@ export function isOutpaced({ committed, writtenAtLeast }: Advance): boolean {
 }
 
 /** The advance in the part of a span in which both the commits and the log ends are known. */
-export function advanceWithWrites(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
+export function advanceWithKnownLogEnds(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
   const bothKnownFrom: KnownFrom = (partition) => Math.max(commitsKnownFrom(partition), partition.logEnd?.first?.time ?? 0);
   return advanceBetweenCommits(partitions, span, bothKnownFrom);
 }

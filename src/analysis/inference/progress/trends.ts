@@ -3,7 +3,7 @@ import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import { lengthOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { FEW_OFFSETS, hasWaitedSince, type PartitionProgress } from './partitions.ts';
-import { type Advance, advanceIn, advanceWithWrites, COMMIT_SECONDS, RATE_TOLERANCE } from './rates.ts';
+import { type Advance, advanceIn, advanceWithKnownLogEnds, COMMIT_SECONDS, RATE_TOLERANCE } from './rates.ts';
 
 // Decides whether a group's lag grows or shrinks. Times are seconds since 1970.
 //
@@ -35,7 +35,7 @@ export function trendOf(partitions: readonly PartitionProgress[], span: SecondsS
 
 function trendIn(partitions: readonly PartitionProgress[], span: SecondsSpan): Trend | null {
   const partitionsWithKnownLag = partitions.filter(({ status }) => status !== 'unknown');
-  const totalAdvance = advanceWithWrites(partitionsWithKnownLag, span);
+  const totalAdvance = advanceWithKnownLogEnds(partitionsWithKnownLag, span);
   if (totalAdvance === null || lengthOf(totalAdvance) < MIN_TREND_SECONDS) return null;
 
   // The partitions that keep up would hide a single slow one.

@@ -3,7 +3,7 @@ import { isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, inOrder, isAfter } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { mayBeOneCluster } from '../../entities/brokers.ts';
-import { type Failure, failuresOf, sameErrorsByName } from '../../entities/failures.ts';
+import { type Failure, failuresOf, sameErrorsOfNamedTopics } from '../../entities/failures.ts';
 import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { needsAnyTopic } from './acl-decisions.ts';
@@ -11,7 +11,7 @@ import { ONSET_MILLIS, unknownTopicErrors } from './change-effects.ts';
 import { flowsBefore } from './earlier-use.ts';
 import { loweredQuota } from './lowered-quotas.ts';
 import { sentFarLessThan } from './quota-usage.ts';
-import { aclSuspects, allSuspects, type CausingChange, suspectsForTopicOf, suspectsWithUnknownIds, topicOfChange } from './suspects.ts';
+import { aclSuspects, allSuspects, type SuspectChange, suspectsForTopicOf, suspectsWithUnknownIds, topicOfChange } from './suspects.ts';
 
 // Decides which change of a config, ACL, quota, password or topic caused a failure. A suspect is any change that can make requests fail.
 // A `Failure` is one episode of an error: the same error code, repeated to one client by one API for one resource.
@@ -21,7 +21,7 @@ import { aclSuspects, allSuspects, type CausingChange, suspectsForTopicOf, suspe
  * if the same error had already occurred before the change.
  */
 export const causingChanges = memoized((model) => {
-  const changeByFailure = new Map<Failure, CausingChange>();
+  const changeByFailure = new Map<Failure, SuspectChange>();
   if (allSuspects(model).length === 0) return changeByFailure;
 
   const failures = inOrder([...failuresOf(model)]);
@@ -34,16 +34,16 @@ export const causingChanges = memoized((model) => {
   for (const failure of failures) {
     if (!failure.isForUnnamedTopic || changeByFailure.has(failure)) continue;
 
-    const namedFailures = sameErrorsByName(model, failure);
+    const namedFailures = sameErrorsOfNamedTopics(model, failure);
     const cause = namedFailures.map((named) => changeByFailure.get(named)).find(Boolean);
     if (cause !== undefined && wasInEffect(model, cause, failure)) changeByFailure.set(failure, cause);
   }
   return changeByFailure;
 });
 
-function causesOfSameError(model: Model, failuresByTime: NonEmpty<Failure>): Map<Failure, CausingChange> {
+function causesOfSameError(model: Model, failuresByTime: NonEmpty<Failure>): Map<Failure, SuspectChange> {
   const suspects = suspectsBestFirst(model, failuresByTime[0]);
-  const changeByFailure = new Map<Failure, CausingChange>();
+  const changeByFailure = new Map<Failure, SuspectChange>();
   for (const failure of failuresByTime) {
     const cause = suspects.find((suspect) => suspect.causes(failure) && wasInEffect(model, suspect, failure));
     if (cause !== undefined) {
@@ -64,10 +64,10 @@ function sameErrorKey({ code, effectiveCode, broker, topic, request, details }: 
 }
 
 /** The suspects that certainly apply to the failing client and topic, followed by at most one for which that is in doubt. */
-function suspectsBestFirst(model: Model, firstFailure: Failure): CausingChange[] {
+function suspectsBestFirst(model: Model, firstFailure: Failure): SuspectChange[] {
   // WRITE on any topic permits InitProducerId, so an ACL change on any topic may explain its refusal.
   const suspects = needsAnyTopic(firstFailure) ? aclSuspects(model) : suspectsForTopicOf(model, firstFailure);
-  const isCertain = (suspect: CausingChange) => doubtAbout(model, suspect, firstFailure) === null;
+  const isCertain = (suspect: SuspectChange) => doubtAbout(model, suspect, firstFailure) === null;
   // `suspects` has the general changes and then those to the topic, each oldest first. Reversed, the most specific and latest come first.
   const certainSuspects = suspects.filter(isCertain).reverse();
 
@@ -79,7 +79,7 @@ function suspectsBestFirst(model: Model, firstFailure: Failure): CausingChange[]
 }
 
 /** Why the capture can't prove that a change applies to a failure; null if it can. */
-export function doubtAbout(model: Model, { change }: CausingChange, failure: Failure) {
+export function doubtAbout(model: Model, { change }: SuspectChange, failure: Failure) {
   if (topicOfChange(change) !== null && failure.isForUnnamedTopic) return 'the requests have only a topic id';
 
   const isQuotaChange = 'entity' in change;
@@ -93,7 +93,7 @@ export function doubtAbout(model: Model, { change }: CausingChange, failure: Fai
 }
 
 /** Whether a client that had been working began to fail right after a change, with the error that the change produces. */
-function errorsBeganRightAfter(model: Model, suspect: CausingChange, firstFailure: Failure): boolean {
+function errorsBeganRightAfter(model: Model, suspect: SuspectChange, firstFailure: Failure): boolean {
   const isImmediate = elapsed(suspect.at, firstFailure.first) < ONSET_MILLIS;
   if (!isImmediate || !wasInEffect(model, suspect, firstFailure) || !suspect.causes(firstFailure)) return false;
 
@@ -106,7 +106,7 @@ function errorsBeganRightAfter(model: Model, suspect: CausingChange, firstFailur
 export const blamedChanges = memoized((model) => new Set([...causingChanges(model).values()].map(({ change }) => change)));
 
 /** Whether a change held when a failure began. A broker may apply the old state for up to PROPAGATION_MILLIS after the next change. */
-function wasInEffect(model: Model, { server, at, next }: CausingChange, failure: Failure): boolean {
+function wasInEffect(model: Model, { server, at, next }: SuspectChange, failure: Failure): boolean {
   const wasSuperseded = next !== undefined && elapsed(next.at, failure.first) > PROPAGATION_MILLIS;
   return isAfter(failure.first, at) && !wasSuperseded && mayBeOneCluster(model, server, failure.request.server);
 }

@@ -8,12 +8,12 @@ import { EPISODE_GAP_MILLIS } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { causingChanges } from './blame.ts';
 import { configCauses } from './change-effects.ts';
-import { allSuspects, type CausingChange, isConfigChange, suspectsForTopicOf } from './suspects.ts';
+import { allSuspects, isConfigChange, type SuspectChange, suspectsForTopicOf } from './suspects.ts';
 
 // Finds the changes that ended failures. A `Failure` is one episode of an error, and a suspect is any change that can make requests fail.
 
 /** The next change to the same target as a causing change, if that next change ended the failures. */
-export function fixOf({ next }: CausingChange, failures: readonly Failure[]): CausingChange | undefined {
+export function fixOf({ next }: SuspectChange, failures: readonly Failure[]): SuspectChange | undefined {
   if (next === undefined) return undefined;
 
   const lastErrorAt = spanOf(failures).last;
@@ -29,7 +29,7 @@ export const fixingChanges = memoized((model) => {
   const causeByFailure = causingChanges(model);
   const failuresByCause = groupBy(causeByFailure.keys(), (failure) => causeByFailure.get(failure));
 
-  const fixes = new Set<CausingChange['change']>();
+  const fixes = new Set<SuspectChange['change']>();
   for (const [cause, failures] of failuresByCause) {
     if (cause === undefined || !replacesUnknownValue(cause)) continue;
 
@@ -40,7 +40,7 @@ export const fixingChanges = memoized((model) => {
 });
 
 /** A known old value needs no guess: `ConfigChange.isUndo` says whether a later change restored it. */
-function replacesUnknownValue({ change }: CausingChange): boolean {
+function replacesUnknownValue({ change }: SuspectChange): boolean {
   return 'from' in change && change.from.value === null;
 }
 
@@ -59,7 +59,7 @@ export const fixesOfUnblamedFailures = memoized((model) => {
   return fixByFailure;
 });
 
-function wasEndedBy(model: Model, failure: Failure, { change, request, server, at }: CausingChange): boolean {
+function wasEndedBy(model: Model, failure: Failure, { change, request, server, at }: SuspectChange): boolean {
   if (!isConfigChange(change) || request === null || !mayBeOneCluster(model, server, failure.request.server)) return false;
 
   const isDuringFailure = isAfter(at, failure.first) && isKnownBefore(at, failure.recoveredAt);

@@ -16,7 +16,7 @@ import { adjacentOperations } from './operations.ts';
 const MAX_SUSPECTS = 1000;
 
 /** A change that can make requests fail. Until it is blamed for a failure, it is called a suspect. */
-export interface CausingChange {
+export interface SuspectChange {
   readonly change: ConfigChange | AdminOperation;
   /** Null where its request isn't in the capture. */
   readonly request: RequestInfo | null;
@@ -24,13 +24,13 @@ export interface CausingChange {
   readonly server: Server;
   readonly at: PacketPosition;
   /** The next change to the same config, ACL, quota, password or topic. */
-  next?: CausingChange | undefined;
+  next?: SuspectChange | undefined;
   /** Whether, according to Kafka's source code, the state after this change produces this error for this resource and principal. */
   causes(failure: Failure): boolean;
 }
 
 /** All changes that can make requests fail, in order of time. */
-export const allSuspects = memoized((model): CausingChange[] => {
+export const allSuspects = memoized((model): SuspectChange[] => {
   const suspects = [...configSuspects(model), ...operationSuspects(model)];
 
   const suspectByChange = new Map(suspects.map((suspect) => [suspect.change, suspect]));
@@ -49,7 +49,7 @@ function isConfigSuspect(change: ConfigChange): boolean {
   return canBreakRequests(change) && mayHaveEffect(change);
 }
 
-function configSuspects(model: Model): CausingChange[] {
+function configSuspects(model: Model): SuspectChange[] {
   return model.configs
     .changes()
     .filter(isConfigSuspect)
@@ -64,7 +64,7 @@ function configSuspects(model: Model): CausingChange[] {
 }
 
 /** The keys of `adjacentOperations` are all operations that create, change or delete a topic, ACL, quota or password. */
-function operationSuspects(model: Model): CausingChange[] {
+function operationSuspects(model: Model): SuspectChange[] {
   return Array.from(adjacentOperations(model).keys(), (change) => ({
     change,
     request: change.request,
@@ -86,7 +86,7 @@ const ANY_TOPIC = null;
 const suspectsByTopic = memoized((model) => groupBy(allSuspects(model), ({ change }) => topicOfChange(change)));
 
 /** The changes that are not limited to one topic, followed by those to the topic of a failure. */
-export function suspectsForTopicOf(model: Model, { topic }: Failure): CausingChange[] {
+export function suspectsForTopicOf(model: Model, { topic }: Failure): SuspectChange[] {
   const topicNames = topic === null ? [ANY_TOPIC] : [ANY_TOPIC, topic.name];
   return topicNames.flatMap((name) => suspectsByTopic(model).get(name)?.slice(-MAX_SUSPECTS) ?? []);
 }

@@ -12,7 +12,7 @@ import { isForAwaitedInternalTopic } from '../groups/streams.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
 import { causingChanges } from './blame.ts';
 import { verdictOf } from './error-verdicts.ts';
-import type { CausingChange } from './suspects.ts';
+import type { SuspectChange } from './suspects.ts';
 
 // Selects the failures that get a finding, and groups them by cause. A `Failure` is one episode of an error: the same error code, repeated
 // to one client by one API for one resource.
@@ -34,7 +34,7 @@ export interface ReportableError {
   readonly failure: Failure;
   readonly family: 'throttle' | 'acl' | 'login' | 'records' | 'request';
   readonly isHarmful: boolean;
-  readonly cause: CausingChange | Outage | Timeouts | undefined;
+  readonly cause: SuspectChange | Outage | Timeouts | undefined;
 }
 
 /** The failures that are worth a finding, sorted by time. */

@@ -35,7 +35,7 @@ export class AccessConcerns {
   }
 
   /** Finds a client that the quota may apply to, and returns that client's request. */
-  requestSubjectTo({ entity, key }: Pick<Quota, 'entity' | 'key'>): RequestInfo | undefined {
+  requestUnderQuota({ entity, key }: Pick<Quota, 'entity' | 'key'>): RequestInfo | undefined {
     const wantedId = quotaId({ entity, key });
     return this.#requests.find((request) => {
       const { user, clientId } = quotaClientOf(this.#facts.model, request);

@@ -42,7 +42,7 @@ export function accessSection(facts: ScopeFacts, subjects: Subjects, server: Ser
   facts.countTowardsWorkLimit(currentAcls);
 
   const quotaRows = currentQuotas.flatMap((quota) => {
-    const matchingRequest = concerns.requestSubjectTo(quota);
+    const matchingRequest = concerns.requestUnderQuota(quota);
     return matchingRequest ? [quotaRow(facts.model, quota, matchingRequest, at)] : [];
   });
   const aclRows = currentAcls.filter((acl) => concerns.includesAcl(acl)).map(aclRow);

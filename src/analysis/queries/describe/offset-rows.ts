@@ -6,7 +6,7 @@ import type { Topic } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
 import type { Gauge } from '../../model/gauge.ts';
 import { secondsAt } from '../../model/series.ts';
-import { isCommitted, type Offset } from '../offset-lag.ts';
+import { isConsumerGroupOffset, type Offset } from '../offset-lag.ts';
 import { type Lag, lagOver } from '../shared/group-lag.ts';
 import { firstValueOf, logEndOf, offsetMove } from '../shared/partition-offsets.ts';
 import type { Quantity } from '../shared/quantity.ts';
@@ -38,7 +38,7 @@ export function offsetRowsOf(facts: ScopeFacts, entries: readonly GroupPartition
 }
 
 function partitionValuesOf(facts: ScopeFacts, { group, partition, reads, groupOffset, owners }: GroupPartition): PartitionValues {
-  const commits = groupOffset && isCommitted(groupOffset) ? groupOffset.committed : undefined;
+  const commits = groupOffset && isConsumerGroupOffset(groupOffset) ? groupOffset.committed : undefined;
   return {
     group,
     topic: partition.topic,
@@ -67,7 +67,7 @@ function readFromText(reads: readonly PartitionRead[], commits: Gauge | undefine
 
 /** `23 → 149`: how the committed offset, or the start offset of a share group, moved in the time window. */
 function committedText(facts: ScopeFacts, groupOffset: Offset): Message | null {
-  const isShareGroup = !isCommitted(groupOffset);
+  const isShareGroup = !isConsumerGroupOffset(groupOffset);
   if (isShareGroup) {
     const { first, latest } = groupOffset;
     const firstInWindow = facts.scope.isInWindow(first.request.sentAt) ? { value: first.startOffset } : null;

@@ -49,7 +49,7 @@ export function operationsAbout(facts: ScopeFacts, subjects: Subjects): AdminOpe
     if (isSentBySubject) return true;
     if ('acl' in operation) return access.includesAcl(operation.acl);
     if ('user' in operation) return refusedUsers.has(operation.user);
-    const mayQuotaApply = access.requestSubjectTo(operation) !== undefined;
+    const mayQuotaApply = access.requestUnderQuota(operation) !== undefined;
     return mayQuotaApply;
   });
 }

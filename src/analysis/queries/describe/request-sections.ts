@@ -3,7 +3,7 @@ import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { type Broker, brokerAt } from '../../entities/brokers.ts';
-import { requestsOverdue } from '../../inference/brokers/waits.ts';
+import { requestsPastTimeout } from '../../inference/brokers/waits.ts';
 import type { ApiCounts } from '../../inference/requests/main-api.ts';
 import type { ApiUsage } from '../../model/details/api-usage.ts';
 import { RequestIntervals } from '../../model/details/request-intervals.ts';
@@ -86,7 +86,7 @@ export function apiCounts(usages: NonEmpty<ApiUsage>): ApiCounts {
   };
 }
 
-const overdueByClient = memoized((model) => groupBy(requestsOverdue(model), ({ client }) => client));
+const overdueByClient = memoized((model) => groupBy(requestsPastTimeout(model), ({ client }) => client));
 
 /** The requests in flight that have waited so long that their client may time out. The table counts them as unanswered. */
 function overdueCount({ model, scope }: ScopeFacts, usage: ApiUsage): number {

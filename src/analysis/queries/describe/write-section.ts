@@ -2,7 +2,7 @@ import { maxOf, sumOf, unique } from '../../../base/collections.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Flow } from '../../entities/topics.ts';
-import { isOverdue } from '../../inference/brokers/waits.ts';
+import { isPastTimeout } from '../../inference/brokers/waits.ts';
 import { lacksResponses, type UnconfirmedRecords } from '../../model/details/partitions.ts';
 import * as say from '../../wording/say.ts';
 import { flowKey } from '../flow-totals.ts';
@@ -85,7 +85,7 @@ function outcomeColumns(facts: ScopeFacts): Column<FlowTableRow>[] {
   // A request is "overdue" if it has been in flight for so long that its client may time out. Later requests are queued behind it, so all
   // records in flight are overdue if the oldest request is. They are counted as unanswered instead of in flight.
   const overdueRecords = ({ oldestInFlight, inFlight }: UnconfirmedRecords) =>
-    oldestInFlight && isOverdue(facts.model, oldestInFlight) ? inFlight : 0;
+    oldestInFlight && isPastTimeout(facts.model, oldestInFlight) ? inFlight : 0;
 
   return [
     quantityColumn(facts, 'acknowledged', (row) => (row.acks === 0 ? null : totalSent(facts, row, 'acknowledged'))),

@@ -5,7 +5,7 @@ import { codeName } from '../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../protocol/schema/error-codes.ts';
 import type { PacketNames } from '../../../request/instants.ts';
 import { countResponses, type FailurePart, failurePartsOf } from '../../entities/failures.ts';
-import { requestsOverdue } from '../../inference/brokers/waits.ts';
+import { requestsPastTimeout } from '../../inference/brokers/waits.ts';
 import { bothWays, type NetworkPath } from '../../inference/network/paths.ts';
 import { pathsWithUnknownTransit } from '../../inference/network/transit.ts';
 import { routineFailures } from '../../inference/requests/routine-failures.ts';
@@ -19,7 +19,7 @@ const MINOR_SHARE = 0.1;
 
 /** The counts and latencies of each API, in the order of the API keys. */
 export function apiRows(scope: Scope): ApiRow[] {
-  const overdueRequests = requestsOverdue(scope.model).filter((request) => scope.selectsRequest(request));
+  const overdueRequests = requestsPastTimeout(scope.model).filter((request) => scope.selectsRequest(request));
   const overdueByApi = groupBy(overdueRequests, ({ apiKey }) => apiKey);
   const retriedByApi = groupBy(routinelyRetriedFailures(scope), ({ request }) => request.apiKey);
   // The transit time is the part of a latency that is spent on the network. `brokerMs` includes it, and `atBrokerMs` subtracts its minimum.

@@ -8,7 +8,7 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import type { SeenIds } from '../../model/bootstraps.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { clientsInBrief } from './shared/per-server.ts';
+import { clientIdOrCount } from './shared/per-server.ts';
 
 export const clustersMixed: Rule = {
   code: 'clusters-mixed',
@@ -52,7 +52,7 @@ function describe(model: Model, client: Client, { ids, alternates }: SeenIds): F
   const picksClusterAtStart = alternates && startCount >= ids.length + 1;
 
   return {
-    title: message`${clientsInBrief([client])} got metadata from ${ids.length} clusters`,
+    title: message`${clientIdOrCount([client])} got metadata from ${ids.length} clusters`,
     text: [
       message`client ${say.clientId(client.id)} on ${say.host(client.host)} got metadata from clusters ${clusters}`,
       splitWrites.length > 0 && message`it wrote to ${say.topics(splitWrites.map(([{ topic }]) => topic))} in more than one of them`,

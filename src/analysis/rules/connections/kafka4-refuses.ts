@@ -5,7 +5,7 @@ import type { Rule } from '../../findings/rule.ts';
 import { versionKey } from '../../model/requests.ts';
 import * as say from '../../wording/say.ts';
 import { closings } from './shared/closings.ts';
-import { clientsInBrief } from './shared/per-server.ts';
+import { clientIdOrCount } from './shared/per-server.ts';
 
 export const kafka4Refuses: Rule = {
   code: 'kafka4-refuses',
@@ -28,7 +28,7 @@ export const kafka4Refuses: Rule = {
       const count = sumOf(group, ({ requests }) => requests);
 
       yield {
-        title: message`${clientsInBrief([request.client])} uses request versions that Kafka 4 refuses`,
+        title: message`${clientIdOrCount([request.client])} uses request versions that Kafka 4 refuses`,
         text: [
           message`${say.clients(clients)} sent ${say.pluralize(count, 'request')} with ${versions}`,
           message`brokers of Kafka 4 refuse such requests`,

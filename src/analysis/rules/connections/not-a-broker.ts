@@ -14,7 +14,7 @@ import { type Finding, findingFromRequests, type Rule } from '../../findings/rul
 import { theClient } from '../../findings/wording/connection-advice.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { clientsInBrief, perServer } from './shared/per-server.ts';
+import { clientIdOrCount, perServer } from './shared/per-server.ts';
 
 /** How the first reply of each protocol begins. */
 const GREETINGS = [
@@ -88,7 +88,7 @@ function controllers(model: Model): Finding[] {
   return [...groupBy(abandoned, ({ server }) => server)].map(([server, requests]) => {
     const clients = requests.map(({ client }) => client);
     return findingFromRequests(requests, {
-      title: message`${clientsInBrief(clients)} tried to bootstrap from a KRaft controller`,
+      title: message`${clientIdOrCount(clients)} tried to bootstrap from a KRaft controller`,
       text: [message`${say.clients(clients)} connected to ${say.server(server)}, which is a KRaft controller and offers no Metadata API`],
       probableCause: message`the client has that address in its bootstrap.servers`,
       action: message`give ${theClient(clients)} the address and port of a broker's listener as its bootstrap server, instead of the controller's ${say.server(server)}`,

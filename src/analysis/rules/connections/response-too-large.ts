@@ -10,7 +10,7 @@ import { type Finding, findingFromRequests, type Rule } from '../../findings/rul
 import { commonLibrary } from '../../findings/wording/client-settings.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
-import { clientsInBrief } from './shared/per-server.ts';
+import { clientIdOrCount } from './shared/per-server.ts';
 
 /** A client that rejects a response closes the connection within this time, because it only needs to read the size. */
 const CLOSE_MILLIS = 250;
@@ -95,7 +95,7 @@ function describe(model: Model, responses: NonEmpty<LargeResponse>): Finding {
   const times = say.atLeastIf(mayLackCloses(model, requests), say.times(responses.length));
 
   return findingFromRequests(requests, {
-    title: message`${clientsInBrief([client])} disconnected ${times} on receiving a response of ${say.bytes(bytes)}`,
+    title: message`${clientIdOrCount([client])} disconnected ${times} on receiving a response of ${say.bytes(bytes)}`,
     text: [
       message`${say.client(client)} closed its connection ${times} when a ${say.api(request.apiKey)} response of ${say.bytes(bytes)} arrived`,
       exceededLimit !== null && message`the client had asked for at most ${say.bytes(exceededLimit)}`,

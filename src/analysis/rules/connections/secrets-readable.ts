@@ -10,7 +10,7 @@ import { theClient } from '../../findings/wording/connection-advice.ts';
 import { exposuresOf } from '../../inference/connections/exposures.ts';
 import type { Exposure } from '../../model/connections.ts';
 import * as say from '../../wording/say.ts';
-import { clientsInBrief } from './shared/per-server.ts';
+import { clientIdOrCount } from './shared/per-server.ts';
 
 const SECRET_WORDS = /pwd|pass|secret|credential/i;
 const APIS_THAT_SET_CONFIGS = /AlterConfigs|Envelope/;
@@ -69,7 +69,7 @@ function describeSecrets(clients: readonly Client[], exposures: readonly Exposur
   const secrets = countedSecrets(loginCount, exposures.length - loginCount);
 
   return {
-    title: message`passwords or tokens of ${clientsInBrief(clients)} crossed the network in plaintext`,
+    title: message`passwords or tokens of ${clientIdOrCount(clients)} crossed the network in plaintext`,
     text: [
       message`the connections of ${say.clients(clients)} carried ${secrets} in plaintext`,
       message`anyone who has the capture can read the passwords or tokens`,
@@ -96,7 +96,7 @@ function describeUnknownKeys(clients: readonly Client[], sentKeys: readonly stri
   const areAllMisspelled = correctedKeys.length === distinctKeys.length;
 
   return {
-    title: message`${clientsInBrief(clients)} sent ${say.pluralize(distinctKeys.length, 'unknown broker config')} in plaintext`,
+    title: message`${clientIdOrCount(clients)} sent ${say.pluralize(distinctKeys.length, 'unknown broker config')} in plaintext`,
     text: [
       message`${say.clients(clients)} sent the value of ${say.list(distinctKeys.map(say.configKey))} in plaintext`,
       message`Apache Kafka defines no such broker config${areAllMisspelled ? '' : ", so the value may be a plugin's secret"}`,

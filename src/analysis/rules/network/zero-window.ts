@@ -2,7 +2,7 @@ import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings
 import { type Message, message } from '../../../wording/message.ts';
 import type { TcpStall } from '../../entities/connections.ts';
 import type { Finding, PartialFinding, Rule } from '../../findings/rule.ts';
-import { runsBetweenPauses } from '../../inference/episodes.ts';
+import { splitAtGaps } from '../../inference/episodes.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import { longestOf } from '../../inference/network/stall-cases.ts';
 import type { Model } from '../../model/model.ts';
@@ -75,7 +75,7 @@ function describe(model: Model, fault: PathFault, parties: Parties): PartialFind
 
 /** Stalls from 0 to 6 s and from 2 to 7 s are one pause. A further stall from 7 to 12 s is a second pause. */
 function countPauses(stalls: readonly TcpStall[]): number {
-  return runsBetweenPauses(stalls, MAX_GAP_MILLIS).length;
+  return splitAtGaps(stalls, MAX_GAP_MILLIS).length;
 }
 
 function durationPhrase(longestStall: TcpStall, pauseCount: number): Message {

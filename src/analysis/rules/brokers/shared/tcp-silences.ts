@@ -6,7 +6,7 @@ import { type Message, message } from '../../../../wording/message.ts';
 import type { TcpStall } from '../../../entities/connections.ts';
 import { aboutServers, type Finding } from '../../../findings/rule.ts';
 import { MIN_OVERLAP_MILLIS, serverSilences } from '../../../inference/brokers/silent-servers.ts';
-import { runsBetweenPauses } from '../../../inference/episodes.ts';
+import { splitAtGaps } from '../../../inference/episodes.ts';
 import { clientsOf, pathKey } from '../../../inference/network/paths.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
@@ -20,7 +20,7 @@ function simultaneousStalls(model: Model): NonEmpty<TcpStall>[] {
   const stallsByHost = groupByFields(inOrder(serverSilences(model).flat()), ({ server }) => server.host);
   // The pause is negative because a stall must begin before the earlier ones end.
   const maxPauseMillis = -MIN_OVERLAP_MILLIS;
-  return stallsByHost.flatMap((stalls) => runsBetweenPauses(stalls, maxPauseMillis));
+  return stallsByHost.flatMap((stalls) => splitAtGaps(stalls, maxPauseMillis));
 }
 
 function describeSilence(model: Model, stalls: NonEmpty<TcpStall>): Finding {

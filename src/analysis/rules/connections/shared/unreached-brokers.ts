@@ -14,7 +14,7 @@ import { otherListenerAdvice, ROLLING_RESTART, theClient } from '../../../findin
 import type { Bootstrap } from '../../../model/bootstraps.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
-import { clientsInBrief } from './per-server.ts';
+import { clientIdOrCount } from './per-server.ts';
 import { attemptsToReach, isAdvertisedPortWrong, serversUsedBy } from './stuck-bootstraps.ts';
 
 /** Describes clients that got the same addresses from one server, and reached none of them. */
@@ -25,7 +25,7 @@ export function describeUnreached(model: Model, bootstraps: NonEmpty<Bootstrap>)
   const attempts = attemptsToReach(model, bootstraps[0], hosts);
 
   return {
-    title: message`${clientsInBrief(clients)} reached the bootstrap server, but not the advertised brokers`,
+    title: message`${clientIdOrCount(clients)} reached the bootstrap server, but not the advertised brokers`,
     ...diagnose(model, bootstraps[0], clients, attempts),
     about: { servers: [request.server, ...advertised.map(({ address }) => serverAt(model, address))], clients, hosts },
     showValuesOf: decidingConfigs.addressUnreachable,

@@ -5,13 +5,13 @@ import { type Message, message } from '../../../../wording/message.ts';
 import { CHANGED_AGAIN, undoMessage } from '../../../findings/wording/config-advice.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { aclEffect } from '../../../inference/requests/acl-effects.ts';
-import { type CausingChange, isConfigChange } from '../../../inference/requests/suspects.ts';
+import { isConfigChange, type SuspectChange } from '../../../inference/requests/suspects.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import type { ErrorSummary } from './error-summary.ts';
 
 /** What to do about a change that made requests fail, and that is still in effect. */
-export function changeAdvice(model: Model, { change }: CausingChange, { clients, failure }: ErrorSummary): Message {
+export function changeAdvice(model: Model, { change }: SuspectChange, { clients, failure }: ErrorSummary): Message {
   const who = say.clientsInBrief(clients);
   if (isConfigChange(change)) return configAdvice(change, who);
 

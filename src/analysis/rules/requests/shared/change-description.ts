@@ -14,7 +14,7 @@ import { describeResources } from '../../../findings/wording/resources.ts';
 import { refusedAccess, showsAllAclsOn } from '../../../inference/requests/acl-decisions.ts';
 import { aclEffect } from '../../../inference/requests/acl-effects.ts';
 import { loweredQuota } from '../../../inference/requests/lowered-quotas.ts';
-import { type CausingChange, isConfigChange } from '../../../inference/requests/suspects.ts';
+import { isConfigChange, type SuspectChange } from '../../../inference/requests/suspects.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 
@@ -31,7 +31,7 @@ export interface ChangeDescription extends Pick<Finding, 'probableCause' | 'abou
   readonly resourceFields: Pick<Finding, 'resourceTypeName' | 'resourceName'>;
 }
 
-export function describeChange(model: Model, { change }: CausingChange, failure: Failure): ChangeDescription {
+export function describeChange(model: Model, { change }: SuspectChange, failure: Failure): ChangeDescription {
   return isConfigChange(change) ? describeConfigChange(model, change) : describeOperation(model, change, failure);
 }
 

@@ -9,13 +9,13 @@ import { successSentence } from '../../../findings/wording/recoveries.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { areRestored } from '../../../inference/configs/outcomes.ts';
 import { fixOf } from '../../../inference/requests/fixes.ts';
-import { type CausingChange, isConfigChange } from '../../../inference/requests/suspects.ts';
+import { isConfigChange, type SuspectChange } from '../../../inference/requests/suspects.ts';
 import { EPISODE_GAP_MILLIS } from '../../../model/errors.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import type { ErrorSummary } from './error-summary.ts';
 
-type Change = CausingChange['change'];
+type Change = SuspectChange['change'];
 
 /** What became of a change that made requests fail, and of those failures. */
 export interface ChangeOutcome {
@@ -27,7 +27,7 @@ export interface ChangeOutcome {
   readonly isUndone: boolean;
 }
 
-export function changeOutcome(model: Model, cause: CausingChange, summary: ErrorSummary): ChangeOutcome {
+export function changeOutcome(model: Model, cause: SuspectChange, summary: ErrorSummary): ChangeOutcome {
   const fix = effectiveFix(cause, summary);
   const endOfFailures = fix ? fixSentence(fix, cause) : successSentence(model, summary.failures);
   const laterHistory = historySentences(model, cause, fix);
@@ -41,7 +41,7 @@ export function changeOutcome(model: Model, cause: CausingChange, summary: Error
 }
 
 /** The later change that ended the failures, unless the clients had already recovered or given up by then. */
-function effectiveFix(cause: CausingChange, { failures, last }: ErrorSummary): CausingChange | undefined {
+function effectiveFix(cause: SuspectChange, { failures, last }: ErrorSummary): SuspectChange | undefined {
   const fix = fixOf(cause, failures);
   if (fix === undefined) return undefined;
 
@@ -50,7 +50,7 @@ function effectiveFix(cause: CausingChange, { failures, last }: ErrorSummary): C
   return recoveredBeforeFix || gaveUpBeforeFix ? undefined : fix;
 }
 
-function fixSentence(fix: CausingChange, cause: CausingChange): Message {
+function fixSentence(fix: SuspectChange, cause: SuspectChange): Message {
   const symptom = isQuotaChange(cause.change) ? 'throttling' : 'failures';
   const actor = fix.request ? say.actor(fix.request) : 'somebody';
   const sentence = message`the ${symptom} lasted until ${actor} ${literal(fixText(fix.change, cause.change))}`;
@@ -83,12 +83,12 @@ function isQuotaChange(change: Change): change is Extract<Change, { kind: 'quota
  * What later happened to the config, ACL or quota. A fix is already described by {@link fixSentence}, so after a fix of a config these
  * sentences give only the config's final value.
  */
-function historySentences(model: Model, { change }: CausingChange, fix: CausingChange | undefined): Sentences {
+function historySentences(model: Model, { change }: SuspectChange, fix: SuspectChange | undefined): Sentences {
   if (!isConfigChange(change)) return [accessOutcomeSentence(model, [change])];
   return fix ? finalValueSentences(model, [change]) : outcomeSentences(model, [change]);
 }
 
-function isUndone(model: Model, cause: CausingChange, failures: readonly Failure[]): boolean {
+function isUndone(model: Model, cause: SuspectChange, failures: readonly Failure[]): boolean {
   if (isConfigChange(cause.change) && areRestored(model, [cause.change])) return true;
 
   // The capture may not show the old value. So a fix also counts as an undo, however late it came, if no further change followed.
