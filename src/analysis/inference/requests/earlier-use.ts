@@ -62,8 +62,8 @@ function usesTransactionalId(model: Model, { client, server }: RequestInfo, tran
 
 /** Whether successful traffic in a role proves the right to an operation. READ and WRITE imply only DESCRIBE (Kafka's `AclOperation`). */
 function provesOperation(role: Flow['role'], operation: string): boolean {
-  if (operation === 'WRITE') return role === 'producer' || role === 'follower';
-  if (operation === 'READ') return role === 'consumer' || role === 'follower';
+  if (operation === 'WRITE') return role === 'producer';
+  if (operation === 'READ') return role === 'consumer';
   return operation === 'DESCRIBE';
 }
 
