@@ -15,10 +15,10 @@ import { clusterIdOf } from '../entities/brokers.ts';
 import type { EntryHistory, Period } from '../entities/entry-history.ts';
 import { resourceOf } from '../scope/names.ts';
 import type { Scope } from '../scope/scope.ts';
-import type { ConfigOptions } from './config-members.ts';
+import type { ConfigOptions } from './config-fields.ts';
 
-/** The name in a row for each type of quota entity, in the order of the row's members. */
-const memberNamesByEntityType = new Map([
+/** The name in a row for each type of quota entity, in the order of the row's fields. */
+const fieldNamesByEntityType = new Map([
   ['user', 'user'],
   ['client-id', 'clientId'],
   ['ip', 'address'],
@@ -105,24 +105,24 @@ function aclRow(change: AccessChange<Acl, Acl>, options: ConfigOptions): AclChan
     type: 'aclChange',
     op: entry === null ? 'DELETE' : 'CREATE',
     acl: aclMembers(acl),
-    ...changeMembers(change, isCreatedAgain, options),
+    ...changeFields(change, isCreatedAgain, options),
   };
 }
 
 function quotaRow(change: AccessChange<QuotaTarget, Quota>, options: ConfigOptions): QuotaChangeRow {
   const { target, entry, oldEntry } = change;
-  const entityMembers = [...memberNamesByEntityType].flatMap(([entityType, memberName]) => {
+  const entityFields = [...fieldNamesByEntityType].flatMap(([entityType, fieldName]) => {
     const parts = target.entity.filter(({ type }) => type === entityType);
-    return parts.map(({ name }) => [memberName, name]);
+    return parts.map(({ name }) => [fieldName, name]);
   });
   const isUnchanged = oldEntry?.value === entry?.value;
   return {
     type: 'quotaChange',
-    entity: Object.fromEntries(entityMembers),
+    entity: Object.fromEntries(entityFields),
     key: target.key,
     from: quotaValue(oldEntry),
     to: quotaValue(entry),
-    ...changeMembers(change, isUnchanged, options),
+    ...changeFields(change, isUnchanged, options),
   };
 }
 
@@ -132,7 +132,7 @@ function quotaValue(quota: Quota | null | undefined): QuotaValue {
   return { value: `${quota.value}`, isSet: true };
 }
 
-function changeMembers(
+function changeFields(
   change: AccessChange<unknown, unknown>,
   isUnchanged: boolean,
   { packets, scope }: ConfigOptions,

@@ -14,7 +14,7 @@ import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { compareTimes } from '../../request/instants.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
-import type { ConfigOptions } from './config-members.ts';
+import type { ConfigOptions } from './config-fields.ts';
 import { type ConfigView, rowsOf, type SelectedRun } from './run-rows.ts';
 import { type CausedRun, describedRuns, loggedRuns } from './value-runs.ts';
 

@@ -13,7 +13,7 @@ import { subscriptionCaveat } from '../inference/configs/unused-values.ts';
 import type { Model } from '../model/model.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import type { TimelineOptions } from './broker-values.ts';
-import { resourceMembers } from './config-members.ts';
+import { resourceRowFields } from './config-fields.ts';
 import { configuredResources, type LastValue, lastValuesOf } from './shared/last-values.ts';
 
 export interface NotedValue extends LastValue {
@@ -63,7 +63,7 @@ export function* configNoteRows(options: TimelineOptions): Generator<ConfigNoteR
 
     for (const { key, kind, text } of notesOn(configured, changes, options))
       yield withMessages<ConfigNoteRow>(
-        { type: 'config-note', ...resourceMembers(resource), key, clusterId: clusterIdOf(model, server), kind, text: messageText(text) },
+        { type: 'config-note', ...resourceRowFields(resource), key, clusterId: clusterIdOf(model, server), kind, text: messageText(text) },
         { text },
       );
   }

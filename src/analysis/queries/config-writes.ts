@@ -9,7 +9,7 @@ import { errorNames } from '../../protocol/schema/error-codes.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { redundantWrites } from '../inference/configs/redundant-writes.ts';
 import { type Model, memoized } from '../model/model.ts';
-import { type ConfigOptions, redactable, resourceMembers } from './config-members.ts';
+import { type ConfigOptions, redactable, resourceRowFields } from './config-fields.ts';
 
 /** One row for each resource of each AlterConfigs and IncrementalAlterConfigs request. */
 export function* alterationRows(model: Model, options: ConfigOptions): Generator<AlterationRow> {
@@ -20,10 +20,10 @@ export function* alterationRows(model: Model, options: ConfigOptions): Generator
       ...options.packets.ref(write.sentAt),
       apiKey: write.apiKey,
       apiName: codeName(apiNames, write.apiKey),
-      ...senderMembers(write),
-      ...resourceMembers(write.resource),
+      ...senderRowFields(write),
+      ...resourceRowFields(write.resource),
       changes: changesOf(write, options),
-      ...outcomeMembers(write),
+      ...outcomeFields(write),
       forwardedIn: write.forwardedIn && options.packets.ref(write.forwardedIn),
       ...(redundantWrites(model).has(write) ? { changedNothing: true } : {}),
     };
@@ -39,12 +39,12 @@ export function* createdRows(model: Model, options: ConfigOptions): Generator<Cr
       ...options.packets.ref(write.sentAt),
       topic: write.resource.name,
       configs: Object.fromEntries(changesOf(write, options).map(({ key, value }) => [key, value])),
-      ...outcomeMembers(write),
-      ...senderMembers(write),
+      ...outcomeFields(write),
+      ...senderRowFields(write),
       forwardedIn: write.forwardedIn && options.packets.ref(write.forwardedIn),
       partitions: write.layout?.partitions ?? null,
       replicationFactor: write.layout?.replicas ?? null,
-      ...deletionMembers(write, model, options),
+      ...deletionRowFields(write, model, options),
     };
   }
 }
@@ -55,8 +55,8 @@ const deletionsByTopic = memoized(({ operations, topics }) => {
   return groupBy(deletions, ({ topic }) => topics.name(topic));
 });
 
-/** The `deleted` member, if the topic that `write` created was deleted again before the end of the selected time window. */
-export function deletionMembers(write: ConfigWrite | null, model: Model, { packets, scope }: ConfigOptions): Pick<CreatedRow, 'deleted'> {
+/** The `deleted` field, if the topic that `write` created was deleted again before the end of the selected time window. */
+export function deletionRowFields(write: ConfigWrite | null, model: Model, { packets, scope }: ConfigOptions): Pick<CreatedRow, 'deleted'> {
   if (write === null || !isCreation(write) || !isAccepted(write)) return {};
 
   const deletion = nextDeletionAfter(write, model);
@@ -90,10 +90,10 @@ function changesOf({ resource, edits }: ConfigWrite, { showSecrets, scope }: Con
   });
 }
 
-function senderMembers({ apiVersion, client, endpoint, server, principal }: ConfigWrite) {
+function senderRowFields({ apiVersion, client, endpoint, server, principal }: ConfigWrite) {
   return { apiVersion, clientId: client.id, client: endpoint, server: server.address, principal };
 }
 
-function outcomeMembers({ validateOnly, errorCode, errorMessage }: ConfigWrite) {
+function outcomeFields({ validateOnly, errorCode, errorMessage }: ConfigWrite) {
   return { validateOnly, errorCode, errorName: errorCode === null ? null : codeName(errorNames, errorCode), errorMessage };
 }

@@ -6,7 +6,7 @@ import { isoTime } from '../../contract/time.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../protocol/schema/enums.ts';
-import { type ConfigOptions, resourceMembers, sourcedValue } from './config-members.ts';
+import { type ConfigOptions, resourceRowFields, sourcedValue } from './config-fields.ts';
 import { outdatedConfigs } from './diff-outdated.ts';
 import { compareResource, type ValuePair } from './diff-resource.ts';
 import type { DiffSide } from './diff-side.ts';
@@ -77,7 +77,7 @@ export function compare(left: ComparedSide, right: ComparedSide, options: DiffOp
       if (options.onlySet && hasOnlyDefaults(resource, difference)) continue;
       rows.push({
         type: 'difference',
-        ...resourceMembers(resource),
+        ...resourceRowFields(resource),
         key: difference.key,
         left: sideValue(resource, difference.left, options),
         right: sideValue(resource, difference.right, options),

@@ -44,8 +44,8 @@ export function renderFinding(
     text: messageText(text),
     title: messageText(title),
     count: finding.count,
-    ...timeMembers(finding, packets),
-    ...optionalMembers(finding),
+    ...timeFields(finding, packets),
+    ...optionalFields(finding),
     see: command === null ? [] : argumentsOf(command),
     id: idOf(linked),
     causedBy: linked.cause && idOf(linked.cause),
@@ -87,7 +87,7 @@ function wordingOf(linked: LinkedFinding, { model }: Scope): Wording {
   };
 }
 
-function timeMembers({ first, last }: Finding, packets: PacketNames) {
+function timeFields({ first, last }: Finding, packets: PacketNames) {
   // `first` is either a packet, which has a number, or only a time.
   const beginsAtPacket = first !== null && 'number' in first;
   return {
@@ -102,8 +102,8 @@ function textUnder(label: FindingLabel, lines: Wording['lines']): Message | null
   return texts.length === 0 ? null : say.joined(' ', ...texts);
 }
 
-function optionalMembers({ client, server, clusterId, clientId, principal, resourceTypeName, resourceName }: Finding): Partial<FindingRow> {
-  const members = {
+function optionalFields({ client, server, clusterId, clientId, principal, resourceTypeName, resourceName }: Finding): Partial<FindingRow> {
+  const fields = {
     client,
     server: server?.address,
     serverName: server?.name ?? undefined,
@@ -113,7 +113,7 @@ function optionalMembers({ client, server, clusterId, clientId, principal, resou
     resourceTypeName,
     resourceName,
   };
-  return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined));
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
 
 /**

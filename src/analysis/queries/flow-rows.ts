@@ -14,7 +14,7 @@ import { flowKey, isCounted, totalOfRole } from './flow-totals.ts';
 import { hostText } from './host-text.ts';
 import { rounded } from './lag.ts';
 import { bytesOverTime } from './over-time.ts';
-import { topicMembers } from './topic-members.ts';
+import { topicFields } from './topic-fields.ts';
 
 const NAMED_PRODUCERS = 3;
 
@@ -34,7 +34,7 @@ export class FlowRowBuilder {
     const producerIds = [...new Set(producers.map(({ request }) => request.client.id))];
     return {
       type: 'topic',
-      ...topicMembers(flows[0].topic),
+      ...topicFields(flows[0].topic),
       records: totalOfRole(flows, 'producer', 'records'),
       bytes: totalOfRole(flows, 'producer', 'bytes'),
       recordsRefused: totalOfRole(flows, 'producer', 'recordsRefused'),
@@ -65,15 +65,15 @@ export class FlowRowBuilder {
       client: hostText(request.client.host),
       principal,
       group: flow.group?.id ?? null,
-      ...topicMembers(flow.topic),
+      ...topicFields(flow.topic),
       requests,
-      // Unlike the flow's own members, `totalOfRole` gives null instead of 0 if the count is unknown, or if the flow has another role.
+      // Unlike the flow's own fields, `totalOfRole` gives null instead of 0 if the count is unknown, or if the flow has another role.
       records: totalOfRole([flow], role, 'records'),
       bytes: totalOfRole([flow], role, 'bytes'),
       recordsRefused: totalOfRole([flow], 'producer', 'recordsRefused'),
       recordsAborted,
       transactions: committed + aborted === 0 ? null : { committed, aborted },
-      deliveries: flow.shareGroup === null ? null : deliveryMembers(instances.flatMap((each) => this.#deliveries.get(flowKey(each)) ?? [])),
+      deliveries: flow.shareGroup === null ? null : deliveryFields(instances.flatMap((each) => this.#deliveries.get(flowKey(each)) ?? [])),
       uncounted,
       errors: Object.fromEntries(Array.from(flow.errors ?? [], ([code, count]) => [codeName(errorNames, code), count])),
       acks,
@@ -92,7 +92,7 @@ export class FlowRowBuilder {
   }
 }
 
-function deliveryMembers(deliveries: readonly ShareDelivery[]): Deliveries {
+function deliveryFields(deliveries: readonly ShareDelivery[]): Deliveries {
   const { deliveredAgain, highestDeliveryCount, accepted, released, rejected, refused } = totalDeliveries(deliveries);
   return { deliveredAgain, highestDeliveryCount, accepted, released, rejected, refused };
 }

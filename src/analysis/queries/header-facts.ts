@@ -18,7 +18,7 @@ export function chosenHeaderOnly(scope: Scope, connections: readonly CapturedCon
 }
 
 /** What the TCP headers show of some connections to one server whose payload can't be read. */
-export function headerMembers(scope: Scope, connections: readonly CapturedConnection[]): HeaderMembers {
+export function headerFields(scope: Scope, connections: readonly CapturedConnection[]): HeaderMembers {
   // On a back-to-back connection, the client sends its next request at once after each reply, as a consumer does with its long polls.
   const replies = connections.flatMap((each) => repliesOf(each) ?? []);
   const backToBackReplies = replies.filter(({ isBackToBack }) => isBackToBack);

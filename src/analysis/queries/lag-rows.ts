@@ -2,7 +2,7 @@ import { groupByFields, type NonEmpty } from '../../base/collections.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { GroupRow, LagRow } from '../../contract/traffic-rows.ts';
 import { logsOf } from '../entities/topics.ts';
-import { offsetsBeforeResumption } from '../inference/consumers/resumptions.ts';
+import { committedCountIfResumedAtLogEnd } from '../inference/consumers/resumptions.ts';
 import { isUnsubscribed } from '../inference/consumers/subscribers.ts';
 import { latestAssignor } from '../inference/groups/assignors.ts';
 import type { Model } from '../model/model.ts';
@@ -10,10 +10,9 @@ import type { Scope } from '../scope/scope.ts';
 import type { LagQuery } from './lag.ts';
 import { largestFirst } from './largest-first.ts';
 import { hasLag, isConsumerGroupOffset, lagOf, lagSum, type Offset } from './offset-lag.ts';
-import { partitionMembers, topicMembers } from './topic-members.ts';
+import { partitionFields, topicFields } from './topic-fields.ts';
 
-// An `Offset` belongs to either a consumer group or a share group. The functions named `…Members` return
-// fields of a row, not members of a group.
+// An `Offset` belongs to either a consumer group or a share group.
 
 /** Rows are sorted by a weight, which is normally their lag. This weight puts an unknown lag after a lag of 0. */
 const UNKNOWN_LAG_WEIGHT = -1;
@@ -35,7 +34,7 @@ export function* groupRows(
     yield {
       type: 'group',
       group: group.id,
-      ...topicMembers(topic),
+      ...topicFields(topic),
       assignor: latestAssignor(model, group, span.end),
       isUnsubscribed: isUnsubscribed(model, offsets.filter(isConsumerGroupOffset), span.end),
       resumedAfter: offsetCountBeforeResumption(model, offsets),
@@ -62,7 +61,7 @@ function weightOf(model: Model, offsets: NonEmpty<Offset>): number {
  */
 function offsetCountBeforeResumption(model: Model, offsets: NonEmpty<Offset>): number | null {
   const hasAllPartitions = offsets.length >= (offsets[0].topic.partitionCount ?? 0);
-  return hasAllPartitions && offsets.every(isConsumerGroupOffset) ? offsetsBeforeResumption(model, offsets) : null;
+  return hasAllPartitions && offsets.every(isConsumerGroupOffset) ? committedCountIfResumedAtLogEnd(model, offsets) : null;
 }
 
 /** The `lag` rows of `traffic`: one for each group and partition, the largest lag first. */
@@ -72,7 +71,7 @@ export function* lagRows({ model, filteredCounts }: Scope, lagQuery: LagQuery, o
     yield {
       type: 'lag',
       group: offset.group.id,
-      ...partitionMembers(offset.partition),
+      ...partitionFields(offset.partition),
       ...committedFields(offset),
       highWatermark: log?.highWatermark.value ?? null,
       highWatermarkTime: log?.highWatermark.lastSeenAt ? isoTime(log.highWatermark.lastSeenAt) : null,

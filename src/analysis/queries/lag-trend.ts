@@ -11,7 +11,7 @@ import { MIN_STALL_SECONDS } from '../model/group-offset.ts';
 import type { Member } from '../model/members.ts';
 import type { Model } from '../model/model.ts';
 import { secondsOf } from '../model/series.ts';
-import { allKnownSince, cutoffOf, firstLagOf, type LagTimeWindow } from './lag-window.ts';
+import { allKnownSince, firstLagOf, type LagTimeWindow, lagKnownUntil } from './lag-window.ts';
 import { hasLag, lagOf } from './offset-lag.ts';
 
 /** Measures a group's lag at its first and at its last commit in a time window. */
@@ -49,7 +49,7 @@ export class LagTrend {
     const window = this.#window;
     const commitPeriod = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
     const { start, end } = commitPeriod ?? window;
-    const measuredAt = cutoffOf(this.#model, offset, window) ?? end;
+    const measuredAt = lagKnownUntil(this.#model, offset, window) ?? end;
     const isMeasuredAtWindowEnd = measuredAt === window.end;
     // `lagOf` uses the last offsets seen, and is null if they are in doubt. `lagAt` looks a time up in their history, without that check.
     const finalLag = lagOf(offset) ?? 0;
@@ -77,7 +77,7 @@ function findCommitPeriods(model: Model, allOffsets: readonly CommittedOffset[],
  * group is seen to commit up to the end of the window: the lag at an old commit would hide all that has piled up since.
  */
 function commitPeriodOf(model: Model, offsets: readonly CommittedOffset[], window: LagTimeWindow): LagTimeWindow | null {
-  if (offsets.some((offset) => cutoffOf(model, offset, window) !== null)) return null;
+  if (offsets.some((offset) => lagKnownUntil(model, offset, window) !== null)) return null;
 
   const lastCommitTime = maxOf(offsets, ({ committed }) => committed.last?.time ?? 0);
   const hasStoppedCommitting = window.end - lastCommitTime >= MIN_STALL_SECONDS;

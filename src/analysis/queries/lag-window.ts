@@ -33,7 +33,7 @@ export function allKnownSince(offsets: readonly CommittedOffset[], start: number
  * The time after which the capture would not show a commit of this offset; null if it would show one up to the end of the window. A final
  * lag of 0 has no cutoff, since an unseen commit could not have lowered it.
  */
-export function cutoffOf(model: Model, offset: CommittedOffset, window: LagTimeWindow): number | null {
+export function lagKnownUntil(model: Model, offset: CommittedOffset, window: LagTimeWindow): number | null {
   if (lagOf(offset) === 0) return null;
   return commitsHiddenSince(model, offset, window.end);
 }

@@ -20,7 +20,7 @@ import type { Model } from '../model/model.ts';
 import { instantAt, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 import { LagTrend } from './lag-trend.ts';
-import { cutoffOf, firstLagOf, type LagTimeWindow } from './lag-window.ts';
+import { firstLagOf, type LagTimeWindow, lagKnownUntil } from './lag-window.ts';
 import { hasLag, isConsumerGroupOffset, isShareOffset, lagSum, type Offset } from './offset-lag.ts';
 
 const AFTER_ALL_EVENTS = Number.POSITIVE_INFINITY;
@@ -104,7 +104,7 @@ export class LagQuery {
    */
   #lagInSeconds(offsets: readonly CommittedOffset[], window: LagTimeWindow): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
     const waits = offsets.filter(hasUncommittedRecords).map((offset) => {
-      const cutoff = cutoffOf(this.#model, offset, window);
+      const cutoff = lagKnownUntil(this.#model, offset, window);
       const isExact = cutoff === null && arrivalOfOldestRecord(offset) !== null;
       return { seconds: secondsWaited(offset, cutoff ?? window.end), isExact };
     });
@@ -114,14 +114,14 @@ export class LagQuery {
 
   /** The sum of each partition's last known lag, dated at the earliest cutoff. Null if no partition has a cutoff. */
   #lagAtCutoff(offsets: readonly CommittedOffset[], window: LagTimeWindow): LagMembers['lastKnown'] {
-    const cutoffTimes = offsets.flatMap((offset) => cutoffOf(this.#model, offset, window) ?? []);
+    const cutoffTimes = offsets.flatMap((offset) => lagKnownUntil(this.#model, offset, window) ?? []);
     if (cutoffTimes.length === 0) return null;
 
     const earliestCutoff = cutoffTimes.reduce((one, other) => Math.min(one, other));
     const time = isoTime(instantAt(earliestCutoff));
     if (time === null) return null;
 
-    const lag = sumOf(offsets, (offset) => lagAt(offset, cutoffOf(this.#model, offset, window) ?? AFTER_ALL_EVENTS));
+    const lag = sumOf(offsets, (offset) => lagAt(offset, lagKnownUntil(this.#model, offset, window) ?? AFTER_ALL_EVENTS));
     return { time, lag };
   }
 }

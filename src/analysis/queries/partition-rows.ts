@@ -7,7 +7,7 @@ import { rounded } from './lag.ts';
 import { largestFirst } from './largest-first.ts';
 import { LeaderQuery } from './leaders.ts';
 import { lossesIn } from './losses.ts';
-import { partitionMembers } from './topic-members.ts';
+import { partitionFields } from './topic-fields.ts';
 
 /** The `partition` rows of `traffic`, topic by topic. The largest topic comes first, and within it the busiest partition. */
 export function* partitionRows(scope: Scope, logs: readonly PartitionLog[]): Generator<PartitionRow> {
@@ -24,7 +24,7 @@ export function* partitionRows(scope: Scope, logs: readonly PartitionLog[]): Gen
       const unfilteredLog = logsOf(scope.model, scope.filteredCounts.offsets.traffic).get(partition) ?? log;
       yield {
         type: 'partition',
-        ...partitionMembers(partition),
+        ...partitionFields(partition),
         ...leaders.stateMembers(partition),
         recordsProduced,
         recordsRefused: log.recordsRefused,

@@ -6,7 +6,7 @@ import { faultKinds, pathFaults } from '../inference/network/path-faults.ts';
 import { bothWays, type NetworkPath, type PathDirection, pathKey, paths } from '../inference/network/paths.ts';
 import { lacksPureAcks } from '../inference/tcp-coverage.ts';
 import type { Scope } from '../scope/scope.ts';
-import { chosenHeaderOnly, headerMembers } from './header-facts.ts';
+import { chosenHeaderOnly, headerFields } from './header-facts.ts';
 import { bytesOverTime } from './over-time.ts';
 
 /** One row for each network path, which is all traffic between one client host and one server. */
@@ -29,10 +29,10 @@ export function* pathRows(scope: Scope): Generator<PathRow> {
       resets,
       rttMs: rttMillis === null ? null : Number(rttMillis.toFixed(3)),
       ...(mtus.length > 0 && { pathMtu: Math.min(...mtus) }),
-      toServer: directionMembers(scope, toServer, toClient),
-      toClient: directionMembers(scope, toClient, toServer),
+      toServer: directionFields(scope, toServer, toClient),
+      toClient: directionFields(scope, toClient, toServer),
       faults: kinds,
-      ...(headerOnlyConnections && { fromHeaders: headerMembers(scope, headerOnlyConnections) }),
+      ...(headerOnlyConnections && { fromHeaders: headerFields(scope, headerOnlyConnections) }),
     };
   }
 }
@@ -58,7 +58,7 @@ function lossShareOf(path: NetworkPath): number {
   return lostSegments === 0 ? 0 : lostSegments / bothWays(path, 'segments');
 }
 
-function directionMembers({ model, span }: Scope, direction: PathDirection, opposite: PathDirection): PathDirectionMembers {
+function directionFields({ model, span }: Scope, direction: PathDirection, opposite: PathDirection): PathDirectionMembers {
   const { bytes, segments, lost, zeroWindows, counters, isSeen } = direction;
   // Losses and zero windows are detected from the ACKs, which travel in the opposite direction.
   const hasAcks = opposite.isSeen && !lacksPureAcks(model);

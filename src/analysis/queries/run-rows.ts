@@ -10,7 +10,7 @@ import { reported } from '../../configs/values.ts';
 import { type ChangeRow, METADATA_LOG, type SourcedValue, type ValueRow } from '../../contract/rows.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { authorOf, type ConfigOptions, causeMembers, resourceMembers, sourcedValue } from './config-members.ts';
+import { authorOf, type ConfigOptions, causeRowFields, resourceRowFields, sourcedValue } from './config-fields.ts';
 import type { CausedRun } from './value-runs.ts';
 
 /** From the start of a millisecond to its last microsecond. */
@@ -48,13 +48,13 @@ function changeRow(view: ConfigView, previousRun: ResponseRun, run: CausedRun, h
   const causes = run.causes
     ? { by: run.causes, inherited: [] }
     : history.causesOf(resource, entry.key, { server, to: reported(resource, entry.value, entry.source), notBefore, notAfter });
-  const requests = causeMembers(causes, entry.isSensitive, options);
+  const requests = causeRowFields(causes, entry.isSensitive, options);
 
   return {
     type: 'change',
-    ...identityMembers(view, entry.key, history),
-    from: valueMembers(resource, previousRun, options),
-    to: valueMembers(resource, run, options),
+    ...identityFields(view, entry.key, history),
+    from: valueFields(resource, previousRun, options),
+    to: valueFields(resource, run, options),
     notBefore: isoTime(notBefore),
     notAfter: isoTime(notAfter),
     ...requests,
@@ -74,8 +74,8 @@ function valueRow(view: ConfigView, selectedRun: SelectedRun, history: ConfigHis
 
   return {
     type: 'value',
-    ...identityMembers(view, run.entry.key, history),
-    ...valueMembers(view.resource, run, options),
+    ...identityFields(view, run.entry.key, history),
+    ...valueFields(view.resource, run, options),
     isSensitive: isSecretEntry(run.entry),
     firstSeen: isoTime(first),
     firstPacket: first.number,
@@ -100,13 +100,13 @@ function endOfMillisecond(at: PacketPosition): PacketPosition {
   return { ...at, nanos: at.nanos + REST_OF_MILLISECOND_NANOS };
 }
 
-function identityMembers(view: ConfigView, key: string, { servers }: ConfigHistory) {
+function identityFields(view: ConfigView, key: string, { servers }: ConfigHistory) {
   const { name, clusterId } =
     view.kind === 'log' ? { name: METADATA_LOG, clusterId: view.records[0].log.clusterId } : servers.of(view.descriptions[0].server);
-  return { broker: name, ...resourceMembers(view.resource), key, ...(clusterId === null ? {} : { clusterId }) };
+  return { broker: name, ...resourceRowFields(view.resource), key, ...(clusterId === null ? {} : { clusterId }) };
 }
 
-function valueMembers(resource: ConfigResource, { entry }: ResponseRun, { showSecrets }: ConfigOptions): SourcedValue {
+function valueFields(resource: ConfigResource, { entry }: ResponseRun, { showSecrets }: ConfigOptions): SourcedValue {
   const isHidden = isSecretEntry(entry) && !showSecrets;
   return sourcedValue(resource.type, entry, isHidden) as SourcedValue;
 }

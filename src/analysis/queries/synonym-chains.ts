@@ -10,7 +10,7 @@ import { isDefaultConfig } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
 import type { Server } from '../../request/server.ts';
 import type { Scope } from '../scope/scope.ts';
-import { type ConfigOptions, resourceMembers, sourcedValue } from './config-members.ts';
+import { type ConfigOptions, resourceRowFields, sourcedValue } from './config-fields.ts';
 
 // A synonym chain lists the values that a config has at each level, in order of precedence. For example, a topic's `retention.ms` comes
 // before the broker's `log.retention.ms`, and that before `log.retention.hours`. The first value is in effect.
@@ -52,7 +52,7 @@ function* rowsOf(resourceInAnyCluster: ConfigResource, key: string, { scope, onl
 
       yield {
         type: 'synonyms',
-        ...resourceMembers(resource),
+        ...resourceRowFields(resource),
         key,
         broker: isSameOnAllBrokers ? null : servers.of(server).name,
         clusterId: resourcesByCluster.size > 1 ? servers.clusterIdOf(server) : null,

@@ -10,8 +10,8 @@ import { compareTimes, isAfter } from '../../request/instants.ts';
 import type { Model } from '../model/model.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
 import { brokerRows, type TimelineOptions } from './broker-values.ts';
-import { authorOf, type ConfigOptions, causeMembers, resourceMembers, sourcedValue } from './config-members.ts';
-import { deletionMembers } from './config-writes.ts';
+import { authorOf, type ConfigOptions, causeRowFields, resourceRowFields, sourcedValue } from './config-fields.ts';
+import { deletionRowFields } from './config-writes.ts';
 
 interface TimedChange {
   readonly change: ConfigChange;
@@ -62,7 +62,7 @@ export function* topicEventRows({ configs }: Model, options: ConfigOptions): Gen
 
       yield {
         type: 'topic-event',
-        ...resourceMembers(resource),
+        ...resourceRowFields(resource),
         ...(clusterId !== null && { clusterId }),
         time: isoTime(at),
         ...options.packets.ref(at),
@@ -101,33 +101,33 @@ function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
 function historyRow(change: ConfigChange, model: Model, options: ConfigOptions): HistoryRow {
   const { edit, isSecret, conflictingRead } = change;
   const isHidden = isSecret && !options.showSecrets;
-  const valueMembers = (state: ConfigChange['from']) => {
+  const valueFields = (state: ConfigChange['from']) => {
     const value = sourcedValue(change.resource.type, { key: change.key, ...state }, isHidden);
     return Object.assign(value, { isSet: state.isSet });
   };
 
   const isOfNewTopic = change.op === 'CREATE' && change.madeBy === null;
   const directCauses = change.madeBy && edit ? [{ write: change.madeBy, edit }] : [];
-  const causes = causeMembers({ by: directCauses, inherited: change.writesToDefault }, isSecret, options);
+  const causes = causeRowFields({ by: directCauses, inherited: change.writesToDefault }, isSecret, options);
   const clusterId = model.configs.history.servers.clusterIdOf(change.server);
 
   return {
     type: 'history',
     broker: change.broker,
-    ...resourceMembers(change.resource),
+    ...resourceRowFields(change.resource),
     key: change.key,
     ...(clusterId !== null && { clusterId }),
-    from: valueMembers(change.from),
-    to: valueMembers(change.to),
+    from: valueFields(change.from),
+    to: valueFields(change.to),
     isSensitive: isSecret,
     notBefore: isoTime(change.notBefore),
     notAfter: isoTime(change.notAfter),
     ...causes,
     evidence: change.evidence,
     effect: change.effect,
-    ...(conflictingRead && { conflictingRead: { ...valueMembers(conflictingRead.state), time: isoTime(conflictingRead.at) } }),
+    ...(conflictingRead && { conflictingRead: { ...valueFields(conflictingRead.state), time: isoTime(conflictingRead.at) } }),
     ...(isOfNewTopic && { isOfNewTopic }),
-    ...deletionMembers(change.madeBy, model, options),
+    ...deletionRowFields(change.madeBy, model, options),
     ...authorOf(causes),
   };
 }

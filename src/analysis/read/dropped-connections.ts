@@ -76,7 +76,7 @@ function contentTraits({ network, clients }: Model, facts: ConnectionFacts): unk
 function ownerKey(client: Client): string | number | null {
   if (isLongLived(client)) return client.serial;
 
-  // Numbers don't count as a pattern: a random id may contain a number too, and each such id would become a service of its own.
+  // A number alone is no pattern: a random id such as `xk-7-qz` stays unique without it, and would become a service of its own.
   const hasService = variablePartsOf(client.id ?? '').some(({ kind }) => kind !== 'number');
   return hasService ? serviceKey(client.id) : null;
 }

@@ -30,7 +30,7 @@ export function fellSilent(model: Model, server: Server, at: PacketPosition): bo
 
 /**
  * Whether a connection may have been ended by a stop that the capture can't prove because it lacks packets: the server fell silent while
- * the connection was open.
+ * the connection was open, or within STOP_MILLIS after it closed.
  */
 export function mayBeEndedByStop(model: Model, connection: CapturedConnection): boolean {
   if (!lacksPackets(model)) return false;

@@ -21,7 +21,7 @@ function isAlteration(change: ConfigChange, model: Model): boolean {
 /** Without a request, a change is inferred from responses or from the metadata log, and both can mislead. */
 function isCredibleWithoutRequest(change: ConfigChange, model: Model): boolean {
   const { effect, from, to, at } = change;
-  if (effect !== 'changed' || isOnlyDisagreement(change, model) || alternates(change)) return false;
+  if (effect !== 'changed' || isOnlyDisagreement(change, model) || mayComeFromSeveralClusters(change)) return false;
 
   // Only a resource's own override (`isSet`) or a cluster-wide default can have been altered through the API.
   const isDynamic = [from, to].some(({ isSet, source }) => isSet || source === DYNAMIC_DEFAULT_BROKER_CONFIG);
@@ -35,7 +35,7 @@ function isCredibleWithoutRequest(change: ConfigChange, model: Model): boolean {
  * Whether a value keeps going back and forth (A, B, A, B) in a way that requests don't explain. That suggests that several clusters answer
  * at one address. `previous` and `next` link the changes of one config.
  */
-export function alternates(change: ConfigChange): boolean {
+export function mayComeFromSeveralClusters(change: ConfigChange): boolean {
   const { previous, next } = change;
   const hasUndo = [previous, change, next].some((each) => each?.isUndo);
   if (!hasUndo) return false;

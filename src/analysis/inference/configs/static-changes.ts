@@ -6,7 +6,7 @@ import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import { type Broker, brokerAt, clusterIdOf } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { alternates } from './alterations.ts';
+import { mayComeFromSeveralClusters } from './alterations.ts';
 import type { Changes } from './batches.ts';
 
 /** A new value in the properties files of some brokers. */
@@ -34,7 +34,7 @@ function isNewStaticValue(change: ConfigChange, { configs }: Model): boolean {
   if (isCausedByRequest || !isStaticChange(change)) return false;
 
   const areValuesKnown = !isSecret && from.value !== null && to.value !== null;
-  if (!areValuesKnown || isSameValue(from.value, to.value) || alternates(change)) return false;
+  if (!areValuesKnown || isSameValue(from.value, to.value) || mayComeFromSeveralClusters(change)) return false;
 
   // Both values must come from one broker: either the resource names the broker, or the server's node id is known. An address without a
   // known node may lead to several brokers, each with its own properties file.
@@ -43,9 +43,9 @@ function isNewStaticValue(change: ConfigChange, { configs }: Model): boolean {
 
 /** A change of `log.retention.hours` also shows as a change of a key in milliseconds. If both were seen, only the latter is kept. */
 function withoutCoarserUnits(changes: Changes): readonly ConfigChange[] {
-  const brokerKey = brokerKeyOf(changes[0]);
+  const keyInMillis = brokerKeyOf(changes[0]);
   // Only brokers have keys in hours or minutes, so the changes of topics and groups are all kept.
-  const changesInMillis = changes.filter(({ resource, key }) => resource.type !== BROKER || key === brokerKey);
+  const changesInMillis = changes.filter(({ resource, key }) => resource.type !== BROKER || key === keyInMillis);
   return changesInMillis.length > 0 ? changesInMillis : changes;
 }
 

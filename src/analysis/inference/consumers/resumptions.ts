@@ -13,7 +13,7 @@ import { positionsOfGroup } from './partition-consumers.ts';
  * Returns how many offsets the group had already passed, summed over the partitions: a log that starts at 100, with a commit at 130, adds
  * 30. Returns null if the sum is unknown or 0, or if the explanation doesn't apply.
  */
-export function offsetsBeforeResumption(model: Model, offsets: readonly CommittedOffset[]): number | null {
+export function committedCountIfResumedAtLogEnd(model: Model, offsets: readonly CommittedOffset[]): number | null {
   if (offsets[0] === undefined) return null;
 
   const members = membersOf(model, offsets[0].group);

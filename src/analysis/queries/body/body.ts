@@ -6,7 +6,7 @@ import { SECTION_ROWS } from '../../../wording/description.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
 import type { Details } from '../../model/details/details.ts';
 import { chosenFindings } from '../../scope/chosen-findings.ts';
-import type { ConfigOptions } from '../config-members.ts';
+import type { ConfigOptions } from '../config-fields.ts';
 import { linkedFindings } from '../findings.ts';
 import { ScopeFacts } from '../shared/scope-facts.ts';
 import type { SectionStyle } from '../shared/section-style.ts';

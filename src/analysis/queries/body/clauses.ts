@@ -29,10 +29,10 @@ export function unusualClause(text: Message): Clause {
   return clause(text, isUnusual);
 }
 
-/** `extraMembers` are copied into the result, to make it a subtype of `Statement` such as `Block` or `TopicUser`. */
-export function statement<Extra extends object>(name: Message, clauses: Clauses, extraMembers: Extra): Statement & Extra {
+/** `extraFields` are copied into the result, to make it a subtype of `Statement` such as `Block` or `TopicUser`. */
+export function statement<Extra extends object>(name: Message, clauses: Clauses, extraFields: Extra): Statement & Extra {
   const presentClauses = clauses.filter((each) => !!each);
-  return withMessages({ name: messageText(name), clauses: presentClauses, ...extraMembers }, { name });
+  return withMessages({ name: messageText(name), clauses: presentClauses, ...extraFields }, { name });
 }
 
 /** Whether a filter leaves out some of the requests in the time window. If so, a count of 0 doesn't prove that nothing happened. */

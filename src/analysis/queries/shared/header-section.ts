@@ -9,7 +9,7 @@ import type { Sentences } from '../../findings/rule.ts';
 import { bytesOf } from '../../inference/connections/header-only.ts';
 import type { Scope } from '../../scope/scope.ts';
 import * as say from '../../wording/say.ts';
-import { chosenHeaderOnly, headerMembers } from '../header-facts.ts';
+import { chosenHeaderOnly, headerFields } from '../header-facts.ts';
 import { hostsCell, sizeCell } from './cells.ts';
 import type { SectionStyle } from './section-style.ts';
 import { table } from './table.ts';
@@ -31,7 +31,7 @@ export function headerSection(
   const unreadable = chosenHeaderOnly(scope, candidates);
   const byServer = groupBy(unreadable, ({ server }) => server.address);
   const rows = Array.from(byServer, ([address, connections]) => {
-    const statistics = headerMembers(scope, connections);
+    const statistics = headerFields(scope, connections);
     return { address, connections, bytes: bytesOf(connections), ...statistics };
   });
   rows.sort((one, other) => other.silences - one.silences || other.bytes - one.bytes);

@@ -10,7 +10,7 @@ import { isAfter, isBefore } from '../../../request/instants.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
-import { type ConfigOptions, resourceMembers, sourcedValue } from '../config-members.ts';
+import { type ConfigOptions, resourceRowFields, sourcedValue } from '../config-fields.ts';
 
 export interface LastValue extends LastConfig {
   readonly origin: ConfigOrigin;
@@ -85,7 +85,7 @@ export function lastValueRow({ resource, server }: Configured, last: LastValue, 
   const clusterId = clusterIdOf(scope.model, server);
   return {
     type: 'lastValue',
-    ...resourceMembers(resource),
+    ...resourceRowFields(resource),
     key: last.key,
     ...(clusterId !== null && { clusterId }),
     ...sourcedValue(resource.type, last, last.isSecret && !showSecrets),

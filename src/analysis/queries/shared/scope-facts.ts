@@ -35,7 +35,7 @@ import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { BrokerQuery } from '../brokers.ts';
-import type { ConfigOptions } from '../config-members.ts';
+import type { ConfigOptions } from '../config-fields.ts';
 import type { RenderedFinding } from '../finding-rows.ts';
 import { findingsIn } from '../findings.ts';
 import { LagQuery } from '../lag.ts';

@@ -32,7 +32,7 @@ export function apiRows(scope: Scope): ApiRow[] {
     const isKnownApi = apiNames.has(apiKey);
     return {
       type: 'api',
-      ...apiMembers(apiKey),
+      ...apiFields(apiKey),
       requests,
       answered,
       errors: isKnownApi ? errors : null,
@@ -86,7 +86,7 @@ export function* versionRows(scope: Scope, packets: PacketNames): Generator<Summ
       type: 'unsupported',
       clientId: client.id,
       client: endpoint,
-      ...apiMembers(apiKey),
+      ...apiFields(apiKey),
       apiVersion,
       ...packets.ref(sentAt),
       outcome,
@@ -95,10 +95,10 @@ export function* versionRows(scope: Scope, packets: PacketNames): Generator<Summ
 
   for (const { request, apiVersion, requests } of scope.filteredCounts.requests.requests.belowKafka4.values()) {
     const minimum = apiFacts(request.apiKey)?.minimumInKafka4 ?? null;
-    yield { type: 'belowKafka4', clientId: request.client.id, ...apiMembers(request.apiKey), apiVersion, minimum, requests };
+    yield { type: 'belowKafka4', clientId: request.client.id, ...apiFields(request.apiKey), apiVersion, minimum, requests };
   }
 }
 
-function apiMembers(apiKey: number): Pick<ApiRow, 'apiKey' | 'apiName'> {
+function apiFields(apiKey: number): Pick<ApiRow, 'apiKey' | 'apiName'> {
   return { apiKey, apiName: codeName(apiNames, apiKey) };
 }

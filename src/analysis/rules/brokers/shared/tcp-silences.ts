@@ -17,22 +17,22 @@ export function findingsFromTcpAlone(model: Model): Finding[] {
 
 /** Groups the TCP stalls of silent servers. Listeners of one host that fall silent together are assumed to belong to one process. */
 function simultaneousStalls(model: Model): NonEmpty<TcpStall>[] {
-  const stallsByHost = groupByFields(inOrder(serverSilences(model).flat()), ({ server }) => server.host);
+  const stallsByServerHost = groupByFields(inOrder(serverSilences(model).flat()), ({ server }) => server.host);
   // The pause is negative because a stall must begin before the earlier ones end.
   const maxPauseMillis = -MIN_OVERLAP_MILLIS;
-  return stallsByHost.flatMap((stalls) => splitAtGaps(stalls, maxPauseMillis));
+  return stallsByServerHost.flatMap((stalls) => splitAtGaps(stalls, maxPauseMillis));
 }
 
 function describeSilence(model: Model, stalls: NonEmpty<TcpStall>): Finding {
   const [{ server }] = stalls;
   const servers = unique(stalls, (stall) => stall.server);
-  const hosts = unique(stalls, ({ host }) => host);
+  const clientHosts = unique(stalls, ({ host }) => host);
   // The snapshot length may have truncated a client id, which is then null.
   const clients = clientsOf(model, stalls).filter(({ id }) => id !== null);
   const millis = maxOf(stalls, (stall) => stall.millis);
 
   const listeners = say.list(servers.map((each) => say.listener(model, each)));
-  const senders = clients.length > 0 ? say.clients(clients) : say.hosts(hosts);
+  const senders = clients.length > 0 ? say.clients(clients) : say.hosts(clientHosts);
   const subject = servers.length > 1 ? message`host ${say.host(server.address)}` : say.listener(model, server, 'short');
   return {
     title: message`${subject} stopped responding for ${say.duration(millis)}`,
@@ -43,13 +43,13 @@ function describeSilence(model: Model, stalls: NonEmpty<TcpStall>): Finding {
     outcome: stalls.some(({ outcome }) => outcome === 'recovered') && message`the server recovered`,
     action: freezeAdvice(subject),
     probableCause: causeOf(stalls),
-    about: { ...aboutServers(model, servers), clients, hosts },
+    about: { ...aboutServers(model, servers), clients, hosts: clientHosts },
     count: 1,
     ...spanOf(stalls),
     server,
     evidence: { view: 'trace', server },
     // Not all clients are known by their id, but each host has at least one.
-    harm: { kind: 'blocked', clients: Math.max(clients.length, hosts.length), millis },
+    harm: { kind: 'blocked', clients: Math.max(clients.length, clientHosts.length), millis },
     subjects: servers,
   };
 }

@@ -1,4 +1,4 @@
-// Builds the members (the JSON properties) that several kinds of output rows about configs have in common.
+// Builds the fields that several kinds of output rows about configs have in common.
 
 import type { Cause } from '../../configs/facts.ts';
 import type { CauseMembers, ChangeAuthor, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../contract/rows.ts';
@@ -19,7 +19,7 @@ export interface ConfigOptions {
   readonly onlySet?: boolean;
 }
 
-export function resourceMembers({ type, name }: Resource): ResourceMembers {
+export function resourceRowFields({ type, name }: Resource): ResourceMembers {
   return { resourceType: type, resourceTypeName: codeName(resourceTypes, type), resourceName: name };
 }
 
@@ -28,7 +28,7 @@ export function redactable(value: string | null, isHidden: boolean): Redactable 
   return isHidden && value !== null ? { value: redactedText(Buffer.byteLength(value)), valueRedacted: true } : { value };
 }
 
-/** A config's value and source, as members of a row. */
+/** A config's value and source, as fields of a row. */
 export function sourcedValue(resourceType: number, config: ReportedConfig, isHidden: boolean): KnownValue {
   const { value, source } = config;
   const sourceName = source === null ? null : codeName(configSources, source);
@@ -57,7 +57,7 @@ function commonValue(values: readonly (string | null)[]): string | null {
  * The requests that caused a change: `by` altered the config itself, and `inherited` a default that it follows. `isSecret` means that a
  * broker marked the config as sensitive.
  */
-export function causeMembers(
+export function causeRowFields(
   { by, inherited }: { readonly by: readonly Cause[]; readonly inherited: readonly Cause[] },
   isSecret: boolean,
   { packets, showSecrets, scope }: ConfigOptions,
@@ -78,6 +78,6 @@ export function causeMembers(
 
   return {
     by: by.map(membersOf),
-    inherited: inherited.map((cause) => Object.assign(membersOf(cause), resourceMembers(cause.write.resource), { key: cause.edit.key })),
+    inherited: inherited.map((cause) => Object.assign(membersOf(cause), resourceRowFields(cause.write.resource), { key: cause.edit.key })),
   };
 }
