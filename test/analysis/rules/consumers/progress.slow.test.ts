@@ -96,6 +96,17 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
     [writer(70), consumerConnection(works(10), beats(70))],
     /^problem: .* usually advances within 1 s.* stayed in the group\.$/,
   ],
+  'a member that fetches, but no longer commits': [
+    [
+      writer(70),
+      consumerConnection(
+        works(10),
+        everySecond(60, (n) => keepsUp(n + 10)),
+        beats(70),
+      ),
+    ],
+    /stayed in the group, which was still fetching\./,
+  ],
   'a hang after three moves': [[writer(70), consumerConnection(works(4), beats(70))], /^problem: /],
   'a hang after two moves': [[writer(70), consumerConnection(works(3), beats(70))], /^notice: /],
   'a hang that ends after a minute': [

@@ -105,7 +105,7 @@ function whatOwnerDid(model: Model, stall: CommitStall, owner: Member, members: 
 
   if (hasJoinedAfter(owner, stall.from)) return message`${memberName(model, owner)} joined the group during that time`;
   if (!members.every((member) => isMemberThroughout(member, stall))) return null;
-  return message`${allOwners} stayed in the group${isFetching ? ' and was still fetching' : ''}`;
+  return message`${allOwners} stayed in the group${isFetching ? ', which was still fetching' : ''}`;
 }
 
 /** For a client that is not known to be the member that owns the partitions. */
