@@ -50,3 +50,9 @@ test("a group's page has its findings above its state", async (t) => {
   const { stdout } = await runCli(['describe', '-f', 'table', '--group', 'badges-east-app', SIX_STATES]);
   t.regex(stdout, /\nFindings.*is stuck.*\nConsumption +makes no progress/s);
 });
+
+test("a group's offsets include a stalled partition that it neither fetches nor commits", async (t) => {
+  const { stdout } = await runCli(['describe', '-f', 'table', '--group', 'tickets-central-app', SIX_STATES]);
+  t.regex(stdout, /makes no progress in partition 0 /);
+  t.regex(stdout, /partition +committed +log end.*\n +tickets-central +0 +- +\d+ /);
+});

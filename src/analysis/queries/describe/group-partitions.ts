@@ -84,7 +84,7 @@ function entriesOfGroup(
   // These get an entry even if nobody read them.
   const expectedPartitions = isClientPage
     ? partitionsOfClients(facts, members, pageClients)
-    : [...offsets.keys(), ...partitionsOfMembers(facts, members)];
+    : [...offsets.keys(), ...partitionsOfMembers(facts, members), ...partitionsWithoutProgress(facts, group)];
 
   return [...new Set([...readPartitions, ...expectedPartitions])]
     .sort((one, other) => one.topic.serial - other.topic.serial || one.index - other.index)
@@ -95,6 +95,15 @@ function entriesOfGroup(
       groupOffset: offsets.get(partition)?.[0] ?? null,
       owners: showsOwners ? (owners.get(partition) ?? []) : null,
     }));
+}
+
+/** A consumer that hangs in a partition may neither fetch nor commit there, so only the group's progress names that partition. */
+function partitionsWithoutProgress(facts: ScopeFacts, group: Group | null): Partition[] {
+  const progress = group && facts.lag.progressOf(group);
+  if (progress?.state !== 'no-progress') return [];
+
+  const selectedTopics = new Set(offsetsAbout(facts, [group]).map(({ topic }) => topic));
+  return progress.stalled.map(({ partition }) => partition).filter(({ topic }) => selectedTopics.has(topic));
 }
 
 function byPartition<Item extends { readonly partition: Partition }>(items: readonly Item[]): Map<Partition, Item[]> {
