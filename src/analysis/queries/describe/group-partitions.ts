@@ -102,6 +102,7 @@ function partitionsWithoutProgress(facts: ScopeFacts, group: Group | null): Part
   const progress = group && facts.lag.progressOf(group);
   if (progress?.state !== 'no-progress') return [];
 
+  // The progress covers every topic in which the group has an offset, but a filter may select only some of these.
   const selectedTopics = new Set(offsetsAbout(facts, [group]).map(({ topic }) => topic));
   return progress.stalled.map(({ partition }) => partition).filter(({ topic }) => selectedTopics.has(topic));
 }
