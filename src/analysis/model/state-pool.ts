@@ -71,9 +71,8 @@ export class StatePool {
   #clearIfOutdatedOrFull(at: PacketPosition): void {
     const isFull = this.#newStatesByFields.size + this.#repeatedStatesByPrevious.size > MAX_POOLED_STATES;
     if (at !== this.#responseAt || isFull) {
-      // Clearing a map allocates a new table, even if the map is empty.
-      if (this.#newStatesByFields.size > 0) this.#newStatesByFields.clear();
-      if (this.#repeatedStatesByPrevious.size > 0) this.#repeatedStatesByPrevious.clear();
+      this.#newStatesByFields.clear();
+      this.#repeatedStatesByPrevious.clear();
     }
     this.#responseAt = at;
   }
