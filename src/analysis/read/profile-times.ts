@@ -1,5 +1,6 @@
 // Adds to a client's profile how long its Produce and Fetch requests take.
 
+import { NANOS_PER_MILLI } from '../../contract/time.ts';
 import type { Outline } from '../../protocol/decode/outline.ts';
 import { FETCH } from '../../protocol/schema/api-keys.ts';
 import type { Model } from '../model/model.ts';
@@ -14,7 +15,6 @@ import type { ReadExchange } from './handler.ts';
 const WHOLE_WAIT_SHARE = 0.95;
 /** The allowed wait of a request that is no long poll. */
 export const NO_WAIT_MILLIS = 0;
-const NANOS_PER_MILLI = 1e6;
 
 /**
  * Adds the times of an exchange to the profile. `allowedWaitMillis` is how long the broker may wait for records. Returns how

@@ -1,5 +1,6 @@
 import { sumOf } from '../../../base/collections.ts';
 import type { Percentiles } from '../../../contract/rows.ts';
+import { NANOS_PER_MILLI } from '../../../contract/time.ts';
 import { MAX_WRITER_DETAILS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, isBefore } from '../../../request/instants.ts';
@@ -13,7 +14,6 @@ import { RequestIntervals } from './request-intervals.ts';
 
 /** Timestamps are rounded to milliseconds, so one may be this far ahead of its request although the clocks agree. */
 const ROUNDING_MILLIS = 1;
-const NANOS_PER_MILLI = 1e6;
 /** The estimated heap size of one `TopicWriter`. */
 const WRITER_BYTES = 1500;
 
