@@ -45,7 +45,7 @@ export function inputSize(input: CaptureInput): number | null {
 
 /** An input with the same bytes, for an extra pass; null if they can be read only once. */
 export async function secondCopy(input: CaptureInput): Promise<CaptureInput | null> {
-  if (typeof input === 'string') return (await isFile(input)) ? input : null;
+  if (typeof input === 'string') return (await isStream(input)) ? null : input;
   const bytes = buffers.get(input.stream);
   return bytes === undefined ? null : bufferInput(bytes);
 }
@@ -138,6 +138,13 @@ function linkTarget(path: string): string | null {
   } catch {
     return null;
   }
+}
+
+/** Whether the input can be read only once, as a pipe can. A folder or a missing file is no stream: each pass fails on it alike. */
+export async function isStream(input: CaptureInput): Promise<boolean> {
+  if (typeof input !== 'string' || input === '-') return true;
+  const stats = await statFile(input).catch(() => null);
+  return stats !== null && !stats.isFile() && !stats.isDirectory();
 }
 
 /** Whether the input is a regular file given by path, which can be opened a second time. A pipe can't. */

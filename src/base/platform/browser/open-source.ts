@@ -29,6 +29,10 @@ export async function isFile(): Promise<boolean> {
   return true;
 }
 
+export async function isStream(): Promise<boolean> {
+  return false;
+}
+
 export async function secondCopy(input: CaptureInput): Promise<CaptureInput> {
   return input;
 }
