@@ -77,7 +77,7 @@ export const diagnosticCodes = {
   'key-log-found': { severity: 'info', lost: false },
   /** Lines of a key log are truncated, or are not key log entries. */
   'key-log-damaged': warning,
-  /** The size prefix of a request or response is one that no broker or client would send. */
+  /** The size prefix of a request or response is one that no broker or client would send, or the frame exceeds a limit. */
   'frame-size-invalid': lostWarning,
   /** The end of a request or response is missing. */
   'frame-incomplete': lostWarning,

@@ -22,7 +22,7 @@ export class DecodeReports {
 
   /** A frame that lacks bytes was reported by the Kafka stage, so its decoding error is not reported again. */
   frameFaults(exchange: Exchange, frame: Frame, side: MessageSide, decoded: Decoded): void {
-    if (frame.damage === null) this.#reportMalformed(exchange, frame, side, decoded);
+    if (frame.damage === null) this.#reportError(exchange, frame, side, decoded);
     const bytes = decoded.trailingBytes;
     if (bytes > 0) this.#report(exchange, frame, side, 'trailing-bytes', `${pluralizeRaw(bytes, 'byte')} after the body`, { bytes });
   }
@@ -61,11 +61,14 @@ export class DecodeReports {
     this.#report(exchange, exchange.request, 'request', 'sensitive-value-exposed', message, { path: 'authBytes' });
   }
 
-  #reportMalformed(exchange: Exchange, frame: Frame, side: MessageSide, { error, plan }: Decoded): void {
+  #reportError(exchange: Exchange, frame: Frame, side: MessageSide, { error, plan }: Decoded): void {
     if (error === null) return;
     const where = error.path === '' ? '' : ` at ${error.path}`;
     const message = `${plan.name}${where}, offset ${error.offset + (frame.omittedBytes ?? 0)}: ${error.message}`;
-    this.#report(exchange, frame, side, 'body-malformed', message, { bytes: frame.size + 4 });
+    const bytes = frame.size + 4;
+    const { limit } = error;
+    if (limit === undefined) this.#report(exchange, frame, side, 'body-malformed', message, { bytes });
+    else this.#report(exchange, frame, side, 'frame-size-invalid', message, { bytes, limit, unreadReason: 'limit' });
   }
 
   /** Records are decoded lazily when they are printed or searched, perhaps more than once. This collects their errors. */
@@ -104,9 +107,9 @@ export class DecodeReports {
     { connection, correlationId }: Exchange,
     frame: Frame,
     side: MessageSide,
-    code: 'body-malformed' | 'records-unreadable' | 'trailing-bytes' | 'version-unsupported' | 'sensitive-value-exposed',
+    code: Diagnostic['code'],
     message: string,
-    details: Pick<Diagnostic, 'bytes' | 'path' | 'unreadReason'> = {},
+    details: Pick<Diagnostic, 'bytes' | 'limit' | 'path' | 'unreadReason'> = {},
   ): void {
     const { stream, client, server } = connection;
     const from: Side = side === 'request' ? 'client' : 'server';

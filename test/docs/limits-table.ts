@@ -9,6 +9,12 @@ const count = (value: number) => value.toLocaleString('en-US');
 const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] = [
   [mebibytes(limits.MAX_FRAME_BYTES), 'Size of a request or response', 'It is reported, but not decoded. `--max-frame` raises the limit.'],
   [
+    `one for every ${limits.MIN_BYTES_PER_FIELD} bytes, and at least ${count(limits.MAX_TAPE_ENTRIES)}`,
+    'Fields in one frame',
+    'The rest of the frame is not decoded. Described configs and Metadata stay below this.',
+  ],
+  [count(limits.MAX_UNKNOWN_TAGS), 'Unknown tagged fields in one frame', 'The rest of the frame is not decoded.'],
+  [
     count(limits.MAX_CONNECTIONS),
     'Connections open at once',
     'Idle ones are evicted, or else new ones are skipped: see [connections](#connections).',

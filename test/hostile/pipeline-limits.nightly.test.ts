@@ -8,6 +8,7 @@ import {
   apiVersions,
   captureOf,
   describeAll,
+  describeConfigs,
   frame,
   metadata,
   type ScriptedExchange,
@@ -20,6 +21,7 @@ import { readAll } from '../helpers/read-all.ts';
 import { ACCEPT, RENEW, shareAcknowledge, shareFetch, worker } from '../helpers/share-lab.ts';
 import { repeated, scripted } from '../helpers/tcp-script.ts';
 import { batch, commit, fetchExchange, idOf, produce, topicNames, topicsOf } from '../helpers/traffic-lab.ts';
+import { wideCapture } from '../helpers/wide-cluster.ts';
 
 // The tests beside each class check a limit's exact boundary. These check that a whole run enforces it, and reports that.
 
@@ -160,11 +162,7 @@ const dissectCases: LimitCases = {
     /^not-kafka/,
   ],
   MAX_TAPE_ENTRIES: [
-    (limit) => {
-      const head = Buffer.from(request({ apiKey: 32, version: 0, correlationId: 2 }, [0, 0, 0, 1, 2, 0, 1, 0x74, 0, 0, 0, 0]));
-      head.writeInt32BE(limit, head.length - 4);
-      return oneRequest(head, Buffer.alloc(2 * limit));
-    },
+    (limit) => wideCapture(describeConfigs(0, 'topic:a', [], { keys: new Array<string>(limit).fill('') })),
     /more than \d+ fields/,
   ],
   MAX_UNKNOWN_TAGS: [

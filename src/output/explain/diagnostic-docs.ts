@@ -155,9 +155,9 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'Copy it again.',
   },
   'frame-size-invalid': {
-    what: "A frame's size prefix is invalid, or above the limit.",
+    what: "A frame's size prefix is invalid, or the frame exceeds the limit on its bytes or fields.",
     routineWhen: null,
-    action: 'If the size is real, raise --max-frame.',
+    action: 'If a real frame has too many bytes, raise --max-frame.',
   },
   'frame-incomplete': {
     what: 'The capture or the connection ended in the middle of a frame.',

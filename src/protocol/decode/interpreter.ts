@@ -1,6 +1,6 @@
 import { pluralizeRaw } from '../../base/text/quantities.ts';
 import { int16, int32 } from '../../base/wire/bytes.ts';
-import { MAX_TAPE_ENTRIES, MAX_UNKNOWN_TAGS } from '../../limits.ts';
+import { MAX_TAPE_ENTRIES, MAX_UNKNOWN_TAGS, MIN_BYTES_PER_FIELD } from '../../limits.ts';
 import { Kind, type MessagePlan, type PlanNode } from '../schema/plan.ts';
 import { type DecodeError, ENTRY_WORDS, type Tape, Word } from './decoded.ts';
 
@@ -13,9 +13,10 @@ const WORDS = ENTRY_WORDS;
 const MAX_STRING_BYTES = 32_767;
 const MAX_INT32 = 0x7fffffff;
 const MAX_VARLONG_BYTES = 10;
-const MAX_TAPE_WORDS = MAX_TAPE_ENTRIES * WORDS;
-/** From this length on, a tape grows straight to its maximum. It is the initial length times a power of two. */
-const LONG_TAPE_WORDS = (1 << 17) * WORDS;
+/** An entry refers to others by their index on the tape, as an int32. */
+const MAX_ADDRESSABLE_ENTRIES = Math.floor(MAX_INT32 / WORDS);
+/** From this length on, a tape no longer grows by doubling. It is the initial length times a power of two. */
+const LONG_TAPE_ENTRIES = 1 << 17;
 /** Returned by the decoding methods on failure. */
 const FAILED = -1;
 const NO_BYTES = new Uint8Array(0);
@@ -39,6 +40,8 @@ export class Interpreter {
   frameEnd = 0;
   private bytes: Uint8Array = NO_BYTES;
   private origin = 0;
+  /** The number of the message's bytes that are available. */
+  private messageBytes = 0;
   /** Index after the length that {@link lengthOf} or {@link varint} last read. */
   private next = 0;
   /** Start of the field that couldn't be decoded. */
@@ -57,6 +60,7 @@ export class Interpreter {
   message(plan: MessagePlan, bytes: Uint8Array, origin: number, start: number, end: number): number {
     this.bytes = bytes;
     this.origin = origin;
+    this.messageBytes = end - start;
     this.end = end;
     this.frameEnd = origin + 4;
     this.tapeLength = 0;
@@ -303,9 +307,7 @@ export class Interpreter {
     const field = tags.known.get(tag);
     if (field === undefined) {
       if (until > this.end) return this.failShort(start, until - start);
-      if (this.unknownTagCount === MAX_UNKNOWN_TAGS) {
-        return this.fail(start, 'too-large', `more than ${MAX_UNKNOWN_TAGS} unknown tagged fields`);
-      }
+      if (this.unknownTagCount === MAX_UNKNOWN_TAGS) return this.failAtLimit(start, MAX_UNKNOWN_TAGS, 'unknown tagged fields in one frame');
       this.unknownTagCount++;
     }
     const index = this.open(tags.element as PlanNode, start, tag);
@@ -368,15 +370,23 @@ export class Interpreter {
   }
 
   private grow(at: number): boolean {
-    if (this.tape.length >= MAX_TAPE_WORDS) {
-      this.fail(at, 'too-large', `more than ${MAX_TAPE_ENTRIES} fields in one frame`);
+    const entries = this.tape.length / WORDS;
+    const grownEntries = nextTapeEntries(entries, this.messageBytes);
+    if (grownEntries <= entries) {
+      this.failAtLimit(at, entries, 'fields in one frame');
       return false;
     }
-    // Memory isn't committed until it is written, so a long tape gets the maximum size at once and is never copied again.
-    const grown = new Int32Array(this.tape.length < LONG_TAPE_WORDS ? this.tape.length * 2 : MAX_TAPE_WORDS);
+
+    const grown = new Int32Array(grownEntries * WORDS);
     grown.set(this.tape);
     this.tape = grown;
     return true;
+  }
+
+  private failAtLimit(start: number, most: number, limit: string): number {
+    this.fail(start, 'too-large', `more than ${most} ${limit}`);
+    this.error = { ...(this.error as DecodeError), limit };
+    return FAILED;
   }
 
   /** Fails because fewer than `needed` bytes follow `start`: either the capture lacks them, or the frame is too short. */
@@ -408,6 +418,13 @@ export class Interpreter {
     this.error = { ...error, path: path === '' || name === '' || path.startsWith('[') ? name + path : `${name}.${path}` };
     return FAILED;
   }
+}
+
+/** Memory isn't committed until it is written, so a long tape grows in two large steps, which saves copying it. */
+function nextTapeEntries(entries: number, messageBytes: number): number {
+  if (entries < LONG_TAPE_ENTRIES) return 2 * entries;
+  if (entries < MAX_TAPE_ENTRIES) return MAX_TAPE_ENTRIES;
+  return Math.min(Math.floor(messageBytes / MIN_BYTES_PER_FIELD), MAX_ADDRESSABLE_ENTRIES);
 }
 
 function prefixName({ kind }: PlanNode): string {
