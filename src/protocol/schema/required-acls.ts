@@ -1,15 +1,15 @@
 import { apiNames, FETCH, INIT_PRODUCER_ID, METADATA } from './api-keys.ts';
 import { errorNames } from './error-codes.ts';
 
-type ResourceType = 'TOPIC' | 'GROUP' | 'CLUSTER' | 'TRANSACTIONAL_ID' | 'USER';
+export type AclResourceType = 'TOPIC' | 'GROUP' | 'CLUSTER' | 'TRANSACTIONAL_ID' | 'USER';
 
 /** Names are those that kafka-acls prints. */
 export interface RequiredAcl {
   readonly operation: string;
-  readonly resourceType: ResourceType;
+  readonly resourceType: AclResourceType;
 }
 
-const resourceTypeOfError: Readonly<Record<string, ResourceType>> = {
+const resourceTypeOfError: Readonly<Record<string, AclResourceType>> = {
   TOPIC_AUTHORIZATION_FAILED: 'TOPIC',
   GROUP_AUTHORIZATION_FAILED: 'GROUP',
   CLUSTER_AUTHORIZATION_FAILED: 'CLUSTER',
@@ -20,7 +20,7 @@ const resourceTypeOfError: Readonly<Record<string, ResourceType>> = {
 const INTER_BROKER = { CLUSTER: 'CLUSTER_ACTION' };
 
 /** The operation that each API needs on each resource type (`KafkaApis`, `ControllerApis`, `AclApis`, `ConfigHelper`). */
-export const operationsByApi: Readonly<Record<string, Partial<Record<ResourceType, string>>>> = {
+export const operationsByApi: Readonly<Record<string, Partial<Record<AclResourceType, string>>>> = {
   Produce: { TOPIC: 'WRITE', TRANSACTIONAL_ID: 'WRITE', CLUSTER: 'IDEMPOTENT_WRITE' },
   Fetch: { TOPIC: 'READ', CLUSTER: 'CLUSTER_ACTION' },
   ListOffsets: { TOPIC: 'DESCRIBE' },

@@ -206,7 +206,11 @@ const findings: readonly (readonly [about: string, connections: ScriptedConnecti
   ['a cut that only a topic shows', [broker(2, retention(1, WEEK), retention(30, HOUR))], /^retention-cut: Default retention of broker 2/],
   ['a longer retention', [restart(BROKER_KEY, DAY, WEEK)], /^config-changed: The static value of log.retention.ms changed on broker 2/],
   ['fewer in-sync replicas', [restart('min.insync.replicas', '2', '1')], /^safety-lowered: .* was lowered for broker 2/],
-  ['an address that may lead to several brokers', [broker(7, retention(1, WEEK), retention(30, HOUR))], /^$/],
+  [
+    'an address that may lead to several brokers',
+    [broker(7, retention(1, WEEK), retention(30, HOUR))],
+    /^retention-cut: .*or brokers differ/,
+  ],
   [
     'another broker keeps the old value',
     [broker(1, allOfTopic(60, WEEK)), broker(2, allOfTopic(1, WEEK), allOfTopic(30, HOUR))],

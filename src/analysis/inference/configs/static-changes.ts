@@ -1,4 +1,4 @@
-import { groupByFields, unique } from '../../../base/collections.ts';
+import { groupByFields, isNonEmpty, unique } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { fallbackKeys } from '../../../configs/synonyms.ts';
 import { isOneBroker, isStaticChange } from '../../../configs/values.ts';
@@ -14,31 +14,44 @@ export interface StaticChange {
   readonly brokers: readonly Broker[];
   /** The changes that revealed the new value: first in the brokers' own configs, then in the topics and groups that inherit them. */
   readonly changes: Changes;
+  /** The two values may instead be those of two brokers behind one address, each with its own properties file. */
+  readonly mayBeDisagreement: boolean;
 }
 
 /** One item for each cluster, key, and pair of old and new value. */
 export const staticChanges = memoized((model): StaticChange[] => {
-  const newValues = model.configs.changes().filter((change) => isNewStaticValue(change, model));
+  const newValues = model.configs.changes().filter(isNewStaticValue);
   const byKey = groupByFields(newValues, (change) => [clusterIdOf(model, change.server), brokerKeyOf(change)]);
 
   return byKey
     .map(withoutCoarserUnits)
     .map(brokerConfigsFirst)
     .flatMap((changes) => groupByFields(changes, ({ from, to }) => [from.value, to.value]))
-    .map((changes) => ({ brokers: unique(changes, ({ server }) => brokerAt(model, server)), changes }));
+    .map((changes) => staticChangeOf(model, changes));
 });
 
-function isNewStaticValue(change: ConfigChange, { configs }: Model): boolean {
-  const { resource, from, to, server, isSecret, madeBy, writesToDefault } = change;
+/** If any of the changes is certain, the others add nothing. */
+function staticChangeOf(model: Model, allChanges: Changes): StaticChange {
+  const certainChanges = allChanges.filter((change) => areValuesOfOneBroker(change, model));
+  const changes = isNonEmpty(certainChanges) ? certainChanges : allChanges;
+  return { brokers: unique(changes, ({ server }) => brokerAt(model, server)), changes, mayBeDisagreement: certainChanges.length === 0 };
+}
+
+function isNewStaticValue(change: ConfigChange): boolean {
+  const { from, to, isSecret, madeBy, writesToDefault } = change;
   const isCausedByRequest = madeBy !== null || writesToDefault.length > 0;
   if (isCausedByRequest || !isStaticChange(change)) return false;
 
   const areValuesKnown = !isSecret && from.value !== null && to.value !== null;
-  if (!areValuesKnown || isSameValue(from.value, to.value) || mayComeFromSeveralClusters(change)) return false;
+  return areValuesKnown && !isSameValue(from.value, to.value);
+}
 
-  // Both values must come from one broker: either the resource names the broker, or the server's node id is known. An address without a
-  // known node may lead to several brokers, each with its own properties file.
-  return isOneBroker(resource) || configs.history.servers.of(server).nodeId !== null;
+function areValuesOfOneBroker(change: ConfigChange, { configs, brokers }: Model): boolean {
+  if (mayComeFromSeveralClusters(change)) return false;
+
+  // An address may lead to several brokers, unless its node id is known or the cluster has only one.
+  const { resource, server } = change;
+  return isOneBroker(resource) || configs.history.servers.of(server).nodeId !== null || brokers.nodeIds().size === 1;
 }
 
 /** A change of `log.retention.hours` also shows as a change of a key in milliseconds. If both were seen, only the latter is kept. */

@@ -54,7 +54,7 @@ function dynamicFindings(model: Model): Finding[] {
 /** One finding for each cluster: a rolling restart may change many keys of many brokers. */
 function staticFindings(model: Model): Finding[] {
   const harmless = staticChanges(model).filter((change) => isHarmlessStaticChange(change, model));
-  const byCluster = groupByFields(harmless, ({ changes }) => clusterIdOf(model, changes[0].server));
+  const byCluster = groupByFields(harmless, ({ changes, mayBeDisagreement }) => [clusterIdOf(model, changes[0].server), mayBeDisagreement]);
   return byCluster.map((clusterChanges) => {
     const keys = keysInShort(clusterChanges.map(({ changes }) => changes[0]));
     return staticFinding(model, clusterChanges, { titleOf: (brokers) => message`the static value of ${keys} changed on ${brokers}` });

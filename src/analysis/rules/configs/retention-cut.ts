@@ -1,8 +1,10 @@
 import { configQuantity } from '../../../base/text/config-values.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
+import type { Instant } from '../../../contract/time.ts';
 import { canonical } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message, messageText, typed } from '../../../wording/message.ts';
+import type { Harm } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { undoMessage } from '../../findings/wording/config-advice.ts';
 import { batchSentences } from '../../findings/wording/config-batches.ts';
@@ -66,13 +68,14 @@ function* staticCuts(model: Model): Generator<Finding> {
     if (!changes.some((change) => cutsRetention(change, model))) continue;
 
     const [first] = changes;
+    const { until, harm } = deletionFields(changes);
     const finding = staticFinding(model, [staticChange], {
       titleOf: (brokers) => message`default retention of ${brokers} was cut${limitsMessage(first)}`,
       consequence: consequenceOf([first]),
       action: stopDeletionAdvice(staticChange),
-      harmful: { adviceAfterUndo: AFTER_UNDO },
+      harmful: { adviceAfterUndo: AFTER_UNDO, harm },
     });
-    yield { ...finding, ...deletionFields(changes) };
+    yield { ...finding, until };
   }
 }
 
@@ -88,7 +91,7 @@ function consequenceOf(changes: Changes): Message {
 }
 
 /** `until` lets the cut explain other findings for as long as the brokers may take to delete the records. */
-function deletionFields(changes: Changes): Pick<Finding, 'until' | 'harm'> {
+function deletionFields(changes: Changes): { until: Instant; harm: Harm } {
   const deletionDeadline = instantAt(secondsOf(changes[0].at) + DELETION_MILLIS / 1000);
   return { until: deletionDeadline, harm: { kind: 'records-lost', count: changes.length } };
 }

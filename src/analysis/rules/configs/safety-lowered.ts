@@ -71,13 +71,12 @@ function* staticFindings(model: Model): Generator<Finding> {
     const risk = riskOf(first, model);
     if (risk === null) continue;
 
-    const finding = staticFinding(model, [staticChange], {
+    yield staticFinding(model, [staticChange], {
       titleOf: (brokers) => message`${risk.title} for ${brokers}`,
       consequence: risk.consequence,
       action: mayDeleteRecords(first.key) ? stopDeletionAdvice(staticChange) : adviceWhenToUndo(staticUndoMessage(staticChange), first),
-      harmful: { adviceAfterUndo: AFTER_UNDO },
+      harmful: { adviceAfterUndo: AFTER_UNDO, harm: { kind: 'data-at-risk', count: staticChange.changes.length } },
     });
-    yield { ...finding, harm: { kind: 'data-at-risk', count: staticChange.changes.length } };
   }
 }
 

@@ -1,9 +1,11 @@
 import type { ConfigChange } from '../../../../configs/facts.ts';
 import { isOneBroker } from '../../../../configs/values.ts';
 import { valuesMessage } from '../../../../configs/wording.ts';
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { entitiesOfConfigs } from '../../../entities/resources.ts';
-import type { Finding } from '../../../findings/rule.ts';
+import type { Harm } from '../../../findings/harm.ts';
+import type { DoubtFields, Finding } from '../../../findings/rule.ts';
 import { keysMessage, resourcesMessage } from '../../../findings/wording/config-names.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { StaticChange } from '../../../inference/configs/static-changes.ts';
@@ -14,12 +16,17 @@ import { findingWithOutcome } from './outcome-finding.ts';
 /** This many keys are listed with their values. */
 const MAX_KEYS_WITH_VALUES = 2;
 
+const MAY_BE_DISAGREEMENT: DoubtFields = {
+  doubt: message`the two values may come from different brokers behind this address`,
+  actionInDoubt: message`compare the configs of all brokers (${KAFKA_COMMANDS.describeBrokerConfigs}). If the later value is a mistake, correct it on each broker that has it`,
+};
+
 interface Words {
   readonly titleOf: (brokers: Message) => Message;
   readonly consequence?: Message;
   readonly action?: Message;
   /** Present if the new values are harmful. `adviceAfterUndo` replaces `action` if the old values are back. */
-  readonly harmful?: { readonly adviceAfterUndo: string };
+  readonly harmful?: { readonly adviceAfterUndo: string; readonly harm: Harm };
 }
 
 /**
@@ -33,14 +40,17 @@ export function staticFinding(model: Model, newValues: readonly StaticChange[], 
   const inheritedChanges = allChanges.filter(({ resource }) => !isOneBroker(resource));
   // A change names its broker only if other brokers keep another value.
   const doBrokersDiffer = allChanges.some(({ broker }) => broker !== null);
+  const isCertain = newValues.every(({ mayBeDisagreement }) => !mayBeDisagreement);
 
+  const title = titleOf(say.brokers(brokers));
   const finding = findingWithOutcome(model, firstChanges, {
     ...advice,
-    title: titleOf(say.brokers(brokers)),
+    title,
     seen: [
-      describeNewValues(say.brokers(brokers), firstChanges),
+      describeNewValues(message`${say.brokers(brokers)} ${isCertain ? 'changed' : 'reported a change of'}`, firstChanges),
       joinSentences(
-        inheritedChanges.length > 0 && message`this changed the value of ${resourcesMessage(inheritedChanges)}`,
+        inheritedChanges.length > 0 &&
+          message`${isCertain ? 'this changed the value of' : 'the values were read from'} ${resourcesMessage(inheritedChanges)}`,
         doBrokersDiffer && literal('another broker reported a different value afterwards'),
       ),
     ],
@@ -48,14 +58,18 @@ export function staticFinding(model: Model, newValues: readonly StaticChange[], 
     // A topic may inherit a value under another key than the broker's, so the finding is about those keys too.
     keys: inheritedChanges.map(({ key }) => key),
   });
-  return { ...finding, about: { ...finding.about, ...entitiesOfConfigs(model, allChanges), brokers } };
+  const about = { ...finding.about, ...entitiesOfConfigs(model, allChanges), brokers };
+  if (isCertain) return { ...finding, about, harm: advice.harmful?.harm ?? null };
+
+  // What became of a change is not told if there may have been none.
+  return { ...finding, about, title: message`${title} (or brokers differ)`, outcome: null, ...MAY_BE_DISAGREEMENT };
 }
 
-function describeNewValues(brokers: Message, changes: readonly ConfigChange[]) {
+function describeNewValues(subjectAndVerb: Message, changes: readonly ConfigChange[]) {
   const keysWithValues = changes.slice(0, MAX_KEYS_WITH_VALUES).map((each) => message`${say.configKey(each.key)}${valuesMessage(each)}`);
   const otherChanges = changes.slice(MAX_KEYS_WITH_VALUES);
   return joinSentences(
-    message`${brokers} changed ${say.list(keysWithValues)}`,
+    message`${subjectAndVerb} ${say.list(keysWithValues)}`,
     otherChanges.length > 0 && message`the values of ${keysMessage(otherChanges)} changed too`,
     literal('on Apache Kafka, a static value changes only when the broker restarts, with another properties file or release'),
   );
