@@ -1,6 +1,7 @@
 import type { ConfigEntry } from '../../configs/config-set.ts';
 import { type ConfigChange, type ConfigResource, mayHaveEffect, type ResourceDescription } from '../../configs/facts.ts';
 import type { LastConfig } from '../../configs/last-values.ts';
+import { isStaticChange } from '../../configs/values.ts';
 import { hasChanged } from '../../protocol/schema/config-verdicts.ts';
 import { isBefore } from '../../request/instants.ts';
 import { chosenChanges } from '../scope/chosen-changes.ts';
@@ -15,11 +16,9 @@ interface OutdatedConfig extends Pick<ConfigChange, 'resource' | 'key'> {
   readonly hasConflictingRead: boolean;
 }
 
-/** `resources` are those that the side described. A side that is one server's responses is taken as it is, and not checked. */
+/** `resources` are those that the side described. */
 export function outdatedConfigs(side: ComparedSide, resources: readonly ConfigResource[]): OutdatedConfig[] {
   const { kind } = side.selector;
-  if (kind === 'server') return [];
-
   const alteredConfigs = chosenChanges(side.scope)
     .filter((change) => isLastAlteration(side, change) && !isDescribedAfter(side, change))
     .map(({ resource, key, conflictingRead }) => ({ resource, key, hasConflictingRead: conflictingRead !== undefined }));
@@ -36,10 +35,24 @@ export function outdatedConfigs(side: ComparedSide, resources: readonly ConfigRe
 function isLastAlteration(side: ComparedSide, change: ConfigChange): boolean {
   if (!mayHaveEffect(change) || change.op === 'CREATE') return false;
 
-  // `notAfter` is the latest time at which the change can have happened, and `next` is the following change of the same config.
-  const isOfSide = ({ resource, server, notAfter }: ConfigChange) => belongsToSide(side, resource, server, notAfter);
-  const isSuperseded = change.next !== null && isOfSide(change.next);
-  return isOfSide(change) && !isSuperseded;
+  // `next` is the following change of the same config.
+  const isSuperseded = change.next !== null && affectsSide(side, change.next);
+  return affectsSide(side, change) && !isSuperseded;
+}
+
+function affectsSide(side: ComparedSide, change: ConfigChange): boolean {
+  const { resource, key, server, notAfter } = change;
+  if (side.selector.kind !== 'server') return belongsToSide(side, resource, server, notAfter);
+
+  const described = side.model.configs.get(resource.type, resource.name);
+  const descriptions = described ? descriptionsOf(side, described) : [];
+  const description = descriptions.findLast(({ configs, isComplete }) => isComplete || configs.get(key) !== undefined);
+  if (description === undefined) return false;
+  if (description.server === server) return true;
+
+  // A change reaches all brokers of the cluster, whichever took the request, unless it is in one broker's own settings.
+  const isLimitedToBroker = change.broker !== null || isStaticChange(change);
+  return !isLimitedToBroker && side.model.configs.history.servers.isOneCluster(description.server, server);
 }
 
 /** Whether the side has an up-to-date description of the config: one no older than the first response that showed the new value. */

@@ -18,6 +18,15 @@ const twoBrokers = (one: string, other: string): ScriptedConnection[] => [
   { client: '10.0.0.9:2', server: '10.0.0.2:9092', script: [read(2, other, 4)] },
 ];
 const DIFF = ['diff', '--left', '@+1s', '--right', '@+9s'];
+const DIFF_OF_SERVERS = ['diff', '--left', 'server:10.0.0.1:9092', '--right', 'server:10.0.0.2:9092'];
+const changeAtSecondServer = (clusterOfSecond: string): ScriptedConnection[] => [
+  { script: [metadata(0, [[1, '10.0.0.1', 9092]], 'cluster-a'), read(1, '1')] },
+  {
+    client: '10.0.0.9:2',
+    server: '10.0.0.2:9092',
+    script: [metadata(0, [[2, '10.0.0.2', 9092]], clusterOfSecond), set(5, '2'), read(9, '2')],
+  },
+];
 
 const cases: readonly (readonly [
   title: string,
@@ -53,6 +62,9 @@ const cases: readonly (readonly [
   ['brokers that disagree', ['timeline', '--key', '*'], twoBrokers('1', '2'), /1 +topic orders on broker 1\n.*2 +topic orders on broker 2/],
   ['configs that stayed', DIFF, [{ script: [read(0, '1'), read(5, '1')] }], /^No differences\.\n$/],
   ['a change that was not read back', DIFF, [{ script: [read(0, '1'), set(5, '2')] }], /^Cannot tell.*altered and not read again: 1/s],
+  ['a server that was asked before a change at another', DIFF_OF_SERVERS, changeAtSecondServer('cluster-a'), /not read again: 1/],
+  ['a change in the cluster of the other server', DIFF_OF_SERVERS, changeAtSecondServer('cluster-b'), /^(?!.*not read again).*1 +2/s],
+  ['servers whose files differ', DIFF_OF_SERVERS, twoBrokers('1', '2'), /^(?!.*not read again).*1 +2/s],
   [
     'an override read back at another broker',
     DIFF,
