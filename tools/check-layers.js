@@ -37,7 +37,7 @@ const LAYERS = {
   'protocol/schema/': [],
   'protocol/decode/': [...DECODING, 'base/platform/heap.ts', 'base/platform/node.ts', 'base/platform/zlib.ts'],
   'protocol/encode/': [...BASE, 'protocol/schema/', 'protocol/decode/values.ts'],
-  'pipeline/capture/': [...BASE, PLATFORM],
+  'pipeline/capture/': [...BASE, PLATFORM, 'protocol/schema/kafka-commands.ts'],
   'pipeline/net/': [...BASE, PACKET],
   'pipeline/tcp/': [...BASE, PACKET, ...SEGMENT],
   'pipeline/proxy/': [...BASE, PACKET, STREAM, ADDRESS],

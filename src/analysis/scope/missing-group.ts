@@ -1,4 +1,5 @@
 import { unique } from '../../base/collections.ts';
+import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
 import { capturePointText } from '../../wording/capture-point.ts';
 import { literal, type Message, message } from '../../wording/message.ts';
 import { type Broker, brokerAt, brokerWithId } from '../entities/brokers.ts';
@@ -34,7 +35,7 @@ function unknownCoordinatorHints(model: Model): Message[] {
     literal(
       "A capture shows a group only if it has the traffic of the group's coordinator. Capture at the broker that this command names:",
     ),
-    literal('  kafka-consumer-groups.sh --bootstrap-server HOST:PORT --describe --state --group GROUP'),
+    literal(`  ${KAFKA_COMMANDS.locateCoordinator}`),
   ];
 }
 

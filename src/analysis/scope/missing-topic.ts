@@ -1,4 +1,5 @@
 import { groupBy, sumOf } from '../../base/collections.ts';
+import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
 import { literal, type Message, message } from '../../wording/message.ts';
 import { type Flow, flowsOf } from '../entities/topics.ts';
 import type { Model } from '../model/model.ts';
@@ -18,8 +19,8 @@ export function missingTopicHints(model: Model): Message[] {
     message`The capture has ${say.pluralize(topics.length, 'topic')} only by id, so ${topics.length === 1 ? 'this' : 'one of these'} may be the one:`,
     ...topics.slice(0, LISTED_IDS).map((topicFlows) => message`  ${say.topic(topicFlows[0].topic)}: ${usersOf(topicFlows)}`),
     ...(unlistedCount > 0 ? [message`  and ${say.number(unlistedCount)} more, which the traffic command lists`] : []),
-    literal('To look up the id of a topic, run kafka-topics --describe --topic NAME. Then give that id in place of the name.'),
-    literal('To see the names here, run kafka-topics --describe while you capture.'),
+    literal(`To look up the id of a topic, run ${KAFKA_COMMANDS.describeTopic}. Then give that id in place of the name.`),
+    literal(`To see the names here, run ${KAFKA_COMMANDS.describeTopics} while you capture.`),
   ];
 }
 

@@ -1,3 +1,4 @@
+import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
 import { quotaEntitiesOf, quotaKeys } from '../../protocol/schema/quotas.ts';
 import type { Theme } from '../theme.ts';
 import { sectionsPage } from './code-docs.ts';
@@ -48,9 +49,9 @@ export function quotaPage(key: string, width: number | null, theme: Theme): stri
           'All clients that agree in what the quota names: the user, the client id, or both. A default gives each user or client id ' +
             'a quota of its own.',
         ],
-    'How to list it': [
-      `kafka-configs --describe ${isOfAddress ? '--entity-type ips' : 'with --entity-type users, with --entity-type clients, and with both'}`,
-    ],
+    'How to list it': isOfAddress
+      ? [KAFKA_COMMANDS.describeAddressQuotas]
+      : [KAFKA_COMMANDS.describeUserClientQuotas, KAFKA_COMMANDS.describeUsers, KAFKA_COMMANDS.describeClientQuotas],
   };
   return sectionsPage(`${key}: a quota`, sections, width, theme);
 }

@@ -1,5 +1,6 @@
 import { apiNames } from './api-keys.ts';
 import { errorNames } from './error-codes.ts';
+import { KAFKA_COMMANDS } from './kafka-commands.ts';
 
 /** What an error code means to an operator. Sources: `Errors.java` of Kafka 4.2, and how its brokers and Java clients handle each code. */
 export interface ErrorFacts {
@@ -62,13 +63,13 @@ const CHECK_ACLS =
   'If the principal should have this access, allow it for exactly this resource with kafka-acls. If a DENY blocks it, first ask ' +
   'who set that. With allow.everyone.if.no.acl.found, a wildcard or prefixed ACL locks others out of the resources that had ' +
   'none. On Amazon MSK with IAM, change the IAM policy instead.';
-const CHECK_REPLICAS = 'Run kafka-topics --describe --under-replicated-partitions, and check the brokers missing from the ISR.';
+const CHECK_REPLICAS = `Run ${KAFKA_COMMANDS.listUnderReplicatedPartitions}, and check the brokers missing from the ISR.`;
 const CHECK_MIN_ISR =
   'Bring back the brokers missing from the ISR. Only if fewer copies of acknowledged records are acceptable, ' +
   'lower min.insync.replicas: where it equals the replication factor, every restart stops writes.';
 const CHECK_CONTROLLER = 'Check that the cluster has one stable active controller.';
 const CHECK_METADATA = 'Check that this broker receives metadata from the controller.';
-const CHECK_QUORUM = "Compare the controllers' ids and configs with kafka-metadata-quorum describe --replication.";
+const CHECK_QUORUM = `Compare the controllers' ids and configs with ${KAFKA_COMMANDS.describeQuorum}.`;
 const CHECK_MEMBER = 'Look for pauses of the consumer longer than its session timeout or max.poll.interval.ms.';
 const RAISE_FORMAT =
   "Idempotence and transactions need format 0.11. Upgrade all brokers and the topic's consumers first, " +
@@ -106,7 +107,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   LEADER_NOT_AVAILABLE: retriable(
     'the partition has no leader',
     "It ends within seconds of a topic's creation or a leader election.",
-    'Run kafka-topics --describe --unavailable-partitions, and start the brokers that hold those replicas.',
+    `Run ${KAFKA_COMMANDS.listUnavailablePartitions}, and start the brokers that hold those replicas.`,
   ),
   NOT_LEADER_OR_FOLLOWER: retriable(
     "this broker is not the partition's leader",
@@ -175,7 +176,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     'the member has no assignor or protocol type in common with the group',
     'If this is another application than the running members, give it a group id of its own. First copy any offsets that it needs: ' +
       "a group without offsets starts at auto.offset.reset. Otherwise add the group's assignor to its partition.assignment.strategy; " +
-      'kafka-consumer-groups --describe --state shows it.',
+      `${KAFKA_COMMANDS.describeGroupState} shows it.`,
   ),
   INVALID_GROUP_ID: failure('the group id is empty or invalid', "Set the client's group.id."),
   UNKNOWN_MEMBER_ID: retriable('the coordinator does not know this member of the group', REJOINS, CHECK_MEMBER),
@@ -281,7 +282,10 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     'A replica is moving between log directories.',
     "Check the broker's log and disks: one may be full or have failed.",
   ),
-  LOG_DIR_NOT_FOUND: failure("the directory is not in the broker's log.dirs", 'Use an absolute path that kafka-log-dirs --describe lists.'),
+  LOG_DIR_NOT_FOUND: failure(
+    "the directory is not in the broker's log.dirs",
+    `Use an absolute path that ${KAFKA_COMMANDS.describeLogDirs} lists.`,
+  ),
   SASL_AUTHENTICATION_FAILED: failure(
     'the broker rejected the credentials',
     'Check the user and the password or token. Each SCRAM mechanism has its own credential.',
@@ -293,7 +297,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   REASSIGNMENT_IN_PROGRESS: failure(
     'a partition reassignment is in progress',
-    'Wait until kafka-reassign-partitions --list is empty, and try again.',
+    `Wait until ${KAFKA_COMMANDS.listReassignments} is empty, and try again.`,
   ),
   DELEGATION_TOKEN_AUTH_DISABLED: failure(
     'delegation tokens are not enabled',
@@ -313,12 +317,12 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   INVALID_PRINCIPAL_TYPE: failure('the principal type is not supported', 'Write the principal as User:NAME.'),
   NON_EMPTY_GROUP: failure(
     'the group still has members',
-    'Delete this group only if it should lose its offsets. Save its offsets first (kafka-consumer-groups --describe), then stop ' +
+    `Delete this group only if it should lose its offsets. Save its offsets first (${KAFKA_COMMANDS.describeGroup}), then stop ` +
       'its consumers.',
   ),
   GROUP_ID_NOT_FOUND: failure(
     'there is no such group, or it is of another type',
-    'Compare the id with kafka-consumer-groups --list; since Kafka 4.0, kafka-groups --list has all types. ' +
+    `Compare the id with ${KAFKA_COMMANDS.listConsumerGroups}; since Kafka 4.0, ${KAFKA_COMMANDS.listGroups} has all types. ` +
       'Empty groups expire after offsets.retention.minutes.',
   ),
   FETCH_SESSION_ID_NOT_FOUND: retriable(
@@ -379,7 +383,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   NO_REASSIGNMENT_IN_PROGRESS: success('there is no reassignment to cancel', 'The reassignment had already finished.'),
   GROUP_SUBSCRIBED_TO_TOPIC: failure(
     'the group is still subscribed to the topic',
-    'Only if this group should lose its offsets, save them (kafka-consumer-groups --describe) and then stop its consumers. Without ' +
+    `Only if this group should lose its offsets, save them (${KAFKA_COMMANDS.describeGroup}) and then stop its consumers. Without ` +
       'offsets, the group starts at auto.offset.reset.',
   ),
   INVALID_RECORD: failure(
@@ -389,7 +393,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   UNSTABLE_OFFSET_COMMIT: retriable(
     'an offset commit of an open transaction is pending',
     'The transaction ends within seconds.',
-    'Find the open transaction with kafka-transactions list.',
+    `Find the open transaction with ${KAFKA_COMMANDS.listTransactions}.`,
   ),
   THROTTLING_QUOTA_EXCEEDED: retriable(
     'the client exceeded its controller_mutation_rate quota',
@@ -431,14 +435,14 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   INCONSISTENT_TOPIC_ID: retriable(
     "the topic id in the request differs from the log's",
     'The topic was just deleted and created again.',
-    "Compare partition.metadata in the broker's log directory with kafka-topics --describe.",
+    `Compare partition.metadata in the broker's log directory with ${KAFKA_COMMANDS.describeTopic}.`,
   ),
   INCONSISTENT_CLUSTER_ID: failure(
     'the two nodes have different cluster ids',
     "Check the controllers' addresses, and compare cluster.id in meta.properties. Do not edit or delete that file: " +
       'a broker that joins another cluster may delete its partitions.',
   ),
-  TRANSACTIONAL_ID_NOT_FOUND: failure('the transactional.id does not exist', 'Compare the id with kafka-transactions list.'),
+  TRANSACTIONAL_ID_NOT_FOUND: failure('the transactional.id does not exist', `Compare the id with ${KAFKA_COMMANDS.listTransactions}.`),
   FETCH_SESSION_TOPIC_ID_ERROR: retriable('the fetch session mixes topic ids and names', NEW_SESSION, 'Finish upgrading the brokers.'),
   INELIGIBLE_REPLICA: retriable(
     'the proposed ISR contains a broker that is fenced, shutting down or restarted',
@@ -624,7 +628,7 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
   CreatePartitions: { INVALID_PARTITIONS: { meaning: 'the partition count can only grow', fields: ['count'] } },
   AlterPartitionReassignments: { INVALID_REPLICA_ASSIGNMENT: { fields: ['replicas'] } },
   DescribeUserScramCredentials: {
-    RESOURCE_NOT_FOUND: success('the user has no SCRAM credentials', 'kafka-configs --describe asks for them for any user.'),
+    RESOURCE_NOT_FOUND: success('the user has no SCRAM credentials', 'kafka-configs asks for them whenever it describes a user.'),
   },
   AlterUserScramCredentials: {
     UNSUPPORTED_SASL_MECHANISM: failure('the SCRAM mechanism is unknown', 'Use SCRAM-SHA-256 or SCRAM-SHA-512.'),

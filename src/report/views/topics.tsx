@@ -1,5 +1,6 @@
 import { bytesText, countText } from '../../base/text/quantities.ts';
 import { BLOCK_TITLES } from '../../output/tables/block-lines.ts';
+import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
 import type { Series, TimeSpan, TopicTraffic } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
 import { amount, matcher } from '../format.ts';
@@ -87,7 +88,7 @@ function Rates() {
       <p class="soft">
         Rates are averages, and lag is in records at the end of the selected time. A dash means that the capture doesn't show it.
         {report.topics.some(({ isUnnamed }) => isUnnamed) &&
-          ' Topics that the capture never names are shown by their ids: kafka-topics --describe lists both.'}
+          ` Topics that the capture never names are shown by their ids: ${KAFKA_COMMANDS.describeTopics} lists both.`}
       </p>
     </>
   );

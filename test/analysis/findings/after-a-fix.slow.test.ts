@@ -69,3 +69,11 @@ for (const [about, files, expected] of cases)
   test(`the advice fits files that ${about}`, async (t) => {
     t.deepEqual(await captureAdvice(...files), expected);
   });
+
+test('an offset that stays out of range is named, and its finding lasts until the last refusal', async (t) => {
+  const finding = (await findingsIn(recording('offset-stays-out-of-range'))).find(({ code }) => code === 'records-passed-over');
+
+  t.regex(`${finding?.firstTime} ${finding?.lastTime}`, /T09:39:13\.\S+ \S+T09:39:45\./);
+  t.regex(finding?.text ?? '', /does not have offset 40\./);
+  t.regex(finding?.advice ?? '', /^Compare offset 40 /);
+});

@@ -38,7 +38,7 @@ const foreign: readonly (readonly [what: string, bytes: Uint8Array, says: RegExp
   ['Visual Networks', hex('05564e46260000009c5e0c6b0600ffff'), /^this is a Visual Networks capture; editcap/],
   ['Observer', text('ObserverPktBufferVersion=15.00\0'), /^this is an Observer capture; editcap/],
   ['NetScaler', concat(hex('0101400000000000'), text('NetScaler V20 Performance Data\0')), /-traceformat PCAP records one that is read$/],
-  ['a log segment', concat(hex('0000000000000000 00000045 00000000 02')), /^this is a Kafka log segment.*kafka-dump-log\.sh/],
+  ['a log segment', concat(hex('0000000000000000 00000045 00000000 02')), /^this is a Kafka log segment.*kafka-dump-log --files/],
   ["Docker's API", concat(hex('0100000000000400'), capture), /^this is a stream of Docker's API; docker exec/],
   [
     'what Wireshark saves of a stream',

@@ -9,13 +9,14 @@ import {
   mismatchesOf,
   WILDCARD,
 } from '../../../protocol/schema/acls.ts';
+import { listAclsCommand } from '../../../protocol/schema/kafka-commands.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { aclResourceMessage, grantMessage } from '../../../wording/access.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { accessControlAt } from '../../entities/access.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
+import { type MissingAcl, refusedAccess, showsAllAclsOn } from '../../inference/requests/acl-decisions.ts';
 import { nearestBy } from '../../inference/requests/nearest-entry.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -24,7 +25,7 @@ import type { Finding, Sentences } from '../rule.ts';
 /** A refused request, and what the ACLs that the capture shows say about it. */
 export type Refusal = AclDecision & {
   readonly failure: Failure;
-  readonly access: Access;
+  readonly access: Access & MissingAcl;
   /** If the client's login is not in the capture: the ACLs that match in everything but their principal, which may be the client's. */
   readonly aclsOfPossibleUsers: readonly Acl[];
 };
@@ -132,7 +133,7 @@ function explainRefusalDespiteAllow(model: Model, { failure: { request, lastRequ
     acl,
     sentences: [grant, SOME_ACLS],
     probableCause: message`a DENY that the capture does not show overrides the ACL`,
-    action: message`look for a DENY on ${aclResourceMessage(access)} with kafka-acls --list --resource-pattern-type match, and ask who set it`,
+    action: message`look for a DENY on ${aclResourceMessage(access)} (${literal(listAclsCommand(access.typeName))}), and ask who set it`,
   };
 }
 

@@ -1,6 +1,7 @@
 // Names the ACL that a refused client needs.
 
 import { FIND_COORDINATOR, METADATA } from '../../../protocol/schema/api-keys.ts';
+import { allowCommand, operationArgument } from '../../../protocol/schema/kafka-commands.ts';
 import { aclResourceMessage } from '../../../wording/access.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { plainName } from '../../../wording/resources.ts';
@@ -10,6 +11,8 @@ import type { Model } from '../../model/model.ts';
 
 interface FurtherAcl {
   readonly operation: string;
+  /** What stands for the operation in a command, if the user has to choose one. */
+  readonly placeholder?: string;
   readonly sentence: Message;
 }
 
@@ -18,6 +21,7 @@ const NEEDED_NEXT: Readonly<Record<string, FurtherAcl>> = {
   GROUP: { operation: 'READ', sentence: message`a consumer needs READ on its group, which includes DESCRIBE` },
   TOPIC: {
     operation: 'READ (to consume) or WRITE (to produce)',
+    placeholder: 'OPERATION',
     sentence: message`a consumer needs READ on the topic and a producer needs WRITE; both include DESCRIBE`,
   },
   TRANSACTIONAL_ID: { operation: 'WRITE', sentence: message`a producer needs WRITE on its transactional id, which includes DESCRIBE` },
@@ -46,9 +50,16 @@ export function impliedAclSentence(model: Model, failures: readonly Failure[]): 
   return needsMore ? message`that includes DESCRIBE, which alone would not be enough for the next request` : null;
 }
 
-/** For advice: the ACL with which the client's next request succeeds too. */
+/** For advice: the ACL with which the client's next request succeeds too. Its operation is spelled as kafka-acls accepts it. */
 export function neededAclMessage(apiKey: number, acl: MissingAcl): Message {
-  return message`${literal(furtherAcl(apiKey, acl)?.operation ?? acl.operation)} on ${resourceOf(acl)}`;
+  const operation = furtherAcl(apiKey, acl)?.operation ?? operationArgument(acl.operation);
+  return message`${literal(operation)} on ${resourceOf(acl)}`;
+}
+
+/** The command that adds the ACL of `neededAclMessage`. */
+export function neededAclCommand(apiKey: number, acl: MissingAcl): Message {
+  const further = furtherAcl(apiKey, acl);
+  return literal(allowCommand(further?.placeholder ?? further?.operation ?? acl.operation, acl.typeName));
 }
 
 /** `WRITE on topic "orders"`; `WRITE on its topic` if the name isn't known. */

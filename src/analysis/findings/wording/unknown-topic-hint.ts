@@ -1,4 +1,5 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import { elapsed, isAfter, isBefore } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { message } from '../../../wording/message.ts';
@@ -52,7 +53,7 @@ export function unknownTopicHint(model: Model, topic: Topic, failure: Failure, l
     sentence: message`the broker did not know the topic or the partition, but ${isListedLater ? 'a later' : 'an earlier'} Metadata response lists the topic`,
     action: existsNow
       ? message`the topic exists now. To prevent this, create topics and partitions before their clients start`
-      : message`check with kafka-topics --describe that the topic still exists and has the requested partition. If it is missing but needed, create it`,
+      : message`check with ${KAFKA_COMMANDS.describeTopic} that the topic still exists and has the requested partition. If it is missing but needed, create it`,
     ofRefusalRow,
   };
 }

@@ -1,7 +1,7 @@
 import { type Access, type Acl, filterSelectsAllOn } from '../../../protocol/schema/acls.ts';
 import { INIT_PRODUCER_ID } from '../../../protocol/schema/api-keys.ts';
 import { CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
-import { requiredAcl } from '../../../protocol/schema/required-acls.ts';
+import { type AclResourceType, requiredAcl } from '../../../protocol/schema/required-acls.ts';
 import type { Server } from '../../../request/server.ts';
 import { accessControlAt, principalOf } from '../../entities/access.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
@@ -12,7 +12,7 @@ import { type Model, memoized } from '../../model/model.ts';
 
 export interface MissingAcl {
   readonly operation: string;
-  readonly typeName: string;
+  readonly typeName: AclResourceType;
   /** Null where neither request nor response names the resource. */
   readonly name: string | null;
 }
@@ -61,7 +61,7 @@ function requesterAndTopic({ request: { principal, client }, topic }: Failure): 
 }
 
 /** The access that a refused request needed; null for other errors, and if the resource's name is unknown. */
-export function refusedAccess(model: Model, failure: Failure): Access | null {
+export function refusedAccess(model: Model, failure: Failure): (Access & MissingAcl) | null {
   const needed = missingAcl(model, failure);
   if (needed === null || needed.name === null) return null;
   const { operation, typeName, name } = needed;

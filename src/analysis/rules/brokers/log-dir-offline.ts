@@ -1,6 +1,7 @@
 import { type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { KAFKA_STORAGE_ERROR } from '../../../protocol/schema/error-codes.ts';
+import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import { isBefore, spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { type Broker, offlineLogDirsOf } from '../../entities/brokers.ts';
@@ -24,8 +25,8 @@ export const logDirOffline: Rule = {
     routineWhen: 'The disk is being replaced.',
     action:
       "Find the I/O error in the broker's log, fix it, and restart the broker. Do not wipe a failed disk until every partition has a leader " +
-      'elsewhere, since it may hold the only current copy. In KRaft mode, format a new disk with kafka-storage format ' +
-      "--ignore-formatted and this cluster's id, or the broker will not start.",
+      'elsewhere, since it may hold the only current copy. In KRaft mode, the broker will not start with a new disk until you run ' +
+      `${KAFKA_COMMANDS.formatNewLogDirs}, with this cluster's id.`,
   },
   *find(model) {
     for (const [broker, dirs] of offlineLogDirsOf(model)) yield describe(model, broker, dirs);
@@ -82,6 +83,6 @@ function adviceFor(broker: Broker, isRepaired: boolean): Message {
   if (isRepaired) return message`find the I/O error in the log of ${say.broker(broker)}, and check the disk's health and free space`;
 
   const warning = message`Do not wipe a failed disk until every partition has a leader elsewhere`;
-  const newDisk = message`In KRaft mode, a new disk needs kafka-storage format --ignore-formatted with this cluster's id`;
+  const newDisk = message`In KRaft mode, a new disk needs ${KAFKA_COMMANDS.formatNewLogDirs}, with this cluster's id`;
   return message`fix the I/O error that ${say.broker(broker)} logged, and restart it. ${warning}. ${newDisk}`;
 }

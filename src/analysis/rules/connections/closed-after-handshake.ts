@@ -3,6 +3,7 @@ import { hasSshOrHttpPort } from '../../entities/connection-sides.ts';
 import type { CapturedConnection } from '../../entities/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
+import { clientCertificateAdvice } from './shared/alert-advice.ts';
 import { comparedConnections } from './shared/connection-peers.ts';
 import { perServer } from './shared/per-server.ts';
 
@@ -55,6 +56,6 @@ function diagnose(connections: readonly CapturedConnection[], hosts: Message) {
   return {
     when: message`as soon as the TLS handshake was complete`,
     probableCause: message`the server rejected the client certificate`,
-    action: message`give the client on ${hosts} a valid certificate from a CA that the broker trusts. The broker logs why the authentication failed`,
+    action: clientCertificateAdvice(message`the client on ${hosts}`),
   };
 }

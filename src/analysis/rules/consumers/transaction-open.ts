@@ -1,4 +1,5 @@
 import { groupByFields } from '../../../base/collections.ts';
+import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { waitMillis } from '../../model/stable-offset-waits.ts';
 import { type BlockedConsumer, blockedConsumers } from './shared/blocked-consumers.ts';
@@ -20,7 +21,7 @@ export const transactionOpen: Rule = {
     action:
       "First check that the application can send the transaction's records again. " +
       'They are aborted when transaction.timeout.ms expires or the producer restarts. ' +
-      'If the transaction outlasts transaction.max.timeout.ms, run kafka-transactions.sh --bootstrap-server BROKER find-hanging --topic TOPIC. ' +
+      `If the transaction outlasts transaction.max.timeout.ms, run ${KAFKA_COMMANDS.findHangingTransactions}. ` +
       'Abort only the transactions that this command lists.',
   },
   causedBy: ['broker-stopped', 'broker-unresponsive'],

@@ -16,7 +16,7 @@ export const recordsDuplicated: Rule = {
     what: 'A producer without idempotence sent a batch again after a timeout. The log contains that batch twice, or may contain it twice. A batch does not count if the capture shows that one copy was lost.',
     routineWhen: 'The consumers of the topic tolerate duplicates.',
     action:
-      'On brokers before 2.8 with ACLs, first grant IDEMPOTENT_WRITE on the cluster, or every send will fail. Then set acks=all and ' +
+      'On brokers before 2.8 with ACLs, first grant IdempotentWrite on the cluster, or every send will fail. Then set acks=all and ' +
       'enable.idempotence=true in the producer. The producer will not start with retries=0, or with ' +
       'max.in.flight.requests.per.connection above 5. With acks=all, writes fail while the ISR is smaller than min.insync.replicas.',
   },
@@ -84,7 +84,7 @@ function adviceFor(model: Model, clients: readonly Client[]): Message {
   const enable = lacksSetting(model, clients, setting)
     ? message`enable idempotence`
     : message`set ${clientSetting(model, clients, setting)}`;
-  return message`check that the consumers tolerate the duplicates. To prevent more, ${enable} in ${say.clientsInBrief(clients)}. That needs acks=all and, with ACLs before Kafka 2.8, IDEMPOTENT_WRITE`;
+  return message`check that the consumers tolerate the duplicates. To prevent more, ${enable} in ${say.clientsInBrief(clients)}. That needs acks=all and, with ACLs before Kafka 2.8, IdempotentWrite on the cluster`;
 }
 
 function whyUnproven(errorCodeOfOriginal: number | null): Message {

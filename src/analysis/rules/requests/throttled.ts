@@ -1,9 +1,12 @@
-import { groupByFields } from '../../../base/collections.ts';
+import { groupByFields, unique } from '../../../base/collections.ts';
+import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import { quotaKeysOf } from '../../../protocol/schema/quotas.ts';
-import { literal, type Message, message } from '../../../wording/message.ts';
+import { literal, type Message, message, typed } from '../../../wording/message.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { explainThrottle, namesInQuotas } from '../../findings/wording/quota-sentences.ts';
+import { joinSentences } from '../../findings/wording/sentences.ts';
+import { quotaClientOf } from '../../inference/requests/quota-decisions.ts';
 import { errorGroups } from '../../inference/requests/triage.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
@@ -30,7 +33,7 @@ export const throttled: Rule = {
     routineWhen: 'The quota is meant to limit this client.',
     action:
       'If the client needs this rate and the brokers can take it, raise its quota. Otherwise slow down the client. To list the ' +
-      'quotas, run kafka-configs --describe with --entity-type clients, with --entity-type users, and with both.',
+      `quotas, run ${KAFKA_COMMANDS.describeUserClientQuotas}. Repeat that with each of the two types alone.`,
   },
   causedBy: ['change-broke-requests'],
   find: (model) => errorGroups(model, 'throttle', senderOf).map((errors) => describe(model, summarize(errors))),
@@ -52,11 +55,23 @@ function describe(model: Model, summary: ErrorSummary): Finding {
       ...(explanation?.sentences ?? []),
     ],
     probableCause: explanation?.probableCause,
-    action: explanation?.action ?? generalAdvice(summary),
+    action: explanation?.action ?? generalAdvice(model, summary),
   });
 }
 
-function generalAdvice({ clients, apis }: ErrorSummary): Message {
+/**
+ * Without knowing which quota applies, only one for the user and the client id together is sure to help. It takes precedence over all
+ * others, whereas one for the id alone loses even to the default for users (`ClientQuotaManager`).
+ */
+function generalAdvice(model: Model, { clients, apis, failures }: ErrorSummary): Message {
   const keys = literal([...new Set(apis.flatMap(quotaKeysOf))].join(' or '));
-  return message`if this rate is intended and the brokers can take it, raise the quota (${keys}) for the user or id of ${say.clientsInBrief(clients)}. Otherwise slow down the client`;
+  const [user, ...otherUsers] = unique(failures, ({ request }) => quotaClientOf(model, request).user);
+  const isUserKnown = typeof user === 'string' && otherUsers.length === 0;
+  const userName = isUserKnown ? message`user ${typed('user', user)}` : message`the user`;
+
+  return joinSentences(
+    message`if this rate is intended and the brokers can take it, set a higher quota (${keys}) for ${userName} together with the id of ${say.clientsInBrief(clients)}`,
+    message`such a quota takes precedence over all others`,
+    message`if the rate is not intended, slow down the client`,
+  );
 }

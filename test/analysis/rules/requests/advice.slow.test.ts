@@ -1,7 +1,7 @@
 import { deleteTopic, ordersMetadata } from '../../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
 import { changed, join } from '../../../helpers/group-lab.ts';
-import { apiVersions, saslAuthenticate, saslHandshake } from '../../../helpers/lab.ts';
+import { alter, apiVersions, saslAuthenticate, saslHandshake } from '../../../helpers/lab.ts';
 import { testAdvice } from '../advice-cases.ts';
 import { adminRequest, coordinator, eachSecond, ops, ordersConfig, shop, TOO_FEW_REPLICAS, write } from './request-lab.ts';
 
@@ -25,8 +25,34 @@ const refusedWith = (errorMessage: string) => [
 ];
 const TOO_LARGE = errorCodeOf('MESSAGE_TOO_LARGE');
 const undeletable = changed(deleteTopic(1), {}, { responses: [{ name: 'orders', errorCode: errorCodeOf('TOPIC_DELETION_DISABLED') }] });
+const notDynamic = (keys: string) => {
+  const errorMessage = `Cannot update these configs dynamically: ${keys}`;
+  const result = { errorCode: errorCodeOf('INVALID_REQUEST'), errorMessage, resourceType: 4, resourceName: '1' };
+  return [ops(changed(alter(1, 'broker:1', [['auto.create.topics.enable', 0, 'false']]), {}, { responses: [result] }))];
+};
 
 testAdvice([
+  [
+    'right-missing',
+    'spells the operation as kafka-acls accepts it, and keeps names out of the command',
+    recording('acl-for-configs'),
+    /run kafka-acls --add --allow-principal User:NAME --operation DescribeConfigs --cluster\.$/,
+    /DESCRIBE_CONFIGS/,
+  ],
+  ['throttled', 'names the user who logged in', recording('quota-of-a-user'), /user "loader" together with the id of client "bulk-loader"/],
+  [
+    'request-refused',
+    'names the dynamic synonym of a static key',
+    recording('key-is-not-dynamic'),
+    /^Set log.retention.ms instead of log.retention.hours, .* Or make the change in the broker's properties file/,
+  ],
+  ['request-refused', 'moves a static key to the file', notDynamic('Set(auto.create.topics.enable)'), /^Set this key in .* restart/],
+  [
+    'request-refused',
+    'tells static keys with a synonym from those without',
+    notDynamic('[log.roll.hours, auto.create.topics.enable]'),
+    /^Set log.roll.ms instead of log.roll.hours, .* Set the other keys in/,
+  ],
   ['login-refused', 'names the offered mechanism', recording('mechanism-not-offered'), /to SCRAM-SHA-512,/, /unencrypted/],
   [
     'login-refused',

@@ -1,6 +1,7 @@
 import type { ConfigChange } from '../../../../configs/facts.ts';
+import { describeConfigsCommand } from '../../../../protocol/schema/kafka-commands.ts';
 import { elapsed } from '../../../../request/instants.ts';
-import { message } from '../../../../wording/message.ts';
+import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import { CHANGED_AGAIN } from '../../../findings/wording/config-advice.ts';
 import { conflictSuffix, unconfirmedSentence } from '../../../findings/wording/config-changes.ts';
@@ -19,9 +20,6 @@ interface ChangeWords extends Pick<Finding, 'title' | 'cause' | 'seen' | 'impact
 }
 
 const ORDER_UNKNOWN = message`the changes may have happened in the opposite order, since the offset between the captures' clocks changed`;
-const READ_AGAIN = 'Read the config again (kafka-configs --describe) to see which value is in effect.';
-const MAY_APPLY_LATE =
-  'Read the config again (kafka-configs --describe), since a broker may apply a change late. If it did take effect and was a mistake, undo it at once.';
 
 /**
  * A finding about changes, with how long they held and the values at the end of the capture. For harmful changes, the finding also names
@@ -32,7 +30,7 @@ export function findingWithOutcome(model: Model, changes: readonly ConfigChange[
   const isOrderUnknown = changes.some((change) => mayBeSwapped(model, change.previous, change) || mayBeSwapped(model, change, change.next));
 
   const { title, action } = isOrderUnknown
-    ? { title: message`${words.title} (order uncertain)`, action: READ_AGAIN }
+    ? { title: message`${words.title} (order uncertain)`, action: message`${readAgain(changes)} to see which value is in effect` }
     : titleAndAdvice(model, changes, words);
 
   return {
@@ -83,8 +81,14 @@ function titleAndAdvice(model: Model, changes: readonly ConfigChange[], words: C
  */
 function adviceOnLasting(lastingChanges: readonly ConfigChange[], undoAdvice: Finding['action']): Finding['action'] {
   if (lastingChanges.length === 0) return CHANGED_AGAIN;
-  if (lastingChanges.every(({ conflictingRead }) => conflictingRead)) return MAY_APPLY_LATE;
+  if (lastingChanges.every(({ conflictingRead }) => conflictingRead))
+    return message`${readAgain(lastingChanges)}, since a broker may apply a change late. If it did take effect and was a mistake, undo it at once`;
   return undoAdvice;
+}
+
+function readAgain([change]: readonly ConfigChange[]): Message {
+  const command = change ? describeConfigsCommand(change.resource) : null;
+  return command === null ? message`read the config again` : message`read the config again (${literal(command)})`;
 }
 
 /** A request that no response confirms is not a proven cause, so its sentence is shown under "Seen", in place of the rule's `seen`. */

@@ -2,6 +2,7 @@ import type { ConfigChange } from '../../../../configs/facts.ts';
 import { inMillis } from '../../../../configs/synonyms.ts';
 import { isShortValue, valueMessage } from '../../../../configs/wording.ts';
 import { canonical } from '../../../../protocol/schema/config-verdicts.ts';
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { type Message, message, typed } from '../../../../wording/message.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { brokerKeyOf, type StaticChange } from '../../../inference/configs/static-changes.ts';
@@ -19,12 +20,13 @@ export function staticUndoMessage({ changes: [change], brokers }: StaticChange):
  * removed later, since it takes precedence over the files (`DynamicBrokerConfig`).
  */
 export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange): Message {
-  const command = message`kafka-configs --bootstrap-server BROKER --alter --entity-type brokers --entity-default --add-config ${oldSetting(change)}`;
+  const override = say.filledCommand(KAFKA_COMMANDS.setBrokerDefault, 'SETTING', oldSetting(change));
+  const removal = say.filledCommand(KAFKA_COMMANDS.deleteBrokerDefault, 'KEY', say.configKey(brokerKeyOf(change)));
   return joinSentences(
-    message`if this was a mistake, override it at once, since deleted records cannot be restored (${command})`,
+    message`if this was a mistake, override it at once, since deleted records cannot be restored (${override})`,
     message`that applies to all brokers, so first check that none must keep records for longer`,
     message`then correct the properties file of ${say.brokers(brokers)}, and restart one broker at a time`,
-    message`finally remove the override with --delete-config ${say.configKey(brokerKeyOf(change))}, since it hides the file's value`,
+    message`finally remove the override, since it hides the file's value (${removal})`,
   );
 }
 

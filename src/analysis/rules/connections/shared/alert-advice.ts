@@ -9,10 +9,13 @@ import * as say from '../../../wording/say.ts';
 
 const MAX_NAMES = 5;
 
-export const CHECK_SERVER_CERTIFICATE = message`check the server's certificate with openssl s_client. It must not have expired, must cover the name that the client connects to, and must come from a CA in the client's trust store`;
+/** Without one of the two options, openssl compares no names, and reports "ok" for a certificate that the client refuses. */
+export const CHECK_SERVER_CERTIFICATE = message`check the server's certificate with openssl s_client -connect HOST:PORT -verify_hostname HOST, or with -verify_ip if HOST is an IP address. It must not have expired, must cover the name that the client connects to, and must come from a CA in the client's trust store`;
 
 /** A client sends no certificate if its chain has none of the CAs that the server names (RFC 8446, section 4.4.2.3). */
-const CHECK_CLIENT_CERTIFICATE = message`give the client a valid certificate and its key, from a CA in the broker's trust store. If it has one, add the intermediate certificates: with an incomplete chain, a client may send none`;
+export function clientCertificateAdvice(client: Message): Message {
+  return message`give ${client} a valid certificate and its key, from a CA in the broker's trust store. If it has one, add the intermediate certificates: with an incomplete chain, a client may send none`;
+}
 
 /** The alerts with which TLS libraries refuse a certificate without saying why. */
 const UNSPECIFIC_ALERTS: readonly string[] = ['bad_certificate', 'certificate_unknown'];
@@ -98,7 +101,7 @@ function generalAdvice({ from, name, words }: TlsAlert): Message {
 
   // The name alone is not enough, because TLS 1.2 reports a missing client certificate as handshake_failure.
   const isAboutCertificate = words.includes('certificate');
-  if (isAboutCertificate) return from === 'client' ? CHECK_SERVER_CERTIFICATE : CHECK_CLIENT_CERTIFICATE;
+  if (isAboutCertificate) return from === 'client' ? CHECK_SERVER_CERTIFICATE : clientCertificateAdvice(message`the client`);
   if (name === 'handshake_failure' || name === 'insufficient_security')
     return message`enable a cipher suite that both sides support (ssl.cipher.suites in the broker), and check that the broker's key store has its private key`;
   return message`read the ${from}'s log at that time, since that side ended the handshake`;

@@ -1,5 +1,6 @@
 import { type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type DoubtFields, type Finding, findingFromRequests } from '../../../findings/rule.ts';
 import { tooShortToTell } from '../../../findings/wording/doubts.ts';
@@ -74,7 +75,7 @@ function doubtAbout(block: CommitBlock): DoubtFields | null {
   if (!wasCommitDue) {
     return {
       doubt: message`the capture cannot tell whether the consumer just commits this partition rarely`,
-      actionInDoubt: message`check with kafka-consumer-groups --describe whether the committed offset has advanced since`,
+      actionInDoubt: message`check with ${KAFKA_COMMANDS.describeGroup} whether the committed offset has advanced since`,
     };
   }
 

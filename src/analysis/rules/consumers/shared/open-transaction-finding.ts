@@ -1,5 +1,6 @@
 import { groupBy, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { apiKeysOf, FETCH } from '../../../../protocol/schema/api-keys.ts';
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { elapsed, isAfter } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { PartitionWriter } from '../../../entities/producers.ts';
@@ -18,7 +19,7 @@ import { aboutConsumers, fullNames } from './wording.ts';
 const MAY_COMMIT_RARELY = tooShortToTell(
   message`whether the producer just commits that rarely`,
   say.duration(CHECKPOINT_MILLIS),
-  message`check with kafka-transactions describe-producers whether the transaction is still open`,
+  message`check with ${KAFKA_COMMANDS.describeProducers} whether the transaction is still open`,
 );
 
 const PRESENT_VERBS = { is: 'is', hasBeen: 'has been', hasBlocked: 'has blocked', withholds: 'withholds' } as const;
@@ -129,5 +130,5 @@ function adviceFor(consumer: BlockedConsumer): Message {
   const restart = message`If it hangs or has crashed, restart it with the same transactional.id; that aborts the transaction, whose records must be sent again`;
   return producer
     ? message`check why ${producer} does not commit. ${restart}`
-    : message`find the producer with kafka-transactions describe-producers. ${restart}`;
+    : message`find the producer with ${KAFKA_COMMANDS.describeProducers}. ${restart}`;
 }

@@ -1,3 +1,4 @@
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { clientSetting } from '../../../findings/wording/client-settings.ts';
 import type { CommitStall } from '../../../inference/consumers/combined-stalls.ts';
@@ -23,7 +24,7 @@ export function stallAdvice(model: Model, stall: CommitStall): Message {
       return message`look in ${who} for a pause() without a resume(), or for a worker thread that hangs`;
     case 'present':
       if (!client)
-        return message`check with kafka-consumer-groups --describe that the group has members. If so, take a thread dump of them; otherwise start the application`;
+        return message`check with ${KAFKA_COMMANDS.describeGroup} that the group has members. If so, take a thread dump of them; otherwise start the application`;
       return isFetching
         ? message`check that ${who} still processes and commits the records that it fetches: read its log, or take a thread dump`
         : message`take a thread dump of ${who} to see where it waits. If it hangs, restart it; it then reads the uncommitted records again`;

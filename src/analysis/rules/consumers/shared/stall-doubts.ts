@@ -1,3 +1,4 @@
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { message } from '../../../../wording/message.ts';
 import type { DoubtFields } from '../../../findings/rule.ts';
 import { tooShortToTell } from '../../../findings/wording/doubts.ts';
@@ -19,7 +20,7 @@ const MAY_BE_DELAYED: DoubtFields = {
 };
 const MAY_BE_TAKEN_OVER: DoubtFields = {
   doubt: message`a consumer outside the capture may have taken over`,
-  actionInDoubt: message`check with kafka-consumer-groups --describe whether the group has members, and whether its offsets advance`,
+  actionInDoubt: message`check with ${KAFKA_COMMANDS.describeGroup} whether the group has members, and whether its offsets advance`,
 };
 // These read: "the capture is too short to tell <first argument>", and "capture again for more than <second argument>".
 const MAY_RUN_AGAIN = tooShortToTell(message`whether this is a job that will run again`, message`the time between two of its runs`);
@@ -45,7 +46,7 @@ export function doubtOf(model: Model, stall: CommitStall): DoubtFields | null {
   // A new capture would begin during the stall and show no commits, so it must outlast the slowest allowed poll.
   const neededCaptureMillis = Math.max(owner?.assumedPollIntervalMillis ?? 0, POLL_INTERVAL_MILLIS);
   const cannotTell = isGone ? message`whether the consumer is only restarting` : message`a hang from a slow poll or a pause`;
-  const otherCheck = message`check with kafka-consumer-groups --describe whether the offsets advance in that time`;
+  const otherCheck = message`check with ${KAFKA_COMMANDS.describeGroup} whether the offsets advance in that time`;
   return tooShortToTell(cannotTell, say.duration(neededCaptureMillis), otherCheck);
 }
 

@@ -1,3 +1,6 @@
+import { fallbackKeys } from '../../../../configs/synonyms.ts';
+import { configKey } from '../../../../protocol/schema/config-keys.ts';
+import { BROKER } from '../../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../../protocol/schema/error-codes.ts';
 import { ENABLE_TOPIC_DELETION, errorFacts } from '../../../../protocol/schema/error-table.ts';
 import { type Message, message } from '../../../../wording/message.ts';
@@ -8,6 +11,9 @@ import * as say from '../../../wording/say.ts';
 import { reasonsOf } from './error-reasons.ts';
 import type { ErrorSummary } from './error-summary.ts';
 import { minIsrAdvice, sizeAdvice } from './topic-limit-advice.ts';
+
+/** The message of `DynamicBrokerConfig.validateConfigs`, which goes on to list the keys. */
+const NOT_DYNAMIC = 'Cannot update these configs dynamically';
 
 /** What to do about refused requests. The advice of error-table.ts is the fallback, since it can't name clients, topics or values. */
 export function errorAdvice(model: Model, summary: ErrorSummary): Message | string {
@@ -52,12 +58,29 @@ function specificAdvice(model: Model, summary: ErrorSummary): Message | null {
       return message`in ${clients}, set ${clientSetting(model, summary.clients, 'session.timeout.ms')} to a value within the broker's bounds, which are 6 s and 30 min by default`;
     case 'INVALID_CONFIG':
     case 'INVALID_REQUEST':
+      if (brokerMessage?.includes(NOT_DYNAMIC)) return staticKeyAdvice(brokerMessage);
       return reasonsOf(failure).brokerMessage
         ? message`in the request of ${clients}, correct what the broker's message objects to`
         : message`look in the log of ${say.broker(failure.broker)} for the reason, which its response does not give`;
     default:
       return null;
   }
+}
+
+/** Advice for keys that a running broker can't change. One in hours or minutes may have a synonym in milliseconds that it can. */
+function staticKeyAdvice(brokerMessage: string): Message {
+  const keys = brokerMessage.slice(brokerMessage.indexOf(NOT_DYNAMIC)).match(/\w+(?:[.-]\w+)+/g) ?? [];
+  const replacements = keys.flatMap((key) => {
+    const [keyInMillis] = fallbackKeys(BROKER, key);
+    const isDynamic = keyInMillis !== undefined && keyInMillis !== key && configKey(BROKER, keyInMillis)?.update === 'cluster-wide';
+    return isDynamic ? [message`${say.configKey(keyInMillis)} instead of ${say.configKey(key)}`] : [];
+  });
+
+  const inFile = message`in the broker's properties file, and restart one broker at a time`;
+  if (replacements.length === 0) return message`set ${keys.length > 1 ? 'these keys' : 'this key'} ${inFile}`;
+
+  const withoutRestart = message`set ${say.list(replacements)}, with the value in milliseconds, which needs no restart`;
+  return message`${withoutRestart}. ${replacements.length < keys.length ? 'Set the other keys' : 'Or make the change'} ${inFile}`;
 }
 
 /**

@@ -1,7 +1,8 @@
+import { groupByFields } from '../../../../base/collections.ts';
 import { ANONYMOUS } from '../../../../pipeline/kafka/exchange.ts';
 import { METADATA } from '../../../../protocol/schema/api-keys.ts';
-import { type Message, message } from '../../../../wording/message.ts';
-import { impliedAclSentence, neededAclMessage } from '../../../findings/wording/needed-acls.ts';
+import { type Message, message, messageText } from '../../../../wording/message.ts';
+import { impliedAclSentence, neededAclCommand, neededAclMessage } from '../../../findings/wording/needed-acls.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import { missingAcl } from '../../../inference/requests/acl-decisions.ts';
 import type { Model } from '../../../model/model.ts';
@@ -12,6 +13,11 @@ import type { ErrorSummary } from './error-summary.ts';
 // What to do about requests that were refused because no ACL allows them.
 
 const MAX_ADVISED_ACLS = 2;
+
+interface NeededAcl {
+  readonly name: Message;
+  readonly command: Message;
+}
 
 export function grantAdvice(
   model: Model,
@@ -25,7 +31,9 @@ export function grantAdvice(
   if (isAutoCreation)
     return message`if the name is right, create ${resources.listed}. Grant CREATE only if ${who} should create topics itself`;
 
-  const access = neededAccess(model, failures);
+  const acls = neededAcls(model, failures);
+  const aclNames = acls.map(({ name }) => name);
+  const access = acls.length > 0 ? say.list(aclNames, MAX_ADVISED_ACLS) : 'the missing ACL';
   // If DESCRIBE was refused, the advice may name READ or WRITE instead. This sentence then says that such an ACL includes DESCRIBE.
   const impliesDescribeSentence = impliedAclSentence(model, failures);
   if (principals.includes(ANONYMOUS))
@@ -38,17 +46,24 @@ export function grantAdvice(
   const grantee = principals.length > 0 ? principalsMessage(principals) : who;
   const grant = message`if ${grantee} should have this access, grant ${access}`;
   const usesIam = clients.some((client) => model.profiles.of(client)?.settings.get('sasl.mechanism')?.includes('AWS_MSK_IAM'));
-  if (!usesIam) return joinSentences(message`${grant} with kafka-acls --add`, impliesDescribeSentence);
+  if (!usesIam) return joinSentences(grant, impliesDescribeSentence, commandSentence(acls));
 
   // In an IAM policy, no action includes another.
   const needsDescribeToo = impliesDescribeSentence !== null;
   return message`${grant} in the IAM policy${needsDescribeToo ? ', together with DESCRIBE' : ''}`;
 }
 
-function neededAccess(model: Model, failures: ErrorSummary['failures']) {
-  const aclNames = failures.flatMap((failure) => {
+/** The distinct ACLs that the failed requests need. */
+function neededAcls(model: Model, failures: ErrorSummary['failures']): NeededAcl[] {
+  const acls = failures.flatMap((failure) => {
     const acl = missingAcl(model, failure);
-    return acl ? [neededAclMessage(failure.request.apiKey, acl)] : [];
+    const { apiKey } = failure.request;
+    return acl ? [{ name: neededAclMessage(apiKey, acl), command: neededAclCommand(apiKey, acl) }] : [];
   });
-  return aclNames.length > 0 ? say.list(aclNames, MAX_ADVISED_ACLS) : 'the missing ACL';
+  return groupByFields(acls, ({ name }) => [messageText(name)]).map(([acl]) => acl);
+}
+
+function commandSentence([first, ...others]: readonly NeededAcl[]): Message {
+  if (first === undefined) return message`use kafka-acls for that`;
+  return others.length === 0 ? message`run ${first.command}` : message`for the first one, run ${first.command}`;
 }

@@ -2,6 +2,7 @@ import { groupByFields } from '../../../../base/collections.ts';
 import { SASL_HANDSHAKE } from '../../../../protocol/schema/api-keys.ts';
 import { errorNames } from '../../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../../protocol/schema/error-table.ts';
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import { speaksPlaintextKafka } from '../../../entities/kafka-servers.ts';
@@ -85,7 +86,7 @@ function credentialAdvice(mechanism: string | null, who: Message): Message {
       return message`if ${who} should have access, correct its user name and password. On a managed service, these are an API key and its secret`;
     case 'SCRAM-SHA-256':
     case 'SCRAM-SHA-512':
-      return message`correct the user name or the password in ${who}. If both are right, check that the user has a credential for ${literal(mechanism)} (kafka-configs --describe --entity-type users)`;
+      return message`correct the user name or the password in ${who}. If both are right, check that the user has a credential for ${literal(mechanism)} (${KAFKA_COMMANDS.describeUsers})`;
     case 'OAUTHBEARER':
       return message`check that the token of ${who} has not expired, and has the issuer, audience and scope that the listener expects`;
     case 'GSSAPI':

@@ -1,5 +1,6 @@
 import { maxOf } from '../../../../base/collections.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { isAfter } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
@@ -62,7 +63,7 @@ export function minIsrAdvice(model: Model, { failure, failures, resources, hasRe
   const hasTooFewReplicas = minIsr !== null && isFactorKnown && replicationFactor < minIsr;
   if (hasTooFewReplicas)
     return message`add replicas to ${say.topic(topic)}, which has only ${replicationFactor}. Only if fewer copies of acknowledged records are enough, set min.insync.replicas=${replicationFactor} on it`;
-  return message`bring back any broker that is missing from the ISR of ${resources.brief} (kafka-topics --describe). Only if fewer copies of acknowledged records are enough, lower its min.insync.replicas`;
+  return message`bring back any broker that is missing from the ISR of ${resources.brief} (${KAFKA_COMMANDS.describeTopic}). Only if fewer copies of acknowledged records are enough, lower its min.insync.replicas`;
 }
 
 /** The value of a config of the failure's topic when the failure began; null if the capture doesn't show it. */

@@ -1,0 +1,162 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { allowCommand, KAFKA_COMMANDS, listAclsCommand } from '../../src/protocol/schema/kafka-commands.ts';
+import { type AclResourceType, operationsByApi } from '../../src/protocol/schema/required-acls.ts';
+import { type Broker, CLUSTER_ID, NODE_ID, SMALL_JAVA, startKafka4 } from './broker.ts';
+import { RELEASE } from './cluster/cluster.ts';
+import { mavenLibraries } from './libraries.ts';
+import { whyNotLive } from './proof.ts';
+import { Running, stopAll } from './running.ts';
+
+// Runs each command line that kafka-dissect prints, with Kafka's own tools at a real broker.
+
+const TOPIC = 'documents';
+const GROUP = 'readers';
+
+/** The class that each script in Kafka's bin/ starts. */
+const MAIN_CLASSES: Readonly<Record<string, string>> = {
+  'kafka-acls': 'org.apache.kafka.tools.AclCommand',
+  'kafka-configs': 'kafka.admin.ConfigCommand',
+  'kafka-consumer-groups': 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand',
+  'kafka-dump-log': 'org.apache.kafka.tools.DumpLogSegments',
+  'kafka-get-offsets': 'org.apache.kafka.tools.GetOffsetShell',
+  'kafka-groups': 'org.apache.kafka.tools.GroupsCommand',
+  'kafka-log-dirs': 'org.apache.kafka.tools.LogDirsCommand',
+  'kafka-metadata-quorum': 'org.apache.kafka.tools.MetadataQuorumCommand',
+  'kafka-reassign-partitions': 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
+  'kafka-storage': 'kafka.tools.StorageTool',
+  'kafka-topics': 'org.apache.kafka.tools.TopicCommand',
+  'kafka-transactions': 'org.apache.kafka.tools.TransactionsCommand',
+};
+const OFFLINE_TOOLS = ['kafka-dump-log', 'kafka-storage'];
+
+/** What each command prints. The exit code is not enough, since some tools print an error and exit with 0. */
+const EXPECTED: Readonly<Record<keyof typeof KAFKA_COMMANDS, RegExp>> = {
+  describeTopics: /Topic: documents\s+TopicId: /,
+  describeTopic: /Topic: documents\s+TopicId: /,
+  describeTopicById: /Topic: documents\s+TopicId: /,
+  listUnderReplicatedPartitions: /^$/,
+  listUnavailablePartitions: /^$/,
+  getLogStart: /^documents:0:0$/,
+  getLogEnd: /^documents:0:0$/,
+  listReassignments: /No partition reassignments found/,
+  listGroups: /^readers\s+Classic/m,
+  listConsumerGroups: /^readers$/m,
+  describeGroup: /^readers\s+documents\s+0\s+0\s/m,
+  describeGroupState: /ASSIGNMENT-STRATEGY[\s\S]*^readers\s/m,
+  locateCoordinator: /COORDINATOR[\s\S]*^readers\s+127\.0\.0\.1:/m,
+  listTransactions: /^TransactionalId\s/,
+  describeProducers: /^ProducerId\s.*CurrentTransactionStartOffset/,
+  findHangingTransactions: /^Topic\s+Partition\s+ProducerId/,
+  describeTopicConfigs: / retention\.ms=604800000 /,
+  describeBrokerConfigs: / log\.retention\.ms=604800000 /,
+  describeBrokerDefaults: /^Default configs for brokers/,
+  describeGroupConfigs: / consumer\.session\.timeout\.ms=/,
+  setBrokerDefault: /^Completed updating default config for brokers/,
+  deleteBrokerDefault: /^Completed updating default config for brokers/,
+  describeUsers: /SCRAM credential configs for user-principal 'alice'/,
+  describeClientQuotas: /client-id 'loader' are producer_byte_rate=1000/,
+  describeUserClientQuotas: /user-principal 'bob', client-id 'loader' are producer_byte_rate=2000/,
+  describeAddressQuotas: /ip '192\.0\.2\.1' are connection_creation_rate=30/,
+  describeQuorum: /^NodeId\s[\s\S]*Leader/,
+  describeLogDirs: /"partition":"documents-0"/,
+  formatNewLogDirs: /already formatted/,
+  dumpLogSegment: /Log starting offset: 0/,
+};
+
+const PREPARATION = [
+  'kafka-topics --create --topic TOPIC',
+  'kafka-consumer-groups --reset-offsets --to-earliest --execute --group GROUP --topic TOPIC',
+  'kafka-configs --alter --client loader --add-config producer_byte_rate=1000',
+  'kafka-configs --alter --user bob --client loader --add-config producer_byte_rate=2000',
+  'kafka-configs --alter --ip 192.0.2.1 --add-config connection_creation_rate=30',
+];
+
+interface Setup {
+  readonly broker: Broker;
+  /** The value of each placeholder. */
+  readonly values: Readonly<Record<string, string>>;
+}
+
+const why = whyNotLive();
+let prepared: Promise<Setup> | undefined;
+
+test.after.always(async () => {
+  await stopAll();
+  (await prepared)?.broker.remove();
+});
+
+for (const [name, command] of Object.entries(KAFKA_COMMANDS))
+  liveTest(`${command} runs`, async (t, setup) => {
+    t.regex(await run(setup, command), EXPECTED[name as keyof typeof KAFKA_COMMANDS]);
+  });
+
+for (const [resourceType, operations] of operationsByResourceType())
+  liveTest(`kafka-acls adds and lists each operation that an API needs on a ${resourceType}`, async (t, setup) => {
+    for (const operation of operations) await run(setup, allowCommand(operation, resourceType));
+
+    const listed = await run(setup, listAclsCommand(resourceType));
+    t.deepEqual(listed.match(/(?<=principal=User:carol, host=\*, operation=)\w+/g)?.sort(), [...operations].sort());
+  });
+
+function liveTest(title: string, check: (t: ExecutionContext, setup: Setup) => Promise<void>): void {
+  (why === null ? test.serial : test.skip)(`${title}${why === null ? '' : ` (skipped: ${why})`}`, async (t) => {
+    t.timeout(10 * 60_000);
+    prepared ??= prepare();
+    await check(t, await prepared);
+  });
+}
+
+function operationsByResourceType(): Map<AclResourceType, Set<string>> {
+  const byType = new Map<AclResourceType, Set<string>>();
+  for (const operations of Object.values(operationsByApi))
+    for (const [type, operation] of Object.entries(operations) as [AclResourceType, string][])
+      byType.set(type, (byType.get(type) ?? new Set<string>()).add(operation));
+  return byType;
+}
+
+async function prepare(): Promise<Setup> {
+  const broker = await startKafka4(RELEASE);
+  const values = {
+    BROKER: broker.open,
+    NODE_ID,
+    CLUSTER_ID,
+    TOPIC,
+    GROUP,
+    PARTITION: '0',
+    TRANSACTIONAL_ID: 'payments',
+    NAME: 'carol',
+    OWNER: 'dave',
+    SETTING: 'log.segment.bytes=2000000',
+    KEY: 'log.segment.bytes',
+    PROPERTIES_FILE: join(broker.folder, 'server.properties'),
+  };
+  for (const command of PREPARATION) await run({ broker, values }, command);
+
+  const description = await run({ broker, values }, KAFKA_COMMANDS.describeTopic);
+  const partitionFolder = join(broker.folder, 'data', `${TOPIC}-0`);
+  const segment = readdirSync(partitionFolder).find((name) => name.endsWith('.log')) ?? '';
+  const TOPIC_ID = /TopicId: (\S+)/.exec(description)?.[1] ?? '';
+  return { broker, values: { ...values, TOPIC_ID, SEGMENT_FILE: join(partitionFolder, segment) } };
+}
+
+/** Does what a user does: fills in the placeholders, and appends the connection option unless the line has it. Returns the output. */
+async function run({ broker, values }: Setup, command: string): Promise<string> {
+  const [tool = '', ...words] = command.split(' ').map((word) => word.replace(/\b[A-Z_]+$/, (name) => values[name] ?? name));
+  const needsConnection = !OFFLINE_TOOLS.includes(tool) && !words.includes('--bootstrap-server');
+  const connection = needsConnection ? ['--bootstrap-server', broker.open] : [];
+
+  const libraries = mavenLibraries(
+    `kafka-tools-${RELEASE}`,
+    `org.apache.kafka:kafka-tools:${RELEASE}`,
+    `org.apache.kafka:kafka_2.13:${RELEASE}`,
+  );
+  const running = new Running('java', [...SMALL_JAVA, '-cp', libraries, MAIN_CLASSES[tool] ?? tool, ...words, ...connection]);
+  let output = '';
+  running.keepStdout().child.stdout?.on('data', (text: string) => {
+    output += text;
+  });
+  await running.succeeded();
+  return output.trim();
+}
