@@ -6,8 +6,10 @@ async function view(...options: string[]): Promise<string> {
   return stdout.toString();
 }
 
-test('the default tree shortens a description that does not fit', async (t) => {
-  t.regex(await view(), /ThrottleTimeMs .*\] The duration.*\.\.\.\n/);
+test('the default tree shortens a description that does not fit, and omits it if less than half fits', async (t) => {
+  const text = await view();
+  t.regex(text, /request_api_version .*\] version of the API being i\.\.\.\n/);
+  t.regex(text, /ThrottleTimeMs .*B\]\n/);
 });
 
 test('an empty line precedes the response in the default view, but not with -f tree', async (t) => {
