@@ -19,6 +19,7 @@ import type { Limits } from './store-limits.ts';
 import type { IdChange } from './topic-ids.ts';
 import type { Topics } from './topics.ts';
 import { WriteRecorder } from './write-recorder.ts';
+import { WrittenValues } from './written-values.ts';
 
 /** As the time argument of `valueAt`, selects the end of the capture. */
 export const CAPTURE_END = undefined;
@@ -50,8 +51,9 @@ export class Configs {
     this.#topics = topics;
     this.#memory = new ConfigMemory(limits);
     this.#resources = new ConfigResources(this.#memory, () => this.#discardHistory());
-    this.#descriptions = new DescriptionRecorder(this.#resources, this.#memory, brokers);
-    this.#writes = new WriteRecorder(this.#resources, this.#memory, brokers);
+    const written = new WrittenValues(brokers, this.sets);
+    this.#descriptions = new DescriptionRecorder(this.#resources, this.#memory, brokers, written);
+    this.#writes = new WriteRecorder(this.#resources, this.#memory, brokers, written);
     this.#log = new MetadataLogRecorder(this.#resources, this.#memory);
   }
 

@@ -10,6 +10,7 @@ import { appended, type ConfigMemory, DESCRIPTION_POOL } from './config-memory.t
 import { type ConfigResources, closeDescriptions } from './config-resources.ts';
 import { BYTES } from './config-sizes.ts';
 import { contradicts, type DescribeResult, isSameResult } from './describe-results.ts';
+import type { WrittenValues } from './written-values.ts';
 
 /** How many earlier descriptions of a resource are searched for one that a new result repeats. The limit only bounds the work. */
 const SEARCHED_DESCRIPTIONS = 4 * MAX_SEARCHED_ITEMS;
@@ -22,17 +23,20 @@ export class DescriptionRecorder {
   readonly #resources: ConfigResources;
   readonly #memory: ConfigMemory;
   readonly #brokers: Brokers;
+  readonly #written: WrittenValues;
 
-  constructor(resources: ConfigResources, memory: ConfigMemory, brokers: Brokers) {
+  constructor(resources: ConfigResources, memory: ConfigMemory, brokers: Brokers, written: WrittenValues) {
     this.#resources = resources;
     this.#memory = memory;
     this.#brokers = brokers;
+    this.#written = written;
   }
 
-  record(resourceId: Resource, result: DescribeResult, request: RequestInfo, mayMergeWith: MergeTest): void {
+  record(resourceId: Resource, described: DescribeResult, request: RequestInfo, mayMergeWith: MergeTest): void {
     const resource = this.#resources.ensureForNewFact(resourceId, DESCRIPTION_POOL);
     if (resource === null) return;
 
+    const result = { ...described, configs: this.#written.confirmIn(resource, described.configs, request) };
     const candidates = this.#mergeCandidates(resource, request.server);
     const repeated = candidates.find((description) => isSameResult(description, result) && mayMergeWith(description.last));
     if (repeated !== undefined) {

@@ -5,6 +5,7 @@ import { appended, CHANGE_POOL, type ConfigMemory } from './config-memory.ts';
 import { type ConfigResources, closeDescriptions } from './config-resources.ts';
 import { bytesOfWrite, textOfWrite } from './config-sizes.ts';
 import { COPY_TESTS, mergeIfCopy } from './write-copies.ts';
+import type { WrittenValues } from './written-values.ts';
 
 /** Stores the requests that alter configs, or that create or delete a topic. */
 export class WriteRecorder {
@@ -12,11 +13,13 @@ export class WriteRecorder {
   readonly #resources: ConfigResources;
   readonly #memory: ConfigMemory;
   readonly #brokers: Brokers;
+  readonly #written: WrittenValues;
 
-  constructor(resources: ConfigResources, memory: ConfigMemory, brokers: Brokers) {
+  constructor(resources: ConfigResources, memory: ConfigMemory, brokers: Brokers, written: WrittenValues) {
     this.#resources = resources;
     this.#memory = memory;
     this.#brokers = brokers;
+    this.#written = written;
   }
 
   /**
@@ -37,6 +40,7 @@ export class WriteRecorder {
     const hasRoom = this.#memory.reserve(CHANGE_POOL, bytesOfWrite(write), textOfWrite(write));
     if (!hasRoom) return;
 
+    this.#written.add(resource, write);
     if (isDeletion) {
       resource.deletions = appended(resource.deletions, write);
     } else {

@@ -175,6 +175,22 @@ for (const [about, connections, says, neverSays] of cases)
     );
   });
 
+const NOT_CONFIRMED = /not confirmed|had no effect|another value|file and a restart|changed by a request/;
+
+for (const [about, script, isConfirmed] of [
+  ['a default', [retention(1, week), set(2, KEY, hour), retention(3, hour), retention(500, hour)], true],
+  ['a static value', [retention(1, week), set(2, KEY, hour), retention(3, hour, STATIC)], true],
+  ["a default that is not Kafka's, much later", [retention(1, week), set(2, KEY, hour), retention(500, hour)], true],
+  ["Kafka's default, after another written value", [set(1, KEY, hour), retention(2, hour), set(3, KEY, week), retention(4, week)], true],
+  ['the default that it was before', [retention(1, week), set(2, KEY, week), retention(3, week)], false],
+  ["Kafka's default, much later", [retention(1, hour, OWN), set(2, KEY, week), retention(500, week)], false],
+  ['a default, after it was an override', [set(1, KEY, hour), retention(2, hour, OWN), retention(200, hour)], false],
+] as const)
+  test.serial(`a written value that is described as ${about} ${isConfirmed ? 'confirms' : "doesn't confirm"} an override`, async (t) => {
+    const screen = await screenOf('timeline', scratchFile(t, 'a.pcap', captureOf(ops(...script))));
+    t.is(!NOT_CONFIRMED.test(screen), isConfirmed, screen);
+  });
+
 test.serial('diff does not say that a config was not read again if it was', async (t) => {
   const file = scratchFile(t, 'a.pcap', captureOf(ops(...cut, old(3), read(4, { [KEY]: week }, OWN, 'topic:audit'))));
   t.regex(
