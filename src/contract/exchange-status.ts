@@ -7,6 +7,11 @@ export function benignCause({ exchange: { responseState }, overdueMillis }: Deco
   return responseState === 'not-expected' ? 'notExpected' : null;
 }
 
+/** Whether a response was due, and the capture shows that none came. */
+export function isUnanswered(decoded: DecodedExchange): boolean {
+  return decoded.exchange.response === null && benignCause(decoded) === null;
+}
+
 /** Whether an exchange lacks something, other than a response that wasn't expected or wasn't due yet. */
 export function isDefective(decoded: DecodedExchange): boolean {
   const cause = benignCause(decoded);

@@ -1,10 +1,10 @@
 import { addressOf } from '../contract/address.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
-import { ALTER_CONFIGS, CREATE_TOPICS, ENVELOPE, INCREMENTAL_ALTER_CONFIGS } from '../protocol/schema/api-keys.ts';
+import { ALTER_CONFIGS, CREATE_TOPICS, DELETE_TOPICS, ENVELOPE, INCREMENTAL_ALTER_CONFIGS } from '../protocol/schema/api-keys.ts';
 import { apiSet } from '../protocol/schema/api-set.ts';
 
-/** The APIs that write configs, or that may carry such a request to the controller. */
-export const configWriteApis = apiSet([ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS, CREATE_TOPICS, ENVELOPE]);
+/** The APIs that write configs or delete them with their topic, or that may carry such a request to the controller. */
+export const configWriteApis = apiSet([ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS, CREATE_TOPICS, DELETE_TOPICS, ENVELOPE]);
 
 /**
  * An exchange of {@link configWriteApis} as its client sent it, so that filters and `--redact` see that client instead of a forwarding

@@ -313,6 +313,18 @@ export function replaceAll(at: number, resource: string, configs: Readonly<Recor
   };
 }
 
+/** DeleteTopics for these topics by name, each with the error code of its result. */
+export function deleteTopics(at: number, errorCodes: Readonly<Record<string, number>>, version = 5): ScriptedExchange {
+  const topics = Object.entries(errorCodes).map(([name, errorCode]) => ({ name, topicId: 'A'.repeat(22), errorCode, errorMessage: null }));
+  return {
+    api: 20,
+    version,
+    at,
+    request: { topicNames: Object.keys(errorCodes), topics, timeoutMs: 1000 },
+    response: { throttleTimeMs: 0, responses: topics },
+  };
+}
+
 /** A Metadata exchange whose response lists these brokers, each given as `[id, host, port]`, and no topics. */
 export function metadata(
   at: number,

@@ -17,7 +17,7 @@ export async function screenOf(
 ) {
   const file = scratchFile(t, 'a.pcap', captureOf(...connections));
   const { stdout } = await runInProcess(['-q', '--no-color', ...args, file], { columns, rows: 24 });
-  return stdout.toString().replace(/\nTo see (the history|one exchange).*/s, '');
+  return stdout.toString().replace(/\n(To see (the history|one exchange)|\d+ requests? got no response).*/s, '');
 }
 
 /** The lines of a screen without trees, empty lines and the closing list. A heading is only its number, and ` | ` separates columns. */

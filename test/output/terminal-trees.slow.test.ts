@@ -3,7 +3,7 @@ import { OUTPUT_SPILL_BYTES } from '../../src/limits.ts';
 import { columnsOf } from '../../src/output/text.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { range } from '../helpers/group-lab.ts';
-import { captureOf, describeConfigs, describeTogether, type ScriptedExchange } from '../helpers/lab.ts';
+import { captureOf, describeConfigs, describeTogether, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../helpers/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -32,11 +32,12 @@ function outlineOf(screen: string): string {
 }
 
 const outlines: [title: string, script: ScriptedExchange[], expected: string, args?: string[]][] = [
-  ['the list, the trees, and then the changes', [read('a'), read('a', {}, '2')], '#1, #2, tree of #1, Changes seen'],
+  ['the list, the changes, and then the trees', [read('a'), read('a', {}, '2')], '#1, #2, Changes seen, tree of #1'],
   ['one tree for each version', [read('a'), read('b', { version: 2 }), read('c', { version: 2 })], '#1, #2, #3, tree of #1, tree of #2'],
   ['a known request that fails has a tree', [read('a'), failed('a')], '#1, #2, tree of #1, tree of #2'],
   ['errors share a tree', [failed('a'), failed('b', 'UNKNOWN_TOPIC_OR_PARTITION')], '#1, #2, tree of #1'],
   ['requests without a response share a tree', [unanswered('a'), unanswered('b')], '#1, #2, tree of #1'],
+  ['equal unanswered requests are merged', ['a', 'b', 'c'].map(unanswered), '#1, #2 to #3, tree of #1'],
   ['--hex has each tree after its exchange', [read('a'), read('a')], '#1, tree, #2, tree', ['--hex']],
   ['equal errors are merged', [failed('a'), failed('b'), failed('c')], '#1, #2 to #3, tree of #1'],
   [
@@ -87,7 +88,14 @@ test.serial('a folded line wraps to name its clients, and says how to list more 
   const screen = await screenOf(t, polls(20), [], 80);
   t.is(screen.match(/"adminclient-\d+"/g)?.length, 20);
   t.true(screen.split('\n').every((line) => columnsOf(line) <= 80));
-  t.regex(await screenOf(t, polls(21), [], 1000), /and others \(-f line lists all\)/);
+  t.regex(await screenOf(t, polls(21), [], 1000), /and others \(1 request; -f line lists all\)/);
+});
+
+test.serial('a folded line names another user even after 20 clients', async (t) => {
+  const polls = range(22).map((at) => read('a', { clientId: `adminclient-${at}`, at }));
+  const login = [saslHandshake(30, 'PLAIN'), saslAuthenticate(30, '\0eve\0password')];
+  const screen = await screenOf(t, [{ script: polls }, { client: '10.0.0.7:40001', script: [...login, read('a', { at: 31 })] }], [], 1000);
+  t.regex(screen, /"tool" \(User:eve\) and others \(1 request;/);
 });
 
 test.serial('-f line shortens a client id only if that saves a line', async (t) => {

@@ -44,7 +44,7 @@ function screenOf(
 function from(number: number, text: string): string[] {
   const rest = text
     .slice(text.search(new RegExp(`^#${number} `, 'm')))
-    .replace(/\n(Changes seen|Differences seen|The capture has requests|To see one exchange).*/s, '');
+    .replace(/\n(Changes seen|Differences seen|The capture has requests|1 request got no|To see one exchange).*/s, '');
   const lines = rest
     .replace(/^DescribeConfigsRequest message.*(\n.+)*\n(\n.+)+/gm, 'TREES')
     .replace(/^The fields of #(\d+)(.*?TREES)/gms, (_, exchange, trees) => (Number(exchange) >= number ? trees : ''))
@@ -147,7 +147,7 @@ const answers: readonly (readonly [string, ScriptedExchange, string[]])[] = [
   [
     'a request without a response says what it asked',
     orders([], { keys: ['x'], response: null }),
-    ['unanswered: connection closed', 'request | topic orders: x', 'response | no response: connection closed'],
+    ['unanswered: connection closed', 'request | topic orders: x'],
   ],
 ];
 
@@ -347,15 +347,16 @@ test.serial("--redact doesn't change which defaults are listed", async (t) => {
   t.regex(await screenOf(t, [{ script }], ['--redact']), /retention\.ms +value-\w+ +the broker's default\n +and 31 defaults/);
 });
 
-test.serial('the orders incident has its refused writes, and ends with its changes', async (t) => {
+test.serial('the orders incident has its refused writes, and its changes before the trees', async (t) => {
   const text = await screen([ORDERS]);
-  const end = text.split('\n').slice(-24).join('\n');
+  const end = text.slice(0, text.indexOf('The fields of #1')).split('\n').slice(-24).join('\n');
   t.regex(end, /^Changes seen in these responses$/m);
   t.regex(
     end,
     /topic orders: retention\.ms\n +604800000 \(7 days\) → 3600000 \(1 hour\) in #250 → 86400000 \(1 day\) in #622\n +→ 604800000 \(7 days\) in #870/,
   );
-  t.regex(end, /topic audit-log, topic clicks and 37 more: max\.message\.bytes/);
+  t.regex(end, /topic orders, topic audit-log and 37 more: max\.message\.bytes\n.* first in #167 .* first in #913/);
+  t.notRegex(text, /differs from/);
   t.deepEqual(text.match(/(?<=refused with )\w+/g), ['TOPIC_AUTHORIZATION_FAILED', 'INVALID_CONFIG', 'TOPIC_ALREADY_EXISTS']);
   t.true((await screen(['--topic', 'orders', ORDERS])).includes(`kafka-dissect timeline ${ORDERS}`));
   t.notRegex(await screenOf(t, [{ script: inTurn(A, B) }]), /requests that write configs/);

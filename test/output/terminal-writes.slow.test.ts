@@ -1,6 +1,16 @@
 import test from 'ava';
 import { errorCodeOf } from '../helpers/error-codes.ts';
-import { alter, captureOf, describeConfigs, envelope, replaceAll, type ScriptedExchange } from '../helpers/lab.ts';
+import {
+  alter,
+  apiVersions,
+  captureOf,
+  deleteTopics,
+  describeConfigs,
+  envelope,
+  frame,
+  replaceAll,
+  type ScriptedExchange,
+} from '../helpers/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -8,7 +18,7 @@ import { onTerminal } from '../helpers/terminal.ts';
 import { inTurn, rowsOf, screenOf } from './terminal-screen.ts';
 
 const [SET, DELETE, APPEND] = [0, 1, 2];
-const [ON_TOPIC, FOR_BROKERS, STATIC, DEFAULT] = [1, 3, 4, 5];
+const [ON_TOPIC, DEFAULT] = [1, 5];
 
 const write = (value: string, resource = 'topic:orders', more: Parameters<typeof alter>[3] = {}) =>
   alter(0, resource, [['x', SET, value]], more);
@@ -48,6 +58,11 @@ const secret = (value: string) => alter(0, 'broker:1', [['ssl.key.password', SET
 const SECRET = 'altered broker 1: ssl.key.password=<redacted, 7 bytes>';
 
 const REFUSED = 'refused with INVALID_CONFIG';
+const NO_RESPONSE = 'no response: connection closed, so the write may or may not have been applied';
+
+const TOPIC_ID = 'sOgpbaFUSC6ZO716GZkW-w';
+const deleteById = { ...deleteTopics(0, { orders: 0 }, 6), request: { topics: [{ name: null, topicId: TOPIC_ID }], timeoutMs: 1000 } };
+const deletionRefused = deleteTopics(0, { b: errorCodeOf('TOPIC_DELETION_DISABLED') });
 
 /** A request that sets `x` of each topic. Those with a message get the error. */
 function refusal(messages: Readonly<Record<string, string | null>>, { error = 'INVALID_CONFIG', validateOnly = false } = {}) {
@@ -133,6 +148,26 @@ const cases: readonly (readonly [title: string, script: ScriptedExchange[], expe
     [create({ x: '1' }), create({ x: '1' })],
     [0, 1].map((at) => line(at, 'created topic orders: x=1')),
   ],
+  ['deleted topics share a line', [deleteTopics(0, { a: 0, b: 0 })], [line(0, 'deleted topic a, topic b')]],
+  ['a topic that is deleted by id has its name', [deleteById], [line(0, 'deleted topic orders')]],
+  ['--topic applies to deletions', [deleteTopics(0, { a: 0, b: 0 })], [line(0, 'deleted topic b')], ['--topic', 'b']],
+  [
+    'a refused deletion has its error, and is counted when it is repeated',
+    [deletionRefused, deletionRefused],
+    [
+      line(0, 'tried to delete topic b'),
+      'refused with TOPIC_DELETION_DISABLED',
+      line(1, 'tried the same deletion again: topic b'),
+      'refused with TOPIC_DELETION_DISABLED',
+    ],
+  ],
+  [
+    'a deleted topic that is created again has a line even without configs, and the next write is no repeat',
+    [write('1'), deleteTopics(0, { orders: 0 }), create({}), write('1')],
+    ['altered topic orders: x=1', 'deleted topic orders', 'created topic orders: no configs', 'altered topic orders: x=1'].map((text, at) =>
+      line(at, text),
+    ),
+  ],
   ['values are escaped', [write('\u001b[2J')], [line(0, 'altered topic orders: x=\\u001b[2J')]],
   [
     'a generic client id comes with its host',
@@ -207,30 +242,20 @@ test.serial('a tool that keeps writing and polling the same value takes two more
   ]);
 });
 
-const NO_NOTE = undefined;
-const FILE = "No request changes a static value: it takes an edit of the broker's file and a restart.";
-const notes: readonly (readonly [title: string, script: ScriptedExchange[], expected: string | undefined, args?: string[]])[] = [
-  ['that an earlier write did not make', [write('1'), read('1'), read('2')], NO_NOTE],
-  ['after its write', [read('1'), write('2'), read('2')], NO_NOTE],
-  ['after a write to all brokers', [read('1', DEFAULT), write('2', 'broker:'), read('2', FOR_BROKERS)], NO_NOTE],
-  ['after a write to another topic', [read('1'), write('2', 'topic:clicks'), read('2')], NO_NOTE],
-  [
-    'whose write the filter hides',
-    [read('1'), write('2', 'topic:orders', { clientId: 'other' }), read('2')],
-    'The capture has requests that write configs. To see who changed what:',
-    ['--client-id', 'tool'],
-  ],
-  ['of a static value', [read('1', STATIC, 'broker:1'), read('2', STATIC, 'broker:1')], FILE],
-  ['from a default to a static value', [read('1', DEFAULT), read('2', STATIC)], FILE],
-  ['from an override to a static value', [read('1'), read('2', STATIC)], NO_NOTE],
-];
+test.serial('a change whose write the filter hides is followed by a hint', async (t) => {
+  const script = [read('1'), write('2', 'topic:orders', { clientId: 'other' }), read('2')];
+  t.regex(
+    await screenOf(t, inTurn(script), ['--client-id', 'tool']),
+    /The capture has requests that write configs\. To see who changed what:/,
+  );
+});
 
-for (const [title, script, expected, args] of notes) {
-  test.serial(`the note below a change ${title}`, async (t) => {
-    const rows = rowsOf(await screenOf(t, inTurn(script), args));
-    t.is(rows[rows.indexOf('#2') + 3], expected);
-  });
-}
+test.serial("a written value that the server calls a default is not blamed on the broker's file", async (t) => {
+  const described = describeConfigs(0, 'topic:orders', [{ key: 'retention.ms', value: '1000', source: DEFAULT }]);
+  const written = (value: string) => alter(0, 'topic:orders', [['retention.ms', SET, value]]);
+  t.notRegex(await screenOf(t, inTurn([written('1000'), described])), /server\.properties/);
+  t.regex(await screenOf(t, inTurn([written('2000'), described])), /server\.properties/);
+});
 
 test.serial('one error among the results for a resource refuses all its writes', async (t) => {
   const screen = await screenOf(t, inTurn([writeRepeatedly([...Array(30_000).fill(0), 42])]), [], 200);
@@ -259,23 +284,72 @@ test.serial('the message of a refusal shows no secret, and no name with --redact
 
 test.serial('no hint follows writes that all have a result', async (t) => {
   const script = [read('1'), write('2'), refusal({ a: 'No' }), write('3', 'topic:a', { validateOnly: true, response: null })];
-  t.notRegex(await screenOf(t, inTurn(script)), /timeline|To see them/);
+  t.notRegex(await screenOf(t, inTurn(script)), /timeline|summary/);
 });
 
-for (const [title, unanswered] of [
-  ['write', write('7')],
-  ['creation', create({ x: '7' })],
-  ['forwarded write', envelope(0, write('7'), 'User:ops', [10, 0, 0, 7])],
+for (const [title, unanswered, expected] of [
+  ['write', write('7'), line(0, 'tried to alter topic orders: x=7')],
+  ['creation', create({ x: '7' }), line(0, 'tried to create topic orders: x=7')],
+  ['deletion', deleteTopics(0, { orders: 0 }), line(0, 'tried to delete topic orders')],
+  ['deletion by id', deleteById, line(0, `tried to delete topic ${TOPIC_ID}`)],
+  ['forwarded write', envelope(0, write('7'), 'User:ANONYMOUS', [10, 0, 0, 9]), line(0, 'tried to alter topic orders: x=7')],
 ] as const)
-  test.serial(`the hint for an unanswered ${title} lists it`, async (t) => {
-    const connections = inTurn([write('1'), { ...unanswered, response: null }]);
-    const screen = await screenOf(t, connections, [], 300);
-    t.notRegex(screen, /x=7/);
-    const words = /To see them:\n +kafka-dissect (.*) \S+/.exec(screen)?.[1]?.split(' ');
-    const listed = await screenOf(t, connections, words, 300);
-    t.regex(listed, /x=7/);
-    t.notRegex(listed, /x=1/);
+  test.serial(`an unanswered ${title} has a line, which says that it may have been applied`, async (t) => {
+    t.deepEqual(rowsOf(await screenOf(t, inTurn([{ ...unanswered, response: null }]))), [expected, NO_RESPONSE]);
   });
+
+test.serial('a client that retries an unanswered write on new connections takes one more line', async (t) => {
+  const tries = [0, 1, 2].map((at) => ({ client: `10.0.0.9:4000${at}`, script: [{ ...write('7'), at, response: null }] }));
+  t.deepEqual(rowsOf(await screenOf(t, tries)).slice(2), [
+    '22:13:21 to 22:13:22 | "tool" tried the same values again, 2 times: topic orders; from 10.0.0.9',
+    NO_RESPONSE,
+  ]);
+});
+
+test.serial('a write that the controller accepted is not in doubt because its client got no response', async (t) => {
+  const sent = write('1', 'topic:orders', { correlationId: 5 });
+  const toController = {
+    client: '10.0.0.1:40001',
+    server: '10.0.0.5:9093',
+    script: [envelope(0.1, sent, 'User:ANONYMOUS', [10, 0, 0, 9])],
+  };
+  const fromClient = { script: [{ ...sent, response: null }], closedAt: 5 };
+  t.deepEqual(rowsOf(await screenOf(t, [fromClient, toController])), [line(0, 'altered topic orders: x=1')]);
+});
+
+for (const [missingBytes, expected] of [
+  [6, 'topic orders: a=1 (the rest of the request could not be read)'],
+  [20, 'topic orders: its values could not be read'],
+] as const)
+  test.serial(`a write whose last ${missingBytes} bytes were not captured has a line, without a false value`, async (t) => {
+    const { request, response } = alter(
+      0,
+      'topic:orders',
+      ['a', 'b'].map((key) => [key, SET, '1'] as const),
+    );
+    const header = { correlationId: 8, clientId: 'tool' };
+    const bytes = frame(44, 1, 'request', header, request);
+    const script = [
+      apiVersions(0, 'tool', '1'),
+      { from: 'client', at: 1, bytes: bytes.subarray(0, -missingBytes) },
+      { from: 'client', at: 1, bytes: bytes.subarray(-missingBytes), isMissing: true },
+      { from: 'server', at: 1.1, bytes: frame(44, 1, 'response', header, response ?? {}) },
+    ] as const;
+    t.deepEqual(rowsOf(await screenOf(t, [{ script }], [], 200)), [
+      line(1, `tried to alter ${expected}`),
+      'accepted, but perhaps only as a validation, so the write may or may not have been applied',
+    ]);
+  });
+
+test.serial('a narrow terminal wraps the line of a write, and keeps its host', async (t) => {
+  for (const columns of [40, 50, 60]) t.regex(await screenOf(t, inTurn([write('1')]), [], columns), /from 10\.0\.0\.9/);
+});
+
+test.serial('--redact replaces the name and the id of a deleted topic', async (t) => {
+  const screen = await screenOf(t, inTurn([deleteTopics(0, { orders: 0 }), { ...deleteById, response: null }]), ['--redact']);
+  t.is(screen.match(/delete.? topic /g)?.length, 2);
+  t.notRegex(screen, new RegExp(`orders|${TOPIC_ID}`));
+});
 
 test.serial('write lines change neither the numbers of exchanges, nor the diagnostics, nor the exit code', async (t) => {
   const file = scratchFile(

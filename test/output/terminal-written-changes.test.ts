@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { connectionFrom } from '../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
-import { alter, captureOf, describeConfigs, replaceAll, type ScriptedExchange } from '../helpers/lab.ts';
+import { alter, captureOf, deleteTopics, describeConfigs, replaceAll, type ScriptedExchange } from '../helpers/lab.ts';
 import { runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 
@@ -35,8 +35,9 @@ const overrides = (fileValue: string): Step => [
   ]),
 ];
 const sets = (value: string, more: Parameters<typeof alter>[3] = {}): Step => [1, alter(0, 'topic:orders', [[KEY, SET, value]], more)];
+const setsForAll = (value: string | null): Step => [1, alter(0, 'broker:', [['message.max.bytes', value === null ? DELETE : SET, value]])];
 
-/** The lists at the end of the output, in one line. */
+/** The lists that follow the exchanges, in one line. */
 async function closingLists(t: ExecutionContext, steps: readonly Step[]): Promise<string> {
   const connections = steps.map(([broker, exchange], at) =>
     connectionFrom('admin', [{ ...exchange, at }], { server: `10.0.0.${broker}:9092` }),
@@ -57,7 +58,13 @@ const cases: readonly (readonly [about: string, steps: readonly Step[], lists: s
   ['a deletion', [reports(1, '1'), [1, alter(0, 'topic:orders', [[KEY, DELETE, null]])], reports(2, '2', DEFAULT)], changed('1 → 2 in #2')],
   ['an AlterConfigs without the key', [reports(1, '1'), [1, replaceAll(0, 'topic:orders', { x: '1' })], reports(2, '2', DEFAULT)], changed('1 → 2 in #2')],
   ['an appended item', [reports(1, 'a'), [1, alter(0, 'topic:orders', [[KEY, APPEND, 'b']])], reports(2, 'a,b')], changed('a → a,b in #2')],
-  ["a write of all brokers' default", [reports(1, '1', DEFAULT), [1, alter(0, 'broker:', [['message.max.bytes', SET, '2']])], reports(2, '2', FOR_BROKERS)], differs],
+  ["a write of all brokers' default", [reports(1, '1', DEFAULT), setsForAll('2'), reports(2, '2', FOR_BROKERS)], changed('1 → 2 in #2')],
+  ["a deletion of all brokers' default", [reports(1, '1', FOR_BROKERS), setsForAll(null), reports(2, '2', DEFAULT)], changed('1 → 2 in #2')],
+  ["a write of another default", [reports(1, '1', DEFAULT), setsForAll('3'), reports(2, '2', FOR_BROKERS)], differs],
+  ["a write of the default, and an override that is gone", [reports(1, '1'), setsForAll('2'), reports(2, '2', FOR_BROKERS)], differs],
+  ["a write of the default, and a new override", [reports(1, '1', DEFAULT), setsForAll('2'), reports(2, '2')], differs],
+  ['a write that the server calls a default', [reports(1, '1', DEFAULT), sets('2'), reports(2, '2', DEFAULT)], changed('1 → 2 in #2')],
+  ['a deletion of the topic', [reports(1, '1'), [1, deleteTopics(0, { orders: 0 })], reports(2, '2', DEFAULT)], changed('1 → 2 in #2')],
   ["a write over the same value in both brokers' files", [inherits('1'), sets('2'), overrides('1')], changed('1 → 2 in #2')],
   ["a write over different values in the brokers' files", [inherits('1'), sets('2'), overrides('3')], differs],
   ["a write over a value in the first broker's file, without synonyms", [reports(1, '1', STATIC), sets('2'), reports(2, '2')], differs],

@@ -1,6 +1,6 @@
 import { filterWords, withOptions } from '../../base/text/filter-words.ts';
+import { pluralize } from '../../base/text/quantities.ts';
 import { MANY_RESOURCES } from '../../output/exchanges/name-lists.ts';
-import type { UnknownWrites } from '../../output/exchanges/terminal-printer.ts';
 import { paint } from '../../output/theme.ts';
 import { wrapCommand, wrapText } from '../../output/wrap.ts';
 import { apiKeysOf, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
@@ -9,6 +9,7 @@ import type { dissectOptions } from '../arguments/options.ts';
 import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
 import { suggestedCommand } from '../run/suggested-command.ts';
+import { refusalsText } from './refusals.ts';
 
 type PrintArguments = Parsed<typeof dissectOptions>;
 
@@ -37,16 +38,19 @@ export async function printKeyHint(resourceCount: number, parsed: PrintArguments
   await printHint('To see each value once, with the resources that have it:', words, parsed, run);
 }
 
-/** Points to a list of the writes that have no line. `timeline` has such a write only if a later response shows its effect. */
-export async function printUnknownWritesHint({ apis, statuses }: UnknownWrites, parsed: PrintArguments, run: Run): Promise<void> {
-  if (apis.size === 0) return;
-  const words = ['-f', 'line', ...apiWords(apis), ...(statuses.has('complete') ? [] : ['--status', [...statuses].join()])];
-  await printHint('Config writes whose values or result are unknown are not shown above. To see them:', words, parsed, run);
+/** Says how many of the listed requests got no response, and which servers refused connections. `summary` looks for the causes of both. */
+export async function printFailureHint(unanswered: number, parsed: PrintArguments, run: Run): Promise<void> {
+  if (run.streams.terminal === null) return;
+
+  const failures = [unanswered === 0 ? null : `${pluralize(unanswered, 'request')} got no response.`, refusalsText(run)].filter(
+    (text) => text !== null,
+  );
+  if (failures.length > 0) await printHint(`${failures.join(' ')} To look for the cause:`, ['summary'], parsed, run);
 }
 
 /**
- * Ends a numbered list with an example `show` command. Exchange numbers count only the selected APIs, so `show` needs the same `--api`. If
- * stdout is not a terminal, the hint goes to stderr, and only if `--api` selects other APIs than the default.
+ * Ends a numbered list with an example `show` command. Exchange numbers count only the selected APIs, so `show` needs the same `--api`. A
+ * hint that would go to stderr is given only if `--api` selects other APIs than the default.
  */
 export async function printShowHint(number: number, parsed: PrintArguments, run: Run): Promise<void> {
   const api = apiWords(parsed.api);
@@ -57,7 +61,7 @@ export async function printShowHint(number: number, parsed: PrintArguments, run:
 async function printHint(lead: string, words: readonly string[], parsed: PrintArguments, run: Run): Promise<void> {
   const { streams, inputs, redactor, writer } = run;
   const command = suggestedCommand(words, inputs, redactor !== null);
-  if (streams.terminal === null) {
+  if (run.streams.terminal === null) {
     run.note([[lead, ...wrapCommand(command, Number.POSITIVE_INFINITY)].join(' ')]);
     return;
   }

@@ -1,6 +1,6 @@
 import { withOptions } from '../../base/text/filter-words.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
-import { alternativesText, countText } from '../../base/text/quantities.ts';
+import { alternativesText, countText, pluralize } from '../../base/text/quantities.ts';
 import { isoTime } from '../../contract/time.ts';
 import { isOneWay, unreadConnections } from '../../contract/unread.ts';
 import type { Filter } from '../../filters/filter.ts';
@@ -14,10 +14,12 @@ import { NOTE_PREFIX } from '../run/reporter.ts';
 import type { Run, RunPass } from '../run/run.ts';
 import { inputWords } from '../run/suggested-command.ts';
 import { filterHints, filterText, shownOptions, undecryptedNote } from './filter-notes.ts';
+import { refusalsText } from './refusals.ts';
 
 /** Limits the search for matches in other APIs to about a second of decoding: it only produces a hint. */
 const SEARCHED_PACKETS = 200_000;
 
+const SUMMARY = ['summary'];
 const LIST_ALL_APIS = ['--api', 'all', '-f', 'line'];
 
 interface EmptyResult {
@@ -29,6 +31,8 @@ interface EmptyResult {
   /** Sentences about connections that were captured in one direction only, and about undecrypted ones. */
   readonly oneWayNotes: readonly string[];
   readonly undecryptedNotes: readonly string[];
+  /** A sentence about refused connections; null if there were none. */
+  readonly refusals: string | null;
 }
 
 interface Explanation {
@@ -50,11 +54,12 @@ export async function explainEmptyResult(run: Run, filter: Filter | null, apis: 
     hasKafka: totals.connections.kafka > 0,
     oneWayNotes: oneWayNote(run),
     undecryptedNotes: undecryptedNote(run.unread, run),
+    refusals: refusalsText(run),
   };
   const explanation = await explanationOf(empty, filter, run);
   if (explanation === null) return;
 
-  const { result, hints = [], commands = [] } = explanation;
+  const { result, hints = [], commands = [] } = withRefusals(explanation, empty.refusals);
   const columns = run.streams.errorTerminal?.columns || Number.POSITIVE_INFINITY;
   const undecryptedLines = empty.undecryptedNotes.flatMap((text) => wrapText(text, columns - NOTE_PREFIX.length));
   const [headline = '', ...sentences] = [...empty.oneWayNotes, ...undecryptedLines, result, ...hints];
@@ -69,7 +74,7 @@ async function explanationOf(empty: EmptyResult, filter: Filter | null, run: Run
     return {
       result: `No ${requestedApis} could be read.`,
       hints: ['Without secrets, summary still diagnoses the network and the handshakes. Try:'],
-      commands: [['summary']],
+      commands: [SUMMARY],
     };
   }
 
@@ -77,8 +82,20 @@ async function explanationOf(empty: EmptyResult, filter: Filter | null, run: Run
   if (filter !== null) return noMatchExplanation(empty, where, filter, run);
 
   const result = `No ${requestedApis}${where || ' in this capture'}.`;
-  if (otherApis.length > 0) return { result, hints: [`It has ${apiList(otherApis)}. Try:`], commands: [['summary'], LIST_ALL_APIS] };
-  return oneWayNotes.length + undecryptedNotes.length > 0 ? { result } : null;
+  if (otherApis.length > 0) return { result, hints: [`It has ${apiList(otherApis)}. Try:`], commands: [SUMMARY, LIST_ALL_APIS] };
+  if (oneWayNotes.length + undecryptedNotes.length > 0 || empty.refusals !== null) return { result };
+
+  const connections = run.totals?.connections.other ?? 0;
+  if (hasKafka || connections === 0 || run.streams.terminal === null) return null;
+  return { result, hints: [`No Kafka request was found in its ${pluralize(connections, 'TCP connection')}. Try:`], commands: [SUMMARY] };
+}
+
+function withRefusals(explanation: Explanation, refusals: string | null): Explanation {
+  if (refusals === null) return explanation;
+
+  const { result, hints = [], commands = [] } = explanation;
+  if (commands.length === 0) return { result, hints: [...hints, `${refusals} Try:`], commands: [SUMMARY] };
+  return { result, hints: [refusals, ...hints], commands: commands.includes(SUMMARY) ? commands : [...commands, SUMMARY] };
 }
 
 async function noMatchExplanation(

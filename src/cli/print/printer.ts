@@ -1,8 +1,8 @@
 import { pluralize } from '../../base/text/quantities.ts';
+import { isUnanswered } from '../../contract/exchange-status.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { DecodedExchangeSink } from '../../dissection/interfaces.ts';
-import type { UnknownWrites } from '../../output/exchanges/terminal-printer.ts';
 import { NdjsonPrinter } from '../../output/ndjson/ndjson.ts';
 import type { TreeOptions } from '../../output/tree/tree.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
@@ -33,8 +33,7 @@ export interface ExchangePrinter {
 /** A printer of text for people. */
 interface TextPrinter {
   print(exchange: DecodedExchange): void;
-  printWrite?(exchange: DecodedExchange, isForwarded: boolean): void;
-  readonly unknownWrites?: UnknownWrites;
+  printWrite?(exchange: DecodedExchange, isForwarded: boolean): boolean;
   readonly hasChanges?: boolean;
   readonly listedResources?: number;
   hasNews?(exchange: DecodedExchange): boolean;
@@ -55,24 +54,28 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
   const printer = await printers[format](parsed, run);
   const showsNumbers = format === 'line' || (run.streams.terminal !== null && parsed.format !== 'tree');
   let firstNumber: number | null = null;
+  let unanswered = 0;
   return {
     ...(printer.hasNews && { hasNews: printer.hasNews.bind(printer) }),
     ...(writes !== 'none' && {
       configWrite(exchange, isForwarded) {
-        printer.printWrite?.(exchange, isForwarded);
+        const isListed = printer.printWrite?.(exchange, isForwarded);
+        if (isListed && isUnanswered(exchange)) unanswered++;
         run.writer.recordEnded();
       },
     }),
     exchange(exchange) {
       firstNumber ??= exchange.number;
+      if (isUnanswered(exchange)) unanswered++;
       printer.print(exchange);
       run.writer.recordEnded();
     },
     async finish() {
       printer.finish?.();
       if (!showsNumbers) return;
-      const { printKeyHint, printShowHint, printTimelineHint, printUnknownWritesHint } = await import('./closing-hints.ts');
-      if (printer.unknownWrites) await printUnknownWritesHint(printer.unknownWrites, parsed, run);
+      const { printFailureHint, printKeyHint, printShowHint, printTimelineHint } = await import('./closing-hints.ts');
+      // Without exchanges or unanswered writes, the note about the empty result names the refused connections.
+      if (format !== 'line' && (firstNumber !== null || unanswered > 0)) await printFailureHint(unanswered, parsed, run);
       if (firstNumber === null) return;
       const { hasChanges, listedResources = 0 } = printer;
       if (format === 'configs' && parsed.key !== undefined) await printKeyHint(listedResources, parsed, run);

@@ -57,6 +57,13 @@ export function differ(before: ShownValue | null, after: ShownValue | null): boo
     : old !== now || before.source !== after.source;
 }
 
+/** Whether the value in effect differs, and not only its source or a value that it overrides. A withheld secret may always differ. */
+export function hasNewValue({ isSynonym, before, after }: ConfigDifference): boolean {
+  if (isSynonym) return false;
+  if (before === null || after === null || (after.isSensitive && after.value === null)) return true;
+  return differ({ ...before, source: after.source }, after);
+}
+
 /** The synonyms that the config's value overrides. The first synonym is normally the value itself. */
 export function overriddenSynonyms({ synonyms, source }: ShownConfig): readonly ShownValue[] {
   return synonyms[0]?.source === source ? synonyms.slice(1) : synonyms;

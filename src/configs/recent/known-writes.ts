@@ -1,12 +1,15 @@
 import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { isSameValue, listItems } from '../../protocol/schema/config-verdicts.ts';
-import { DYNAMIC_BROKER_CONFIG, STATIC_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
+import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, STATIC_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import { rankOf } from '../levels.ts';
+import { fallbackKeys } from '../synonyms.ts';
 import { ownSource } from '../values.ts';
 import type { ConfigDifference } from './differences.ts';
 import type { MemoryLimit } from './memory-limit.ts';
 import { actualValue, type ShownConfig, type ShownEdit, type ShownValue } from './shown-config.ts';
+
+const ALL_BROKERS: Resource = { type: BROKER, name: '' };
 
 /** A write of one resource that the cluster accepted. */
 export interface ConfirmedWrite extends Resource {
@@ -59,30 +62,59 @@ export class KnownWrites {
     }
   }
 
-  /** Whether a write of the resource, between the responses of two servers, led from the old value to the new one on both. */
-  explains(resource: Resource, { before, after, since, seen }: Difference): boolean {
-    const lastEdit = this.#lastEditOf(seen.cluster, resource, after ?? before);
-    const source = ownSource(resource);
-    if (lastEdit === undefined || source === null) return false;
-
-    const { edit, sentAt, answeredAt } = lastEdit;
-    const isBetweenResponses = nanosBetween(since.askedAt, answeredAt) > 0 && nanosBetween(sentAt, seen.answeredAt) > 0;
-    if (!isBetweenResponses) return false;
-
-    const isDeletion = edit === null;
-    if (isDeletion) return before?.source === source && isBelow(after, source) && inheritAlike(after, before);
-
-    if (after === null) return false;
-    // DescribeConfigs v0 has no sources.
-    const mayBeOverride = after.source === null || after.source === source;
-    if (!mayBeOverride || !resultsIn(edit, after)) return false;
-    return !isBelow(before, source) || inheritAlike(before, after);
-  }
-
-  #lastEditOf(cluster: number | null, resource: Resource, config: ShownConfig | null): LastEdit | undefined {
+  /** The keys whose described value is the one that was last written to the resource. Its configs are read only if it was written. */
+  writtenKeys(cluster: number | null, resource: Resource & { readonly configs: readonly ShownConfig[] }): string[] {
     const editsByKey = this.#edits.get(idOf(cluster, resource));
-    return editsByKey?.get(config?.key ?? '') ?? editsByKey?.get(null);
+    if (editsByKey === undefined) return [];
+
+    return resource.configs.flatMap((config) => {
+      const edit = editsByKey.get(config.key)?.edit;
+      return edit && resultsIn(edit, config) ? config.key : [];
+    });
   }
+
+  /**
+   * Whether a write between the responses of two servers led from the old value to the new one on both. It may be a write to the resource,
+   * or to the defaults of all brokers.
+   */
+  explains(resource: Resource, difference: Difference): boolean {
+    const key = (difference.after ?? difference.before)?.key ?? '';
+    const ownEdit = this.#editBetween(resource, key, difference);
+    if (ownEdit !== undefined && leadsTo(ownEdit, ownSource(resource), difference)) return true;
+
+    const [brokerKey] = fallbackKeys(resource.type, key);
+    if (brokerKey === undefined || isAboveAllBrokers(difference.before) || isAboveAllBrokers(difference.after)) return false;
+    const inheritedEdit = this.#editBetween(ALL_BROKERS, brokerKey, difference);
+    return inheritedEdit !== undefined && leadsTo(inheritedEdit, DYNAMIC_DEFAULT_BROKER_CONFIG, difference);
+  }
+
+  /** The last edit of a key, if it lies between the two responses. */
+  #editBetween(resource: Resource, key: string, { since, seen }: Difference): LastEdit | undefined {
+    const editsByKey = this.#edits.get(idOf(seen.cluster, resource));
+    const last = editsByKey?.get(key) ?? editsByKey?.get(null);
+    if (last === undefined) return undefined;
+
+    const isBetween = nanosBetween(since.askedAt, last.answeredAt) > 0 && nanosBetween(last.sentAt, seen.answeredAt) > 0;
+    return isBetween ? last : undefined;
+  }
+}
+
+/** Whether an edit of the level `source` turns the old config into the new one. The written value confirms it, whatever its source. */
+function leadsTo({ edit }: LastEdit, source: number | null, { before, after }: Difference): boolean {
+  if (source === null) return false;
+
+  const isDeletion = edit === null;
+  if (isDeletion) return before?.source === source && isBelow(after, source) && inheritAlike(after, before);
+
+  if (after === null || !resultsIn(edit, after)) return false;
+  // Brokers withhold secrets, so only the source shows that one was written. DescribeConfigs v0 has no sources.
+  if (actualValue(after) === null && (after.source ?? source) !== source) return false;
+  return !isBelow(before, source) || inheritAlike(before, after);
+}
+
+/** Whether a config is set on the resource or on one broker, so that the defaults of all brokers don't affect it. */
+function isAboveAllBrokers(config: ShownValue | null): boolean {
+  return config !== null && config.source !== null && rankOf(config.source) < rankOf(DYNAMIC_DEFAULT_BROKER_CONFIG);
 }
 
 /**
@@ -111,7 +143,6 @@ function isBelow(config: ShownValue | null, source: number): boolean {
 
 function resultsIn(edit: ShownEdit, config: ShownValue): boolean {
   const value = actualValue(config) ?? null;
-  // Brokers withhold secrets, so only their source can be compared.
   if (value === null) return config.isSensitive;
   if (edit.operation === 'set') return edit.checksum === config.checksum && isSameValue(edit.value, value);
   const items = new Set(listItems(value));

@@ -55,10 +55,10 @@ export function configTableLines(given: readonly ConfigRow[], indent: number, ma
   });
 }
 
-/** The columns that are left for a source beside the keys and values of these rows. */
-export function sourceRoom(rows: readonly ConfigRow[], indent: number, { width }: ExchangeView): number {
+/** How many of `columns` are left for a source beside the keys and values of these rows. */
+export function sourceRoom(rows: readonly ConfigRow[], columns: number): number {
   const [key, value] = columnWidths(rows, Number.POSITIVE_INFINITY);
-  return (width ?? Number.POSITIVE_INFINITY) - indent - key - value - 2 * GAP;
+  return columns - key - value - 2 * GAP;
 }
 
 /** As many cells as fit into the first line, and the others below it. */

@@ -4,14 +4,16 @@ import type { ConfigDifference } from '../../configs/recent/differences.ts';
 import { KnownConfigs, type ResourceResult } from '../../configs/recent/known-configs.ts';
 import { KnownWrites } from '../../configs/recent/known-writes.ts';
 import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
+import { ownSource } from '../../configs/values.ts';
 import { hostOf } from '../../contract/address.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
-import { ALTER_CONFIGS, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { ALTER_CONFIGS, apiNames, DELETE_TOPICS, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { configKey } from '../../protocol/schema/config-keys.ts';
+import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
 import { askedKeys, hasAllAskedConfigs, isWhole, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
 import { hasManyConfigs } from '../tree/folded-configs.ts';
@@ -35,9 +37,11 @@ export interface News {
   readonly endedErrors: ReadonlyMap<string, ResourceError>;
   /** The titles of the resources for which earlier responses had a value of each config. */
   readonly known: ReadonlySet<string>;
+  /** By the title of the resource: the keys whose value is the one that a request wrote. */
+  readonly writtenKeys: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
-export const NO_NEWS: News = { differences: [], endedErrors: new Map(), known: new Set() };
+export const NO_NEWS: News = { differences: [], endedErrors: new Map(), known: new Set(), writtenKeys: new Map() };
 
 /** An exchange that says nothing new. */
 export interface Repeat {
@@ -113,7 +117,7 @@ export class PrintedExchanges {
   addWrite({ type, name, edits }: ResourceWrite, { exchange: { apiKey, request, response }, cluster, leftOut }: DecodedExchange): void {
     if (response === null) return;
     // With a filter, `edits` may lack keys that the request sets.
-    const replacesAll = apiKey === ALTER_CONFIGS && !leftOut?.request?.size;
+    const replacesAll = apiKey === DELETE_TOPICS || (apiKey === ALTER_CONFIGS && !leftOut?.request?.size);
     this.#writes.add({
       type,
       name,
@@ -123,6 +127,16 @@ export class PrintedExchanges {
       sentAt: request.first,
       answeredAt: response.first,
     });
+  }
+
+  /** The keys that a write gives another value than responses have shown, or whose override it deletes. */
+  keysChangedBy(write: ResourceWrite, { cluster }: DecodedExchange): Set<string> {
+    const changing = write.edits.filter(({ key, operation, value }) => {
+      const known = this.#configs.latest(cluster?.number ?? null, write.title, key);
+      if (known === null) return false;
+      return operation === 'delete' ? known.source === ownSource(write) : !isSameValue(known.value, value);
+    });
+    return new Set(changing.map(({ key }) => key));
   }
 
   /** Whether the exchange has a config that differs from earlier ones, a new error, or the end of one. It isn't remembered. */
@@ -193,6 +207,7 @@ export class PrintedExchanges {
     const endedErrors = new Map<string, ResourceError>();
     const parties = partiesOf(decoded);
     const known = new Set<string>();
+    const writtenKeys = new Map<string, ReadonlySet<string>>();
     const withNewSynonyms: string[] = [];
     let hasUnknown = false;
     let areAllKnown = true;
@@ -216,10 +231,13 @@ export class PrintedExchanges {
       isNewAtServer ||= !compared.isKnownAtServer;
       for (const difference of compared.differences) differences.push(difference);
       this.#configs.remember(description);
+
+      const written = this.#writes.writtenKeys(description.seen.cluster, resource);
+      if (written.length > 0) writtenKeys.set(title, new Set(written));
     }
     // The synonyms of many topics are not listed, so they are no reason to list these topics again.
     if (known.size < MANY_RESOURCES) for (const title of withNewSynonyms) if (known.delete(title)) areAllKnown = false;
-    return { news: { differences, endedErrors, known }, hasUnknown, areAllKnown, hasNewError, isNewAtServer };
+    return { news: { differences, endedErrors, known, writtenKeys }, hasUnknown, areAllKnown, hasNewError, isNewAtServer };
   }
 
   *#descriptions(decoded: DecodedExchange): Generator<ResourceResult & { readonly resource: ShownResource }> {

@@ -2,8 +2,8 @@ import { groupBy, type NonEmpty } from '../../base/collections.ts';
 import { visibleText } from '../../base/text/config-values.ts';
 import { countText, plural, pluralize } from '../../base/text/quantities.ts';
 import { caveatOf } from '../../configs/caveats.ts';
-import type { ConfigDifference } from '../../configs/recent/differences.ts';
-import type { ShownConfig } from '../../configs/recent/shown-config.ts';
+import { type ConfigDifference, hasNewValue } from '../../configs/recent/differences.ts';
+import type { ShownConfig, ShownValue } from '../../configs/recent/shown-config.ts';
 import { misplacedText } from '../../protocol/schema/config-keys.ts';
 import { type ConfigOrigin, parentLoggers } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
@@ -37,6 +37,13 @@ export interface ResourceFacts {
   readonly absence: string;
   /** Whether earlier responses had a value for each of its configs. */
   readonly isKnown: boolean;
+  /** The keys whose value is the one that a request wrote to this resource. */
+  readonly writtenKeys: ReadonlySet<string>;
+}
+
+/** Whether {@link BROKER_DEFAULT_NOTE} applies. Some servers, such as Tansu, also call a topic's own values defaults. */
+export function mayBeFromBrokerFile({ key, origin }: ShownValue, { writtenKeys }: ResourceFacts): boolean {
+  return origin === 'broker-default' && !writtenKeys.has(key);
 }
 
 /** What the table of one resource has, and what it leaves out. */
@@ -72,8 +79,10 @@ export function resourceLines(facts: ResourceFacts, listing: Listing, view: Exch
   const unlisted = unchangedConfigs.filter((config) => !isListed(config));
 
   const listsAll = listing === 'all';
+  const differing = sorted([...differencesByKey.values()], ([{ key }]) => key);
+  const newValuesFirst = differing.sort(([one], [other]) => Number(hasNewValue(other)) - Number(hasNewValue(one)));
   const rows = [
-    ...sorted([...differencesByKey.values()], ([{ key }]) => key).flatMap((ofKey) => differenceRows(ofKey, resource, full)),
+    ...newValuesFirst.flatMap((ofKey) => differenceRows(ofKey, resource, full)),
     ...sorted(listed, ({ key }) => key).flatMap((config) => [configRow(config, resource, full), ...synonymRows(config, listsAll, full)]),
   ];
   const title = resource.title + countSuffix(resource, configs, keys === null) + (listsAll ? legendSuffix(configs) : '');
@@ -109,9 +118,8 @@ function noteLines(facts: ResourceFacts, contents: TableContents, listing: Listi
   if (endedError !== null) addNote(`readable again: in #${endedError.number} this client got ${endedError.error}`, theme.code);
   if (configs.some(({ source, origin }) => source === null && origin === 'unknown')) addNote(VERSION_0_NOTE);
 
-  const showsBrokerDefault =
-    listed.some(({ origin }) => origin === 'broker-default') || differences.some(({ after }) => after?.origin === 'broker-default');
-  if (listsUnchanged && showsBrokerDefault) addNote(BROKER_DEFAULT_NOTE);
+  const shownValues = [...listed, ...differences.flatMap(({ after }) => after ?? [])];
+  if (listsUnchanged && shownValues.some((value) => mayBeFromBrokerFile(value, facts))) addNote(BROKER_DEFAULT_NOTE);
 
   return notes.flat();
 }

@@ -6,69 +6,107 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { configEntries } from '../../protocol/decode/configs.ts';
 import { redactedText, textAt } from '../../protocol/decode/content.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
-import { type Resource, resourceEntries } from '../../protocol/decode/resources.ts';
+import { affectedResources, type Resource, type ResourceEntry } from '../../protocol/decode/resources.ts';
 import { isSecretConfig } from '../../protocol/decode/secret-keys.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
-import { CREATE_TOPICS } from '../../protocol/schema/api-keys.ts';
+import { DELETE_TOPICS } from '../../protocol/schema/api-keys.ts';
 import { codeName, configOperations } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
+import type { MessageSide } from '../../protocol/schema/schemas.ts';
+import { missingResponseText, reasonText } from '../../wording/reasons.ts';
 import { titleOf } from '../shown-configs.ts';
 
-/** The part of a request that writes the configs of one resource. */
+/** The part of a request that writes the configs of one resource, or that creates or deletes a topic. */
 export interface ResourceWrite extends Resource {
   readonly title: string;
   /** Those that match the filter. */
   readonly edits: readonly ShownEdit[];
+  /** The request was not read to its end, so it may have more edits. */
+  readonly isCutShort: boolean;
   /** Null if the write was accepted. */
   readonly error: WriteError | null;
 }
 
 export interface WriteError {
-  /** After a timeout, the controller may still apply the write. A validation writes nothing in any case. */
-  readonly kind: 'refused' | 'timeout' | 'validation';
+  /** After a timeout, or without a response, the controller may still apply the write. A validation writes nothing in any case. */
+  readonly kind: 'refused' | 'uncertain' | 'validation';
+  /** The name of the error code, or why the result is unknown. */
   readonly name: string;
   readonly message: string | null;
 }
 
-/**
- * The writes of a request that have a result in the response, and that match the filter. Successful validations and new topics without
- * configs are left out. `hasUnknown` says that the values or the result of another write were not captured.
- */
-export function answeredWrites(decoded: DecodedExchange, showSecrets: boolean): { writes: ResourceWrite[]; hasUnknown: boolean } {
-  const { request, response } = decoded;
-  // `validateOnly` is the last field, so a request that is cut short may be only a validation.
-  if (request === null || request.error !== null) return { writes: [], hasUnknown: true };
-  const isValidation = Boolean(numberIn(request, bodyEntry(request), 'validateOnly'));
-  const results = response && resultsByTitle(response, isValidation);
-  const writes: ResourceWrite[] = [];
-  let hasUnknown = false;
-  for (const write of requestedWrites(request, decoded, showSecrets)) {
-    const error = results?.get(write.title);
-    if (error === undefined) hasUnknown = !isValidation;
-    else if (error !== null || !isValidation) writes.push({ ...write, error });
-  }
-  return { writes, hasUnknown };
+type RequestedWrite = Omit<ResourceWrite, 'isCutShort' | 'error'>;
+
+const UNREAD_WRITE: RequestedWrite = { type: 0, name: '', title: 'unknown resources', edits: [] };
+
+/** The writes of a request that match the filter, with their results. A validation is left out unless it failed. */
+export function resourceWrites(decoded: DecodedExchange, showSecrets: boolean): ResourceWrite[] {
+  const { exchange, request, response } = decoded;
+  const isCutShort = request === null || request.error !== null;
+  const isValidation = request !== null && Boolean(numberIn(request, bodyEntry(request), 'validateOnly'));
+  // `validateOnly` is the last field, and DeleteTopics doesn't have it.
+  const mayBeValidation = isCutShort && exchange.apiKey !== DELETE_TOPICS;
+  const results = resultsByTitle(response, isValidation);
+
+  const requested = requestedWrites(decoded, isCutShort, showSecrets);
+  if (isCutShort && requested.length === 0) requested.push(UNREAD_WRITE);
+
+  return requested.flatMap((write) => {
+    const result = results.get(write.title);
+    if (result) return { ...write, isCutShort, error: result };
+    if (isValidation) return [];
+    if (result === undefined) return { ...write, isCutShort, error: uncertain(missingResultText(decoded)) };
+    return { ...write, isCutShort, error: mayBeValidation ? uncertain('accepted, but perhaps only as a validation') : null };
+  });
+}
+
+function uncertain(reason: string): WriteError {
+  return { kind: 'uncertain', name: reason, message: null };
+}
+
+function missingResultText(decoded: DecodedExchange): string {
+  const { exchange, reason } = decoded;
+  if (exchange.response === null) return missingResponseText(decoded);
+  return reason === null ? 'no result in the response' : `result not read: ${reasonText(reason)}`;
 }
 
 /** One write for each resource, even if the request names it more than once. */
-function requestedWrites(request: Decoded, decoded: DecodedExchange, showSecrets: boolean): Iterable<Omit<ResourceWrite, 'error'>> {
-  const { exchange, leftOut, otherResources } = decoded;
-  const needsConfigs = exchange.apiKey === CREATE_TOPICS || leftOut !== null;
-  const writes = new Map<string, Resource & { title: string; edits: ShownEdit[] }>();
-  for (const { index, type, name } of resourceEntries(request)) {
-    const configs = [...configEntries(request, index)].filter((config) => !leftOut?.request?.has(config.index));
-    if (otherResources?.request?.has(index) || (configs.length === 0 && needsConfigs)) continue;
+function requestedWrites(decoded: DecodedExchange, isCutShort: boolean, showSecrets: boolean): RequestedWrite[] {
+  const { exchange, request, response, leftOut } = decoded;
+  const writes = new Map<string, RequestedWrite & { edits: ShownEdit[] }>();
+  const ensureWrite = ({ type, name }: Resource) => {
     const title = titleOf({ type, name });
-    const { edits } = getOrCreate(writes, title, () => ({ type, name, title, edits: [] }));
-    for (const config of configs) edits.push(editAt(request, config.index, config.key, isSecretConfig(type, config.key) && !showSecrets));
+    return getOrCreate(writes, title, () => ({ type, name, title, edits: [] }));
+  };
+
+  // The response has the names of topics that were deleted by id (KIP-516).
+  const isDeletionWithResults = exchange.apiKey === DELETE_TOPICS && response?.error === null;
+  if (request !== null && !isDeletionWithResults) {
+    for (const resource of matchingResources(decoded, 'request')) {
+      const { edits } = ensureWrite(resource);
+      for (const { index, key } of configEntries(request, resource.index)) {
+        const hasValue = memberEntry(request, index, 'value') !== NO_ENTRY;
+        if (hasValue && !leftOut?.request?.has(index))
+          edits.push(editAt(request, index, key, isSecretConfig(resource.type, key) && !showSecrets));
+      }
+    }
   }
-  return writes.values();
+  if (isCutShort || isDeletionWithResults) for (const resource of matchingResources(decoded, 'response')) ensureWrite(resource);
+
+  return [...writes.values()].filter(({ edits }) => edits.length > 0 || leftOut === null);
+}
+
+function matchingResources(decoded: DecodedExchange, side: MessageSide): ResourceEntry[] {
+  const message = decoded[side];
+  return message === null ? [] : affectedResources(message).filter(({ index }) => !decoded.otherResources?.[side]?.has(index));
 }
 
 /** The first error among the results for each resource, or null if it has none. */
-function resultsByTitle(response: Decoded, isValidation: boolean): Map<string, WriteError | null> {
+function resultsByTitle(response: Decoded | null, isValidation: boolean): Map<string, WriteError | null> {
   const results = new Map<string, WriteError | null>();
-  for (const result of resourceEntries(response)) {
+  if (response === null) return results;
+
+  for (const result of affectedResources(response)) {
     const title = titleOf(result);
     const code = numberIn(response, result.index, 'errorCode');
     if (code === null || results.get(title)) continue;
@@ -80,7 +118,7 @@ function resultsByTitle(response: Decoded, isValidation: boolean): Map<string, W
 
 function errorKind(code: number, isValidation: boolean): WriteError['kind'] {
   if (isValidation) return 'validation';
-  return code === REQUEST_TIMED_OUT ? 'timeout' : 'refused';
+  return code === REQUEST_TIMED_OUT ? 'uncertain' : 'refused';
 }
 
 function editAt(request: Decoded, config: number, key: string, isHidden: boolean): ShownEdit {

@@ -6,7 +6,7 @@ import { phraseText } from '../../phrases/description.ts';
 import { joined } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import { absenceText } from '../../wording/reasons.ts';
+import { absenceText, missingResponseText } from '../../wording/reasons.ts';
 import { askedKeys, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
 import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import type { News } from './repeats.ts';
@@ -15,6 +15,7 @@ import { isPlainTopic, TopicTable } from './topic-table.ts';
 import { type ExchangeView, INDENT, labelledLines, STEP, textLines } from './view.ts';
 
 const NO_SCHEMA = 'not decoded: no schema for this version';
+const NO_KEYS: ReadonlySet<string> = new Set();
 
 /** The result of an exchange. For DescribeConfigs, the resources with their configs or errors. For other APIs, a short description. */
 export function resultLines(decoded: DecodedExchange, listing: Listing, news: News, view: ExchangeView): string[] {
@@ -41,7 +42,8 @@ export function* resourceFacts(decoded: DecodedExchange, news: News, showSecrets
     const { title } = resource;
     const differences = differencesOf.get(title) ?? [];
     const endedError = news.endedErrors.get(title) ?? null;
-    yield { resource, keys: asked.get(title) ?? null, differences, endedError, absence, isKnown: news.known.has(title) };
+    const writtenKeys = news.writtenKeys.get(title) ?? NO_KEYS;
+    yield { resource, keys: asked.get(title) ?? null, differences, endedError, absence, isKnown: news.known.has(title), writtenKeys };
   }
 }
 
@@ -110,8 +112,10 @@ function descriptionLines(decoded: DecodedExchange, view: ExchangeView): string[
   const indent = ' '.repeat(INDENT);
   // The heading names the API, but not the API forwarded inside an Envelope.
   const asked = decoded.request === null ? NO_SCHEMA : joined(' ', decoded.forwarded !== null && api, phraseText(request));
+  const answered = phraseText(response) || 'no error';
+  const isInHeading = decoded.status === 'unanswered' && answered === missingResponseText(decoded);
   return [
     ...(asked === '' ? [] : labelledLines(`${indent}request   `, asked, theme.type, view)),
-    ...labelledLines(`${indent}response  `, phraseText(response) || 'no error', isBad ? theme.bad : theme.value, view),
+    ...(isInHeading ? [] : labelledLines(`${indent}response  `, answered, isBad ? theme.bad : theme.value, view)),
   ];
 }

@@ -3,7 +3,7 @@ import { visibleText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import { loggersText } from '../../configs/loggers.ts';
-import type { ConfigDifference, ResponseRef } from '../../configs/recent/differences.ts';
+import { type ConfigDifference, hasNewValue, type ResponseRef } from '../../configs/recent/differences.ts';
 import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
 import { isStaticChange } from '../../configs/values.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
@@ -34,6 +34,8 @@ interface History {
   previous: string;
   /** One of the changes is of a level that each broker has for itself. */
   isOfOneBroker: boolean;
+  /** One of the changes is of the value in effect. */
+  hasNewValue: boolean;
 }
 
 /** Stands for all histories of one config in one cluster that have the same values. */
@@ -55,7 +57,7 @@ interface Disagreement {
 /** One item of a list: a config of one or more resources, and its values. */
 type Entry = readonly [heading: string, values: string];
 
-/** Collects the changes and the differences between servers that a run shows, for the lists at its end. */
+/** Collects the changes and the differences between servers that a run shows, for the lists that follow its exchanges. */
 export class SeenChanges {
   readonly #histories = new Set<History>();
   /** The history that the next change continues: by the server that reported its last value, and the latest of each cluster. */
@@ -113,6 +115,7 @@ export class SeenChanges {
     history.count++;
     history.previous = oldValue;
     history.isOfOneBroker ||= isOfOneBroker(difference);
+    history.hasNewValue ||= hasNewValue(difference);
   }
 
   /** The history of a config at one server, unless other servers have continued it beyond `oldValue`. */
@@ -158,7 +161,8 @@ export class SeenChanges {
       variant.where,
       valuesOf(variant),
     ]);
-    return sharedLast(groups).map(changeEntry);
+    const newValuesFirst = sharedLast(groups).sort(([one], [other]) => Number(other.hasNewValue) - Number(one.hasNewValue));
+    return newValuesFirst.map(changeEntry);
   }
 
   /** Merges the equal histories of one config. Their servers are named if the values may not hold for all servers. */
@@ -166,7 +170,7 @@ export class SeenChanges {
     const groups = groupByFields(histories, (history) => [history.cluster ?? 0, valuesOf(history)]);
 
     return groups.map((equalHistories) => {
-      const [history] = equalHistories;
+      const history = earliestOf(equalHistories);
       const hasOthers = equalHistories.length > 1;
       const servers = [...new Set(equalHistories.flatMap((each) => [...each.servers]))];
 
@@ -210,6 +214,7 @@ function emptyHistory(difference: ConfigDifference, cluster: number | null, init
     count: 0,
     previous: initial,
     isOfOneBroker: false,
+    hasNewValue: false,
   };
 }
 
@@ -220,7 +225,20 @@ function changeEntry(variants: NonEmpty<HistoryVariant>): Entry {
   const hasSeveralResources = !variant.isLogger && variants.length > 1;
 
   const key = hasSeveralLoggers ? loggersText(variants.map((each) => each.key)) : variant.key;
-  return [`${resourcesText(variants)}${variant.where}: ${key}`, historyText(variant, hasSeveralResources || variant.hasOthers)];
+  return [
+    `${resourcesText(variants)}${variant.where}: ${key}`,
+    historyText(earliestOf(variants), hasSeveralResources || variant.hasOthers),
+  ];
+}
+
+/** The first of histories with the same values, in which each step has the earliest exchange that showed it for any of them. */
+function earliestOf(histories: NonEmpty<History>): History {
+  const [first] = histories;
+  const steps = first.steps.map(({ value, number }, index) => ({
+    value,
+    number: histories.reduce((least, each) => Math.min(least, each.steps[index]?.number ?? least), number),
+  }));
+  return { ...first, steps };
 }
 
 /** Entries of single resources come first, in the order in which they were seen. */
@@ -272,7 +290,7 @@ function stepTexts(difference: ConfigDifference): [old: string, now: string] {
   return old === now && before && after ? [`${old} [${originText(before)}]`, `${now} [${originText(after)}]`] : [old, now];
 }
 
-/** `604800000 (7 days) → 3600000 (1 hour) in #250 → 86400000 (1 day) in #622`. For several resources or servers, the numbers are those of the first. */
+/** `604800000 (7 days) → 3600000 (1 hour) in #250 → 86400000 (1 day) in #622`. */
 function historyText({ initial, steps, count }: History, isOfSeveral: boolean): string {
   const texts = steps.map(({ value, number }) => `→ ${value} ${isOfSeveral ? 'first in' : 'in'} #${number}`);
   if (count > steps.length) texts.splice(-1, 0, `→ ${pluralize(count - steps.length, 'more change')}`);

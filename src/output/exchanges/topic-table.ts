@@ -10,13 +10,15 @@ import { hasAllAskedConfigs } from '../shown-configs.ts';
 import { columnsOf } from '../text.ts';
 import { configRow, synonymRows } from './config-rows.ts';
 import { type ConfigRow, configTableLines, sourceRoom } from './config-table.ts';
-import { BROKER_DEFAULT_NOTE, FEW_CONFIGS, type ResourceFacts, VERSION_0_NOTE } from './resource-lines.ts';
+import { BROKER_DEFAULT_NOTE, FEW_CONFIGS, mayBeFromBrokerFile, type ResourceFacts, VERSION_0_NOTE } from './resource-lines.ts';
 import { type ExchangeView, INDENT, STEP, textLines } from './view.ts';
 
 /** With the heading and the inherited values, this many rows fit on a screen. */
 const MAX_ROWS = 20;
 /** Of a key with more values than fit, at most this many are listed. */
 const LISTED_VALUES = 5;
+/** Without a terminal, lines are not wrapped, but a list of topics still ends at this column. */
+const COLUMNS_IN_A_PIPE = 120;
 /** The estimated memory of a value, and of a topic's entry in a set, without their texts. */
 const VALUE_BYTES = 600;
 const NAME_BYTES = 40;
@@ -32,9 +34,9 @@ interface Value {
   readonly topics: Set<string>;
 }
 
-/** A topic for which there is nothing to report but its values. */
-export function isPlainTopic({ resource, keys, differences, endedError }: ResourceFacts): boolean {
-  if (resource.type !== TOPIC || resource.error !== null || differences.length > 0 || endedError !== null) return false;
+/** A topic for which there is nothing to report but its values, and perhaps that it has become readable. */
+export function isPlainTopic({ resource, keys, differences }: ResourceFacts): boolean {
+  if (resource.type !== TOPIC || resource.error !== null || differences.length > 0) return false;
   return hasAllAskedConfigs(resource, keys);
 }
 
@@ -50,6 +52,8 @@ export class TopicTable {
   readonly #withOverrides = new Set<string>();
   /** The topics whose values were all printed before. */
   readonly #unchanged = new Set<string>();
+  /** The topics that have become readable, by the error that their client got before. */
+  readonly #readableAgain = new Map<string, Set<string>>();
   /** The request or the filter chose the keys, so a topic may have other overrides. */
   #hasChosenKeys = false;
   #bytes = 0;
@@ -68,10 +72,12 @@ export class TopicTable {
   }
 
   /** Adds a topic that {@link isPlainTopic}. */
-  add({ resource, keys, isKnown }: ResourceFacts): void {
+  add(facts: ResourceFacts): void {
+    const { resource, keys, isKnown, endedError } = facts;
     const name = resource.title.slice('topic '.length);
     this.#bytes += 2 * (NAME_BYTES + name.length);
-    if (isKnown) {
+    if (endedError !== null) getOrCreate(this.#readableAgain, endedError.error, () => new Set()).add(name);
+    else if (isKnown) {
       if (!this.#topics.has(name)) this.#unchanged.add(name);
       return;
     }
@@ -81,6 +87,7 @@ export class TopicTable {
     const areChosen = keys !== null || configs.length < resource.configs.length;
     const listsDefaults = areChosen || configs.length <= FEW_CONFIGS;
     this.#hasChosenKeys ||= areChosen;
+    if (configs.some((config) => mayBeFromBrokerFile(config, facts))) this.#notes.add(BROKER_DEFAULT_NOTE);
     for (const config of configs) {
       if (config.origin === 'default' && !listsDefaults) {
         if (!this.#defaults.has(config.key)) this.#bytes += NAME_BYTES + config.key.length;
@@ -102,7 +109,6 @@ export class TopicTable {
     this.#bytes += NAME_BYTES;
     if (!isInherited) this.#withOverrides.add(topic);
     if (source === null && origin === 'unknown') this.#notes.add(VERSION_0_NOTE);
-    if (origin === 'broker-default') this.#notes.add(BROKER_DEFAULT_NOTE);
   }
 
   lines(): string[] {
@@ -114,15 +120,13 @@ export class TopicTable {
     const inherited = shortened(this.#inherited, view);
     const others = [...this.#topics].filter((name) => !this.#withOverrides.has(name));
     const ofKeys = this.#hasChosenKeys ? ' of the selected keys' : '';
-    const lines: string[] = [];
+    const lines = this.#readableAgainLines();
     if (this.#withOverrides.size > 0) {
       lines.push(...heading(`Overrides${ofKeys} on ${countText(this.#withOverrides.size)} of ${pluralize(this.#topics.size, 'topic')}`));
       const rest = others.length > 0 ? [{ row: countRow('no overrides', ''), synonyms: [], amount: 0, topics: new Set(others) }] : [];
       for (const line of tableLines([...overrides, ...rest], () => '', view)) lines.push(line);
     } else if (others.length > 0) {
-      const lead = `No overrides${ofKeys} on `;
-      const room = (view.width ?? Number.POSITIVE_INFINITY) - INDENT - lead.length;
-      lines.push(...heading(lead + topicsText(others, room, view)));
+      for (const line of heading(withTopics(`No overrides${ofKeys} on `, others, view))) lines.push(line);
     }
     if (this.#inherited.size + this.#defaults.size > 0) {
       const byKey = groupBy(inherited, ({ row }) => row.key);
@@ -140,6 +144,18 @@ export class TopicTable {
       lines.push(...textLines(`${pluralize(unchanged, 'topic')} with the same values as before`, theme.about, view, INDENT));
     return lines;
   }
+
+  #readableAgainLines(): string[] {
+    const view = this.#view;
+    return [...this.#readableAgain].flatMap(([error, topics]) =>
+      textLines(withTopics(`Readable again after ${error}: `, [...topics], view), view.theme.code, view, INDENT),
+    );
+  }
+}
+
+/** `lead`, and as many of the topics as fit into its line. */
+function withTopics(lead: string, topics: string[], view: ExchangeView): string {
+  return lead + topicsText(topics, (view.width ?? COLUMNS_IN_A_PIPE) - INDENT - lead.length, view);
 }
 
 /** The values by key, the most common first. If there are too many, the keys with the most values have their rarer ones in one row. */
@@ -171,8 +187,7 @@ function countRow(key: string, value: string): ConfigRow {
 function tableLines(values: readonly Value[], lead: (value: Value) => string | null, view: ExchangeView): string[] {
   const room = sourceRoom(
     values.flatMap(({ row, synonyms }) => [row, ...synonyms]),
-    INDENT + STEP,
-    view,
+    (view.width ?? COLUMNS_IN_A_PIPE) - INDENT - STEP,
   );
   const rows = values.flatMap((value) => {
     const before = lead(value);

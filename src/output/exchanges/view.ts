@@ -1,4 +1,3 @@
-import { unwrapped } from '../../base/text/no-break.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
 import { paint, type Style, type Theme } from '../theme.ts';
@@ -24,11 +23,6 @@ export const INDENT = 4;
 export const STEP = 2;
 /** The minimum width for wrapping, however narrow the terminal is. */
 const NARROWEST = 20;
-
-/** Whether a text without indentation takes only one line. */
-export function fits(text: string, { width }: ExchangeView): boolean {
-  return width === null || columnsOf(unwrapped(safeText(text))) <= width;
-}
 
 /** Escapes a text and wraps it. Its first line is indented by `indent` columns, the others by `hanging`. */
 export function textLines(

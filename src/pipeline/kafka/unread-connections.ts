@@ -41,6 +41,10 @@ export class UnreadConnections {
     this.#options = options;
   }
 
+  get brokers(): ReadonlySet<string> {
+    return this.#brokers;
+  }
+
   /** An endpoint received a Kafka request in plain text. */
   addBroker(endpoint: string): void {
     if (this.#brokers.size < MAX_KNOWN_BROKERS) this.#brokers.add(endpoint);

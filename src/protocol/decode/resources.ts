@@ -1,5 +1,6 @@
+import { DELETE_TOPICS } from '../schema/api-keys.ts';
 import { TOPIC } from '../schema/enums.ts';
-import { textAt } from './content.ts';
+import { textAt, uuidAt } from './content.ts';
 import type { Decoded } from './decoded.ts';
 import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY } from './walk.ts';
 
@@ -28,6 +29,23 @@ export function* resourceEntries(decoded: Decoded): Generator<ResourceEntry> {
       if (resource !== null) yield { index, ...resource };
     }
   }
+}
+
+/** Like {@link resourceEntries}, but also for DeleteTopics. A topic for which that message has only an id is named by the id. */
+export function affectedResources(decoded: Decoded): ResourceEntry[] {
+  if (decoded.plan.apiKey !== DELETE_TOPICS) return [...resourceEntries(decoded)];
+
+  const elementsOf = (list: string) => [...childEntries(decoded, memberEntry(decoded, bodyEntry(decoded), list))];
+  const topics = [
+    ...elementsOf('topicNames').map((index) => ({ index, name: textAt(decoded, index) })),
+    ...['topics', 'responses'].flatMap(elementsOf).map((index) => ({ index, name: topicNameOrId(decoded, index) })),
+  ];
+  return topics.flatMap(({ index, name }) => (name === null ? [] : { index, type: TOPIC, name }));
+}
+
+function topicNameOrId(decoded: Decoded, index: number): string | null {
+  const id = memberEntry(decoded, index, 'topicId');
+  return textAt(decoded, memberEntry(decoded, index, 'name')) ?? (id === NO_ENTRY ? null : uuidAt(decoded, id));
 }
 
 /** The type and name of each resource. Empty for a message with a `topics` list, which is about more than configs. */
