@@ -145,7 +145,7 @@ linuxTest('no output is lost when a non-blocking pipe is full', async (t) => {
 test('an internal error exits with 70, and prints its packet and stack after the earlier output', async (t) => {
   const path = scratchFile(t, 'x.pcap', sampleCapture(2));
   const ended = await withStreams((streams) =>
-    Run.of({ operand: '', inputs: [path], afterRedact: undefined }, streams, async (run) => {
+    Run.of({ operand: '', inputs: [path], afterRedact: undefined, nameHint: null }, streams, async (run) => {
       const exchange = ({ number }: { number: number }) => {
         if (number === 2) throw new TypeError('boo\u001b[31m');
         run.writer.buffer.utf8('printed\n');

@@ -25,7 +25,7 @@ for (const [name, file] of [
   test.serial(`the pass that finds ${name} also has its page`, async (t) => {
     t.plan(1);
     await withStreams((streams) =>
-      Run.of({ inputs: [file], operand: '', afterRedact: undefined }, streams, async (run) => {
+      Run.of({ inputs: [file], operand: '', afterRedact: undefined, nameHint: null }, streams, async (run) => {
         const answer = await findSubject(name, {}, run, (filter) => describeAnswer([file], { filter }, true));
         t.truthy(answer?.record);
       }),

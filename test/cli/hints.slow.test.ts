@@ -14,6 +14,8 @@ const TERMINAL = { columns: 120, rows: 50 };
 const PLACEHOLDERS = {
   'TOPIC-PARTITION': 'orders-0',
   OFFSET: '5',
+  NUMBER: '3',
+  '-c N': '-c 1',
   TEXT: 'tenant-10',
   NAME: 'max.message.bytes',
   ID: '1',
@@ -36,6 +38,7 @@ const ANSWERS: Readonly<Record<string, RegExp>> = {
   client: /kgo v1/,
   config: /max\.message\.bytes|Overrides/,
   connection: /billing/,
+  change: /max\.message\.bytes/,
   error: /MESSAGE_TOO_LARGE/,
   grep: RECORD,
   group: /shipping/,
@@ -53,7 +56,7 @@ const ANSWERS: Readonly<Record<string, RegExp>> = {
 };
 
 /** The hints for these only describe other options or programs. */
-const WITHOUT_COMMAND = ['D', 'Y', 's', 'v'];
+const WITHOUT_COMMAND = ['D', 'Y', 's', 'v', 'output'];
 
 function captureFor(line: string): string {
   if (line.includes('rebalance')) return REBALANCES;
@@ -128,3 +131,41 @@ for (const [mistake, suggestion, guess] of [
     await assertAnswers(t, guess, line);
   });
 }
+
+for (const [mistake, hint] of [
+  ['trace terraform', /terraform is not a file: if it is a name, write --client-id, --topic or --group before it/],
+  ['summary orders.v1', /orders\.v1 is not a file: if it is a name/],
+  ['traffic topic orders', /topic is not a file: write --topic in its place/],
+  ['trace client billing', /client is not a file: write --client-id in its place/],
+  ['-n 1', /1 is not a file: -c 1 stops after/],
+  ['summary 1', /1 is not a file: if it is a name/],
+] as const) {
+  test.serial(`${mistake} gets only a hint on a terminal, and the output of the other files too in a pipe`, async (t) => {
+    const words = [...mistake.split(' '), INCIDENT];
+    const onTerminal = await runInProcess(words, TERMINAL);
+    const piped = await runInProcess(words);
+
+    t.deepEqual([onTerminal.code, piped.code], [1, 1]);
+    t.regex(onTerminal.stderr.toString(), hint);
+    t.regex(piped.stderr.toString(), hint);
+    t.is(onTerminal.stdout.length, 0);
+    t.not(piped.stdout.length, 0);
+  });
+}
+
+test.serial('a missing capture gets no hint about names, and the other files are read on a terminal too', async (t) => {
+  const { code, stdout, stderr } = await runInProcess(['trace', 'missing.pcap', INCIDENT], TERMINAL);
+
+  t.is(code, 1);
+  t.regex(stdout.toString(), /terraform/);
+  t.notRegex(stderr.toString(), /--client-id/);
+});
+
+test.serial('the key of --redact is not repeated in a hint about names', async (t) => {
+  t.notRegex((await runInProcess(['trace', '--redact', 's3cret', INCIDENT], TERMINAL)).stderr.toString(), /s3cret/);
+});
+
+for (const command of ['', 'summary'])
+  test.serial(`the hint for ${command} -o FILE says how to save the output`, async (t) => {
+    t.regex(await hintFor(`${command} -o out.ndjson`), /redirect it with > FILE/);
+  });

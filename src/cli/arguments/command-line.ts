@@ -6,7 +6,7 @@ import type { Arguments, Command, Option, OptionTable } from './command.ts';
 import { commandNamed, DEFAULT_COMMAND, OPTIONS } from './commands.ts';
 import { normalizeOptions } from './spellings.ts';
 import { takeSubject } from './subject-words.ts';
-import { misplacedFilter, missingValue, misspeltCommand, unknownChoice, unknownOption, wordList } from './suggestions.ts';
+import { misplacedFilter, misplacedName, missingValue, misspeltCommand, unknownChoice, unknownOption, wordList } from './suggestions.ts';
 
 /** What a command line asks for. */
 export type CommandLine =
@@ -58,7 +58,8 @@ export function readCommandLine(args: readonly string[]): CommandLine {
   const inputs = [...inTypedOrder(positionals, read as string[], words), ...(rest as string[])];
   throwIfProblem(misplacedFilter(subject?.kind === null ? [subject.name, ...inputs] : inputs, command));
 
-  return { command, asksFor: 'run', parsed: { ...values, operand, subject, listedKind, inputs, afterRedact } };
+  const nameHint = misplacedName(inputs, command);
+  return { command, asksFor: 'run', parsed: { ...values, operand, subject, listedKind, inputs, afterRedact, nameHint } };
 }
 
 /** A yargs instance that parses and validates these options. */

@@ -46,6 +46,8 @@ export interface Positionals extends DescribeWords {
   readonly inputs: readonly string[];
   /** The word after a `--redact` without `=`, which may have been meant as its key. */
   readonly afterRedact: string | undefined;
+  /** What to write instead of an input that seems to be a name, not a file. */
+  readonly nameHint: string | null;
 }
 
 /** The definition of a command, used by the parser, the help, shell completion and the manual page. */

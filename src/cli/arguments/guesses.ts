@@ -15,6 +15,8 @@ export const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
   broker: ['use --server ADDRESS for its requests, or --resource broker:ID for its configs', 'use --server ADDRESS'],
   config: ['use --key NAME'],
   host: ['use --server ADDRESS or --client ADDRESS', 'use --client ADDRESS or --resource broker:ADDRESS:PORT'],
+  limit: ['use -c N'],
+  output: ['to save the output, redirect it with > FILE'],
   port: ['use --server PORT', 'use --resource broker:ADDRESS:PORT'],
   record: RECORD_CONTENTS,
   unanswered: ['use --api all --status unanswered'],
@@ -30,9 +32,11 @@ const SEARCH_RECORDS: Recipe = ['search the records', `${ALL_RECORDS} | grep TEX
 /** Whole commands for a guessed option, if the current command has no alternative to it. */
 export const RECIPES: Readonly<Record<string, readonly Recipe[]>> = {
   config: [['see the values of a config', 'describe --key NAME CAPTURE']],
+  exchange: [['print one exchange in full', 'show NUMBER CAPTURE']],
   grep: [SEARCH_RECORDS],
   header: [PRINT_RECORDS],
   lag: [['see the lag of each group', 'traffic CAPTURE']],
+  limit: [['print only the first exchanges', '-c N CAPTURE']],
   message: [PRINT_RECORDS],
   offset: [['print the record at an offset', 'show record:TOPIC-PARTITION@OFFSET --show-records CAPTURE']],
   partition: [
@@ -48,6 +52,7 @@ export const RECIPES: Readonly<Record<string, readonly Recipe[]>> = {
 /** Words that users try as a command, in the singular, and the command that answers them. */
 export const GUESSED_COMMANDS: Readonly<Record<string, string>> = {
   broker: 'describe brokers',
+  change: 'timeline',
   client: 'describe clients',
   config: 'describe',
   connection: 'summary --rows openConnections',

@@ -48,7 +48,7 @@ export function takeSubject(words: string[], possibleKey: string | undefined): D
 /** `describe orders` */
 function takeBareName(words: string[], possibleKey: string | undefined): DescribeWords {
   const [name = ''] = words;
-  if (name === '' || name === possibleKey || PATH.test(name) || isFile(name)) return {};
+  if (name === possibleKey || !isBareName(name)) return {};
 
   words.shift();
   return { subject: { kind: null, name } };
@@ -66,8 +66,9 @@ function isMeantAsFile(word: string, hasCapture = false): boolean {
   return word === '-' || existsSync(word) || (hasCaptureName(word) && /\.pcap/i.test(word) && !hasCapture);
 }
 
-function isFile(word: string): boolean {
-  return word === '-' || hasCaptureName(word) || existsSync(word);
+/** Whether a word is no file, and doesn't look like a path or a capture either. */
+export function isBareName(word: string): boolean {
+  return word !== '' && word !== '-' && !PATH.test(word) && !hasCaptureName(word) && !existsSync(word);
 }
 
 function hasCaptureName(word: string): boolean {

@@ -3,6 +3,7 @@ import { nearest } from '../../base/text/nearest.ts';
 import type { Command } from './command.ts';
 import { COMMANDS, NAMED_COMMANDS, OPTIONS } from './commands.ts';
 import { ALTERNATIVES, entryFor, guessedCommand, RECIPES } from './guesses.ts';
+import { isBareName } from './subject-words.ts';
 
 // Error messages for mistakes in a command line, with suggested corrections.
 
@@ -12,7 +13,9 @@ const CAPTURE_FILTER = /^(?:not|port|portrange|host|net|src|dst|tcp|udp|ip|ip6|e
 export function unknownOption(name: string, command: Command, words: readonly string[]): string {
   const dashed = `${name.length === 1 ? '-' : '--'}${name}`;
   const owners = NAMED_COMMANDS.filter(({ options }) => Object.hasOwn(options, name)).map((owner) => owner.name);
-  if (owners.length > 0 && command.name === '') return `${dashed} is an option of ${wordList(owners, 'and')}`;
+  const advice = alternativeTo(name, command);
+  if (owners.length > 0 && command.name === '')
+    return [`${dashed} is an option of ${wordList(owners, 'and')}`, advice].filter(Boolean).join('; ');
 
   const problem = `${command.name === '' ? 'there is' : `${command.name} has`} no option ${dashed}`;
   if (command.subjectKinds?.includes(name)) {
@@ -20,7 +23,6 @@ export function unknownOption(name: string, command: Command, words: readonly st
     return `${problem}: use ${command.name} ${name} ${id}`;
   }
 
-  const advice = alternativeTo(name, command);
   if (advice !== null) return `${problem}: ${advice}`;
 
   const recipes = 'read' in command.options ? entryFor(name, RECIPES) : undefined;
@@ -74,6 +76,28 @@ export function misplacedFilter(inputs: readonly string[], command: Command): st
   return at < 0 ? null : [`${filter} is not a file`, captureFilterHint(filter, command)].filter(Boolean).join(': ');
 }
 
+/** The option that selects each kind of subject by name. */
+const NAME_OPTIONS: Readonly<Record<string, string>> = { client: '--client-id', topic: '--topic', group: '--group' };
+
+/** Says what to write instead of a word among the inputs that is no file, and doesn't look like one. Null if there is none. */
+export function misplacedName(inputs: readonly string[], command: Command): string | null {
+  const index = inputs.findIndex(isBareName);
+  const word = inputs[index];
+  if (word === undefined) return null;
+
+  const advice = adviceFor(command, adviceOnName(word, inputs[index + 1]));
+  return advice && `${word} is not a file: ${advice}`;
+}
+
+function adviceOnName(word: string, nextWord: string | undefined): string[] {
+  const optionOfKind = entryFor(word, NAME_OPTIONS);
+  if (optionOfKind !== undefined && nextWord !== undefined && isBareName(nextWord)) return [`write ${optionOfKind} in its place`];
+
+  const asName = `if it is a name, write ${wordList(Object.values(NAME_OPTIONS), 'or')} before it`;
+  if (!/^\d+$/.test(word)) return [asName];
+  return [`-c ${word} stops after that many exchanges, and show ${word} prints the one with that number`, asName];
+}
+
 /** `tree, ndjson or line` */
 export function wordList(words: readonly unknown[], conjunction: 'and' | 'or'): string {
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} ${conjunction} ${words.at(-1)}`;
@@ -88,5 +112,5 @@ function captureFilterHint(text: string, command: Command): string | null {
 /** The first of these texts that names only options of the command. */
 function adviceFor({ options }: Command, texts: readonly string[]): string | null {
   const taken = Object.entries(options).flatMap(([name, { alias }]) => [`--${name}`, `-${alias}`]);
-  return texts.find((text) => (text.match(/--[a-z-]+|-V/g) ?? []).every((option) => taken.includes(option))) ?? null;
+  return texts.find((text) => (text.match(/--[a-z-]+|-[Vc]\b/g) ?? []).every((option) => taken.includes(option))) ?? null;
 }

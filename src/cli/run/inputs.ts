@@ -27,6 +27,13 @@ export class Inputs {
     // Stop here: a later error message would print the secret key as a file name.
     if (afterRedact && !CAPTURE_NAME.test(afterRedact.word)) throw new InputError(MISPLACED_KEY);
     afterRedact?.notes.push(MISPLACED_KEY);
+
+    if (parsed.nameHint !== null) {
+      // On a terminal, the unfiltered output would push the hint off the screen. A script still gets the output of its other files.
+      if (streams.terminal !== null) throw new InputError(parsed.nameHint);
+      resolved[0]?.notes.push(parsed.nameHint);
+    }
+
     const words = resolved.filter(({ captures }) => captures.length > 0).map(({ word }) => word);
     if (device !== undefined) {
       if (words.length > 0) throw new UsageError(`--interface ${device} reads no files: leave out ${words.join(' ')}, or --interface`);
