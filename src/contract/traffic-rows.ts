@@ -154,8 +154,19 @@ export interface LagMembers {
    * `lastKnown` has the time of the last, and `committed` is the start offset that it reports. @added
    */
   readonly isShareGroup: boolean;
-  /** The lag that tables and pages show. Null if `lag` is. @added */
+  /** The lag that tables and pages show, plus that of `withoutCommit`. Null if `lag` is. @added */
   readonly measuredLag: MeasuredLag | null;
+  /** The partitions that got records, but no commit of the group. The other members leave them out. Null if there are none. @added */
+  readonly withoutCommit: LagWithoutCommit | null;
+}
+
+/** A lower bound for the lag in partitions whose committed offset is unknown, because the group didn't commit there during the capture. */
+export interface LagWithoutCommit {
+  readonly partitions: Count;
+  /** The offsets that were written there meanwhile. */
+  readonly lagAtLeast: Count;
+  /** How long the oldest of those records had waited at the end. */
+  readonly lagSecondsAtLeast: number;
 }
 
 /** A lag at the first and the last time at which it was measured. */
@@ -194,6 +205,8 @@ export interface GroupRow extends TopicMembers, LagMembers {
   /** The number of the topic's partitions. `partitionsKnown` counts those whose lag is known. */
   readonly partitions: Count;
   readonly partitionsKnown: Count;
+  /** False if no Metadata response listed the topic. `partitions` then counts only those that the capture shows for the group. @added */
+  readonly isPartitionCountKnown: boolean;
   /** The lag in each of several equal intervals of the capture's duration. */
   readonly lagOverTime: readonly (Count | null)[] | null;
   /** The state of the whole group, without the topics that have `isUnsubscribed`. All its rows have the same. It is `unknown` for a share group. @added */

@@ -1,4 +1,4 @@
-import type { ProgressState } from '../contract/traffic-rows.ts';
+import type { GroupRow, ProgressState } from '../contract/traffic-rows.ts';
 
 const STATE_TEXTS: Readonly<Record<ProgressState, string>> = {
   idle: 'idle',
@@ -16,6 +16,11 @@ export function stateText(state: ProgressState): string {
 /** Whether a state is highlighted. */
 export function isTrouble(state: ProgressState): boolean {
   return state === 'falls-behind' || state === 'no-progress';
+}
+
+/** A group's state is not that of a topic to which it no longer subscribes. */
+export function isRowInTrouble({ progress, isUnsubscribed }: GroupRow): boolean {
+  return isTrouble(progress) && !isUnsubscribed;
 }
 
 export function isUpToDate(state: ProgressState): boolean {

@@ -5,6 +5,7 @@ import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Member } from '../model/members.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { type Assignment, type Participant, PENDING_GENERATION } from '../model/participants.ts';
+import { secondsOf } from '../model/series.ts';
 import { type Group, groupAt } from './groups.ts';
 
 export interface CountedSpan extends Span {
@@ -81,6 +82,14 @@ export function isGone(model: Model, member: Member): boolean {
   const lastRequestOfGroup = membership?.lastRequest ?? member.lastRequest;
   const silentMillis = elapsed(member.lastRequest.answeredAt, lastRequestOfGroup.answeredAt);
   return member.end !== null || silentMillis > member.assumedSessionTimeoutMillis;
+}
+
+/** The members that a group has at a time, in seconds since 1970. */
+export function membersAt(model: Model, group: Group, time: number): Member[] {
+  return membersOf(model, group).filter((member) => {
+    if (secondsOf(member.request.sentAt) > time) return false;
+    return !isGone(model, member) || secondsOf(member.lastRequest.sentAt) > time;
+  });
 }
 
 /**

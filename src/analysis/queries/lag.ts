@@ -5,15 +5,24 @@
 //   because its coordinator has moved to a broker that isn't captured.
 // - `measuredLag`: at the group's first and last commit, which shows the trend.
 //
+// The partitions without a commit are in none of these sums. `withoutCommit` has a lower bound for their lag.
+//
 // All times are in seconds since 1970.
 
 import { maxOf, sumOf } from '../../base/collections.ts';
 import { isoTime } from '../../contract/time.ts';
-import { type LagMembers, type MeasuredLag, TIME_PARTS } from '../../contract/traffic-rows.ts';
+import { type LagMembers, type LagWithoutCommit, type MeasuredLag, TIME_PARTS } from '../../contract/traffic-rows.ts';
 import { spanOf } from '../../request/instants.ts';
 import type { Group } from '../entities/groups.ts';
-import { type CommittedOffset, committedOffsetsOf, firstUncommittedOffset, lagAt } from '../entities/offsets.ts';
-import type { ShareOffset } from '../entities/shares.ts';
+import { type CommittedOffset, firstUncommittedOffset, lagAt } from '../entities/offsets.ts';
+import { type ShareOffset, shareOffsetsIn } from '../entities/shares.ts';
+import { MAX_UNSEEN_MARKERS } from '../inference/consumers/consumers.ts';
+import {
+  GroupPartitions,
+  isWithoutCommit,
+  type PartitionWithoutCommit,
+  uncommittedCount,
+} from '../inference/consumers/group-partitions.ts';
 import { knownLagSums } from '../inference/consumers/lag-coverage.ts';
 import { GroupProgress, type ProgressResult } from '../inference/progress/progress.ts';
 import type { Model } from '../model/model.ts';
@@ -21,7 +30,7 @@ import { instantAt, secondsOf } from '../model/series.ts';
 import type { Scope } from '../scope/scope.ts';
 import { LagTrend } from './lag-trend.ts';
 import { firstLagOf, type LagTimeWindow, lagKnownUntil } from './lag-window.ts';
-import { hasLag, isConsumerGroupOffset, isShareOffset, lagSum, type Offset } from './offset-lag.ts';
+import { hasLag, isCommittedOffset, isShareOffset, lagSum, type Offset } from './offset-lag.ts';
 
 const AFTER_ALL_EVENTS = Number.POSITIVE_INFINITY;
 
@@ -34,39 +43,47 @@ const UNKNOWN_LAG: LagMembers = {
   lastKnown: null,
   isShareGroup: false,
   measuredLag: null,
+  withoutCommit: null,
 };
 
 /** The lag of groups in a time window, for all rows, tables and pages. */
 export class LagQuery {
+  /** The partitions of all groups, as they were at the end of the time window. */
+  readonly offsets: readonly Offset[];
   readonly #model: Model;
   /** Null if the capture has no timestamps. */
   readonly #window: LagTimeWindow | null;
   readonly #counts: Scope['filteredCounts']['offsets'];
   #trend: LagTrend | null = null;
-  #progress: GroupProgress | null = null;
+  readonly #progress: GroupProgress;
 
   constructor({ model, span: { start, end }, filteredCounts }: Scope) {
     this.#model = model;
     this.#counts = filteredCounts.offsets;
     this.#window = start === null || end === null ? null : { start: secondsOf(start), end: secondsOf(end) };
+
+    const partitions = new GroupPartitions(model, this.#counts, this.#window?.end ?? null);
+    this.offsets = [...partitions.all(), ...shareOffsetsIn(model, this.#counts.shares)];
+    this.#progress = new GroupProgress(model, partitions, this.#window && { from: this.#window.start, to: this.#window.end });
   }
 
   /** The lag as fields of a row: the sum over those of a group's offsets whose lag is known. */
   rowMembers(offsets: readonly Offset[]): LagMembers {
     const offsetsWithLag = offsets.filter(hasLag);
-    if (offsets.every(isConsumerGroupOffset)) return this.#consumerGroupLag(offsetsWithLag.filter(isConsumerGroupOffset));
-    return shareGroupLag(offsetsWithLag.filter(isShareOffset));
+    if (offsets.some(isShareOffset)) return shareGroupLag(offsetsWithLag.filter(isShareOffset));
+
+    const withoutCommit = this.#lagWithoutCommit(offsets.filter(isWithoutCommit));
+    return { ...this.#consumerGroupLag(offsetsWithLag.filter(isCommittedOffset)), withoutCommit };
   }
 
   /** Whether a group keeps up, in all its topics. */
   progressOf(group: Group): ProgressResult {
-    this.#progress ??= new GroupProgress(this.#model, this.#counts, this.#window && { from: this.#window.start, to: this.#window.end });
     return this.#progress.of(group);
   }
 
   /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */
   overTime(offsets: readonly Offset[]): (number | null)[] | null {
-    const offsetsWithLag = offsets.filter(hasLag).filter(isConsumerGroupOffset);
+    const offsetsWithLag = offsets.filter(hasLag).filter(isCommittedOffset);
     if (this.#window === null || offsetsWithLag.length === 0) return null;
 
     const { start, end } = this.#window;
@@ -86,7 +103,7 @@ export class LagQuery {
     const window = this.#window;
     if (window === null) return { ...UNKNOWN_LAG, lag, markers, measuredLag: measuredWithoutCommits({ first: null, latest: lag }) };
 
-    this.#trend ??= new LagTrend(this.#model, committedOffsetsOf(this.#model, this.#counts), window);
+    this.#trend ??= new LagTrend(this.#model, this.offsets.filter(isCommittedOffset), window);
     return {
       lag,
       markers,
@@ -95,6 +112,21 @@ export class LagQuery {
       lastKnown: this.#lagAtCutoff(offsets, window),
       isShareGroup: false,
       measuredLag: this.#trend.measure(offsets),
+      withoutCommit: null,
+    };
+  }
+
+  #lagWithoutCommit(partitions: readonly PartitionWithoutCommit[]): LagWithoutCommit | null {
+    const window = this.#window;
+    if (partitions.length === 0 || window === null) return null;
+
+    // The first offsets may be transaction markers, which no consumer waits for.
+    const firstRecordAt = ({ log, uncommittedFrom }: PartitionWithoutCommit) =>
+      log.highWatermark.roseAboveAt(uncommittedFrom.value + MAX_UNSEEN_MARKERS) ?? window.end;
+    return {
+      partitions: partitions.length,
+      lagAtLeast: sumOf(partitions, (partition) => uncommittedCount(partition)),
+      lagSecondsAtLeast: rounded(maxOf(partitions, (partition) => window.end - firstRecordAt(partition))),
     };
   }
 

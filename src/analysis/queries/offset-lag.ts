@@ -1,17 +1,28 @@
+import type { Server } from '../../request/server.ts';
 import type { CommittedOffset } from '../entities/offsets.ts';
 import type { ShareOffset } from '../entities/shares.ts';
 import { isInDoubt, plus } from '../entities/traffic.ts';
+import { type GroupPartition, isWithoutCommit } from '../inference/consumers/group-partitions.ts';
 
 /** How far a consumer group or a share group has got in a partition. */
-export type Offset = CommittedOffset | ShareOffset;
+export type Offset = GroupPartition | ShareOffset;
 
-/** Whether an offset is that of a consumer group, and not of a share group. */
-export function isConsumerGroupOffset(offset: Offset): offset is CommittedOffset {
+export function isCommittedOffset(offset: Offset): offset is CommittedOffset {
   return 'committed' in offset;
 }
 
 export function isShareOffset(offset: Offset): offset is ShareOffset {
-  return !isConsumerGroupOffset(offset);
+  return 'latest' in offset;
+}
+
+/** Whether an offset is that of a consumer group, and not of a share group. */
+export function isOfConsumerGroup(offset: Offset): offset is GroupPartition {
+  return !isShareOffset(offset);
+}
+
+/** The group's coordinator. */
+export function serverOf(offset: Offset): Server {
+  return isShareOffset(offset) ? offset.request.server : offset.server;
 }
 
 /**
@@ -19,7 +30,8 @@ export function isShareOffset(offset: Offset): offset is ShareOffset {
  * that is in doubt because the capture lacks the ends of the transactions that committed it.
  */
 export function lagOf(offset: Offset): number | null {
-  if (!isConsumerGroupOffset(offset)) return offset.latest.lag;
+  if (isShareOffset(offset)) return offset.latest.lag;
+  if (isWithoutCommit(offset)) return null;
 
   const committed = offset.committed.value;
   const highWatermark = offset.log?.highWatermark.value ?? null;

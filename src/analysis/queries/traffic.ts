@@ -2,9 +2,8 @@ import { groupBy, type NonEmpty } from '../../base/collections.ts';
 import type { CaptureRow } from '../../contract/rows.ts';
 import type { FlowRow, GroupRow, LagRow, PartitionRow, TopicRow, TrafficRow } from '../../contract/traffic-rows.ts';
 import { SHOWN_FLOWS, SHOWN_FLOWS_OF_ONE_TOPIC } from '../../wording/service-rows.ts';
-import { type CommittedOffset, committedOffsetsOf } from '../entities/offsets.ts';
-import { type ShareOffset, shareOffsetsIn } from '../entities/shares.ts';
 import { type Flow, flowsOf, logsOf } from '../entities/topics.ts';
+import { isWithoutCommit } from '../inference/consumers/group-partitions.ts';
 import type { Model } from '../model/model.ts';
 import type { Scope } from '../scope/scope.ts';
 import { FlowRowBuilder } from './flow-rows.ts';
@@ -12,7 +11,7 @@ import { totalOfRole } from './flow-totals.ts';
 import { LagQuery } from './lag.ts';
 import { groupRows, lagRows } from './lag-rows.ts';
 import { largestFirst } from './largest-first.ts';
-import type { Offset } from './offset-lag.ts';
+import { isOfConsumerGroup, type Offset, serverOf } from './offset-lag.ts';
 import { partitionRows } from './partition-rows.ts';
 import { flowsByService } from './service-flows.ts';
 import { participationTest, selectsTopicOrGroup } from './traffic-filter.ts';
@@ -30,8 +29,7 @@ export class TrafficQuery {
   readonly #scope: Scope;
   readonly #flows: readonly Flow[];
   /** As they were at the end of the selected time window. */
-  readonly #committedOffsets: readonly CommittedOffset[];
-  readonly #shareOffsets: readonly ShareOffset[];
+  readonly #offsets: readonly Offset[];
   readonly #rowBuilder: FlowRowBuilder;
   readonly #lag: LagQuery;
 
@@ -46,15 +44,12 @@ export class TrafficQuery {
       .sort((one, other) => other.bytes - one.bytes);
 
     const isInMatchingExchange = participationTest(scope, this.#flows);
-    this.#committedOffsets = committedOffsetsOf(model, filteredCounts.offsets).filter(
-      ({ topic, group, server }) => selectsTopicOrGroup(scope, topic, group) && isInMatchingExchange(group, server),
-    );
-    this.#shareOffsets = shareOffsetsIn(model, filteredCounts.offsets.shares).filter(
-      ({ topic, group, request }) => selectsTopicOrGroup(scope, topic, group) && isInMatchingExchange(group, request.server),
+    this.#lag = new LagQuery(scope);
+    this.#offsets = this.#lag.offsets.filter(
+      (offset) => selectsTopicOrGroup(scope, offset.topic, offset.group) && isInMatchingExchange(offset.group, serverOf(offset)),
     );
 
     this.#rowBuilder = new FlowRowBuilder(scope);
-    this.#lag = new LagQuery(scope);
   }
 
   /** All rows, without folding. */
@@ -104,11 +99,11 @@ export class TrafficQuery {
   }
 
   get totals(): Pick<CaptureRow, 'topics' | 'groups'> {
-    const groups = new Set(this.#offsets.map(({ group }) => group));
+    const groups = new Set(this.#offsets.filter((offset) => !isWithoutCommit(offset)).map(({ group }) => group));
     return { topics: new Set(this.#flows.map(({ topic }) => topic)).size, groups: groups.size };
   }
 
-  /** The largest topics and groups, for `summary`. */
+  /** The largest topics and groups, and all groups in trouble, for `summary`. */
   summaryRows(maxRows: number): (TopicRow | GroupRow)[] {
     const largestTopics = this.#flowsByTopic().slice(0, maxRows);
     return [...largestTopics.map((flows) => this.#rowBuilder.topicRow(flows)), ...this.groups(maxRows)];
@@ -139,20 +134,16 @@ export class TrafficQuery {
   }
 
   groups(maxRows?: number): Generator<GroupRow> {
-    return groupRows(this.#scope, this.#lag, this.#offsets, maxRows);
+    return groupRows(this.#scope, this.#lag, { offsets: this.#offsets, flows: this.#flows }, maxRows);
   }
 
   lags(): Generator<LagRow> {
     return lagRows(this.#scope, this.#lag, this.#offsets);
   }
 
-  /** The flows and committed offsets that match the filter. */
+  /** The flows, and the partitions of consumer groups, that match the filter. */
   get chosen() {
-    return { flows: this.#flows, lags: this.#committedOffsets };
-  }
-
-  get #offsets(): readonly Offset[] {
-    return this.#shareOffsets.length === 0 ? this.#committedOffsets : [...this.#committedOffsets, ...this.#shareOffsets];
+    return { flows: this.#flows, lags: this.#offsets.filter(isOfConsumerGroup) };
   }
 
   /** The flows of each topic. Topics are sorted by the bytes written, or by the bytes read if none were written. */

@@ -207,8 +207,8 @@ export const answerOptions = {
 export const summaryOptions = {
   ...answerOptions,
   'fail-on': failOnOption(
-    ['problem', 'incomplete'],
-    'problem (a finding is a problem), incomplete (data that may be Kafka was not read, or there is no matching request)',
+    ['problem', 'lag', 'incomplete'],
+    'problem (a finding is a problem), lag (a group falls behind or makes no progress), incomplete (data that may be Kafka was not read, or there is no matching request)',
   ),
   full: flag('Output', 'Print the long form: each finding separately and in full, and longer tables'),
   rows: {

@@ -3,17 +3,20 @@
 import type { ConfigComparison } from '../../analysis/queries/diff.ts';
 import { findingsIn } from '../../analysis/queries/findings.ts';
 import { incompleteReasons } from '../../analysis/queries/incomplete.ts';
+import { TrafficQuery } from '../../analysis/queries/traffic.ts';
 import type { Scope } from '../../analysis/scope/scope.ts';
+import { groupByFields } from '../../base/collections.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import type { Difference } from '../../library/diff.ts';
 import { PacketNames } from '../../request/instants.ts';
-import { messageText } from '../../wording/message.ts';
+import { literal, message, messageText, typed } from '../../wording/message.ts';
+import { isRowInTrouble, stateText } from '../../wording/progress.ts';
 import { ExitCode } from '../exit-code.ts';
 import type { Run } from './run.ts';
 
-export function checkSummary(conditions: readonly ('problem' | 'incomplete')[], scope: Scope, run: Run): void {
-  for (const condition of conditions)
-    run.failOn(condition, condition === 'problem' ? problemReasons(scope, run) : incompleteReasons(scope));
+export function checkSummary(conditions: readonly ('problem' | 'lag' | 'incomplete')[], scope: Scope, run: Run): void {
+  const reasonsOf = { problem: problemReasons, lag: lagReasons, incomplete: incompleteReasons };
+  for (const condition of conditions) run.failOn(condition, reasonsOf[condition](scope, run));
 }
 
 /** `comparison` is empty if a side has no configs. */
@@ -42,4 +45,16 @@ function problemReasons(scope: Scope, { inputs, redactor }: Run): string[] {
   if (worst === undefined) return [];
   const title = redactor?.message(worst.wording.title) ?? messageText(worst.wording.title);
   return [others.length === 0 ? title : `${title} (and ${pluralize(others.length, 'more problem')})`];
+}
+
+/** The state of the first group in trouble, and the number of the others. */
+function lagReasons(scope: Scope, { redactor }: Run): string[] {
+  const rows = [...new TrafficQuery(scope).groups()].filter(isRowInTrouble);
+  const [first, ...others] = groupByFields(rows, ({ group, clusterId }) => [group, clusterId]);
+  if (first === undefined) return [];
+
+  const [{ group, progress }] = first;
+  const words = message`Group ${typed('group', group)} ${literal(stateText(progress))}`;
+  const text = redactor?.message(words) ?? messageText(words);
+  return [others.length === 0 ? text : `${text} (and ${pluralize(others.length, 'more group')})`];
 }

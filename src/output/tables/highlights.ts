@@ -1,5 +1,6 @@
 import { groupByFields } from '../../base/collections.ts';
 import { argumentsOf, filterWords } from '../../base/text/filter-words.ts';
+import { countText } from '../../base/text/quantities.ts';
 import type { Block, BlocksRow, Statement } from '../../contract/block-rows.ts';
 import { messageOf } from '../../wording/message.ts';
 import { subjectFilter } from '../../wording/subject-kinds.ts';
@@ -7,6 +8,9 @@ import type { Cells } from './cells.ts';
 import type { TablePrinter } from './table.ts';
 
 const MAX_HIGHLIGHTS = 3;
+/** Further groups in trouble share one line. */
+const MAX_GROUPS = 3;
+const MAX_NAMED_GROUPS = 10;
 
 /** The highlighted facts in one line of the body of `summary`. */
 export interface Highlight {
@@ -17,15 +21,38 @@ export interface Highlight {
   readonly page: readonly string[] | null;
 }
 
-/** The first few, the most notable first. What a group does in several topics is listed once. */
-export function highlightsOf(rows: readonly BlocksRow[]): Highlight[] {
+/**
+ * The groups in trouble that no finding reports. If nothing else was found (`isUneventful`), a few other unusual facts follow, the most
+ * notable first. What a group does in several topics is listed once.
+ */
+export function highlightsOf(rows: readonly BlocksRow[], isUneventful: boolean): Highlight[] {
+  const groups = troubleHighlights(rows);
+  if (!isUneventful) return groups;
+
   const all = rows.flatMap(({ kind, blocks }) => blocks.flatMap((block) => blockHighlights(block, kind)));
-  return groupByFields(all, ({ subject, facts, page }) => [page ?? subject, facts])
-    .slice(0, MAX_HIGHLIGHTS)
-    .map(([first]) => first);
+  const others = groupByFields(all, ({ subject, facts, page }) => [page ?? subject, facts]).map(([first]) => first);
+  return [...groups, ...others.slice(0, Math.max(0, MAX_HIGHLIGHTS - groups.length))];
 }
 
-/** For the top of a summary without findings. In the body only colour sets these facts apart, and they may lie below the first screen. */
+function troubleHighlights(rows: readonly BlocksRow[]): Highlight[] {
+  const blocks = rows.flatMap((row) => row.blocks);
+  const uses = blocks.flatMap((block) => block.users.filter((user) => user.hasUnreportedTrouble).map((user) => ({ block, user })));
+  // Of a group's topics, the one with the most unusual facts is where it is behind.
+  const mostUnusualFirst = uses.toSorted((one, other) => unusualFacts(other.user).length - unusualFacts(one.user).length);
+  const groups = groupByFields(mostUnusualFirst, ({ user }) => user.name).map(([first]) => first);
+
+  const shownCount = groups.length > MAX_GROUPS + 1 ? MAX_GROUPS : groups.length;
+  const shown = groups
+    .slice(0, shownCount)
+    .flatMap(({ block, user }) => highlight(`group ${user.name} of topic ${block.name}`, user, user));
+  const otherNames = groups.slice(shownCount).map(({ user }) => user.name);
+  if (otherNames.length === 0) return shown;
+
+  const names = otherNames.slice(0, MAX_NAMED_GROUPS).join(', ') + (otherNames.length > MAX_NAMED_GROUPS ? ', …' : '');
+  return [...shown, { subject: `${countText(otherNames.length)} more groups fall behind or make no progress`, facts: names, page: null }];
+}
+
+/** For the top of a summary. In the body only colour sets these facts apart, and they may lie below the first screen. */
 export function showHighlights(highlights: readonly Highlight[], printer: TablePrinter, cells: Cells): string {
   if (highlights.length === 0) return '';
   const withCommand = highlights.find(({ page }) => page !== null);
@@ -38,16 +65,22 @@ export function showHighlights(highlights: readonly Highlight[], printer: TableP
 
 function blockHighlights(block: Block, kind: BlocksRow['kind']): Highlight[] {
   const name = kind === 'topics' ? `topic ${block.name}` : block.name;
-  const highlight = (subject: string, { clauses }: Statement, owner: Statement): Highlight[] => {
-    const facts = clauses.flatMap(({ text, isUnusual }) => (isUnusual ? text : []));
-    return facts.length === 0 ? [] : [{ subject, facts: facts.join('; '), page: pageOf(owner) }];
-  };
   const ofUsers = block.users.flatMap((user) => [
-    ...highlight(`${user.kind} ${user.name} of ${name}`, user, user.kind === 'group' ? user : block),
+    ...(user.hasUnreportedTrouble ? [] : highlight(`${user.kind} ${user.name} of ${name}`, user, user.kind === 'group' ? user : block)),
     ...(user.fetchedPart ? highlight(`group ${user.name} in ${user.fetchedPart.name} of ${name}`, user.fetchedPart, user) : []),
     ...user.members.flatMap((member) => highlight(`member ${member.name} of group ${user.name} in ${name}`, member, user)),
   ]);
   return [...highlight(name, block, block), ...ofUsers];
+}
+
+/** Empty if the statement has no unusual fact. `owner` is the group or topic whose page has more. */
+function highlight(subject: string, statement: Statement, owner: Statement): Highlight[] {
+  const facts = unusualFacts(statement);
+  return facts.length === 0 ? [] : [{ subject, facts: facts.join('; '), page: pageOf(owner) }];
+}
+
+function unusualFacts({ clauses }: Statement): string[] {
+  return clauses.flatMap(({ text, isUnusual }) => (isUnusual ? text : []));
 }
 
 /** A redacted statement has no message and so no page, which a pseudonym could not select anyway. */

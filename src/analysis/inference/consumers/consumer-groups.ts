@@ -37,6 +37,12 @@ export function groupsOfFlow(model: Model, { role, request, topic, group }: Flow
   return [...groups];
 }
 
+/** The group in which a consumer reads a topic; null if it is in none, or in several, among which its reads can't be divided. */
+export function soleGroupOfFlow(model: Model, flow: Flow): Group | null {
+  const [group = null, ...otherGroups] = groupsOfFlow(model, flow);
+  return otherGroups.length === 0 ? group : null;
+}
+
 function keyOf(client: Client, topic: Topic | typeof ANY_TOPIC_WITHOUT_ID): string {
   return `${client.serial} ${topic === ANY_TOPIC_WITHOUT_ID ? topic : topic.serial}`;
 }

@@ -1,12 +1,13 @@
 import { groupBy } from '../../../base/collections.ts';
 import { type CommittedOffset, firstUncommittedOffset } from '../../entities/offsets.ts';
-import type { Partition, PartitionLog } from '../../entities/topics.ts';
+import type { Partition } from '../../entities/topics.ts';
 import type { Gauge } from '../../model/gauge.ts';
 import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import type { Model } from '../../model/model.ts';
 import { secondsAt } from '../../model/series.ts';
 import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
+import type { PartitionWithoutCommit } from '../consumers/group-partitions.ts';
 import { type Consumer, consumerOf, lagMeasuredAt, memberOf } from './consumer.ts';
 
 // How far a group has got in each of its partitions. Times are seconds since 1970, and `end` is the end of the examined time window.
@@ -26,8 +27,8 @@ export interface PartitionProgress {
   readonly committedAt: number | null;
   readonly logEnd: Gauge | null;
   /**
-   * The offset of the oldest uncommitted record. Without `committed`, this is the first log end in the capture: the records from there on
-   * are certainly uncommitted, and older ones may be.
+   * The offset of the oldest uncommitted record. Without `committed`, the records from here on are certainly uncommitted, and older ones
+   * may be.
    */
   readonly offset: number;
   /** `behind`: a record has waited for {@link MIN_STALL_SECONDS}, or may have. `unknown`: the lag is unknown or out of date. */
@@ -53,13 +54,13 @@ function committedPartition(committedOffset: CommittedOffset, consumer: Consumer
   return { partition, consumer, committed, committedAt, logEnd, offset, status };
 }
 
-/** A partition in which records have arrived, but the group has not committed. */
 export function uncommittedPartition(
-  { partition, highWatermark: logEnd }: PartitionLog,
+  { partition, log, uncommittedFrom }: PartitionWithoutCommit,
   consumer: Consumer,
   end: number,
 ): PartitionProgress {
-  const offset = logEnd.first?.value ?? 0;
+  const logEnd = log.highWatermark;
+  const offset = uncommittedFrom.value;
   const isDue = hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - MIN_STALL_SECONDS);
   return { partition, consumer, committed: null, committedAt: null, logEnd, offset, status: isDue ? 'behind' : 'unknown' };
 }

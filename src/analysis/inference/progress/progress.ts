@@ -11,6 +11,7 @@
 import { getOrCreate } from '../../../base/collections.ts';
 import type { ProgressState } from '../../../contract/traffic-rows.ts';
 import type { Group } from '../../entities/groups.ts';
+import type { Topic } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
 import type { Gauge } from '../../model/gauge.ts';
 import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
@@ -18,7 +19,8 @@ import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { hasDroppedAtLimit, hasUnreadTraffic } from '../blind-spots.ts';
 import { lengthOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
-import { EvidenceIndex, type GroupEvidence, hasStopped, isShareGroup } from './evidence.ts';
+import { type GroupPartitions, isShareGroup } from '../consumers/group-partitions.ts';
+import { evidenceOf, type GroupEvidence, hasStopped } from './evidence.ts';
 import { fetchActivityOf, isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
 import { changedAt } from './offset-changes.ts';
@@ -40,6 +42,8 @@ export type ProgressResult = Verdict & {
   readonly advance: Advance | null;
   /** The number of partitions in the group's topics, as far as the capture shows them. */
   readonly partitionCount: number;
+  /** Metadata gave the partition count of each topic, so there are no further partitions. */
+  readonly isPartitionCountKnown: boolean;
   /** The number of partitions whose lag the capture shows. */
   readonly judgedCount: number;
   readonly topicCount: number;
@@ -47,20 +51,27 @@ export type ProgressResult = Verdict & {
   readonly isPartial: boolean;
 };
 
-const NOT_MEASURED = { advance: null, partitionCount: 0, judgedCount: 0, topicCount: 0, isPartial: false } as const;
+const NOT_MEASURED = {
+  advance: null,
+  partitionCount: 0,
+  isPartitionCountKnown: false,
+  judgedCount: 0,
+  topicCount: 0,
+  isPartial: false,
+} as const;
 
 /** The progress of all groups in one time window. */
 export class GroupProgress {
   readonly #model: Model;
   readonly #span: SecondsSpan | null;
-  readonly #evidence: EvidenceIndex;
+  readonly #partitions: GroupPartitions;
   readonly #results = new Map<Group, ProgressResult>();
 
-  /** `stores` are as they were at the end of `window`, which is null if the capture has no timestamps. */
-  constructor(model: Model, stores: Pick<Model, 'offsets' | 'traffic'>, window: SecondsSpan | null) {
+  /** `partitions` are as they were at the end of `window`, which is null if the capture has no timestamps. */
+  constructor(model: Model, partitions: GroupPartitions, window: SecondsSpan | null) {
     this.#model = model;
     this.#span = window && { from: Math.max(window.from, window.to - RECENT_SECONDS), to: window.to };
-    this.#evidence = new EvidenceIndex(model, stores);
+    this.#partitions = partitions;
   }
 
   of(group: Group): ProgressResult {
@@ -72,10 +83,11 @@ export class GroupProgress {
     if (this.#span === null || hasDroppedAtLimit(model, 'commits')) return { state: 'unknown', obstacle: 'incomplete', ...NOT_MEASURED };
     if (isShareGroup(model, group)) return { state: 'unknown', obstacle: 'share-group', ...NOT_MEASURED };
 
-    const evidence = this.#evidence.of(group, this.#span);
+    const evidence = evidenceOf(model, this.#partitions, group, this.#span);
     const verdict = decide(model, evidence);
     const judgedCount = evidence.partitions.filter(({ status }) => status !== 'unknown').length;
-    const counts = { partitionCount: evidence.partitionCount, judgedCount, topicCount: evidence.topics.length };
+    const { partitionCount, topics } = evidence;
+    const counts = { partitionCount, isPartitionCountKnown: hasPartitionCounts(topics), judgedCount, topicCount: topics.length };
     return { ...verdict, ...counts, isPartial: isPartial(model, evidence, verdict.state, judgedCount) };
   }
 }
@@ -154,6 +166,10 @@ function isPartial(model: Model, evidence: GroupEvidence, state: ProgressState, 
   const showsWholeCluster = showsAllFetches(model) && !isCapturedAtClient(model);
   if (showsWholeCluster) return false;
 
-  // A topic without Metadata may have more partitions than the capture shows.
-  return evidence.topics.some(({ partitionCount }) => partitionCount === null);
+  return !hasPartitionCounts(evidence.topics);
+}
+
+/** A topic without Metadata may have more partitions than the capture shows. */
+function hasPartitionCounts(topics: readonly Topic[]): boolean {
+  return topics.every(({ partitionCount }) => partitionCount !== null);
 }

@@ -7,7 +7,7 @@ import { changedAt } from '../../inference/progress/offset-changes.ts';
 import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import { instantAt, secondsAt } from '../../model/series.ts';
 import * as say from '../../wording/say.ts';
-import { hasLag, isConsumerGroupOffset, type Offset } from '../offset-lag.ts';
+import { hasLag, isCommittedOffset, isShareOffset, type Offset } from '../offset-lag.ts';
 import type { Lag } from '../shared/group-lag.ts';
 import { quantityText } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -54,9 +54,9 @@ function coverageOfSeenPartitions(facts: ScopeFacts, offsets: readonly Offset[],
 
 /** A remark if the commits stand still in the partitions whose lag is unknown. Those partitions may be idle or stuck. */
 function standstillText(facts: ScopeFacts, offsets: readonly Offset[]): Message | null {
-  if (!offsets.every(isConsumerGroupOffset)) return null;
+  if (offsets.some(isShareOffset)) return null;
 
-  const unmeasuredOffsets = offsets.filter((offset) => !hasLag(offset));
+  const unmeasuredOffsets = offsets.filter(isCommittedOffset).filter((offset) => !hasLag(offset));
   const changeTimes = unmeasuredOffsets.flatMap(({ committed }) => changedAt(committed) ?? []);
   if (changeTimes.length === 0) return literal('(commits not seen to advance there)');
 

@@ -1,15 +1,20 @@
 import { groupBy, maxOf } from '../../../base/collections.ts';
 import type { TopicUser } from '../../../contract/block-rows.ts';
+import type { FindingCode } from '../../../contract/findings.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Group } from '../../entities/groups.ts';
 import { offsetsByGroup } from '../../entities/offsets.ts';
 import { flowsByClient, type Topic } from '../../entities/topics.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
+import { isInTrouble } from '../shared/group-trouble.ts';
 import { flowsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 
 /** A finding about more subjects of one kind than this, such as a broker's outage, singles out none of them. */
 const MAX_SUBJECTS = 10;
+
+/** The findings that say that a group falls behind or makes no progress. */
+const PROGRESS_CODES: ReadonlySet<FindingCode> = new Set(['lag-growing', 'consumer-stuck', 'consumer-stopped', 'fetching-stopped']);
 
 /** How closely the findings concern a subject, which is a topic, a group or a client. */
 const Level = {
@@ -42,9 +47,13 @@ export class Relevance {
   /** A client is entered under the string that {@link keyOf} returns. */
   readonly #levels = new Map<Topic | Group | string, number>();
   readonly #clientsByKey = new Map<string, Client>();
+  readonly #facts: ScopeFacts;
+  /** The groups of which a problem says that they fall behind or make no progress. */
+  readonly #reportedGroups = new Set<Group>();
 
   /** `uses` are the flows and offsets that match the filter, those of the largest topic first. */
   constructor(facts: ScopeFacts, findings: readonly LinkedFinding[], uses: readonly Use[]) {
+    this.#facts = facts;
     this.#isFiltered = facts.scope.filter !== null;
     for (const [topic, topicUses] of groupBy(uses, (use) => use.topic)) {
       this.#groupsByTopic.set(topic, new Set(topicUses.map(({ group }) => group)));
@@ -79,6 +88,16 @@ export class Relevance {
     return maxOf(clients, (client) => this.#levels.get(keyOf(client)) ?? NO_FINDING);
   }
 
+  /** Whether a group that reads a topic falls behind or makes no progress, and no problem says so. */
+  hasUnreportedTrouble(group: Group, topic: Topic): boolean {
+    return !this.#reportedGroups.has(group) && isInTrouble(this.#facts, group, topic);
+  }
+
+  /** Whether {@link hasUnreportedTrouble} holds for any selected group of a topic. */
+  hasGroupInTrouble(topic: Topic): boolean {
+    return [...(this.#groupsByTopic.get(topic) ?? [])].some((group) => group !== null && this.hasUnreportedTrouble(group, topic));
+  }
+
   #addFinding(facts: ScopeFacts, linked: LinkedFinding): void {
     const { topics = [], groups = [], clients = [] } = linked.finding.about;
     const clientKeys = clients.map(keyOf);
@@ -87,6 +106,10 @@ export class Relevance {
     this.#raiseLevelsIfFew(topics, level);
     this.#raiseLevelsIfFew(groups, level);
     this.#raiseLevelsIfFew(clientKeys, level);
+
+    if (harm && PROGRESS_CODES.has(linked.rule.code)) {
+      for (const group of groups) this.#reportedGroups.add(group);
+    }
 
     // A finding without a topic concerns the topics of its groups, or else those of its clients.
     const hasFewSubjects = groups.length <= MAX_SUBJECTS && clients.length <= MAX_SUBJECTS;

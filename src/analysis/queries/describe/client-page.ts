@@ -26,6 +26,7 @@ import { connectionSection } from './connection-section.ts';
 import { clusterCaveats, damageCaveat, inferredNameCaveats } from './coverage.ts';
 import { openingSections } from './opening-sections.ts';
 import { activitySection, identityOf, type Profiled } from './profile-sections.ts';
+import { troubleSections } from './progress-sections.ts';
 import { destinationSection, requestSection } from './request-sections.ts';
 import { serviceSection } from './service-section.ts';
 
@@ -55,6 +56,7 @@ export function clientPage(facts: ScopeFacts, subjects: Subjects): DescribePage 
     introduction: say.joined(', ', ...identityOf(facts, clients, profiles), usages.length > 0 && activeTime(facts, usages)),
     caveats: punctuated([...missingBrokerCaveats(facts, hosts, usages), damageCaveat(usages), ...inferredNameCaveats(flows)]),
     sections: [
+      ...troubleSections(facts, groups),
       ...openingSections(facts, subjects, clusterId, { topics, groups }),
       ...(isDivided ? [serviceSection(facts, services)] : []),
       activitySection(facts, profiles, clients, showsOnlyUnusual),

@@ -2,7 +2,7 @@ import { unique } from '../../../base/collections.ts';
 import { nearest } from '../../../base/text/nearest.ts';
 import { GROUP } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
-import type { DescribePage, Section } from '../../../wording/description.ts';
+import type { DescribePage } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
 import { type Group, groupAt } from '../../entities/groups.ts';
@@ -11,10 +11,10 @@ import { clientsWithPollInterval } from '../../inference/groups/poll-timeouts.ts
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../wording/say.ts';
+import { serverOf } from '../offset-lag.ts';
 import { name } from '../shared/cells.ts';
 import { configsOf } from '../shared/last-values.ts';
 import { flowsAbout, indexedLookup, offsetsAbout } from '../shared/lookups.ts';
-import { progressText, ratesText } from '../shared/progress-text.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { clientOption, NO_SUBJECTS, topicOption } from '../shared/subjects.ts';
 import { punctuated } from '../shared/table.ts';
@@ -24,6 +24,7 @@ import { memberActivitySection } from './member-activity-section.ts';
 import { groupMemberSections } from './member-sections.ts';
 import { offsetSection } from './offset-section.ts';
 import { openingSections } from './opening-sections.ts';
+import { progressSection } from './progress-sections.ts';
 import { readSection } from './read-section.ts';
 import { rebalanceSection } from './rebalance-section.ts';
 import { topicsOfGroup } from './subject-sections.ts';
@@ -58,8 +59,8 @@ export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
       ...inferredNameCaveats(flows),
     ]),
     sections: [
-      ...openingSections(facts, { ...NO_SUBJECTS, groups: [group], clients }, group.clusterId, { topics, brokers: coordinators }),
       ...(isConsuming ? [progressSection(facts, group)] : []),
+      ...openingSections(facts, { ...NO_SUBJECTS, groups: [group], clients }, group.clusterId, { topics, brokers: coordinators }),
       ...(configured ? [configSection(facts, configured)] : []),
       ...groupMemberSections(facts, group),
       memberActivitySection(facts, group),
@@ -83,7 +84,7 @@ function coordinatorsOf(facts: ScopeFacts, group: Group): Broker[] {
   const { model } = facts;
   const servers = [
     ...facts.membersOf(group).map((member) => facts.requestOf(member).server),
-    ...offsetsAbout(facts, [group]).map((offset) => ('server' in offset ? offset.server : offset.request.server)),
+    ...offsetsAbout(facts, [group]).map(serverOf),
   ];
   const description = facts.descriptionOf(group);
   if (description) servers.push(description.request.server);
@@ -142,9 +143,4 @@ function timeoutText(
 ): Message | null {
   const timeouts = clients.flatMap((client) => model.profiles.of(client)?.settings.get(key) ?? []).map(Number);
   return timeouts.length > 0 ? message`${literal(label)} ${say.list(timeouts.map(say.duration))}` : null;
-}
-
-function progressSection(facts: ScopeFacts, group: Group): Section {
-  const progress = facts.lag.progressOf(group);
-  return { title: 'Consumption', note: say.joined('; ', progressText(progress), ratesText(facts, progress)) };
 }

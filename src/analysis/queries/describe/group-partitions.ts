@@ -17,7 +17,7 @@ export interface GroupPartition {
   readonly group: Group | null;
   readonly partition: Partition;
   readonly reads: readonly PartitionRead[];
-  /** The committed offset, or the start offset of a share group. */
+  /** The committed offset, the lack of a commit, or the start offset of a share group. */
   readonly groupOffset: Offset | null;
   /** The present members that were assigned the partition. Null on a client's page, and if any member's assignment is unknown. */
   readonly owners: readonly ClientName[] | null;
@@ -84,7 +84,7 @@ function entriesOfGroup(
   // These get an entry even if nobody read them.
   const expectedPartitions = isClientPage
     ? partitionsOfClients(facts, members, pageClients)
-    : [...offsets.keys(), ...partitionsOfMembers(facts, members), ...partitionsWithoutProgress(facts, group)];
+    : [...offsets.keys(), ...partitionsOfMembers(facts, members)];
 
   return [...new Set([...readPartitions, ...expectedPartitions])]
     .sort((one, other) => one.topic.serial - other.topic.serial || one.index - other.index)
@@ -95,16 +95,6 @@ function entriesOfGroup(
       groupOffset: offsets.get(partition)?.[0] ?? null,
       owners: showsOwners ? (owners.get(partition) ?? []) : null,
     }));
-}
-
-/** A consumer that hangs in a partition may neither fetch nor commit there, so only the group's progress names that partition. */
-function partitionsWithoutProgress(facts: ScopeFacts, group: Group | null): Partition[] {
-  const progress = group && facts.lag.progressOf(group);
-  if (progress?.state !== 'no-progress') return [];
-
-  // The progress covers every topic in which the group has an offset, but a filter may select only some of these.
-  const selectedTopics = new Set(offsetsAbout(facts, [group]).map(({ topic }) => topic));
-  return progress.stalled.map(({ partition }) => partition).filter(({ topic }) => selectedTopics.has(topic));
 }
 
 function byPartition<Item extends { readonly partition: Partition }>(items: readonly Item[]): Map<Partition, Item[]> {

@@ -4,9 +4,10 @@ import { groupByFields } from '../../../base/collections.ts';
 import { literal, type Message } from '../../../wording/message.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
+import { isWithoutCommit } from '../../inference/consumers/group-partitions.ts';
 import type { Gauge } from '../../model/gauge.ts';
 import { secondsAt } from '../../model/series.ts';
-import { isConsumerGroupOffset, type Offset } from '../offset-lag.ts';
+import { isCommittedOffset, isShareOffset, type Offset } from '../offset-lag.ts';
 import { type Lag, lagOver } from '../shared/group-lag.ts';
 import { firstValueOf, logEndOf, offsetMove } from '../shared/partition-offsets.ts';
 import type { Quantity } from '../shared/quantity.ts';
@@ -38,7 +39,7 @@ export function offsetRowsOf(facts: ScopeFacts, entries: readonly GroupPartition
 }
 
 function partitionValuesOf(facts: ScopeFacts, { group, partition, reads, groupOffset, owners }: GroupPartition): PartitionValues {
-  const commits = groupOffset && isConsumerGroupOffset(groupOffset) ? groupOffset.committed : undefined;
+  const commits = groupOffset && isCommittedOffset(groupOffset) ? groupOffset.committed : undefined;
   return {
     group,
     topic: partition.topic,
@@ -67,8 +68,8 @@ function readFromText(reads: readonly PartitionRead[], commits: Gauge | undefine
 
 /** `23 → 149`: how the committed offset, or the start offset of a share group, moved in the time window. */
 function committedText(facts: ScopeFacts, groupOffset: Offset): Message | null {
-  const isShareGroup = !isConsumerGroupOffset(groupOffset);
-  if (isShareGroup) {
+  if (isWithoutCommit(groupOffset)) return literal('none seen');
+  if (isShareOffset(groupOffset)) {
     const { first, latest } = groupOffset;
     const firstInWindow = facts.scope.isInWindow(first.request.sentAt) ? { value: first.startOffset } : null;
     return offsetMove(facts, firstInWindow, { value: latest.startOffset });

@@ -21,6 +21,7 @@ import { errorSection, otherFailureSection } from './error-section.ts';
 import { findingSection } from './finding-section.ts';
 import { leadershipSection } from './leadership-section.ts';
 import { overrideSections } from './override-sections.ts';
+import { troubleSections } from './progress-sections.ts';
 import { abnormalSubjects } from './related-pages.ts';
 import { brokerSection, groupSection, topicSection } from './subject-sections.ts';
 
@@ -40,7 +41,7 @@ export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: r
   if (facts.options.keyFilter) return pageOfConfigs(facts, heading, overrides);
 
   return pageWithTraffic(facts, heading, [
-    findingSection(facts, NO_SUBJECT_FILTER),
+    ...besideFindings(facts, subjects, findingSection(facts, NO_SUBJECT_FILTER)),
     otherFailureSection(facts),
     loadShareSection(facts.scope),
     openConnectionsSection(facts.scope),
@@ -59,11 +60,17 @@ export function matchesPage(facts: ScopeFacts, subjects: Subjects, resources: re
 
   const findings = findingSection(facts, subjects);
   return pageWithTraffic(facts, heading, [
-    findings,
+    ...besideFindings(facts, subjects, findings),
     errorSection(facts, subjects, findings),
     ...overrides,
     ...subjectSections(facts, subjects),
   ]);
+}
+
+/** The findings come first only if there are any. */
+function besideFindings(facts: ScopeFacts, { groups }: Subjects, findings: Section): Section[] {
+  const trouble = troubleSections(facts, groups);
+  return findings.rows?.length ? [findings, ...trouble] : [...trouble, findings];
 }
 
 type Heading = Pick<DescribePage, 'title' | 'introduction'>;

@@ -14,12 +14,14 @@ import type { Offset } from '../offset-lag.ts';
 import { listOf, name, sizeCell, topicName } from '../shared/cells.ts';
 import { volumeOf } from '../shared/flow-counts.ts';
 import { type Lag, lagColumns, lagOver } from '../shared/group-lag.ts';
+import { isInTrouble } from '../shared/group-trouble.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
 import { absenceOf, isOutOfSight } from '../shared/member-states.ts';
 import { countOrLowerBound, type Quantity, quantityColumn } from '../shared/quantity.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
 import { type Column, prefixedWith } from '../shared/table-column.ts';
+import { ABNORMAL_WEIGHT } from '../shared/table-rows.ts';
 import { volumeColumns } from './request-sections.ts';
 
 /** Topics without traffic are only counted, unless there are no others or the page is printed in full. */
@@ -64,6 +66,7 @@ interface GroupRow extends Lag {
   readonly flows: readonly Flow[];
   readonly topics: readonly Topic[];
   readonly members: readonly Member[];
+  readonly isInTrouble: boolean;
 }
 
 /**
@@ -101,12 +104,22 @@ export function groupSection(facts: ScopeFacts, groups: readonly Group[], pageTo
 
 function groupRowsOf(facts: ScopeFacts, groups: readonly Group[], pageTopic: Topic | undefined): GroupRow[] {
   const offsetsByGroup = groupBy(pageTopic ? offsetsAbout(facts, [pageTopic]) : facts.offsets, ({ group }) => group);
-  return groups.map((group) => {
+  const rows = groups.map((group) => {
     const flows = flowsAbout(facts, [group]);
     const offsets = offsetsByGroup.get(group) ?? [];
     const topics = topicsOfGroup(facts, group, flows, offsets).filter((topic) => pageTopic === undefined || topic === pageTopic);
-    return { group, clusterId: group.clusterId, flows, topics, members: facts.membersOf(group), ...lagOver(facts, offsets, topics) };
+    const members = facts.membersOf(group);
+    return {
+      group,
+      clusterId: group.clusterId,
+      flows,
+      topics,
+      members,
+      isInTrouble: isInTrouble(facts, group, pageTopic),
+      ...lagOver(facts, offsets, topics),
+    };
   });
+  return rows.sort((one, other) => Number(other.isInTrouble) - Number(one.isInTrouble));
 }
 
 /** The topics that a group reads or has offsets in, and those that its members name. */
@@ -126,11 +139,11 @@ function presentMemberCount(facts: ScopeFacts, members: readonly Member[]): Quan
 }
 
 /**
- * A long table keeps the groups that are furthest behind: by their lag, plus what was written since the lag was measured. The extra 1
- * breaks ties in favour of groups that were reading.
+ * A long table keeps the groups in trouble, and then those that are furthest behind: by their lag, plus what was written since the lag was
+ * measured. The extra 1 breaks ties in favour of groups that were reading.
  */
-function weightOfGroup({ lag, writtenSince, flows }: GroupRow): number {
-  return (lag?.value ?? 0) + writtenSince + (flows.length > 0 ? 1 : 0);
+function weightOfGroup({ lag, writtenSince, flows, isInTrouble }: GroupRow): number {
+  return (isInTrouble ? ABNORMAL_WEIGHT : 0) + (lag?.value ?? 0) + writtenSince + (flows.length > 0 ? 1 : 0);
 }
 
 export function brokerSection(facts: ScopeFacts, brokers: readonly Broker[]): Section {

@@ -22,6 +22,7 @@ import { leaderChangeSection } from './leader-change-section.ts';
 import { lossSection } from './loss-section.ts';
 import { openingSections } from './opening-sections.ts';
 import { partitionSection } from './partition-section.ts';
+import { troubleSections } from './progress-sections.ts';
 import { readSection } from './read-section.ts';
 import { reassignmentSection } from './reassignment-section.ts';
 import { recordSection } from './record-sections.ts';
@@ -41,6 +42,7 @@ export function topicPage(facts: ScopeFacts, topic: Topic): DescribePage {
     introduction: introductionOf(facts, topic),
     caveats: punctuated([...leaderCaveats(facts, [topic]), damageCaveat(facts.damagedUsages), ...inferredNameCaveats(flows)]),
     sections: [
+      ...troubleSections(facts, groups, topic),
       ...openingSections(facts, { ...NO_SUBJECTS, topics: [topic] }, topic.clusterId),
       configSection(facts, configsOf(facts, TOPIC, topic.name, topic.clusterId)),
       unseenWriterSection(facts, topic, flows) ?? writeSection(facts, 'Writers', view),

@@ -1,6 +1,6 @@
 import type { Chart } from '../../../wording/report.ts';
 import type { ChartActivity } from '../../model/activity.ts';
-import { isConsumerGroupOffset } from '../offset-lag.ts';
+import { isOfConsumerGroup } from '../offset-lag.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';
@@ -25,7 +25,7 @@ export function subjectCharts(
   if (brokers.length > 0) return latencyChart(context, activity, ({ subject }) => subject === label.subject);
 
   const flows = flowsAbout(facts, [...topics, ...groups, ...clients]);
-  const offsets = offsetsAbout(facts, [...topics, ...groups]).filter(isConsumerGroupOffset);
+  const offsets = offsetsAbout(facts, [...topics, ...groups]).filter(isOfConsumerGroup);
   const split = topics.length > 0 ? perUser : perTopic;
   const charts: Chart[] = [];
 

@@ -1,12 +1,13 @@
 // The report's charts and table of traffic. Their items are flows (one client's writes or reads of one topic) and committed offsets.
 // `perTopic` groups the items into one line for each topic, and `perUser` into one line for each consumer group or application.
 
-import { maxOf } from '../../../base/collections.ts';
+import { maxOf, sumOf } from '../../../base/collections.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { typed } from '../../../wording/message.ts';
 import type { Chart, Series, TopicTraffic, Values } from '../../../wording/report.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/offsets.ts';
 import type { Flow } from '../../entities/topics.ts';
+import { isWithoutCommit, uncommittedCount } from '../../inference/consumers/group-partitions.ts';
 import { knownLagSums } from '../../inference/consumers/lag-coverage.ts';
 import type { ReportContext } from './context.ts';
 import { isFlow, perTopic, perUser, type Split, type TrafficItem, type TrafficLine } from './traffic-lines.ts';
@@ -46,9 +47,10 @@ export function recordsChart(context: ReportContext, role: 'producer' | 'consume
 }
 
 export function lagChart(context: ReportContext, offsets = context.traffic.lags, split: Split = perUser): Chart[] {
-  const lines = split(context, offsetsWithLag(offsets)).map(({ name, subject, items }) => {
+  const lines = split(context, [...offsetsWithLag(offsets), ...offsets.filter(isWithoutCommit)]).map(({ name, subject, items }) => {
     const peakLag = maxOf(lagOverTime(offsetsWithLag(items)), ({ value }) => value);
-    return { name, subject, weight: peakLag, values: () => lagValues(context, items) };
+    const lagWithoutCommit = sumOf(items.filter(isWithoutCommit), (partition) => uncommittedCount(partition));
+    return { name, subject, weight: peakLag + lagWithoutCommit, values: () => lagValues(context, items) };
   });
   return context.chart('lag', lines);
 }
@@ -97,11 +99,20 @@ function recordSeries(context: ReportContext, { name, subject, items }: TrafficL
   return { name, subject, values: context.counts(volumesOf(items, role)) };
 }
 
-/** The lag at the end of each interval of the axis. */
+/** The lag at the end of each interval of the axis. A partition without a commit adds what was written there so far. */
 function lagValues(context: ReportContext, items: readonly TrafficItem[]): Values {
   const offsets = offsetsWithLag(items);
-  if (offsets.length === 0) return [];
-  return context.withoutStaleValues(knownLagSums(context.model, offsets, context.axis.edges.slice(1)));
+  const withoutCommit = items.filter(isWithoutCommit);
+  if (offsets.length + withoutCommit.length === 0) return [];
+
+  const intervalEnds = context.axis.edges.slice(1);
+  const knownLags = knownLagSums(context.model, offsets, intervalEnds);
+  const lags = intervalEnds.map((time, index) => {
+    const knownLag = knownLags[index] ?? null;
+    const written = sumOf(withoutCommit, (partition) => uncommittedCount(partition, time));
+    return written === 0 ? knownLag : (knownLag ?? 0) + written;
+  });
+  return context.withoutStaleValues(lags);
 }
 
 function volumesOf(items: readonly TrafficItem[], role: Flow['role']): Flow['volume'][] {
@@ -113,5 +124,5 @@ function flowsIn(items: readonly TrafficItem[], role: Flow['role']): Flow[] {
 }
 
 function offsetsWithLag(items: readonly TrafficItem[]): CommittedOffset[] {
-  return items.filter((item): item is CommittedOffset => !isFlow(item) && knownSince(item) !== null);
+  return items.filter((item): item is CommittedOffset => !isFlow(item) && !isWithoutCommit(item) && knownSince(item) !== null);
 }

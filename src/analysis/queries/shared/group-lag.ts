@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import { LAG_AT_COMMITS, TIME_LAG, timeLagText } from '../../../wording/lag.ts';
+import { LAG_AT_COMMITS, shownLag, TIME_LAG, timeLagText } from '../../../wording/lag.ts';
 import { literal, type Message } from '../../../wording/message.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { hasLag, type Offset } from '../offset-lag.ts';
@@ -28,30 +28,27 @@ const UNKNOWN_LAG: Lag = { lag: null, firstLag: null, isAtCommits: false, writte
 
 /** The total lag of some offsets of one group, as in `traffic`. With `topics`, it also says how many of their partitions it covers. */
 export function lagOver(facts: ScopeFacts, offsets: readonly Offset[], topics: readonly Topic[] = []): Lag {
-  const { lag: lagToLogEnd, measuredLag, lastKnown, lagSeconds, lagSecondsAtLeast, markers } = facts.lag.rowMembers(offsets);
-  if (lagToLogEnd === null || measuredLag === null) return UNKNOWN_LAG;
+  const row = facts.lag.rowMembers(offsets);
+  const { lag, isLagLowerBound, firstLag, seconds, areSecondsLowerBound, writtenSince } = shownLag(row);
+  if (lag === null) return UNKNOWN_LAG;
 
-  // While a group commits, its lag is measured at its commits. If it last committed offset 90 when the log ended at 100, and the log now
-  // ends at 130, then the measured lag is 10, the lag to the log end is 40, and 30 offsets were written since.
-  const writtenSince = lagToLogEnd - measuredLag.latest;
   const hasLogEndMoved = writtenSince !== 0;
-
-  const isTimeLagExact = lagSeconds !== null;
-  const isTimeLagUseful = isTimeLagExact || (lagSecondsAtLeast ?? 0) >= MIN_TIME_LAG_SECONDS;
+  const isTimeLagUseful = !areSecondsLowerBound || (seconds ?? 0) >= MIN_TIME_LAG_SECONDS;
+  const countedPartitions = offsets.filter(hasLag).length + (row.withoutCommit?.partitions ?? 0);
 
   return {
     lag: {
-      value: measuredLag.latest,
-      bound: measuredLag.isLowerBound ? 'lower' : undefined,
-      partitions: { known: offsets.filter(hasLag).length, all: totalPartitions(facts, topics, offsets) },
-      asOf: lastKnown?.time,
+      value: lag,
+      bound: isLagLowerBound ? 'lower' : undefined,
+      partitions: { known: countedPartitions, all: totalPartitions(facts, topics, offsets) },
+      asOf: row.lastKnown?.time,
     },
-    firstLag: measuredLag.first,
-    isAtCommits: measuredLag.isAtCommits && hasLogEndMoved,
+    firstLag,
+    isAtCommits: Boolean(row.measuredLag?.isAtCommits) && hasLogEndMoved,
     writtenSince,
-    seconds: isTimeLagUseful ? countOrLowerBound(lagSecondsAtLeast, !isTimeLagExact) : null,
+    seconds: isTimeLagUseful ? countOrLowerBound(seconds, areSecondsLowerBound) : null,
     // The markers were counted up to the current log end. If the log has grown, some of them may lie outside the measured lag.
-    markers: hasLogEndMoved ? 0 : (markers ?? 0),
+    markers: hasLogEndMoved ? 0 : (row.markers ?? 0),
   };
 }
 

@@ -4,7 +4,7 @@
 import { getOrCreate, groupBy } from '../../../base/collections.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { flowKey } from '../flow-totals.ts';
-import { isConsumerGroupOffset } from '../offset-lag.ts';
+import { isCommittedOffset } from '../offset-lag.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
 /** Caches a value that all pages share. */
@@ -68,7 +68,7 @@ export const flowsAbout = indexedLookup(
 /** By topic, group, or the client that committed them. */
 export const offsetsAbout = indexedLookup(
   ({ offsets }) => offsets,
-  (offset) => [offset.topic, offset.group, isConsumerGroupOffset(offset) ? offset.lastCommit?.client : null],
+  (offset) => [offset.topic, offset.group, isCommittedOffset(offset) ? offset.lastCommit?.client : null],
 );
 
 /** What each client sent to each partition, by topic. */

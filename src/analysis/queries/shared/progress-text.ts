@@ -33,7 +33,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
 
 /** `keeps up`, `makes no progress at offset 7 of partition 1`, `progress unknown (needs a longer capture)` */
 export function progressText(progress: ProgressResult): Message {
-  const { isPartial, judgedCount, partitionCount } = progress;
+  const { isPartial, judgedCount, partitionCount, isPartitionCountKnown } = progress;
   const state = literal(stateText(progress.state));
   if (progress.state === 'unknown') return message`${state} (${literal(OBSTACLE_TEXTS[progress.obstacle])})`;
   if (progress.state === 'no-progress') return message`${state} ${stallText(progress.stalled, progress.topicCount > 1)}`;
@@ -42,6 +42,7 @@ export function progressText(progress: ProgressResult): Message {
   if (!isPartial) return state;
   if (judgedCount === 0) return message`${state} (judged by the captured fetches)`;
   if (judgedCount === partitionCount) return message`${state} (judged by the ${say.pluralize(judgedCount, 'partition')} seen)`;
+  if (!isPartitionCountKnown) return message`${state} (judged by only ${say.pluralize(judgedCount, 'partition')})`;
   return message`${state} (judged by ${say.number(judgedCount)} of ${say.pluralize(partitionCount, 'partition')})`;
 }
 

@@ -11,9 +11,8 @@ import { type CapturedConnection, tcpConnections } from '../../entities/connecti
 import { type FailurePart, failurePartsOf } from '../../entities/failures.ts';
 import type { Group } from '../../entities/groups.ts';
 import { isGone, membersOf } from '../../entities/memberships.ts';
-import { committedOffsetsOf } from '../../entities/offsets.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
-import { type ShareDelivery, shareDeliveriesIn, shareOffsetsIn } from '../../entities/shares.ts';
+import { type ShareDelivery, shareDeliveriesIn } from '../../entities/shares.ts';
 import {
   type Flow,
   flowsOf,
@@ -116,7 +115,7 @@ export class ScopeFacts {
     this.replicas = new ReplicaQuery(scope, details.replicas, this.leaders);
 
     this.flows = flowsOf(model, counts.volumes.traffic).toSorted((one, other) => other.bytes - one.bytes);
-    this.offsets = [...committedOffsetsOf(model, counts.offsets), ...shareOffsetsIn(model, counts.offsets.shares)];
+    this.offsets = this.lag.offsets;
     this.shareDeliveries = shareDeliveriesIn(model, counts.volumes.shares);
     this.failures = failurePartsOf(model, counts.requests.errors);
     this.failuresByServer = details.errorsByServer ? failurePartsOf(model, details.errorsByServer) : this.failures;

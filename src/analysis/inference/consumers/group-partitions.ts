@@ -1,0 +1,150 @@
+// Lists the partitions of consumer groups. A group's state, its lag, and all rows, pages and charts about it are made from this list.
+// Times are seconds since 1970.
+//
+// Many clients commit only the offsets that have changed, so a partition in which they hang has no commit at all. Such a partition is
+// listed too, because the records that were written there are part of the group's lag.
+
+import { groupBy, unique } from '../../../base/collections.ts';
+import { MAX_COMMITTED_OFFSETS } from '../../../limits.ts';
+import type { Server } from '../../../request/server.ts';
+import type { Group } from '../../entities/groups.ts';
+import { membersAt, memberships } from '../../entities/memberships.ts';
+import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
+import { flowsOf, logsOf, type Partition, type PartitionLog, type Topic } from '../../entities/topics.ts';
+import type { Point } from '../../model/gauge-intervals.ts';
+import { AUTO_COMMIT_MILLIS, type Member } from '../../model/members.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
+import { isCapturedAtCoordinator } from './commit-coverage.ts';
+import { isUnsubscribed } from './subscribers.ts';
+
+/** A member that is first seen this early was there when the capture began. Heartbeats are 3 or 5 s apart by default (KIP-848). */
+const FIRST_HEARTBEAT_SECONDS = (2 * AUTO_COMMIT_MILLIS) / 1000;
+
+/** A partition that got records, and for which the capture would show a commit of the group, but has none. */
+export interface PartitionWithoutCommit {
+  readonly group: Group;
+  readonly topic: Topic;
+  readonly partition: Partition;
+  /** The group's coordinator. */
+  readonly server: Server;
+  readonly log: PartitionLog;
+  /** The first log end after which no commit can have been missed. The later records are uncommitted, and older ones may be. */
+  readonly uncommittedFrom: Point;
+}
+
+export type GroupPartition = CommittedOffset | PartitionWithoutCommit;
+
+/** What each group fetched. A flow sums up a client's traffic in one topic. */
+export const readsByGroup = memoized((model) => {
+  const reads = flowsOf(model).filter(({ role }) => role === 'consumer');
+  return groupBy(reads, ({ group }) => group);
+});
+
+export class GroupPartitions {
+  readonly #model: Model;
+  readonly #end: number | null;
+  readonly #offsets: readonly CommittedOffset[];
+  readonly #offsetsByGroup: ReadonlyMap<Group, readonly CommittedOffset[]>;
+  readonly #growingLogs: ReadonlyMap<Topic, readonly PartitionLog[]>;
+
+  /** `stores` are as they were at the time `end`, which is null if the capture has no timestamps. */
+  constructor(model: Model, stores: Pick<Model, 'offsets' | 'traffic'>, end: number | null) {
+    this.#model = model;
+    this.#end = end;
+    this.#offsets = committedOffsetsOf(model, stores);
+    this.#offsetsByGroup = groupBy(this.#offsets, ({ group }) => group);
+    const growing = [...logsOf(model, stores.traffic).values()].filter(({ highWatermark }) => highWatermark.changes > 0);
+    this.#growingLogs = groupBy(growing, ({ topic }) => topic);
+  }
+
+  /** The partitions of all groups. Those without a commit are added only up to the model's limit for those with one. */
+  all(): GroupPartition[] {
+    const partitions: GroupPartition[] = [...this.#offsets];
+    for (const group of memberships(this.#model).keys()) {
+      if (partitions.length >= MAX_COMMITTED_OFFSETS) break;
+      for (const partition of this.withoutCommit(group)) partitions.push(partition);
+    }
+    return partitions;
+  }
+
+  /** The group's offsets, except in the topics that it no longer subscribes to. */
+  subscribedOffsets(group: Group): CommittedOffset[] {
+    const end = this.#end === null ? null : instantAt(this.#end);
+    const offsetsByTopic = groupBy(this.#offsetsByGroup.get(group) ?? [], ({ topic }) => topic);
+    return [...offsetsByTopic.values()].filter((offsets) => !isUnsubscribed(this.#model, offsets, end)).flat();
+  }
+
+  withoutCommit(group: Group): PartitionWithoutCommit[] {
+    const model = this.#model;
+    if (this.#end === null || isShareGroup(model, group)) return [];
+
+    // A consumer that doesn't join its group may assign itself only some of a topic's partitions. A member that has lost its coordinator
+    // may be committing at a broker outside the capture.
+    const members = membersAt(model, group, this.#end).filter(({ hasLostCoordinator }) => !hasLostCoordinator);
+    const server = members[0]?.lastRequest.server;
+    if (server === undefined) return [];
+
+    const visibleFrom = commitsVisibleFrom(model, members);
+    return this.#logsLackingCommits(group, server).flatMap((log) => {
+      const { topic, partition, highWatermark } = log;
+      const uncommittedFrom = highWatermark.points().find(({ time }) => time >= visibleFrom);
+      const hasGrown = uncommittedFrom !== undefined && (highWatermark.value ?? 0) > uncommittedFrom.value;
+      return hasGrown ? [{ group, topic, partition, server, log, uncommittedFrom }] : [];
+    });
+  }
+
+  /** The logs of a topic that got records. */
+  growingLogsOf(topic: Topic): readonly PartitionLog[] {
+    return this.#growingLogs.get(topic) ?? [];
+  }
+
+  #logsLackingCommits(group: Group, server: Server): PartitionLog[] {
+    const model = this.#model;
+    const offsets = this.subscribedOffsets(group);
+    // Beside commits, a topic that only has fetches is left out: its fetches may have only its id, and its commits only its name (KIP-516).
+    const uses = this.#offsetsByGroup.has(group) ? offsets : (readsByGroup(model).get(group) ?? []);
+    const topics = unique<{ readonly topic: Topic }, Topic>(uses, ({ topic }) => topic);
+
+    const partitionsWithOffset = new Set(offsets.map(({ partition }) => partition));
+    const logs = topics.flatMap((topic) => this.growingLogsOf(topic)).filter(({ partition }) => !partitionsWithOffset.has(partition));
+    if (isCapturedAtCoordinator(model, { group, server })) return logs;
+
+    // Away from the coordinator, the capture may lack other members and their commits. So keep only the logs that this group was seen to
+    // fetch: somebody fetched from the log, and no other group reads its topic.
+    return logs.filter((log) => log.bytesConsumed && topicsWithOneReader(model).has(log.topic));
+  }
+}
+
+export function isWithoutCommit(item: object): item is PartitionWithoutCommit {
+  return 'uncommittedFrom' in item;
+}
+
+/** The offsets that were written to the partition while the group committed none, by a time or else by the end. */
+export function uncommittedCount({ log: { highWatermark }, uncommittedFrom }: PartitionWithoutCommit, time?: number): number {
+  const logEnd = time === undefined ? highWatermark.value : highWatermark.at(time);
+  return Math.max(0, (logEnd ?? 0) - uncommittedFrom.value);
+}
+
+export function isShareGroup(model: Model, group: Group): boolean {
+  const reads = readsByGroup(model).get(group) ?? [];
+  const members = memberships(model).get(group)?.members ?? [];
+  return reads.some(({ shareGroup }) => shareGroup !== null) || members.some(({ protocol }) => protocol === 'share');
+}
+
+/** Since when the capture has had the group's coordinator. Before that, the group had no members, or committed at another broker. */
+function commitsVisibleFrom(model: Model, members: readonly Member[]): number {
+  const seenSince = members.map(({ request, coordinatorGaps }) => secondsOf(coordinatorGaps.at(-1)?.last ?? request.sentAt));
+  const earliest = seenSince.reduce((one, other) => Math.min(one, other));
+  const captureStart = secondsAt(model.capture.start);
+  return earliest - captureStart <= FIRST_HEARTBEAT_SECONDS ? captureStart : earliest;
+}
+
+/** The topics that only one group fetches from. */
+const topicsWithOneReader = memoized((model) => {
+  const groupCounts = new Map<Topic, number>();
+  for (const reads of readsByGroup(model).values()) {
+    for (const topic of unique(reads, (read) => read.topic)) groupCounts.set(topic, (groupCounts.get(topic) ?? 0) + 1);
+  }
+  return new Set([...groupCounts.keys()].filter((topic) => groupCounts.get(topic) === 1));
+});

@@ -1,0 +1,49 @@
+// The states of groups. They begin a page, so that "Findings none" never stands above a group in trouble.
+
+import { unique } from '../../../base/collections.ts';
+import type { Section } from '../../../wording/description.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import { isTrouble } from '../../../wording/progress.ts';
+import type { Group } from '../../entities/groups.ts';
+import type { Topic } from '../../entities/topics.ts';
+import * as say from '../../wording/say.ts';
+import { name } from '../shared/cells.ts';
+import { lagOver } from '../shared/group-lag.ts';
+import { isInTrouble } from '../shared/group-trouble.ts';
+import { offsetsAbout } from '../shared/lookups.ts';
+import { progressText, ratesText } from '../shared/progress-text.ts';
+import { quantityText } from '../shared/quantity.ts';
+import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { table } from '../shared/table.ts';
+import type { Column } from '../shared/table-column.ts';
+
+/** For a group's own page. */
+export function progressSection(facts: ScopeFacts, group: Group): Section {
+  return { title: 'Consumption', note: stateText(facts, group) };
+}
+
+/** For other pages: those of their groups that fall behind or make no progress, if any. A topic's page passes its `topic`. */
+export function troubleSections(facts: ScopeFacts, groups: readonly Group[], topic?: Topic): Section[] {
+  const groupsInTrouble = groups.filter((group) => isInTrouble(facts, group, topic));
+  if (groupsInTrouble.length === 0) return [];
+
+  const columns: Column<Group>[] = [
+    { heading: '', of: (group) => name('group', group.id), isName: true },
+    { heading: '', of: (group) => stateText(facts, group) },
+  ];
+  return [table(facts, 'Groups that are behind', groupsInTrouble, columns, { prose: true, toneOf: () => 'notable' })];
+}
+
+/** `falls behind; offsets: nothing committed, 11/s written in partitions 0 and 1; lag ≥ 698` */
+function stateText(facts: ScopeFacts, group: Group): Message {
+  const progress = facts.lag.progressOf(group);
+  return say.joined('; ', progressText(progress), ratesText(facts, progress), isTrouble(progress.state) && lagText(facts, group));
+}
+
+function lagText(facts: ScopeFacts, group: Group): Message | null {
+  const allOffsets = offsetsAbout(facts, [group]);
+  const topics = unique(allOffsets, ({ topic }) => topic).filter((topic) => isInTrouble(facts, group, topic));
+  const offsets = allOffsets.filter(({ topic }) => topics.includes(topic));
+  const lag = quantityText(facts, lagOver(facts, offsets, topics).lag);
+  return lag && message`lag ${lag}`;
+}
