@@ -3,24 +3,31 @@ import { isLoopback } from '../../contract/address.ts';
 import { type Broker, brokerAt, brokerCount, hasSeveralClusters, sharedAddressesOf } from '../entities/brokers.ts';
 import { flowsOf } from '../entities/topics.ts';
 import { type Model, memoized } from '../model/model.ts';
-import { type NetworkPath, paths } from './network/paths.ts';
+import type { HostAndServer } from '../model/servers.ts';
+import { paths } from './network/paths.ts';
 
 // Finds the broker on whose host the capture was taken. A path is the traffic from one client `host` to one `server`.
 
 /**
  * The broker on whose host the capture was taken: all traffic goes to or from that host, and several other hosts connect to it. Null if
- * there is no such broker, if the cluster has only one broker, or if the command doesn't analyse TCP.
+ * there is no such broker, or if the cluster has only one broker.
  */
 export const capturedBroker = memoized((model): Broker | null => {
   if (brokerCount(model) < 2 || hasSeveralClusters(model) || sharedAddressesOf(model).length > 0) return null;
 
-  const allPaths = [...paths(model).values()];
+  const allPaths = capturedPaths(model);
   const captureHost = serverHostOfCapture(allPaths);
   return captureHost === null ? null : soleBroker(brokersUsedOn(model, captureHost, allPaths));
 });
 
+/** TCP analysis also finds the paths without a readable request, but not every command has it. */
+function capturedPaths(model: Model): HostAndServer[] {
+  const tcpPaths = [...paths(model).values()];
+  return tcpPaths.length > 0 ? tcpPaths : model.servers.paths();
+}
+
 /** The host to which several other hosts connect, provided that it is an end of every path. */
-function serverHostOfCapture(allPaths: readonly NetworkPath[]): string | null {
+function serverHostOfCapture(allPaths: readonly HostAndServer[]): string | null {
   const byServerHost = groupBy(allPaths.filter(isBetweenHosts), ({ server }) => server.host);
   const pathsFromSeveralClients = [...byServerHost.values()].find(hasSeveralHosts);
   if (pathsFromSeveralClients === undefined) return null;
@@ -37,7 +44,7 @@ function belongsTo(address: string, captureHost: string): boolean {
 }
 
 /** The brokers on a host to which clients connect. */
-function brokersUsedOn(model: Model, host: string, allPaths: readonly NetworkPath[]): Broker[] {
+function brokersUsedOn(model: Model, host: string, allPaths: readonly HostAndServer[]): Broker[] {
   const pathsToHost = allPaths.filter(({ server }) => server.host === host);
   // Only clients on other hosts count, except on loopback, where clients and brokers may all have one address.
   const clientPaths = isLoopback(host) ? pathsToHost : pathsToHost.filter(isBetweenHosts);
@@ -53,17 +60,22 @@ export function capturedBrokerWithoutMetadata(model: Model): Broker | null {
   const hasFollowers = flowsOf(model).some(({ role }) => role === 'follower');
   if (!hasFollowers) return null;
 
-  const usedLogs = model.traffic.logs().filter(({ recordsProduced, bytesConsumed }) => recordsProduced !== null || bytesConsumed !== null);
-  const leader = soleBroker(unique(usedLogs, ({ server }) => brokerAt(model, server)));
+  const leader = soleBroker(brokersUsedByClients(model));
   if (leader === null) return null;
 
   // A loopback address does not identify the leader, because all brokers on a machine share it.
   const leaderHosts = new Set(leader.servers.map(({ host }) => host).filter((host) => !isLoopback(host)));
 
   // A capture on the leader's host shows traffic to other brokers only if that host is one of its ends.
-  const pathsToOthers = [...paths(model).values()].filter(({ server }) => brokerAt(model, server) !== leader);
-  const touchesLeaderHost = ({ host, server }: NetworkPath) => leaderHosts.has(host) || leaderHosts.has(server.host);
+  const pathsToOthers = capturedPaths(model).filter(({ server }) => brokerAt(model, server) !== leader);
+  const touchesLeaderHost = ({ host, server }: HostAndServer) => leaderHosts.has(host) || leaderHosts.has(server.host);
   return pathsToOthers.every(touchesLeaderHost) ? leader : null;
+}
+
+/** The brokers that producers wrote to, or consumers read from. */
+export function brokersUsedByClients(model: Model): Broker[] {
+  const usedLogs = model.traffic.logs().filter(({ recordsProduced, bytesConsumed }) => recordsProduced !== null || bytesConsumed !== null);
+  return unique(usedLogs, ({ server }) => brokerAt(model, server));
 }
 
 /**
@@ -76,7 +88,7 @@ export function onlyCapturedBrokerFor(model: Model, { host }: { readonly host: s
   return isClientOnBrokerHost ? null : broker;
 }
 
-function isBetweenHosts({ host, server }: NetworkPath): boolean {
+function isBetweenHosts({ host, server }: HostAndServer): boolean {
   return host !== server.host;
 }
 

@@ -7,7 +7,8 @@ import { unreadData } from '../entities/connections.ts';
 import type { Hole } from '../model/holes.ts';
 import { type Model, memoized } from '../model/model.ts';
 import { type EpochInterval, type IntervalIndex, interval } from './intervals.ts';
-import { indexHoles, uncapturedPeriods } from './uncaptured-periods.ts';
+import { indexHoles } from './missed-silences.ts';
+import { uncapturedPeriods } from './uncaptured-periods.ts';
 
 // Says whether the capture would have shown some traffic. A hole is a period in which bytes of one connection are missing from the capture.
 

@@ -1,3 +1,4 @@
+import { countWhile } from '../../base/collections.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 
 /** Seconds since 1970. Both ends are inclusive, and either may be infinite. */
@@ -76,4 +77,10 @@ export class IntervalIndex<Item> {
 /** The midpoint, as an interval of length zero that can be looked up in an {@link IntervalIndex}. */
 export function middleOf([from, to]: EpochInterval): EpochInterval {
   return [(from + to) / 2, (from + to) / 2];
+}
+
+export function firstEndingAfter(sortedPeriods: readonly EpochInterval[], time: PacketTime): EpochInterval | null {
+  const seconds = epochSeconds(time);
+  const endedCount = countWhile(sortedPeriods, ([, to]) => to <= seconds);
+  return sortedPeriods[endedCount] ?? null;
 }

@@ -1,55 +1,63 @@
-import { groupBy } from '../../base/collections.ts';
+// Says when a server was not captured, and so how long a request without a response is known to have waited: its response may have been
+// sent while nothing was captured.
+
+import { getOrCreate } from '../../base/collections.ts';
+import type { Instant } from '../../contract/time.ts';
+import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import type { Hole } from '../model/holes.ts';
+import { connectionOf } from '../entities/connections.ts';
 import { type Model, memoized } from '../model/model.ts';
-import { type ResponseSilence, SILENCE_MILLIS } from '../model/servers.ts';
-import { periodsOutsideCapture } from './captured-spans.ts';
-import { type EpochInterval, IntervalIndex, interval, middleOf } from './intervals.ts';
-
-// Tells a server that was not captured from one that sent nothing.
-//
-// - A silence is a period in which the capture has no response from a server.
-// - A hole is a period in which bytes of one connection are missing from the capture.
+import { instantAt } from '../model/series.ts';
+import { capturedUntil, isDuringAnotherCapture, periodsOutsideCapture } from './captured-spans.ts';
+import { interruptionsAt } from './interruptions.ts';
+import { type EpochInterval, firstEndingAfter, IntervalIndex } from './intervals.ts';
+import { missedSilences } from './missed-silences.ts';
 
 /** For each server that ever responded, the periods in which its traffic was not captured. */
 export const uncapturedPeriods = memoized((model) => {
-  const { connections, servers } = model;
-  const connectionsWithHoles = groupBy(connections.holes.connections(), ({ server }) => server);
-  const lateRequests = Array.from(connections.late.values(), ({ request }) => request);
-  const lateRequestsByServer = groupBy(lateRequests, ({ server }) => server);
-
   const uncaptured = new Map<Server, IntervalIndex<EpochInterval>>();
-  for (const [server, silences] of groupBy(servers.silences(), (silence) => silence.server)) {
-    if (servers.of(server).lastResponse === null) continue;
-
-    const holes = indexHoles(connectionsWithHoles.get(server)?.flatMap((connection) => connection.holes) ?? []);
-    const waits = new IntervalIndex(lateRequestsByServer.get(server) ?? [], ({ sentAt, answeredAt }) => interval(sentAt, answeredAt));
-    const missedPeriods = silences
-      .filter((silence) => wasMissedByCapture(model, silence, holes, waits))
-      .map(({ from, to }) => interval(from, to));
-    uncaptured.set(server, new IntervalIndex([...missedPeriods, ...periodsOutsideCapture(model, server)], (period) => period));
+  for (const [server, silences] of missedSilences(model)) {
+    const periods = [...silences, ...interruptionsAt(model, server), ...periodsOutsideCapture(model, server)];
+    uncaptured.set(server, new IntervalIndex(periods, (period) => period));
   }
   return uncaptured;
 });
 
-/**
- * Whether a long silence is due to the capture, as when a rotated file is missing. A hole shows that there was traffic meanwhile. But a
- * request that waited through the silence for a late response proves that the server really was silent. Both are looked for at the middle
- * of the silence, so that holes and waits that only touch its ends don't count.
- */
-function wasMissedByCapture(
-  { capture }: Model,
-  { from, to }: ResponseSilence,
-  holes: IntervalIndex<Hole>,
-  waits: IntervalIndex<RequestInfo>,
-): boolean {
-  const [start, end] = interval(from ?? capture.start, to ?? capture.end);
-  const isLong = (end - start) * 1000 >= SILENCE_MILLIS;
-  const middle = middleOf([start, end]);
-  return isLong && holes.hasOverlap(middle) && !waits.hasOverlap(middle);
+/** When the capture of a server next stopped, to resume later; null if it went on to its end. */
+export function interruptionAfter(model: Model, server: Server, time: PacketTime): Instant | null {
+  const nextPeriods = [innerSilences(model).get(server) ?? [], interruptionsAt(model, server)].map((each) => firstEndingAfter(each, time));
+  const starts = nextPeriods.filter((period) => period !== null).map(([from]) => from);
+  return starts.length === 0 ? null : instantAt(Math.min(...starts));
 }
 
-export function indexHoles(holes: readonly Hole[]): IntervalIndex<Hole> {
-  return new IntervalIndex(holes, ({ from, to }) => interval(from, to));
+/** A silence with an infinite end lies before or after the capture, and doesn't interrupt it. */
+const innerSilences = memoized((model) => {
+  const isInner = (period: EpochInterval) => period.every(Number.isFinite);
+  return new Map(Array.from(missedSilences(model), ([server, silences]) => [server, silences.filter(isInner)]));
+});
+
+/**
+ * Until when a request is known to have had no response: the first interruption after the last packet of its connection, or else the end of
+ * the capture. With captures from several hosts, whose clocks may differ, that is the end of the capture that contains the request.
+ */
+export function pendingUntil(model: Model, request: RequestInfo): Instant | null {
+  const { server, sentAt } = request;
+  const lastSeen = connectionOf(model, request)?.last ?? sentAt;
+
+  const endsByCapture = getOrCreate(cachedEndsByLastPacket(model), lastSeen, () => new Map<number, Instant | null>());
+  return getOrCreate(endsByCapture, sentAt.capture, () => endOfWait(model, server, lastSeen, sentAt.capture));
+}
+
+/** The results of {@link endOfWait} are cached, since a connection may have thousands of pending requests. */
+const cachedEndsByLastPacket = memoized(() => new Map<PacketTime, Map<number, Instant | null>>());
+
+function endOfWait(model: Model, server: Server, lastSeen: PacketTime, capture: number): Instant | null {
+  const interruptedAt = interruptionAfter(model, server, lastSeen);
+  if (interruptedAt !== null) return interruptedAt;
+
+  // The end of the request's own file counts only among simultaneous captures. A rotated file is continued by the next one.
+  const fileEnd = model.connections.captureSpans[capture]?.last;
+  if (fileEnd && isDuringAnotherCapture(model, fileEnd)) return fileEnd;
+  return capturedUntil(model, server);
 }

@@ -4,6 +4,7 @@ import { controllerApis, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { elapsed, isKnownBefore } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
+import { UNREPORTED } from './bounded.ts';
 import { senderTextLength } from './clients.ts';
 import { PerClusterStore } from './per-cluster.ts';
 
@@ -12,6 +13,14 @@ import { PerClusterStore } from './per-cluster.ts';
  * twice a second (`replica.fetch.wait.max.ms`), and a typical pause for garbage collection is shorter than this.
  */
 export const SILENCE_MILLIS = 4000;
+
+/** Enough to tell one client host from several, even beside the server's own host and other brokers. */
+const KEPT_CLIENT_HOSTS = 8;
+
+export interface HostAndServer {
+  readonly host: string;
+  readonly server: Server;
+}
 
 /** What is known of a server to which Kafka requests were sent. */
 export interface ServerState {
@@ -102,6 +111,7 @@ export class Servers extends PerClusterStore {
   );
   /** The latest response that told each client the leader of a partition. */
   readonly leaderUpdates = new WeakMap<Client, Pick<RequestInfo, 'server' | 'answeredAt'>>();
+  readonly #clientHosts = this.map<Server, string[]>(UNREPORTED, MAX_BROKER_ADDRESSES);
   readonly #silences = this.list<ResponseSilence>('pauses of servers', MAX_SUMMARY_ROWS);
   /** By node id, the period since each follower's latest Fetch, however short. */
   readonly #sinceLastFetch = this.perCluster<number, FollowerSilence>('followers', MAX_BROKER_ADDRESSES);
@@ -114,6 +124,17 @@ export class Servers extends PerClusterStore {
   /** Finds or creates the state of a server. Only for handlers, when a request was sent to that server. */
   ensure(server: Server): ServerState {
     return this.states.ensure(server, newState);
+  }
+
+  /** For the first request of a connection. */
+  recordClientHost(server: Server, host: string): void {
+    const hosts = this.#clientHosts.ensure(server, () => []);
+    if (hosts.length < KEPT_CLIENT_HOSTS && !hosts.includes(host)) hosts.push(host);
+  }
+
+  /** Each server that got requests, with the first few hosts that sent them. */
+  paths(): HostAndServer[] {
+    return [...this.#clientHosts.keys()].flatMap((server) => this.#clientHosts.get(server)?.map((host) => ({ host, server })) ?? []);
   }
 
   recordResponse(server: Server, apiKey: number, at: PacketPosition): ServerState {

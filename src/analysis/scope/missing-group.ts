@@ -3,7 +3,7 @@ import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
 import { capturePointText } from '../../wording/capture-point.ts';
 import { literal, type Message, message } from '../../wording/message.ts';
 import { type Broker, brokerAt, brokerWithId } from '../entities/brokers.ts';
-import { wouldShowAllBrokers } from '../inference/capture-point.ts';
+import { showsAllBrokers } from '../inference/capture-point.ts';
 import { capturedBroker } from '../inference/captured-broker.ts';
 import { capturePoint } from '../inference/captured-broker-roles.ts';
 import type { Coordinator } from '../model/details/details.ts';
@@ -29,11 +29,12 @@ export function missingGroupHints(model: Model, reportedCoordinators: readonly C
 }
 
 function unknownCoordinatorHints(model: Model): Message[] {
-  if (wouldShowAllBrokers(model)) return [];
+  if (showsAllBrokers(model)) return [];
   return [
     ...capturePointLines(model),
     literal(
-      "A capture shows a group only if it has the traffic of the group's coordinator. Capture at the broker that this command names:",
+      'The group may be missing because a broker outside the capture coordinates it. ' +
+        'If this command names such a coordinator, capture there:',
     ),
     literal(`  ${KAFKA_COMMANDS.locateCoordinator}`),
   ];

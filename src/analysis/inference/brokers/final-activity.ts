@@ -8,12 +8,13 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import { millisCapturedBefore } from '../captured-spans.ts';
 import { interval } from '../intervals.ts';
 import type { Closure } from './closures.ts';
 import { hadRejoinedBefore, outOfSyncPeriodsWithin } from './isr.ts';
 import { endedWithRedirects } from './redirects.ts';
 import { lastSilenceByStop } from './stop-silences.ts';
-import { SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
+import { HANDOVER_MILLIS, SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
 
 /** What a broker did just before a listener closed its connections. */
 export interface FinalActivity {
@@ -46,7 +47,9 @@ export function finalActivityOf(model: Model, server: Server, { at, closedConnec
   const lastProduce = lastSilenceByStop(model, server, at)?.lastProduce ?? null;
   const hasRedirected = endedWithRedirects(model, server, at, lastProduce);
   const tookWritesUntilStop = !hasRedirected && lastProduce !== null && elapsed(lastProduce, at) < STOP_MILLIS;
-  const wasServing = cutOffRecordRequests.length > 0 || tookWritesUntilStop;
+  // A client may go on fetching from a broker that has handed over its partitions, which may have happened before the capture began.
+  const mayHaveHandedOverUnseen = millisCapturedBefore(model, server, at) < HANDOVER_MILLIS;
+  const wasServing = tookWritesUntilStop || (cutOffRecordRequests.length > 0 && !mayHaveHandedOverUnseen);
 
   const isrExits = isrExitsBefore(model, server, at);
   const wasBusy = wasServing && !isrExits.some((exit) => isHandover(exit, lastProduce));

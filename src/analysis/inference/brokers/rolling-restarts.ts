@@ -6,7 +6,7 @@ import { mayBeOneCluster } from '../../entities/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { IntervalIndex, interval } from '../intervals.ts';
 import { dataPathApis } from '../requests/error-verdicts.ts';
-import { brokerOf, type Outage, stoppedAt } from './outage.ts';
+import { brokerOf, isDuring, type Outage, stoppedAt } from './outage.ts';
 import { waitsByCause } from './outage-waits.ts';
 import { outages } from './outages.ts';
 import { SHUTDOWN_MILLIS } from './stop-timings.ts';
@@ -70,14 +70,18 @@ const clientWaits = memoized((model) => {
 });
 
 /**
- * The longest wait of a client at any broker, whatever its cause, from just before one of these outages until SHUTDOWN_MILLIS after its
- * end. For an outage without a known end, that margin counts from its start.
+ * The longest wait of a client at any broker, from just before one of these outages until SHUTDOWN_MILLIS after its end. For an outage
+ * without a known end, that margin counts from its start. A wait during another broker's crash or freeze doesn't count.
  */
 export function longestWaitDuring(model: Model, restart: readonly Outage[]): DelayedResponse | null {
+  const faults = outages(model).filter((outage) => !restart.includes(outage) && !mayBePlanned(model, outage));
+  const isDuringFault = ({ request }: DelayedResponse) =>
+    faults.some((fault) => isDuring(model, fault, request.server, request.answeredAt));
+
   const waits = restart.flatMap(({ first, recoveredAt, observedServer }) =>
     clientWaits(model)
       .overlapping(interval(first, recoveredAt ?? first, { millisBefore: EARLY_MILLIS, millisAfter: SHUTDOWN_MILLIS }))
-      .filter(({ request }) => mayBeOneCluster(model, observedServer, request.server)),
+      .filter((wait) => mayBeOneCluster(model, observedServer, wait.request.server) && !isDuringFault(wait)),
   );
   const longestMillis = maxOf(waits, ({ delayMillis }) => delayMillis);
   return waits.find(({ delayMillis }) => delayMillis === longestMillis) ?? null;

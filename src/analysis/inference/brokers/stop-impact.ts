@@ -8,7 +8,8 @@ import { type Model, memoized } from '../../model/model.ts';
 import { brokerOf, type Outage, stoppedAt } from './outage.ts';
 import { ISR_REMOVAL_MILLIS } from './outage-delays.ts';
 import { waitsByCause } from './outage-waits.ts';
-import { HANDOVER_MILLIS, type Stop } from './stops.ts';
+import { HANDOVER_MILLIS } from './stop-timings.ts';
+import type { Stop } from './stops.ts';
 
 // In a controlled shutdown, a broker hands its partitions over to other brokers before it stops. An outage's `stops` say how each listener
 // closed its connections: `wasBusy` if it served Produce or Fetch until then, and `isAbrupt` if there evidently was no handover.
@@ -36,6 +37,8 @@ function listenersOf(model: Model, outage: Outage) {
 
 /** Whether any listener of the broker responded after the stop, or the broker registered with the controller. */
 export function isSeenAgain(model: Model, outage: Outage): boolean {
+  if (outage.recoveredAt !== null) return true;
+
   const registrationTimes = model.servers.announcements
     .all()
     .filter(({ kind, nodeId }) => kind === 'start' && nodeId === outage.nodeId)

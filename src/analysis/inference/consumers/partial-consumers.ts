@@ -9,7 +9,7 @@ import type { Fetcher } from '../../model/fetcher.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/series.ts';
 import { hasDroppedAtLimit } from '../blind-spots.ts';
-import { isCapturedAtServer, wouldShowAllBrokers } from '../capture-point.ts';
+import { coverageOf, isCapturedAtServer } from '../capture-point.ts';
 import { wouldShowTraffic } from '../coverage.ts';
 import { groupsOfFlow } from './consumer-groups.ts';
 
@@ -61,8 +61,6 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
 
   const fetchers = fetchersByClient(model).get(lastFetch.client) ?? [];
   const fetchersByBroker = groupBy(fetchers, ({ latestRound }) => brokerAt(model, latestRound.request.server));
-  // `wouldShowAllBrokers` can also be true for a capture at a broker, because a follower fetches from the other brokers.
-  const isCapturedAtClient = wouldShowAllBrokers(model) && !isCapturedAtServer(model, lastFetch.server);
 
   const partitions = Array.from({ length: topic.partitionCount ?? 0 }, (_, index) => topic.partition(index));
   return partitions.filter((partition) => {
@@ -73,7 +71,7 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
     if (leaderFetchers !== undefined) return leaderFetchers.every((fetcher) => wouldNamePartition(model, flow, fetcher, partition));
 
     // The client has no connection to the leader. That proves something only if the capture was taken at the client or the leader.
-    return isCapturedAtClient || leader.servers.some((server) => isCapturedAtServer(model, server));
+    return coverageOf(model).isAtClient || leader.servers.some((server) => isCapturedAtServer(model, server));
   });
 }
 

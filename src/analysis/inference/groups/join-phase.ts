@@ -6,6 +6,7 @@ import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Model } from '../../model/model.ts';
 import { type Participant, PENDING_GENERATION } from '../../model/participants.ts';
+import { interruptionAfter } from '../uncaptured-periods.ts';
 
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
 // A JoinGroup that was never answered has PENDING_GENERATION.
@@ -19,7 +20,7 @@ export const FIRST_GENERATION = 1;
 
 /** The first phase of a rebalance, in which the coordinator waits for the members to join. */
 export interface JoinPhase {
-  /** Null if the phase had not ended when the capture did. */
+  /** Null if the phase had not ended when capturing stopped. */
   readonly generation: number | null;
   readonly isClassic: boolean;
   readonly first: PacketPosition;
@@ -37,7 +38,8 @@ export function joinPhaseOf(model: Model, participants: NonEmpty<Participant>): 
 
   if (generation === PENDING_GENERATION) {
     const { first, last } = spanOf([request, ...joinsAndSyncsOf(participants)]);
-    return { isClassic, generation: null, joiners: participants, first, joinPhaseEnd: model.capture.end ?? last, lastPacket: last };
+    const joinPhaseEnd = interruptionAfter(model, request.server, last) ?? model.capture.end ?? last;
+    return { isClassic, generation: null, joiners: participants, first, joinPhaseEnd, lastPacket: last };
   }
   if (!isClassic) {
     const { first, last } = spanOf([request, ...joinsAndSyncsOf(participants)]);

@@ -1,6 +1,7 @@
 import { groupBy, maxOf, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { DirectionFacts, PathFacts } from '../../../pipeline/tcp/connection-facts.ts';
+import { STALL_MILLIS } from '../../../pipeline/tcp/connection-facts.ts';
 import { inOrder } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { AtServer, Server } from '../../../request/server.ts';
@@ -10,8 +11,13 @@ import { carriesKafka } from '../../entities/kafka-servers.ts';
 import type { Counter } from '../../model/counter.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { PathMeter } from '../../model/network.ts';
-import { secondsOf } from '../../model/series.ts';
+import { instantAt, secondsOf } from '../../model/series.ts';
+import { interruptionsAt } from '../interruptions.ts';
+import { epochSeconds, firstEndingAfter } from '../intervals.ts';
 import { lacksPureAcks } from '../tcp-coverage.ts';
+
+/** Times in seconds since 1970 are rounded, so a stall that ends with the last packet of a file may seem to end slightly later. */
+const TIME_ERROR_MILLIS = 1;
 
 export interface PathDirection extends Omit<DirectionFacts, 'meter'> {
   /** The sum of these counters gives the bytes sent over time. */
@@ -47,8 +53,20 @@ export const stalls = memoized((model): TcpStall[] => {
     if (stall.kind === 'unanswered') return [];
     return [{ ...stall, client: stall.server, server: stall.client, sender: otherSide(stall.sender) }];
   });
-  return inOrder(orientedStalls.map((stall) => withServerAndHost(model, stall)).filter(({ server }) => carriesKafka(model, server)));
+  const kafkaStalls = orientedStalls.map((stall) => withServerAndHost(model, stall)).filter(({ server }) => carriesKafka(model, server));
+  return inOrder(kafkaStalls.flatMap((stall) => untilInterruption(model, stall) ?? []));
 });
+
+/** A stall may have ended as soon as capturing stopped. Null if it had not lasted long enough by then. */
+function untilInterruption(model: Model, stall: TcpStall): TcpStall | null {
+  const [interruptedAt] = firstEndingAfter(interruptionsAt(model, stall.server), stall.first) ?? [];
+  if (interruptedAt === undefined) return stall;
+
+  const millis = (interruptedAt - epochSeconds(stall.first)) * 1000;
+  if (stall.millis <= millis + TIME_ERROR_MILLIS) return stall;
+  if (millis < STALL_MILLIS) return null;
+  return { ...stall, last: { ...stall.first, ...instantAt(interruptedAt) }, millis, maxPossibleMillis: millis, outcome: 'open' };
+}
 
 /** The paths to servers that may be Kafka brokers, by {@link pathKey}. */
 export const paths = memoized((model): Map<string, NetworkPath> => {

@@ -26,6 +26,8 @@ export interface GroupEvidence {
   readonly partitions: readonly PartitionProgress[];
   /** The number of partitions in all its topics, as far as Metadata, commits and writes show them. */
   readonly partitionCount: number;
+  /** Metadata listed each topic, so there are no further partitions. */
+  readonly isPartitionCountKnown: boolean;
 }
 
 export function evidenceOf(model: Model, groupPartitions: GroupPartitions, group: Group, span: SecondsSpan): GroupEvidence {
@@ -42,7 +44,8 @@ export function evidenceOf(model: Model, groupPartitions: GroupPartitions, group
 
   const partitions = [...withCommits, ...withoutCommits];
   const partitionCount = countPartitions(topics, [...offsets, ...partitions]);
-  return { group, span, members, topics, growingLogs, offsets, partitions, partitionCount };
+  const isPartitionCountKnown = topics.every((topic) => topic.partitionCount !== null);
+  return { group, span, members, topics, growingLogs, offsets, partitions, partitionCount, isPartitionCountKnown };
 }
 
 function fetchedTopics(model: Model, members: readonly Member[]): Topic[] {

@@ -1,15 +1,14 @@
 import { unique } from '../../../base/collections.ts';
-import { isLoopback } from '../../../contract/address.ts';
 import type { Client } from '../../../request/request-info.ts';
-import { brokerAt, brokerCount } from '../../entities/brokers.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { fetchersByClient } from '../../entities/positions.ts';
-import { flowsByClient, flowsOf } from '../../entities/topics.ts';
+import { flowsByClient } from '../../entities/topics.ts';
 import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { STORE_NAMES } from '../../model/store-names.ts';
 import { hasUnreadTraffic } from '../blind-spots.ts';
+import { showsAllBrokers } from '../capture-point.ts';
 import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 
 // Decides whether a consumer is still fetching. The commands `traffic` and `summary` must agree on that, so this file uses neither TCP
@@ -31,7 +30,7 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
   const fetchers = fetchersByClient(model).get(client) ?? [];
   const reads = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'consumer');
   if (fetchers.length === 0 && reads.length === 0) {
-    const wouldShowFetch = showsAllFetches(model) && !hasUnreadTraffic(model);
+    const wouldShowFetch = showsAllBrokers(model) && !hasUnreadTraffic(model);
     return wouldShowFetch ? 'none' : 'unknown';
   }
 
@@ -49,37 +48,6 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
   if (hasGotRecords || mayHaveUncountedRecords) return 'active';
   return activeFetchers.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
 }
-
-/** Whether all writes, fetches and heartbeats come from one host, on which the capture was then probably taken. */
-export const isCapturedAtClient = memoized((model) => {
-  const requests = [
-    ...flowsOf(model).map(({ request }) => request),
-    ...model.fetchers.all().map(({ latestRound }) => latestRound.request),
-    ...Array.from(model.groups.members(), ({ lastRequest }) => lastRequest),
-  ];
-  const clientHosts = unique(requests, ({ client }) => client.host);
-  if (clientHosts.length !== 1 || clientHosts.some((host) => isLoopback(host))) return false;
-
-  // With only one broker, a capture at the broker shows the same requests as a capture at the client.
-  if (brokerCount(model) <= 1) return true;
-
-  // A capture at a broker would not show the requests to other broker hosts.
-  const brokerHosts = unique(requests, ({ server }) => server.host);
-  return brokerHosts.length > 1;
-});
-
-/** Whether the capture would show a consumer's Fetch to any broker. */
-export const showsAllFetches = memoized((model) => {
-  if (isCapturedAtClient(model)) return true;
-
-  // Otherwise, the capture must have client traffic of every broker in the cluster.
-  const usedLogs = model.traffic.logs().filter(({ recordsProduced, bytesConsumed }) => recordsProduced !== null || bytesConsumed !== null);
-  const servers = new Set(usedLogs.map(({ server }) => server));
-  for (const { lastRequest } of model.groups.members()) servers.add(lastRequest.server);
-
-  const brokers = unique([...servers], (server) => brokerAt(model, server));
-  return brokerCount(model) > 0 && brokers.length >= brokerCount(model);
-});
 
 const clientsInSeveralGroups = memoized((model) => {
   const inAnyGroup = new Set<Client>();

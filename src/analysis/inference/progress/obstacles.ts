@@ -1,10 +1,13 @@
-import { maxOf } from '../../../base/collections.ts';
+import { maxOf, unique } from '../../../base/collections.ts';
+import { membersOf } from '../../entities/memberships.ts';
 import type { Topic } from '../../entities/topics.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
 import type { Model } from '../../model/model.ts';
+import { onlyClientHost, showsAllBrokers } from '../capture-point.ts';
 import { lengthOf } from '../consumers/commit-rhythm.ts';
+import { isCutOffFromCoordinator } from '../consumers/lag-coverage.ts';
 import { type GroupEvidence, hasStopped } from './evidence.ts';
-import { isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
+import { hasUnwatchedBacklog, mayHaveHungMember } from './hidden-lag.ts';
 import { type Advance, areWriteBoundsClose } from './rates.ts';
 import { pollSecondsOf } from './stalls.ts';
 
@@ -19,9 +22,12 @@ export type Obstacle =
   | 'no-members'
   | 'transactions-unseen' // The group commits in transactions whose outcome the capture lacks.
   | 'no-offset' // None of the group's partitions has a known committed offset.
-  | 'coordinator-unseen' // The commits go to a broker that was not captured.
-  | 'captured-at-client' // Log ends are missing, because the capture has only one client host.
-  | 'leaders-unseen' // Log ends are missing, because some brokers were not captured.
+  | 'coordinator-unseen' // The group lost its coordinator, and may commit at a broker that was not captured.
+  | 'no-coordinator' // The group lost its coordinator, and reached no other.
+  | 'committer-unseen' // Its partitions may belong to members on hosts outside the capture.
+  | 'writers-unseen' // Log ends are missing, because the capture has only one client host.
+  | 'leaders-unseen' // Log ends are missing, because some brokers may not have been captured.
+  | 'member-without-commit' // A member may hang in partitions that the capture doesn't show.
   | 'topic-unnamed' // Commits and log ends can't be matched, because a topic id has no known name.
   | 'may-be-long-batch' // No offset advanced, but the consumer may still be processing the records of one poll.
   | 'steady-lag' // The group is behind, and its lag neither grows nor shrinks.
@@ -34,7 +40,7 @@ export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advan
   if (offsets.some(isInDoubt)) return 'transactions-unseen';
   if (hasOffsets && offsets.every(({ committed }) => committed.value === null)) return 'no-offset';
   if (hasStopped(model, evidence)) return 'no-members';
-  if (lacksCoordinator(evidence)) return 'coordinator-unseen';
+  if (lacksLatestCommits(evidence)) return whyCommitsAreMissing(model, evidence);
 
   const isWithinPollInterval = lengthOf(span) <= maxOf(members, pollSecondsOf);
   if (!hasOffsets && !isWithinPollInterval) return 'never-commits';
@@ -48,26 +54,40 @@ export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advan
 
   const lacksLogEnd = partitions.some(({ status, committed }) => committed !== null && status === 'unknown');
   const lacksWriteRate = advance !== null && !areWriteBoundsClose(advance);
-  if (lacksLogEnd || lacksWriteRate) return whyLogEndsAreMissing(model, evidence);
+  if (mayHaveHungMember(model, evidence)) return 'member-without-commit';
+  if (lacksLogEnd || lacksWriteRate || hasUnwatchedBacklog(model, evidence)) return whyLogEndsAreMissing(model, evidence);
 
   const isMeasuredLongEnough = advance !== null && lengthOf(advance) >= STEADY_SECONDS;
   return isBehind && isMeasuredLongEnough ? 'steady-lag' : 'too-short';
 }
 
-function lacksCoordinator({ members, offsets, partitions }: GroupEvidence): boolean {
+/** Whether the capture shows the group's latest commits in no partition. */
+function lacksLatestCommits({ members, offsets, partitions }: GroupEvidence): boolean {
   if (offsets.length === 0) return members.every(({ hasLostCoordinator }) => hasLostCoordinator);
 
-  // `committed` is set only if the capture would show the partition's latest commits. If it never is, the coordinator was not captured.
+  // `committed` is set only if the capture would show the partition's latest commits.
   return partitions.every(({ committed }) => committed === null);
 }
 
-function whyLogEndsAreMissing(model: Model, { partitions, topics }: GroupEvidence): Obstacle {
-  if (partitions.some(({ partition, logEnd }) => logEnd === null && mayHaveOtherName(partition.topic, topics))) return 'topic-unnamed';
-  if (isCapturedAtClient(model)) return 'captured-at-client';
-  return showsAllFetches(model) ? 'too-short' : 'leaders-unseen';
+/** The broker that showed an offset or a member was the coordinator then. So another place helps only if the group may have left it. */
+function whyCommitsAreMissing(model: Model, { group }: GroupEvidence): Obstacle {
+  const members = membersOf(model, group);
+  const hasLostCoordinator = members.some(isCutOffFromCoordinator);
+  if (hasLostCoordinator) return showsAllBrokers(model) ? 'no-coordinator' : 'coordinator-unseen';
+  return members.length === 0 ? 'no-members' : 'committer-unseen';
+}
+
+function whyLogEndsAreMissing(model: Model, evidence: GroupEvidence): Obstacle {
+  const withoutLogEnd = evidence.partitions.filter(({ logEnd }) => logEnd === null);
+  const topicsWithoutLogEnd = unique(withoutLogEnd, ({ partition }) => partition.topic);
+  if (topicsWithoutLogEnd.some((topic) => mayHaveOtherName(topic, evidence))) return 'topic-unnamed';
+  if (onlyClientHost(model) !== null) return 'writers-unseen';
+  return showsAllBrokers(model) || withoutLogEnd.length === 0 ? 'too-short' : 'leaders-unseen';
 }
 
 /** Whether the log ends of a topic may be stored under its id while its commits have its name, or the reverse (KIP-516). */
-function mayHaveOtherName(topic: Topic, groupTopics: readonly Topic[]): boolean {
-  return topic.isUnnamed || (topic.id === null && groupTopics.some(({ isUnnamed }) => isUnnamed));
+function mayHaveOtherName(topic: Topic, { topics, partitions }: GroupEvidence): boolean {
+  const hasAnyLogEnd = partitions.some(({ partition, logEnd }) => partition.topic === topic && logEnd !== null);
+  if (hasAnyLogEnd) return false;
+  return topic.isUnnamed || (topic.id === null && topics.some(({ isUnnamed }) => isUnnamed));
 }

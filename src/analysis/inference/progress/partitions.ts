@@ -9,6 +9,7 @@ import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import type { PartitionWithoutCommit } from '../consumers/group-partitions.ts';
 import { type Consumer, consumerOf, lagMeasuredAt, memberOf } from './consumer.ts';
+import { changedAt } from './offset-changes.ts';
 
 // How far a group has got in each of its partitions. Times are seconds since 1970, and `end` is the end of the examined time window.
 // A `Gauge` is an offset over time. It may interpolate, and knows how far off an interpolated value can be.
@@ -84,6 +85,10 @@ export function hasLateRecord({ partition: { log }, consumer, committed, logEnd,
   // Only fetched records show whether a log has transaction markers.
   const mayHaveMarkers = !log?.bytesConsumed || Boolean(log.markers?.length);
   return hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - NORMAL_WAIT_SECONDS, mayHaveMarkers ? MAX_UNSEEN_MARKERS : 0);
+}
+
+export function hasNewCommit({ committed }: PartitionProgress, span: SecondsSpan): boolean {
+  return (changedAt(committed) ?? 0) > span.from;
 }
 
 function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number): PartitionProgress['status'] {

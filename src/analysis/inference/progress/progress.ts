@@ -6,25 +6,28 @@
 // - `stalls.ts` finds the partitions in which it makes no progress.
 // - `rates.ts` compares its commits with the writes, and `trends.ts` says whether the lag grows or shrinks.
 // - `fetch-activity.ts` says whether a consumer fetches, which tells an idle one from a stuck one.
+// - `hidden-lag.ts` finds reasons to doubt a group that looks healthy.
 // - `obstacles.ts` says why the progress is unknown.
 
 import { getOrCreate } from '../../../base/collections.ts';
 import type { ProgressState } from '../../../contract/traffic-rows.ts';
 import type { Group } from '../../entities/groups.ts';
-import type { Topic } from '../../entities/topics.ts';
+import { fetchersByClient } from '../../entities/positions.ts';
 import { isInDoubt } from '../../entities/traffic.ts';
 import type { Gauge } from '../../model/gauge.ts';
 import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { hasDroppedAtLimit, hasUnreadTraffic } from '../blind-spots.ts';
+import { showsAllBrokers, showsAllWrites } from '../capture-point.ts';
 import { lengthOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { type GroupPartitions, isShareGroup } from '../consumers/group-partitions.ts';
 import { evidenceOf, type GroupEvidence, hasStopped } from './evidence.ts';
-import { fetchActivityOf, isCapturedAtClient, showsAllFetches } from './fetch-activity.ts';
+import { fetchActivityOf } from './fetch-activity.ts';
+import { hasCommitsWithoutLogEnd, hasUnwatchedBacklog, mayHaveHungMember } from './hidden-lag.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
 import { changedAt } from './offset-changes.ts';
-import { hasLateRecord, type PartitionProgress } from './partitions.ts';
+import { hasLateRecord, hasNewCommit, type PartitionProgress } from './partitions.ts';
 import { type Advance, groupAdvance, isOutpaced } from './rates.ts';
 import { stalledPartitions } from './stalls.ts';
 import { trendOf } from './trends.ts';
@@ -86,8 +89,8 @@ export class GroupProgress {
     const evidence = evidenceOf(model, this.#partitions, group, this.#span);
     const verdict = decide(model, evidence);
     const judgedCount = evidence.partitions.filter(({ status }) => status !== 'unknown').length;
-    const { partitionCount, topics } = evidence;
-    const counts = { partitionCount, isPartitionCountKnown: hasPartitionCounts(topics), judgedCount, topicCount: topics.length };
+    const { partitionCount, isPartitionCountKnown, topics } = evidence;
+    const counts = { partitionCount, isPartitionCountKnown, judgedCount, topicCount: topics.length };
     return { ...verdict, ...counts, isPartial: isPartial(model, evidence, verdict.state, judgedCount) };
   }
 }
@@ -112,20 +115,23 @@ function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<ProgressR
 }
 
 /** Whether the group has nothing to read: it is at the end of logs that don't grow, or all its members get empty Fetch responses. */
-function isIdle(model: Model, { members, offsets, partitions, span }: GroupEvidence): boolean {
+function isIdle(model: Model, { members, offsets, partitions, growingLogs, span }: GroupEvidence): boolean {
   if (offsets.some(isInDoubt) || partitions.some(({ status }) => status === 'behind')) return false;
 
   const isAtEndOfIdleLog = ({ status, logEnd, offset }: PartitionProgress) =>
     status === 'up-to-date' && offset >= (logEnd?.value ?? 0) && isUnchangedIn(logEnd, span);
   if (partitions.length > 0 && partitions.every(isAtEndOfIdleLog)) return true;
 
+  // Responses are empty too while an open transaction holds back the records of a growing log.
+  if (!growingLogs.every(({ highWatermark }) => isUnchangedIn(highWatermark, span))) return false;
   return lengthOf(span) >= MIN_STALL_SECONDS && areAllFetchesEmpty(model, members, span);
 }
 
-/** Members that are known to have no partitions are ignored. */
+/** Members that are known to have no partitions are ignored, and so are those that may fetch only from brokers outside the capture. */
 function areAllFetchesEmpty(model: Model, members: readonly Member[], span: SecondsSpan): boolean {
-  const readers = members.filter(({ assignment }) => assignment?.partitions !== 0);
-  return readers.length > 0 && readers.every(({ lastRequest }) => fetchActivityOf(model, lastRequest.client, span) === 'empty');
+  const clients = members.filter(({ assignment }) => assignment?.partitions !== 0).map(({ lastRequest }) => lastRequest.client);
+  const readers = clients.filter((client) => showsAllBrokers(model) || fetchersByClient(model).has(client));
+  return readers.length > 0 && readers.every((client) => fetchActivityOf(model, client, span) === 'empty');
 }
 
 function isUnchangedIn(logEnd: Gauge | null, span: SecondsSpan): boolean {
@@ -141,15 +147,11 @@ function keepsUp(model: Model, evidence: GroupEvidence, advance: Advance | null)
   if (hasStopped(model, evidence) && partitions.some(hasLag)) return false;
 
   // A consumer that commits without fetching is working off a backlog from before the capture. Fetched records would show the log end.
-  const commitsWithoutFetching = (each: PartitionProgress) => hasNewCommit(each, span) && each.logEnd === null;
-  if (showsAllFetches(model) && partitions.some(commitsWithoutFetching)) return false;
+  if (showsAllBrokers(model) && hasCommitsWithoutLogEnd(evidence)) return false;
+  if (mayHaveHungMember(model, evidence) || hasUnwatchedBacklog(model, evidence)) return false;
 
   const upToDate = partitions.filter(({ status }) => status === 'up-to-date');
   return upToDate.some((each) => hasNewCommit(each, span) || isBeyondInitialLogEnd(each, span));
-}
-
-function hasNewCommit({ committed }: PartitionProgress, span: SecondsSpan): boolean {
-  return (changedAt(committed) ?? 0) > span.from;
 }
 
 /** This proves progress even if the committed offset was seen only once. */
@@ -163,13 +165,5 @@ function isPartial(model: Model, evidence: GroupEvidence, state: ProgressState, 
   if (state === 'unknown' || state === 'no-progress' || state === 'falls-behind') return false;
   if (judgedCount === 0 || judgedCount < evidence.partitionCount) return true;
 
-  const showsWholeCluster = showsAllFetches(model) && !isCapturedAtClient(model);
-  if (showsWholeCluster) return false;
-
-  return !hasPartitionCounts(evidence.topics);
-}
-
-/** A topic without Metadata may have more partitions than the capture shows. */
-function hasPartitionCounts(topics: readonly Topic[]): boolean {
-  return topics.every(({ partitionCount }) => partitionCount !== null);
+  return !showsAllWrites(model) && !evidence.isPartitionCountKnown;
 }

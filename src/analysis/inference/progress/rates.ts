@@ -116,10 +116,11 @@ export function advanceIn(partitions: readonly PartitionProgress[], { from, to }
  * Bounds for the log end at a time. A consumer that is up to date fetches each write at once, so the value is exact. One with a backlog
  * fetches rarely: if it saw a log end of 100 before that time and of 500 afterwards, the bounds are 100 and 500.
  */
-function logEndAt({ logEnd, status }: PartitionProgress, time: number): { atLeast: number; atMost: number } {
+function logEndAt({ logEnd, status, committedAt }: PartitionProgress, time: number): { atLeast: number; atMost: number } {
   const value = logEnd?.at(time) ?? null;
   if (logEnd === null || value === null || status === 'unknown') return { atLeast: 0, atMost: Number.POSITIVE_INFINITY };
-  if (status === 'up-to-date') return { atLeast: value, atMost: value };
+  // Without a commit, the offsets are a monitoring tool's samples, which may be far apart.
+  if (status === 'up-to-date' && committedAt !== null) return { atLeast: value, atMost: value };
 
   const [enclosingInterval] = logEnd.intervals(time, time);
   if (enclosingInterval === undefined) {

@@ -5,7 +5,7 @@ import type { Clause } from '../../../contract/block-rows.ts';
 import { literal, message } from '../../../wording/message.ts';
 import type { Flow } from '../../entities/topics.ts';
 import { type ActivitySubject, blindSpotOf } from '../../inference/blind-spots.ts';
-import { capturedPartOfCluster, onlyClientHost } from '../../inference/capture-point.ts';
+import { coverageOf, onlyClientHost } from '../../inference/capture-point.ts';
 import { OLD_RECORD_MILLIS } from '../../model/details/record-times.ts';
 import { ageWhenSentMillis } from '../../model/producers.ts';
 import * as say from '../../wording/say.ts';
@@ -55,7 +55,7 @@ export function noFetchClause(facts: ScopeFacts, subject: ActivitySubject, isUnu
   const { model } = facts;
   if (hidesRequests(facts) || blindSpotOf(model, 'reads', subject) !== null) return null;
 
-  const brokers = capturedPartOfCluster(model);
+  const brokers = coverageOf(model).partOfCluster;
   const hasOnlySomeBrokers = brokers.length > 0;
   if (hasOnlySomeBrokers) return clause(message`no fetch seen at ${brokers.length === 1 ? 'this broker' : 'these brokers'}`);
   return clause(message`no fetch seen${onlyClientHost(model) === null ? '' : ' from this host'}`, isUnusual);

@@ -4,7 +4,7 @@ import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { type Topic, topicAt } from '../../entities/topics.ts';
-import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
+import { showsAllBrokers } from '../../inference/capture-point.ts';
 import { capturedBroker } from '../../inference/captured-broker.ts';
 import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profile.ts';
@@ -57,7 +57,7 @@ export function idleClientsOf(facts: ScopeFacts, topic: Topic): TopicUser[] {
 
 /** The lack of traffic is highlighted only if it is certain, which requires a capture that would show the requests to every broker. */
 function noTrafficClause(model: Model): Clause {
-  if (wouldShowAllBrokers(model)) return unusualClause(message`sent no Produce or Fetch`);
+  if (showsAllBrokers(model)) return unusualClause(message`sent no Produce or Fetch`);
   return clause(message`sent no Produce or Fetch${capturedBrokersCaveat(model)}`);
 }
 
@@ -81,7 +81,7 @@ export function idleClientsRemark(facts: ScopeFacts): Clause | null {
   const clients = idleProfiles(facts)
     .filter((profile) => profile.askedTopics.length === 0)
     .map(({ client }) => client);
-  if (clients.length === 0 || wouldShowAllBrokers(model)) return null;
+  if (clients.length === 0 || showsAllBrokers(model)) return null;
 
   return clause(message`Connected, but sent no Produce or Fetch${capturedBrokersCaveat(model)}: ${say.clients(clients)}.`);
 }

@@ -2,11 +2,11 @@ import { groupBy } from '../../../base/collections.ts';
 import type { Clause } from '../../../contract/block-rows.ts';
 import { FETCH, OFFSET_COMMIT, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
 import { GROUP } from '../../../protocol/schema/enums.ts';
-import { type Message, message } from '../../../wording/message.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Group } from '../../entities/groups.ts';
 import { memberships } from '../../entities/memberships.ts';
 import { hasDroppedAtLimit } from '../../inference/blind-spots.ts';
-import { showsAllFetches } from '../../inference/progress/fetch-activity.ts';
+import { type Coverage, coverageOf } from '../../inference/capture-point.ts';
 import * as say from '../../wording/say.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -16,6 +16,12 @@ import { clause } from './clauses.ts';
 // do the empty responses of a fetch session (KIP-227).
 
 const MAX_NAMED_GROUPS = 10;
+
+const REMEDIES: Readonly<Record<Coverage['brokers'], string>> = {
+  all: 'capture for longer than max.poll.interval.ms',
+  some: 'capture at all brokers, for longer than max.poll.interval.ms',
+  unknown: 'capture for longer than max.poll.interval.ms, and include any other brokers',
+};
 
 type Activity = 'only-heartbeats' | 'idle' | 'left' | 'other';
 
@@ -59,12 +65,12 @@ function activityOf(facts: ScopeFacts, group: Group): Activity {
 
 function remark({ model, isFull }: ScopeFacts, activity: Activity, groups: readonly Group[]): Message {
   const names = say.list(groups.map(say.group), isFull ? groups.length : MAX_NAMED_GROUPS);
-  const hasAllFetches = showsAllFetches(model);
-  const remedy = message`capture ${hasAllFetches ? '' : 'at all brokers, '}for longer than max.poll.interval.ms`;
+  const { brokers } = coverageOf(model);
+  const remedy = literal(REMEDIES[brokers]);
 
   switch (activity) {
     case 'idle':
-      return message`Idle${hasAllFetches ? '' : ' at the captured brokers'}, in topics that the capture doesn't name: ${names}.`;
+      return message`Idle${brokers === 'all' ? '' : ' at the captured brokers'}, in topics that the capture doesn't name: ${names}.`;
     case 'only-heartbeats':
       return message`Progress unknown: only heartbeats were seen from ${names}. A hung consumer, a long batch and a healthy Connect worker all look like that. To tell, ${remedy}.`;
     case 'left':

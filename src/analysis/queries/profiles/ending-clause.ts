@@ -2,7 +2,7 @@ import { elapsed, isBefore } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import { connectionsOf } from '../../entities/connections.ts';
-import { wouldShowAllBrokers } from '../../inference/capture-point.ts';
+import { showsAllBrokers } from '../../inference/capture-point.ts';
 import { onlyCapturedBrokerFor } from '../../inference/captured-broker.ts';
 import { capturedUntil } from '../../inference/captured-spans.ts';
 import { proxyFailures } from '../../inference/connections/proxy-failures.ts';
@@ -46,7 +46,7 @@ function silenceClause(model: Model, facts: ClientFacts): ProfileSentence | null
   const broker = possiblyAbandonedBroker(model, facts);
   if (broker) return line(message`sent nothing to ${say.broker(broker)} in the last ${duration}; it may have used other brokers`);
 
-  const destination = wouldShowAllBrokers(model) ? '' : ' to the captured brokers';
+  const destination = showsAllBrokers(model) ? '' : ' to the captured brokers';
   return line(message`sent nothing${destination} in the last ${duration} of the capture`, 'silent');
 }
 

@@ -6,9 +6,9 @@ import { brokerCount } from '../../entities/brokers.ts';
 import { flowsOf } from '../../entities/topics.ts';
 import { brokerOf } from '../../inference/brokers/outage.ts';
 import { outages } from '../../inference/brokers/outages.ts';
-import { capturedPartOfCluster, onlyClientHost } from '../../inference/capture-point.ts';
+import { coverageOf, onlyClientHost } from '../../inference/capture-point.ts';
 import { capturedSince, capturedUntil } from '../../inference/captured-spans.ts';
-import { interruptionsOfCapture } from '../../inference/interruptions.ts';
+import { interruptions } from '../../inference/interruptions.ts';
 import { type EpochInterval, IntervalIndex, interval, middleOf } from '../../inference/intervals.ts';
 import { uncapturedPeriods } from '../../inference/uncaptured-periods.ts';
 import type { Axis } from './axis.ts';
@@ -28,7 +28,7 @@ export function measuredAt(labels: Labels): MeasuredAt | null {
   const host = onlyClientHost(model);
   if (host !== null) return { side: 'client', name: labels.label('host', host).name };
 
-  const [first, ...others] = capturedPartOfCluster(model);
+  const [first, ...others] = coverageOf(model).partOfCluster;
   if (first === undefined) return null;
 
   const name = others.length === 0 ? labels.brokerLabel(first).name : `${1 + others.length} of ${brokerCount(model)} brokers`;
@@ -53,7 +53,7 @@ export function unseenReasons(labels: Labels, axis: Axis): (string | null)[] {
 }
 
 function interruptionPeriods({ model }: Labels): UnseenPeriod[] {
-  return interruptionsOfCapture(model).map((period) => ({ period, reason: NOT_CAPTURED }));
+  return interruptions(model).map(({ period }) => ({ period, reason: NOT_CAPTURED }));
 }
 
 /** For each server that clients wrote to or read from: the times before and after it was captured, and the gaps in between. */
@@ -74,7 +74,7 @@ function uncapturedServerPeriods(labels: Labels): UnseenPeriod[] {
 
 /** While a captured broker is down, its clients go on with brokers outside the capture. */
 function failoverPeriods({ model }: Labels): UnseenPeriod[] {
-  const capturedBrokers = capturedPartOfCluster(model);
+  const capturedBrokers = coverageOf(model).partOfCluster;
   return outages(model)
     .filter((outage) => capturedBrokers.includes(brokerOf(model, outage)))
     .map(({ first, recoveredAt }) => ({ period: interval(first, recoveredAt), reason: `broker down, and the others ${NOT_CAPTURED}` }));

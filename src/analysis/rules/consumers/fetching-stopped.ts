@@ -3,6 +3,7 @@ import { message } from '../../../wording/message.ts';
 import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
 import { flowsByClient } from '../../entities/topics.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
+import { showsAllBrokers } from '../../inference/capture-point.ts';
 import { MIN_RECORDS } from '../../inference/consumers/combined-stalls.ts';
 import { networkFindingCodes } from '../../inference/network/path-faults.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/members.ts';
@@ -33,7 +34,7 @@ export const fetchingStopped: Rule = {
       if (countUnreadRecords(topicStops) < MIN_RECORDS) continue;
 
       const isIntended = isOwnChangelog(topicStops[0].position) || skipsOwnRecords(model, topicStops);
-      if (!isIntended) yield describe(topicStops);
+      if (!isIntended) yield describe(model, topicStops);
     }
   },
 };
@@ -69,7 +70,7 @@ function skipsOwnRecords(model: Model, stops: NonEmpty<FetchStop>): boolean {
   return otherReads.some(({ request: lastFetch }) => secondsAt(lastFetch.answeredAt) > middleOfStopSeconds);
 }
 
-function describe(stops: NonEmpty<FetchStop>): Finding {
+function describe(model: Model, stops: NonEmpty<FetchStop>): Finding {
   const [{ position }] = stops;
   const startSeconds = stops.reduce((earliest, stop) => Math.min(earliest, stop.from), Infinity);
   const endSeconds = maxOf(stops, (stop) => stop.to);
@@ -90,7 +91,7 @@ function describe(stops: NonEmpty<FetchStop>): Finding {
     doubt: stops.every((stop) => wasKeepingUp(stop.position))
       ? message`the capture cannot tell a hang from a pause or a reassignment`
       : message`without commits, the capture cannot tell whether it is still processing the records that it fetched earlier`,
-    actionInDoubt: message`check in the log of ${say.client(client)} whether it still processes records, or capture at its host for more than ${say.duration(POLL_INTERVAL_MILLIS)}`,
+    actionInDoubt: message`check in the log of ${say.client(client)} whether it still processes records, or capture ${showsAllBrokers(model) ? '' : 'its requests to all brokers '}for more than ${say.duration(POLL_INTERVAL_MILLIS)}`,
     about: { ...aboutConsumers([position]), topics: [topic] },
     count: records,
     first: lastResponseWithRecords(position),

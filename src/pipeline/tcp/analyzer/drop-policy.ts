@@ -18,6 +18,9 @@ const MAX_RATE_SHARE = 1 / 8;
 const PAUSE_FACTOR = 20;
 const MIN_PAUSE_NANOS = 5e9;
 
+/** A probe sends ApiVersions, and may repeat it in an older version (KIP-511) or ask for Metadata. */
+const MAX_PROBE_RESPONSES = 2;
+
 /**
  * The lowest rank is dropped first. Dropping `uncounted` or higher turns counts into lower bounds. The gap above it leaves room for a
  * connection's `retentionPriority`, which is added to it.
@@ -114,8 +117,11 @@ export class DropPolicy {
 }
 
 /** The count of its series says all that there is to know about such a connection. */
-function isHealthCheck({ answer, clientBytes, serverBytes, endedBy }: ConnectionFacts): boolean {
-  return answer === 'accepted' && clientBytes + serverBytes === 0 && endedBy === 'client';
+function isHealthCheck({ answer, clientBytes, serverBytes, responses, lastData, endedBy }: ConnectionFacts): boolean {
+  if (answer !== 'accepted' || endedBy !== 'client') return false;
+
+  const isAnsweredProbe = responses <= MAX_PROBE_RESPONSES && lastData?.sender === 'server';
+  return clientBytes + serverBytes === 0 || isAnsweredProbe;
 }
 
 function outcomeKey({ answer, clientBytes, serverBytes, endedBy }: ConnectionFacts): string {

@@ -20,7 +20,7 @@ export function describeRollingRestart(findings: NonEmpty<Finding>, model: Model
   const subjects = new Set(findings.flatMap((finding) => finding.subjects ?? []));
   const stops = outages(model).filter((outage) => subjects.has(outage));
   // Even if the time of recovery is unknown, a later response or registration may show that the broker runs again.
-  const stopsWithoutReturn = stops.filter((outage) => outage.recoveredAt === null && !isSeenAgain(model, outage));
+  const stopsWithoutReturn = stops.filter((outage) => !isSeenAgain(model, outage));
   const longestWait = longestWaitDuring(model, stops);
 
   const restart = message`rolling restart of ${brokerNames(model, stops)}`;

@@ -8,7 +8,7 @@ import { valueWithSourceMessage } from '../../../findings/wording/config-at-inci
 import { configsInShort } from '../../../findings/wording/config-names.ts';
 import { joinSentences } from '../../../findings/wording/sentences.ts';
 import type { Changes } from '../../../inference/configs/batches.ts';
-import { interruptionAfter } from '../../../inference/interruptions.ts';
+import { interruptionAfter } from '../../../inference/uncaptured-periods.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { writeSentence } from './ignored-keys.ts';

@@ -5,7 +5,7 @@ import type { Group } from '../../../entities/groups.ts';
 import { firstUncommittedOffset, offsetsByGroup } from '../../../entities/offsets.ts';
 import type { Partition } from '../../../entities/topics.ts';
 import { offsetsInPartitions, type PartitionOffset } from '../../../findings/wording/partition-offsets.ts';
-import { wouldShowAllBrokers } from '../../../inference/capture-point.ts';
+import { showsAllBrokers } from '../../../inference/capture-point.ts';
 import { movedAt } from '../../../inference/consumers/commit-rhythm.ts';
 import type { RereadLoop } from '../../../inference/consumers/loop-criteria.ts';
 import { positionsOfGroup } from '../../../inference/consumers/partition-consumers.ts';
@@ -45,7 +45,7 @@ function restartSuspects(model: Model, group: Group, restarts: readonly RereadLo
     const offset = firstUncommittedOffset(committedOffset);
     const positions = positionsOfGroup(model, committedOffset);
     const wasFetched = positions.some(({ furthestOffset }) => furthestOffset > offset);
-    const mayBeFetchedFromUncapturedBroker = positions.length === 0 && !wouldShowAllBrokers(model);
+    const mayBeFetchedFromUncapturedBroker = positions.length === 0 && !showsAllBrokers(model);
     if (wasFetched || mayBeFetchedFromUncapturedBroker) suspects.set(committedOffset.partition, offset);
   }
   return suspects;

@@ -75,7 +75,8 @@ export function describeStalls(model: Model, stalls: NonEmpty<CommitStall>): Fin
     evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },
     stalled: partitions,
     harm: harmOf(model, stalls, effect),
-    subjects: [group, ...requests.map(({ client }) => client), ...topics],
+    subjects: [group, ...requests.map(({ client }) => client)],
+    affectedThrough: topics,
   };
 }
 

@@ -1,10 +1,13 @@
+import { sumOf } from '../../../../base/collections.ts';
 import type { SummaryRecord } from '../../../../contract/records.ts';
 import { hidesTraffic, totalOf, type Unread } from '../../../../contract/unread.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import { unreadPhrases } from '../../../../wording/unread.ts';
 import { unreadData } from '../../../entities/connections.ts';
 import { rangeMessage } from '../../../findings/wording/range.ts';
-import { type FileBreaks, fileBreaks } from '../../../inference/file-breaks.ts';
+import { countOpenConnections, gapPeriods, overlaps } from '../../../inference/interruption-signs.ts';
+import { interruptions } from '../../../inference/interruptions.ts';
+import type { EpochInterval } from '../../../inference/intervals.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../wording/say.ts';
 import { type Defect, MAY_BE_MISSING } from './capture-defect.ts';
@@ -41,16 +44,22 @@ export function missingData(model: Model, record: SummaryRecord): Defect[] {
   const unread = unreadData(model).filter(hidesTraffic);
   const gaps = unread.filter(({ diagnostic }) => diagnostic === 'tcp-gap');
   // A break is a period between the end of one file and the start of the next. It leaves a TCP gap in connections that were active then.
-  const breaks = fileBreaks(model, totalOf(gaps).count);
+  const breaks = interruptions(model).flatMap(({ period, isBetweenFiles }) => (isBetweenFiles ? [period] : []));
 
-  const lossesBetweenFiles = breaks?.explainsGaps ? gaps : [];
+  const lossesBetweenFiles = breaks.length > 0 && explainAllGaps(model, breaks, totalOf(gaps).count) ? gaps : [];
   const lossesWithinFiles = unread.filter((each) => !lossesBetweenFiles.includes(each));
-  const betweenFiles = breaks === null ? null : separateFiles(breaks, lossesBetweenFiles);
+  const betweenFiles = breaks.length === 0 ? null : separateFiles(breaks, lossesBetweenFiles);
   const withinFiles = missingPackets(record, lossesWithinFiles);
   return [betweenFiles, withinFiles].filter((defect) => defect !== null);
 }
 
-function separateFiles({ periods }: FileBreaks, gaps: readonly Unread[]): Defect {
+function explainAllGaps(model: Model, breaks: readonly EpochInterval[], gapCount: number): boolean {
+  // A break leaves at most one gap in each direction of a connection.
+  const maxGapCount = 2 * sumOf(breaks, (period) => countOpenConnections(model, period));
+  return gapCount <= maxGapCount && gapPeriods(model).every((gap) => breaks.some((period) => overlaps(gap, period)));
+}
+
+function separateFiles(periods: readonly EpochInterval[], gaps: readonly Unread[]): Defect {
   const distancesMillis = periods.map(([fromSeconds, toSeconds]) => (toSeconds - fromSeconds) * 1000);
   const distance = rangeMessage(distancesMillis, say.duration);
   const gapCount = totalOf(gaps).count;
