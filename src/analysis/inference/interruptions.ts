@@ -57,3 +57,9 @@ export function interruptionsAt(model: Model, server: Server): readonly EpochInt
 }
 
 const periodsByServer = memoized(() => new Map<Server, EpochInterval[]>());
+
+/** When capturing last resumed before a time; minus infinity if it had never stopped. Times are seconds since 1970. */
+export function lastResumedAt(model: Model, time: number): number {
+  const last = interruptions(model).findLast(({ period: [, to], isCertain }) => isCertain && to <= time);
+  return last?.period[1] ?? Number.NEGATIVE_INFINITY;
+}

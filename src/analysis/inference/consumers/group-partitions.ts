@@ -15,6 +15,7 @@ import type { Point } from '../../model/gauge-intervals.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../model/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
+import { lastResumedAt } from '../interruptions.ts';
 import { isCapturedAtCoordinator } from './commit-coverage.ts';
 import { isUnsubscribed } from './subscribers.ts';
 
@@ -85,7 +86,7 @@ export class GroupPartitions {
     const server = members[0]?.lastRequest.server;
     if (server === undefined) return [];
 
-    const visibleFrom = commitsVisibleFrom(model, members);
+    const visibleFrom = Math.max(commitsVisibleFrom(model, members), lastResumedAt(model, this.#end));
     return this.#logsLackingCommits(group, server).flatMap((log) => {
       const { topic, partition, highWatermark } = log;
       const uncommittedFrom = highWatermark.points().find(({ time }) => time >= visibleFrom);

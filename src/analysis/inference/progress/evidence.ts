@@ -6,9 +6,11 @@ import { flowsByClient, type PartitionLog, type Topic } from '../../entities/top
 import { isInDoubt } from '../../entities/traffic.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
+import { secondsAt } from '../../model/series.ts';
 import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { type GroupPartitions, readsByGroup } from '../consumers/group-partitions.ts';
 import { commitsHiddenSince } from '../consumers/lag-coverage.ts';
+import { lastResumedAt } from '../interruptions.ts';
 import { type Consumer, UNKNOWN_CONSUMER } from './consumer.ts';
 import { committedPartitions, type PartitionProgress, uncommittedPartition } from './partitions.ts';
 
@@ -58,7 +60,12 @@ function isKnownAt(model: Model, offset: CommittedOffset, time: number): boolean
   if (offset.committed.value === null || isInDoubt(offset)) return false;
 
   const wouldShowAllCommits = commitsHiddenSince(model, offset, time) === null;
-  return wouldShowAllCommits;
+  return wouldShowAllCommits && !predatesInterruption(model, offset, time);
+}
+
+/** Whether an offset was last seen before capturing stopped, so that the group may have committed since. */
+export function predatesInterruption(model: Model, { committed }: CommittedOffset, time: number): boolean {
+  return secondsAt(committed.lastSeenAt) < lastResumedAt(model, time);
 }
 
 /** The consumer of the partitions that have no commit. It is known only if the group has one member, which then has all partitions. */

@@ -8,7 +8,7 @@ import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/series.ts';
 import { STORE_NAMES } from '../../model/store-names.ts';
 import { hasUnreadTraffic } from '../blind-spots.ts';
-import { showsAllBrokers } from '../capture-point.ts';
+import { coverageOf } from '../capture-point.ts';
 import type { SecondsSpan } from '../consumers/commit-rhythm.ts';
 
 // Decides whether a consumer is still fetching. The commands `traffic` and `summary` must agree on that, so this file uses neither TCP
@@ -30,7 +30,7 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
   const fetchers = fetchersByClient(model).get(client) ?? [];
   const reads = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'consumer');
   if (fetchers.length === 0 && reads.length === 0) {
-    const wouldShowFetch = showsAllBrokers(model) && !hasUnreadTraffic(model);
+    const wouldShowFetch = wouldShowFetches(model) && !hasUnreadTraffic(model);
     return wouldShowFetch ? 'none' : 'unknown';
   }
 
@@ -47,6 +47,12 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
   const mayHaveUncountedRecords = reads.some(({ uncounted }) => uncounted > 0);
   if (hasGotRecords || mayHaveUncountedRecords) return 'active';
   return activeFetchers.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
+}
+
+/** Whether a consumer's lack of fetches counts as evidence. On its own host, a stuck consumer may talk only to its coordinator. */
+export function wouldShowFetches(model: Model): boolean {
+  const { brokers, isAtClient } = coverageOf(model);
+  return brokers === 'all' || isAtClient;
 }
 
 const clientsInSeveralGroups = memoized((model) => {

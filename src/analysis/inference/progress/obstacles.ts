@@ -6,7 +6,7 @@ import type { Model } from '../../model/model.ts';
 import { onlyClientHost, showsAllBrokers } from '../capture-point.ts';
 import { lengthOf } from '../consumers/commit-rhythm.ts';
 import { isCutOffFromCoordinator } from '../consumers/lag-coverage.ts';
-import { type GroupEvidence, hasStopped } from './evidence.ts';
+import { type GroupEvidence, hasStopped, predatesInterruption } from './evidence.ts';
 import { hasUnwatchedBacklog, mayHaveHungMember } from './hidden-lag.ts';
 import { type Advance, areWriteBoundsClose } from './rates.ts';
 import { pollSecondsOf } from './stalls.ts';
@@ -22,6 +22,7 @@ export type Obstacle =
   | 'no-members'
   | 'transactions-unseen' // The group commits in transactions whose outcome the capture lacks.
   | 'no-offset' // None of the group's partitions has a known committed offset.
+  | 'interrupted' // The group's offsets were last seen before capturing stopped.
   | 'coordinator-unseen' // The group lost its coordinator, and may commit at a broker that was not captured.
   | 'no-coordinator' // The group lost its coordinator, and reached no other.
   | 'committer-unseen' // Its partitions may belong to members on hosts outside the capture.
@@ -70,7 +71,9 @@ function lacksLatestCommits({ members, offsets, partitions }: GroupEvidence): bo
 }
 
 /** The broker that showed an offset or a member was the coordinator then. So another place helps only if the group may have left it. */
-function whyCommitsAreMissing(model: Model, { group }: GroupEvidence): Obstacle {
+function whyCommitsAreMissing(model: Model, { group, offsets, span }: GroupEvidence): Obstacle {
+  if (offsets.some((offset) => predatesInterruption(model, offset, span.to))) return 'interrupted';
+
   const members = membersOf(model, group);
   const hasLostCoordinator = members.some(isCutOffFromCoordinator);
   if (hasLostCoordinator) return showsAllBrokers(model) ? 'no-coordinator' : 'coordinator-unseen';

@@ -19,11 +19,12 @@ import { MIN_STALL_SECONDS } from '../../model/group-offset.ts';
 import type { Member } from '../../model/members.ts';
 import type { Model } from '../../model/model.ts';
 import { hasDroppedAtLimit, hasUnreadTraffic } from '../blind-spots.ts';
-import { showsAllBrokers, showsAllWrites } from '../capture-point.ts';
+import { showsAllWrites } from '../capture-point.ts';
 import { lengthOf, type SecondsSpan } from '../consumers/commit-rhythm.ts';
 import { type GroupPartitions, isShareGroup } from '../consumers/group-partitions.ts';
+import { lastResumedAt } from '../interruptions.ts';
 import { evidenceOf, type GroupEvidence, hasStopped } from './evidence.ts';
-import { fetchActivityOf } from './fetch-activity.ts';
+import { fetchActivityOf, wouldShowFetches } from './fetch-activity.ts';
 import { hasCommitsWithoutLogEnd, hasUnwatchedBacklog, mayHaveHungMember } from './hidden-lag.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
 import { changedAt } from './offset-changes.ts';
@@ -73,7 +74,7 @@ export class GroupProgress {
   /** `partitions` are as they were at the end of `window`, which is null if the capture has no timestamps. */
   constructor(model: Model, partitions: GroupPartitions, window: SecondsSpan | null) {
     this.#model = model;
-    this.#span = window && { from: Math.max(window.from, window.to - RECENT_SECONDS), to: window.to };
+    this.#span = window && { from: Math.max(window.from, window.to - RECENT_SECONDS, lastResumedAt(model, window.to)), to: window.to };
     this.#partitions = partitions;
   }
 
@@ -130,7 +131,7 @@ function isIdle(model: Model, { members, offsets, partitions, growingLogs, span 
 /** Members that are known to have no partitions are ignored, and so are those that may fetch only from brokers outside the capture. */
 function areAllFetchesEmpty(model: Model, members: readonly Member[], span: SecondsSpan): boolean {
   const clients = members.filter(({ assignment }) => assignment?.partitions !== 0).map(({ lastRequest }) => lastRequest.client);
-  const readers = clients.filter((client) => showsAllBrokers(model) || fetchersByClient(model).has(client));
+  const readers = clients.filter((client) => wouldShowFetches(model) || fetchersByClient(model).has(client));
   return readers.length > 0 && readers.every((client) => fetchActivityOf(model, client, span) === 'empty');
 }
 
@@ -147,7 +148,7 @@ function keepsUp(model: Model, evidence: GroupEvidence, advance: Advance | null)
   if (hasStopped(model, evidence) && partitions.some(hasLag)) return false;
 
   // A consumer that commits without fetching is working off a backlog from before the capture. Fetched records would show the log end.
-  if (showsAllBrokers(model) && hasCommitsWithoutLogEnd(evidence)) return false;
+  if (wouldShowFetches(model) && hasCommitsWithoutLogEnd(evidence)) return false;
   if (mayHaveHungMember(model, evidence) || hasUnwatchedBacklog(model, evidence)) return false;
 
   const upToDate = partitions.filter(({ status }) => status === 'up-to-date');

@@ -22,6 +22,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'no-members': 'no active consumer seen',
   'transactions-unseen': 'needs a capture of its transaction coordinator too',
   'no-offset': 'none of its commits was seen to succeed',
+  interrupted: 'no commit seen since the break in the capture',
   'coordinator-unseen': 'it lost its coordinator, and may commit at a broker outside the capture',
   'no-coordinator': 'it lost its coordinator',
   'committer-unseen': 'members on other hosts may commit for it',
