@@ -4,7 +4,7 @@ import { findingsIn } from '../analysis/rules/scene.ts';
 import { commits, reads, writes } from '../helpers/consumer-lab.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { changed, connectionOnPort, join, range, sync } from '../helpers/group-lab.ts';
-import { frame, metadata, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
+import { apiVersions, frame, metadata, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
 import { longCapture } from '../helpers/long-capture.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -151,7 +151,7 @@ test('probes that write a record are no connection churn just because one was sk
 });
 
 /** More connections than the analysis keeps, 2 s apart. The client closes each. */
-function dayOfConnections(payload: Uint8Array): Buffer {
+function dayOfConnections(payload: Uint8Array, reply?: Uint8Array): Buffer {
   return longCapture((capture) => {
     const { request, response } = metadata(0, [[1, '10.0.0.1', 9092]]);
     const header = { correlationId: 1, clientId: 'app' };
@@ -162,13 +162,24 @@ function dayOfConnections(payload: Uint8Array): Buffer {
       .send(1, frame(3, 12, 'response', header, response ?? {}));
     for (let second = 0; second < DAY; second += 2) {
       capture.micros += 2e6;
-      capture.link().open().send(0, payload).close();
+      const link = capture.link().open().send(0, payload);
+      if (reply) link.send(1, reply);
+      link.close();
     }
   });
 }
 
 test('a day of health checks is counted in full, and the result is complete', async (t) => {
   t.like(await findingsIn(dayOfConnections(Buffer.alloc(0))), { length: 1, 0: { code: 'health-checks', count: DAY / 2 } });
+});
+
+test('a day of ApiVersions probes is at most a notice', async (t) => {
+  const { request, response } = apiVersions(0, 'probe', '1');
+  const header = { correlationId: 1, clientId: 'probe' };
+  const apiKeys = [0, 1, 3, 18].map((apiKey) => ({ apiKey, minVersion: 0, maxVersion: 4 }));
+  const day = dayOfConnections(frame(18, 0, 'request', header, request), frame(18, 0, 'response', header, { ...response, apiKeys }));
+  const problems = (await findingsIn(day)).filter(({ severity }) => severity === 'problem');
+  t.deepEqual(problems, []);
 });
 
 test('if connections with data are dropped, the screen names that limit, also with --redact', async (t) => {

@@ -2,6 +2,7 @@ import test from 'ava';
 import { contentOf, type Report } from '../../src/output/report/report.ts';
 import type { Chart } from '../../src/wording/report.ts';
 import { summaryOf } from '../analysis/body-lab.ts';
+import { simulate } from '../analysis/progress/simulated-group.ts';
 import { range } from '../helpers/group-lab.ts';
 import { captureOf, describeConfigs, metadata, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
 import { batch, fetchExchange, produce } from '../helpers/traffic-lab.ts';
@@ -109,6 +110,19 @@ test('a missing rotated file is a gap in records, errors and lag', async (t) => 
   t.regex(shapeOf(report, 'errors'), /^0{20}#{10}\?{15}0{15}$/);
   t.regex(shapeOf(report, 'lag'), /^#{30}\?{15}#{15}$/);
   t.like(report.unseen, { length: 1, 0: { text: 'not captured' } });
+});
+
+test('the time between two separate captures is a gap', async (t) => {
+  const { report } = await pageOf(...[1, 2].map((part) => `test/data/routine/before-and-after-${part}.pcap.gz`));
+  t.like(report.unseen, { length: 1, 0: { text: 'not captured' } });
+  t.regex(shapeOf(report, 'errors'), /^[0#]+\?{20,}[0#]+$/);
+});
+
+test("a group's lag includes what is written to the partition of a hung member", async (t) => {
+  const partitions = [{}, { backlog: 5000, handled: () => 0, member: 1 }];
+  const { charts } = await reportOf(captureOf(...simulate({ partitions, commitsOnlyChanges: true })));
+  const lastLag = charts.find(({ kind }) => kind === 'lag')?.series[0]?.values.at(-1);
+  t.is(lastLag, 650);
 });
 
 test('the time after the capture of one broker ended is a gap, unless another broker has the topic', async (t) => {

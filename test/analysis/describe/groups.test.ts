@@ -228,10 +228,12 @@ const readsOnly = (clientId: string, partition: number) =>
   );
 const onOtherHost = { ...connectionOnPort('writer', 8, writes(1, 0)), client: '10.7.7.7:40000' };
 const toOtherBroker = { ...connectionOnPort('broker-1', 6, leaders(1, [1, 2])), client: '10.0.0.1:40000', server: '10.0.0.2:9092' };
+const fromReaderToOtherBroker = { ...connectionOnPort('first', 7, leaders(1, [1, 2])), server: '10.0.0.2:9092' };
 
 const consumers: Record<string, [connections: ScriptedConnection[], isPartial: boolean]> = {
   'the same broker leads the other partition': [[exporter(leaders(0, [1, 1])), onOtherHost], true],
-  "the capture is of the reader's host": [[exporter(leaders(0, [1, 2]))], true],
+  "the capture is of the reader's host": [[exporter(leaders(0, [1, 2])), fromReaderToOtherBroker], true],
+  "the capture may be of the reader's host or of one broker's": [[exporter(leaders(0, [1, 2]))], false],
   "the capture lacks the other partition's leader": [[exporter(leaders(0, [1, 2])), onOtherHost], false],
   "only this broker's own requests to the other leader are captured": [[exporter(leaders(0, [1, 2])), onOtherHost, toOtherBroker], false],
   'another reader takes the other partition': [[exporter(leaders(0, [1, 1])), readsOnly('second', 1)], false],

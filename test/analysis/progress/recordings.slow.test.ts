@@ -33,8 +33,9 @@ test('summary names each real group that sends any packet', async (t) => {
 });
 
 const atTheClient = {
-  'backlog-after-a-fix': /payout-runs +progress unknown \(needs a capture at the broker\) · offsets: (8\.\d|9(\.\d)?)\/s committed/,
-  'backlog-without-a-fetch': /refunding +progress unknown \(needs a capture at the broker\) · offsets: (3\.\d|4)\/s committed/,
+  'backlog-after-a-fix':
+    /payout-runs +progress unknown \(needs a capture that has the writes .*\) · offsets: (8\.\d|9(\.\d)?)\/s committed/,
+  'backlog-without-a-fetch': /refunding +progress unknown \(needs a capture that has the writes .*\) · offsets: (3\.\d|4)\/s committed/,
   'bad-record-before-the-capture': /Worth a look\n.*makes no progress .*at offset 7 of partition 1/,
   'slow-java-consumer': /label-printing +progress unknown .* 2\.[45]\/s committed/,
 };
@@ -46,13 +47,41 @@ for (const [name, expected] of Object.entries(atTheClient))
     t.is(code, 0);
   });
 
-test("a group's page has its findings above its state", async (t) => {
+test("a group's page has its state above its findings", async (t) => {
   const { stdout } = await runCli(['describe', '-f', 'table', '--group', 'badges-east-app', SIX_STATES]);
-  t.regex(stdout, /\nFindings.*is stuck.*\nConsumption +makes no progress/s);
+  t.regex(stdout, /\nConsumption +makes no progress.*\nFindings.*is stuck/s);
 });
 
 test("a group's offsets include a stalled partition that it neither fetches nor commits", async (t) => {
   const { stdout } = await runCli(['describe', '-f', 'table', '--group', 'tickets-central-app', SIX_STATES]);
   t.regex(stdout, /makes no progress in partition 0 /);
-  t.regex(stdout, /partition +committed +log end.*\n +tickets-central +0 +- +\d+ /);
+  t.regex(stdout, /partition +committed +log end.*\n +tickets-central +0 +none seen +786 +≥ 238 /);
+});
+
+const atOneOfThreeBrokers: Record<string, [group: string, progress: string, line: RegExp]> = {
+  'all-members-hang': ['visits-search', 'unknown', /lag ≥ 4\d\d in 2 partitions · no commit seen/],
+  'hangs-at-another-leader': ['carts-mailer', 'unknown', /a member committed nothing/],
+  'idle-at-the-coordinator': ['quotes-mailer', 'idle', /idle \(judged by the captured fetches\)/],
+  'blocked-at-its-host': ['stock-indexer', 'unknown', /progress unknown/i],
+};
+
+for (const [name, [group, progress, expected]] of Object.entries(atOneOfThreeBrokers))
+  test(`the state of a group of three members in ${name} is ${progress}`, async (t) => {
+    const file = `${FOLDER}/${name}.pcap.gz`;
+    const lines = (await runCli(['summary', '-f', 'table', file])).stdout.split('\n').filter((line) => line.includes(group));
+    const page = (await runCli(['describe', 'group', group, '-f', 'table', file])).stdout;
+
+    t.regex(lines.join('\n'), expected);
+    t.regex(page, new RegExp(`^Consumption +(progress )?${progress}`, 'm'));
+  });
+
+test('a group that is missing at one broker may have another coordinator', async (t) => {
+  const { stdout } = await runCli(['describe', 'group', 'carts-mailer', '-f', 'table', `${FOLDER}/not-the-coordinator.pcap.gz`]);
+  t.regex(stdout, /a broker outside the capture coordinates it/);
+});
+
+test("a lag exporter's samples, which are 20 s apart, show no trend", async (t) => {
+  const rows = (await traffic(`${FOLDER}/lag-exporter.pcap.zst`)).filter((row) => row.type === 'group');
+  t.true(rows.some(({ group }) => group === 'booking-stats'));
+  t.false(rows.some(({ progress }) => progress === 'falls-behind'));
 });

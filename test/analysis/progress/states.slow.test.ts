@@ -1,11 +1,12 @@
 import test from 'ava';
 import { summary, traffic } from '../../../src/index.ts';
-import { commits, consumerConnection, everySecond, keepsUp } from '../../helpers/consumer-lab.ts';
+import { commits, consumerConnection, everySecond, keepsUp, reads } from '../../helpers/consumer-lab.ts';
 import { heartbeat, leaders } from '../../helpers/group-lab.ts';
 import { captureOf, timeAt } from '../../helpers/lab.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { fc } from '../../helpers/seeded.ts';
+import { commit } from '../../helpers/traffic-lab.ts';
 import { type SimulatedGroup, simulate, WRITTEN_PER_SECOND } from './simulated-group.ts';
 
 const atRate = (rate: number) => ({ backlog: 5000, handled: (second: number) => rate * second });
@@ -46,7 +47,17 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
   'a partition that is never committed': [
     { partitions: [{}, STUCK], commitsOnlyChanges: true },
     'no-progress',
-    /in partition 1 \(no commit seen\) · lag 0 in 1 of 2 partitions, unknown in the other /,
+    /in partition 1 \(no commit seen\) · lag ≥ 600 · /,
+  ],
+  'a hung member that commits nothing': [
+    { partitions: [{}, { ...STUCK, member: 1 }], commitsOnlyChanges: true },
+    'falls-behind',
+    /nothing committed, 10\/s written in partition 1 · lag ≥ 600 · no commit seen in partition 1 /,
+  ],
+  'a hung member at another broker': [
+    { partitions: [{}, elsewhere({ ...STUCK, member: 1 })], commitsOnlyChanges: true },
+    'unknown',
+    /^progress unknown \(a member committed nothing/,
   ],
   'commits that stop': [
     { partitions: [{ handled: (second) => 10 * Math.min(second, 25) }], commitsOnlyChanges: true },
@@ -89,7 +100,7 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
   'a backlog that is read first at another broker': [
     { partitions: [SLOW, elsewhere(FAST)] },
     'unknown',
-    /brokers that lead.* 34\/s committed ·/,
+    /the leaders of all its partitions.* 34\/s committed ·/,
   ],
   'a slow member that neglects another broker': [
     { partitions: [atRate(15), elsewhere(STUCK)], commitsOnlyChanges: true },
@@ -148,6 +159,24 @@ test('a sink that keeps fetching may commit less often than max.poll.interval.ms
     everySecond(420, (second) => [keepsUp(second), heartbeat(second + 0.5)]),
   );
   t.is(await progressIn(traffic(captureOf(sink))), 'unknown');
+});
+
+test('on its own host, a consumer that commits once for each long batch is not said to keep up', async (t) => {
+  const batches = [0, 1, 2].flatMap((count) => [
+    commits(200 * count, 500 * count),
+    reads(200 * count + 0.1, { offset: 500 * count, count: 500, highWatermark: 500 * count + 500 }),
+  ]);
+  const heartbeats = everySecond(170, (count) => heartbeat(3 * count + 1));
+  t.is(await progressIn(traffic(captureOf(consumerConnection(batches, heartbeats)))), 'unknown');
+});
+
+test("one group's stall is not the cause of another group's lag", async (t) => {
+  const slowCommits = everySecond(24, (count) => commit(5 * count + 20, 'audit', { 'orders-0': { committedOffset: 10_000 + 5 * count } }));
+  const slowGroup = { client: '10.0.0.70:40000', script: slowCommits };
+  const rows = await summary(captureOf(...simulate({ partitions: [STUCK], seconds: 140 }), slowGroup));
+
+  const causes = rows.filter((row) => row.type === 'finding').map(({ code, causedBy }) => [code, causedBy ?? null]);
+  t.deepEqual(Object.fromEntries(causes), { 'consumer-stopped': null, 'lag-growing': null });
 });
 
 test('a group that sends only heartbeats is named without a highlight', async (t) => {

@@ -64,7 +64,7 @@ test("a share group's lag is the one that the broker reported", async (t) => {
 
   // Version 0 has no lag.
   t.like(await lagRows([describeShareOffsets(4, { startOffset: 2, lag: 30, version: 0 })]), [{ lag: null }, { lag: null, committed: 2 }]);
-  t.deepEqual(await lagRows([]), []);
+  t.like(await lagRows([]), { length: 1, 0: { type: 'group', group: 'workers', isShareGroup: true, lag: null } });
 });
 
 const traceCases = {

@@ -1,6 +1,6 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { recordApis } from '../../../protocol/schema/api-keys.ts';
+import { PRODUCE, recordApis } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isBefore } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
@@ -8,18 +8,19 @@ import { EARLY_MILLIS } from '../../../request/timings.ts';
 import { brokerAt } from '../../entities/brokers.ts';
 import { connectionOf } from '../../entities/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { millisCapturedBefore } from '../captured-spans.ts';
 import { interval } from '../intervals.ts';
 import type { Closure } from './closures.ts';
 import { hadRejoinedBefore, outOfSyncPeriodsWithin } from './isr.ts';
 import { endedWithRedirects } from './redirects.ts';
 import { lastSilenceByStop } from './stop-silences.ts';
-import { HANDOVER_MILLIS, SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
+import { SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
 
 /** What a broker did just before a listener closed its connections. */
 export interface FinalActivity {
   /** It served Produce or Fetch until the end, and had not handed over its partitions. */
   readonly wasBusy: boolean;
+  /** It was busy only with Fetch requests, which a broker still serves after it has handed over its partitions. */
+  readonly wasOnlyFetchedFrom: boolean;
   /** The requests that were in flight when the connections closed. */
   readonly cutOff: readonly RequestInfo[];
   /** The Produce and Fetch requests among those. */
@@ -47,13 +48,12 @@ export function finalActivityOf(model: Model, server: Server, { at, closedConnec
   const lastProduce = lastSilenceByStop(model, server, at)?.lastProduce ?? null;
   const hasRedirected = endedWithRedirects(model, server, at, lastProduce);
   const tookWritesUntilStop = !hasRedirected && lastProduce !== null && elapsed(lastProduce, at) < STOP_MILLIS;
-  // A client may go on fetching from a broker that has handed over its partitions, which may have happened before the capture began.
-  const mayHaveHandedOverUnseen = millisCapturedBefore(model, server, at) < HANDOVER_MILLIS;
-  const wasServing = tookWritesUntilStop || (cutOffRecordRequests.length > 0 && !mayHaveHandedOverUnseen);
+  const wasServing = cutOffRecordRequests.length > 0 || tookWritesUntilStop;
 
   const isrExits = isrExitsBefore(model, server, at);
   const wasBusy = wasServing && !isrExits.some((exit) => isHandover(exit, lastProduce));
-  return { cutOff, cutOffRecordRequests, hasRedirected, isrExits, wasBusy };
+  const wasOnlyFetchedFrom = wasBusy && !tookWritesUntilStop && cutOffRecordRequests.every(({ apiKey }) => apiKey !== PRODUCE);
+  return { cutOff, cutOffRecordRequests, hasRedirected, isrExits, wasBusy, wasOnlyFetchedFrom };
 }
 
 /**

@@ -80,10 +80,10 @@ function otherBrokerKeptServing(model: Model, outage: Outage): boolean {
     .some(({ lastResponse }) => isKnownBefore(outage.first, lastResponse));
 }
 
-/** The broker was already idle when the capture began, shortly before it stopped. It may have handed over its partitions earlier. */
+/** The capture began shortly before the broker stopped, and doesn't show that it led a partition. It may have handed them over earlier. */
 export function mayHaveMissedHandover({ capture }: Model, { stops, first }: Outage): boolean {
   // A connection without a captured SYN is older than the capture.
-  const wasIdleFromTheStart = ({ wasBusy, closedConnections }: Stop) =>
-    !wasBusy && closedConnections.some(({ synCount }) => synCount === 0);
+  const wasIdleFromTheStart = ({ wasBusy, wasOnlyFetchedFrom, closedConnections }: Stop) =>
+    (!wasBusy || wasOnlyFetchedFrom) && closedConnections.some(({ synCount }) => synCount === 0);
   return elapsed(capture.start, first) < HANDOVER_MILLIS && stops.some(wasIdleFromTheStart);
 }

@@ -25,7 +25,7 @@ export type Obstacle =
   | 'interrupted' // The group's offsets were last seen before capturing stopped.
   | 'coordinator-unseen' // The group lost its coordinator, and may commit at a broker that was not captured.
   | 'no-coordinator' // The group lost its coordinator, and reached no other.
-  | 'committer-unseen' // Its partitions may belong to members on hosts outside the capture.
+  | 'committer-unseen' // Its partitions may belong to members outside the capture.
   | 'writers-unseen' // Log ends are missing, because the capture has only one client host.
   | 'leaders-unseen' // Log ends are missing, because some brokers may not have been captured.
   | 'member-without-commit' // A member may hang in partitions that the capture doesn't show.

@@ -44,6 +44,8 @@ function lagText(facts: ScopeFacts, group: Group): Message | null {
   const allOffsets = offsetsAbout(facts, [group]);
   const topics = unique(allOffsets, ({ topic }) => topic).filter((topic) => isInTrouble(facts, group, topic));
   const offsets = allOffsets.filter(({ topic }) => topics.includes(topic));
-  const lag = quantityText(facts, lagOver(facts, offsets, topics).lag);
-  return lag && message`lag ${lag}`;
+  const { lag } = lagOver(facts, offsets, topics);
+  // A lower bound holds however many partitions it covers.
+  const text = quantityText(facts, lag?.bound ? { ...lag, partitions: undefined } : lag);
+  return text && message`lag ${text}`;
 }

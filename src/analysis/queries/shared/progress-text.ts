@@ -25,7 +25,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   interrupted: 'no commit seen since the break in the capture',
   'coordinator-unseen': 'it lost its coordinator, and may commit at a broker outside the capture',
   'no-coordinator': 'it lost its coordinator',
-  'committer-unseen': 'members on other hosts may commit for it',
+  'committer-unseen': 'the capture may lack its latest commits',
   'writers-unseen': 'needs a capture that has the writes to its partitions',
   'leaders-unseen': 'needs a capture that includes the leaders of all its partitions',
   'member-without-commit': 'a member committed nothing, and may be hung or have nothing to read',
