@@ -83,7 +83,7 @@ test("a writer's interval is over all its connections", async (t) => {
   });
   const connections = range(3).map(toBroker);
   const text = await summaryOf(t, connections);
-  t.regex(text, /1 per request, always 1\.0 s apart · the client sets this pace, not the broker · acks=all, median 1\.0 ms/);
+  t.regex(text, /1 per request, about 1\.0 s apart · the client sets this pace, not the broker · acks=all, median 1\.0 ms/);
   t.regex(text, /partitions 0 to 2 got 10, 10 and 10 records/);
   const page = await runInProcess([
     'describe',

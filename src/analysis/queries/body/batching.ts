@@ -16,7 +16,7 @@ const PAUSE_RATIO = 2;
 const WAIT_RATIO = 10;
 const MIN_REQUESTS_FOR_STEADY = 10;
 
-/** The records in each request, and the time between requests: `1 per request, always 100 ms apart`. */
+/** The records in each request, and the time between requests: `1 per request, about 100 ms apart`. */
 export function batchingClauses(writers: readonly TopicWriter[], total: Flow, instanceCount: number): Clauses {
   const sentRecords = total.records + total.recordsInRefusedAttempts + total.recordsDeduplicated;
   const hasUnreadableBatches = total.uncounted > 0;
@@ -37,7 +37,7 @@ export function batchingClauses(writers: readonly TopicWriter[], total: Flow, in
   const medianLatencyMillis = total.latency.percentiles()?.p50 ?? 0;
   const isPacedByClient = sendsSingleRecords && intervals.p50 > WAIT_RATIO * medianLatencyMillis;
   return [
-    clause(message`${size}, always ${literal(millisText(intervals.p50))} apart${perInstance}`),
+    clause(message`${size}, about ${literal(millisText(intervals.p50))} apart${perInstance}`),
     isPacedByClient && clause(literal('the client sets this pace, not the broker')),
   ];
 }

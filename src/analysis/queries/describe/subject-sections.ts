@@ -1,6 +1,8 @@
 // The lists of topics, groups and brokers. A "flow" is what one client wrote to one topic, or read from it.
 
 import { groupBy, sumOf } from '../../../base/collections.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { topicsByGroup } from '../../entities/assignments.ts';
@@ -24,6 +26,8 @@ import { type Column, prefixedWith } from '../shared/table-column.ts';
 import { ABNORMAL_WEIGHT } from '../shared/table-rows.ts';
 import { volumeColumns } from './request-sections.ts';
 
+const NOT_FOUND = message`"Not found": a broker answered that it has no such topic, and no response lists the topic's partitions or configs`;
+
 /** Topics without traffic are only counted, unless there are no others or the page is printed in full. */
 export function topicSection(facts: ScopeFacts, topics: readonly Topic[]): Section {
   const flowsByTopic = groupBy(facts.flows, ({ topic }) => topic);
@@ -34,13 +38,15 @@ export function topicSection(facts: ScopeFacts, topics: readonly Topic[]): Secti
   const idleTopics = topics.filter((topic) => !flowsByTopic.has(topic));
   const omitsIdleTopics = busyTopics.length > 0 && !facts.isFull;
   const listedTopics = omitsIdleTopics ? busyTopics : topics;
+  const missingTopics = topicsNotFound(facts);
+  const isMissing = (topic: Topic) => missingTopics.has(topic) && bytesOf(topic) === 0;
 
   return table(
     facts,
     'Topics',
     listedTopics.toSorted((one, other) => bytesOf(other) - bytesOf(one)),
     [
-      { heading: 'topic', of: topicName, isName: true },
+      { heading: 'topic', of: (topic) => message`${topicName(topic)}${isMissing(topic) ? ' (not found)' : ''}`, isName: true },
       clusterColumn(facts),
       { heading: 'requests', of: (topic) => (flowsByTopic.has(topic) ? sumOf(flowsOf(topic), ({ requests }) => requests) : null) },
       quantityColumn(facts, 'records in', (topic: Topic) => volumeOf(facts, flowsOf(topic), 'producer', 'records')),
@@ -49,8 +55,22 @@ export function topicSection(facts: ScopeFacts, topics: readonly Topic[]): Secti
       quantityColumn(facts, 'bytes out', (topic: Topic) => volumeOf(facts, flowsOf(topic), 'consumer', 'bytes'), sizeCell),
       { ...quantityColumn(facts, 'partitions', (topic: Topic) => facts.partitionCountOf(topic)), omitIfNarrow: true },
     ],
-    { note: omitsIdleTopics ? idleTopicsNote(facts, idleTopics) : undefined, weightOf: bytesOf },
+    {
+      note: omitsIdleTopics ? idleTopicsNote(facts, idleTopics) : undefined,
+      weightOf: bytesOf,
+      footnotes: [listedTopics.some(isMissing) && NOT_FOUND],
+    },
   );
+}
+
+function topicsNotFound(facts: ScopeFacts): Set<Topic> {
+  const topics = facts.failures.flatMap(({ topic, code, recoveredAt, request }) => {
+    if (topic === null || code !== UNKNOWN_TOPIC || recoveredAt !== null) return [];
+
+    const isDescribed = Boolean(facts.model.configs.get(TOPIC, topic.name, request.server)?.descriptions.length);
+    return isDescribed || facts.partitionCountOf(topic) !== null ? [] : [topic];
+  });
+  return new Set(topics);
 }
 
 function idleTopicsNote({ model }: ScopeFacts, topics: readonly Topic[]): Message | undefined {
