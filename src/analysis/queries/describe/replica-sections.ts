@@ -9,7 +9,7 @@ import { SLOW_FOLLOWER_MILLIS } from '../../model/confirmations.ts';
 import * as say from '../../wording/say.ts';
 import { involves, type Replica, summarizeReplicationTimes } from '../replicas.ts';
 import { offsetCell } from '../shared/cells.ts';
-import { indexedLookup } from '../shared/lookups.ts';
+import { indexedLookup, oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { table } from '../shared/table.ts';
 import { type Column, prefixedWith } from '../shared/table-column.ts';
@@ -96,13 +96,25 @@ export function brokerFollowerSection(facts: ScopeFacts, broker: Broker): Sectio
   );
 }
 
+const partitionsByLeaderOrNodeId = indexedLookup(
+  ({ replicas }) => replicas.partitions(() => true),
+  (partition, { replicas }) => {
+    const { leader, nodeIds } = replicas.brokersOf(partition);
+    return [leader, ...nodeIds];
+  },
+);
+
+const mayShowAnyReplication = oncePerCapture(({ replicas }) => replicas.partitions((each) => replicas.mayShowReplication(each)).length > 0);
+
 function replicasInvolving(facts: ScopeFacts, broker: Broker): Replica[] {
-  const partitions = facts.replicas.partitions(({ topic }) => topic.clusterId === broker.clusterId);
+  if (!mayShowAnyReplication(facts)) return [];
+
+  const partitions = partitionsByLeaderOrNodeId(facts, [broker, broker.nodeId]).filter(({ topic }) => topic.clusterId === broker.clusterId);
   const replicasOf = (partition: Partition) => facts.replicas.followersOf(partition).filter((replica) => involves(replica, broker));
 
   // Listing all replicas of a large cluster is slow. So first try only the partitions whose followers fetched or may be out of sync.
   const mayHaveRows = partitions.some((partition) => facts.replicas.mayShowReplication(partition) && replicasOf(partition).length > 0);
-  return mayHaveRows ? facts.countTowardsWorkLimit(partitions).flatMap(replicasOf) : [];
+  return mayHaveRows ? partitions.flatMap(replicasOf) : [];
 }
 
 function groupByLeaderAndFollower(replicas: readonly Replica[]): ReplicaGroup[] {

@@ -39,13 +39,17 @@ const brokersWithData = oncePerCapture(
   ({ connections }) => new Set(connections.flatMap(({ broker, clientBytes }) => (clientBytes > 0 ? broker : []))),
 );
 
+const hostsOfBrokers = oncePerCapture(
+  ({ brokers }) => new Set(brokers.clusterMembers.flatMap(({ servers }) => servers.map(({ host }) => host))),
+);
+
 /**
  * Whether all captured requests to a broker came from the hosts of other brokers. For example, a capture on broker 1's host has the
  * requests from broker 1 to broker 2, but not those from applications to broker 2.
  */
 function isSeenOnlyFromPeers(facts: ScopeFacts, broker: Broker): boolean {
   const ownHosts = new Set(broker.servers.map(({ host }) => host));
-  const brokerHosts = new Set(facts.brokers.clusterMembers.flatMap(({ servers }) => servers.map(({ host }) => host)));
+  const brokerHosts = hostsOfBrokers(facts);
   const isOnOtherBrokerHost = (client: Client) => !ownHosts.has(client.host) && (isFollower(client) || brokerHosts.has(client.host));
 
   const clients = facts.clientsByBroker.get(broker) ?? [];
