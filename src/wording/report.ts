@@ -106,7 +106,7 @@ export interface Claim {
 export interface ReportFinding extends Pick<Claim, 'at'>, Pick<FindingRow, 'code' | 'severity' | 'see' | 'routine'> {
   /** It says that TLS connections were not decrypted, and what to do. */
   readonly isAboutKeys?: true;
-  /** It reports config changes that their lanes show, so it needs no bar. */
+  /** It is a notice of config changes that their lanes show, so it needs no bar. */
   readonly isInLane?: true;
   /** `Evidence` if the command `see` lists the exchanges that the finding counted. */
   readonly seeLabel: 'Evidence' | 'Details';
@@ -145,7 +145,9 @@ export interface Lane {
 
 export interface Band extends TimeSpan {
   readonly text: string;
-  readonly tone: 'unknown' | 'original' | 'changed' | 'up' | 'notice' | 'down';
+  /** For a band that is too narrow for `text`: `7 days`. */
+  readonly briefText?: string;
+  readonly tone: 'unknown' | 'original' | 'changed' | 'harmful' | 'up' | 'notice' | 'down';
 }
 
 export interface Chart {

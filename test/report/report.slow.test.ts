@@ -153,6 +153,36 @@ test('a config has one lane, however many brokers describe it', async (t) => {
   );
 });
 
+test('of two simultaneous changes, only the one that is a problem is drawn as one, and it keeps its title in the timeline', async (t) => {
+  const week = (topic: string) => describeConfigs(1, `topic:${topic}`, [{ key: 'retention.ms', value: '604800000', source: 1 }]);
+  const set = (topic: string, value: string) => alter(5, `topic:${topic}`, [['retention.ms', 0, value]]);
+  const { report } = await pageOfTalks(
+    connectionOnPort('ops', 1, week('cut'), week('raised'), set('cut', '3600000'), set('raised', '1209600000'), metadata(60, [])),
+  );
+
+  t.deepEqual(
+    report.configs.map(({ detail, bands }) => [detail, bands[1]?.tone, bands[1]?.briefText]),
+    [
+      ['topic "cut"', 'harmful', '1 hour'],
+      ['topic "raised"', 'changed', '14 days'],
+    ],
+  );
+  t.deepEqual(
+    report.findings.map(({ code, isInLane }) => [code, isInLane]),
+    [
+      ['retention-cut', undefined],
+      ['config-changed', true],
+    ],
+  );
+});
+
+test('a report lists the topics of an override, and suggests no option for seeing more', async (t) => {
+  const { html, report } = await pageOf('captures/incident-orders-retention.pcap.gz');
+
+  t.regex(visibleText(html), /3 topics: customers\s*, payments\s*, incident-new/);
+  t.notRegex(JSON.stringify(report), /with --full/);
+});
+
 test('a harmful change without a lane keeps its label among others', async (t) => {
   const unchanged = (at: number) => describeConfigs(at, 'topic:a', [{ key: 'retention.ms', value: '9000', source: 1 }]);
   const { html } = await pageOfTalks(
@@ -174,7 +204,7 @@ test("an operation is not harmful because a problem cites its packet's number in
   ]);
 });
 
-test('repeats are one mark, and a change with a lane has neither a flag nor a bar', async (t) => {
+test('repeats are one mark, and a change with a lane has no flag, and a bar only if it is a problem', async (t) => {
   const unwanted = ['flush.ms', 'segment.ms'].map((key) => [key, 1, null] as const);
   const { report, html } = await pageOfTalks(
     connectionOnPort('mirror', 1, ...[1, 2, 3, 60].map((at) => alter(at, 'topic:b', unwanted))),
@@ -185,8 +215,9 @@ test('repeats are one mark, and a change with a lane has neither a flag nor a ba
     [false, false, true, false],
   );
   t.regex(unlinked(report.marks[3]?.text ?? []), /3 times.*nothing changed/);
-  t.regex(html, /class="band changed"[^>]*>2000 \(2 s\)</);
-  t.notRegex(html, /class="flag[^>]*><bdi>retention|<label for="span-[^>]*><bdi>(Retention|Config retention)/);
+  t.regex(html, /class="band harmful"[^>]*><span class="whole">2000 \(2 s\)</);
+  t.regex(html, /<label for="span-[^>]*><bdi>Retention/);
+  t.notRegex(html, /class="flag[^>]*><bdi>retention|<label for="span-[^>]*><bdi>Config retention/);
   t.deepEqual(
     report.configs.map(({ name }) => name),
     ['retention.ms'],

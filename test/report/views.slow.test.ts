@@ -483,6 +483,16 @@ inBrowser(`the keyboard opens a page at its top, and returns to the link that wa
 
 const topOf = async (page: Page, selector: string) => (await page.locator(selector).first().boundingBox())?.y ?? Number.NaN;
 
+inBrowser(`a chart fades no line for one that is too small to see, and a narrow band has its value in brief${why}`, async (t) => {
+  const { page } = await openedReport('retention.html', 'captures/incident-orders-retention.pcap.gz');
+  t.is(await page.locator('.network .faded').count(), 0);
+
+  const cut = page.locator('.band.harmful span:visible').first();
+  t.is(await textOf(cut), '3600000 (1 hour)');
+  await page.setViewportSize({ width: 390, height: 800 });
+  t.is(await textOf(cut), '1 hour');
+});
+
 inBrowser(`every root cause has a line above the charts, and every finding a span that selects it${why}`, async (t) => {
   const { page, errors } = await openedReport('log-dir.html', 'test/data/findings/one-log-dir-is-offline.pcap.gz');
   t.deepEqual(await textsOf(page, '#findings .severity'), ['problem', 'symptom', 'symptom', 'notice']);

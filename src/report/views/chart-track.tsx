@@ -1,11 +1,14 @@
 import { useMemo } from 'preact/hooks';
 import { bytesText, durationText } from '../../base/text/quantities.ts';
-import type { Chart, MeasuredAt, TimeSpan } from '../../wording/report.ts';
+import type { Chart, MeasuredAt, TimeSpan, Values } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
 import { amount } from '../format.ts';
 import { Name, SectionLink } from './controls.tsx';
 import { Plot } from './plot.tsx';
 import { type HoverState, Track, UnseenBands } from './tracks.tsx';
+
+/** A line that stays below this share of the chart's peak runs along the axis, so fading the others would leave nothing to see. */
+const MIN_EMPHASISED_SHARE = 0.1;
 
 interface ChartStyle {
   readonly title: string;
@@ -72,13 +75,16 @@ export function ChartTrack({ chart, span, pointed }: HoverState & ChartProps) {
   const isolated = useIsolatedSeries(chart);
 
   const lines = useMemo(() => {
-    const hasEmphasis = !isolated && chart.kind !== 'describes' && chart.series.some(({ subject }) => emphasis.has(subject));
-    return chart.series
-      .map(({ values, subject }, colour) => ({
-        values: zoomed.intervals.map((interval) => axis[isLevel ? 'peak' : 'perSecond'](values, interval)),
-        colour,
-        isFaded: hasEmphasis && !emphasis.has(subject),
-      }))
+    const allLines = chart.series.map(({ values, subject }, colour) => ({
+      values: zoomed.intervals.map((interval) => axis[isLevel ? 'peak' : 'perSecond'](values, interval)),
+      colour,
+      isEmphasised: emphasis.has(subject),
+    }));
+
+    const emphasisedPeak = peakOf(allLines.filter(({ isEmphasised }) => isEmphasised));
+    const hasEmphasis = !isolated && chart.kind !== 'describes' && emphasisedPeak > MIN_EMPHASISED_SHARE * peakOf(allLines);
+    return allLines
+      .map(({ values, colour, isEmphasised }) => ({ values, colour, isFaded: hasEmphasis && !isEmphasised }))
       .filter(({ colour }) => !isolated || chart.series[colour] === isolated);
   }, [chart, axis, zoomed, emphasis, isLevel, isolated]);
 
@@ -96,6 +102,10 @@ export function ChartTrack({ chart, span, pointed }: HoverState & ChartProps) {
       )}
     </Track>
   );
+}
+
+function peakOf(lines: readonly { readonly values: Values }[]): number {
+  return Math.max(0, ...lines.flatMap(({ values }) => values.map((value) => value ?? 0)));
 }
 
 /** The series that the reader chose to see alone, if any. */

@@ -97,10 +97,18 @@ export function UnseenBands() {
 }
 
 function BandBox({ band, text }: { readonly band: Band; readonly text: string }) {
+  const hasBriefText = text === band.text && band.briefText !== undefined && band.briefText !== text;
   return (
     <foreignObject {...useReport().zoomed.box(band)} height="100%">
       <div class={`band ${band.tone}`} title={band.text && `${band.text}, ${spanText(band)}`}>
-        {text}
+        {hasBriefText ? (
+          <>
+            <span class="whole">{text}</span>
+            <span class="brief">{band.briefText}</span>
+          </>
+        ) : (
+          text
+        )}
       </div>
     </foreignObject>
   );

@@ -10,6 +10,7 @@ import { flowsByService } from '../service-flows.ts';
 import { clientIdCell, clientNames, hostsCell, namesOnOwnPage } from '../shared/cells.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { isInReport } from '../shared/section-style.ts';
 import { type Column, prefixedWith, topicColumn } from '../shared/table-column.ts';
 import { emptySection } from './empty-sections.ts';
 
@@ -115,7 +116,8 @@ export function commonHostNote({ about }: FlowView, rows: readonly FlowTableRow[
   return hosts.length === 1 ? message`on ${say.hosts(hosts)}` : undefined;
 }
 
-export function hostsHint({ about }: FlowView, rows: readonly FlowTableRow[]): Message | null {
+export function hostsHint({ style }: ScopeFacts, { about }: FlowView, rows: readonly FlowTableRow[]): Message | null {
+  if (isInReport(style)) return null;
   return about === 'topic' && hasServiceRows(rows) ? literal('To see the host of each client, run describe with --full') : null;
 }
 

@@ -17,6 +17,7 @@ import { describedResources, MAX_LISTED_RESOURCES } from '../shared/described-re
 import type { LastValue } from '../shared/last-values.ts';
 import { resourceNames } from '../shared/resource-names.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { isInReport } from '../shared/section-style.ts';
 import { listedValues, valueColumns, valuesOf } from './config-rows.ts';
 import { loggerSection } from './logger-section.ts';
 import { configTable, groupByValues, type ResourceOverrides, sectionByResource, sectionByValue } from './override-tables.ts';
@@ -113,7 +114,7 @@ function limitBrokerSections(facts: ScopeFacts, sections: Section[]): Section[] 
   const maxSections = facts.style.maxRows;
   if (sections.length <= maxSections) return sections;
 
-  const note = message`${say.pluralize(sections.length - maxSections, 'more section')} with --full`;
+  const note = message`${say.pluralize(sections.length - maxSections, 'more section')} ${isInReport(facts.style) ? 'not shown' : 'with --full'}`;
   return [...sections.slice(0, maxSections), { title: 'Other brokers', note }];
 }
 

@@ -8,6 +8,7 @@ import { clusterIdOf } from '../../entities/brokers.ts';
 import type { NotedValue } from '../config-notes.ts';
 import { MORE_NAMES, resourceList, resourceNames } from '../shared/resource-names.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { isInReport } from '../shared/section-style.ts';
 import { type TableOptions, table } from '../shared/table.ts';
 import type { Column } from '../shared/table-column.ts';
 import { type PageConfigRow, remarksBelow, sourceOf, valueColumns } from './config-rows.ts';
@@ -71,7 +72,7 @@ export function sectionByValue(facts: ScopeFacts, title: string, entries: readon
 
   // Only the finished table shows whether a list of names was shortened. A section's `facts` are its footnotes.
   const omitsNames = section.rows?.some(({ cells }) => cells.some((cell) => messageText(cell).endsWith(MORE_NAMES)));
-  return omitsNames ? { ...section, facts: [literal('To see all names, use describe with --full.')] } : section;
+  return omitsNames && !isInReport(facts.style) ? { ...section, facts: [literal('To see all names, use describe with --full.')] } : section;
 }
 
 /** Sorted by key, and for each key with the most common value first. */

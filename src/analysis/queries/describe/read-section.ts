@@ -59,7 +59,7 @@ export function readSection(facts: ScopeFacts, title: string, view: FlowView): S
     note: commonHostNote(view, rows),
     weightOf: ({ bytes }) => bytes,
     footnotes: [
-      hostsHint(view, rows),
+      hostsHint(facts, view, rows),
       rows.some((row) => discardedRecords(facts, row) > 0) &&
         literal('a broker sends whole batches, so a client discards the records before the offset that it asked for'),
       severalGroupsSentence(facts, flows),

@@ -53,7 +53,7 @@ export function writeSection(facts: ScopeFacts, title: string, view: FlowView): 
   return table(facts, title, rows, columns, {
     note: say.joined('; ', commonHostNote(view, rows), literal('counts of records, including retries')),
     weightOf: ({ bytes, recordsRefused }) => bytes + (recordsRefused > 0 ? ABNORMAL_WEIGHT : 0),
-    footnotes: [hostsHint(view, rows), ...writeFootnotes(facts, flows, view)],
+    footnotes: [hostsHint(facts, view, rows), ...writeFootnotes(facts, flows, view)],
   });
 }
 

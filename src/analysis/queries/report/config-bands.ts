@@ -1,5 +1,6 @@
 // A config's lane in the report's timeline has a band, which is a coloured period, for each value that the config had.
 
+import { configQuantity } from '../../../base/text/config-values.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import type { ConfigValue } from '../../../configs/values.ts';
 import { valueMessage } from '../../../configs/wording.ts';
@@ -8,6 +9,7 @@ import { isDefaultConfig, isSameValue } from '../../../protocol/schema/config-ve
 import { DEFAULT_CONFIG } from '../../../protocol/schema/enums.ts';
 import { isBefore } from '../../../request/instants.ts';
 import { NO_OVERRIDE, sourceText } from '../../../wording/config-source.ts';
+import { typed } from '../../../wording/message.ts';
 import type { Band } from '../../../wording/report.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
 import { millisOf } from './axis.ts';
@@ -16,10 +18,10 @@ import type { ReportContext } from './context.ts';
 /** With more bands in a lane, they would be narrower than a pixel. */
 export const MAX_CHANGES_PER_LANE = 400;
 
-type BandLook = Pick<Band, 'text' | 'tone'>;
+type BandLook = Pick<Band, 'text' | 'briefText' | 'tone'>;
 
 /** A band for the original value, and one for each change. Each lasts until the next one starts. */
-export function bandsOf(context: ReportContext, history: Changes): Band[] {
+export function bandsOf(context: ReportContext, history: Changes, harmful: ReadonlySet<ConfigChange>): Band[] {
   const { span } = context.axis;
   if (span === null) return [];
 
@@ -31,7 +33,7 @@ export function bandsOf(context: ReportContext, history: Changes): Band[] {
   const bandStarts = [{ ...originalLook, start: creationMillis(context, firstChange) ?? span.start }];
   for (const change of history.slice(0, MAX_CHANGES_PER_LANE)) {
     const tone = isBackToOriginal(change.to, firstChange.from) ? 'original' : 'changed';
-    const look = lookOf(context, config, change.to, tone);
+    const look = lookOf(context, config, change.to, harmful.has(change) ? 'harmful' : tone);
     const isUnconfirmed = change.conflictingRead !== undefined;
     if (isUnconfirmed) bandStarts.push({ text: `not confirmed: ${look.text}`, tone: 'unknown', start: startOf(change) });
     else bandStarts.push({ ...look, start: startOf(change) });
@@ -76,10 +78,14 @@ function lookOf(
   context: ReportContext,
   { resource, key, isSecret }: Pick<ConfigChange, 'resource' | 'key' | 'isSecret'>,
   state: ConfigValue,
-  tone: 'original' | 'changed',
+  tone: 'original' | 'changed' | 'harmful',
 ): BandLook {
   const source = overrideOf(state) === 'absent' ? inheritedSourceText(resource.type, key, state) : null;
-  if (state.value !== null && !isSecret) return { text: context.text(valueMessage(key, state.value, source ?? '')), tone };
+  if (state.value !== null && !isSecret) {
+    const quantity = configQuantity(key, state.value);
+    const brief = quantity === null ? valueMessage(key, state.value) : typed('value', state.value, quantity);
+    return { text: context.text(valueMessage(key, state.value, source ?? '')), briefText: context.text(brief), tone };
+  }
   if (source) return { text: source, tone };
 
   const isUnseenOriginal = tone === 'original' && overrideOf(state) === 'unknown';

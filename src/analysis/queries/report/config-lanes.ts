@@ -42,33 +42,53 @@ interface LaneCandidate {
 const Weight = { topicWithProblem: 2, knownAuthor: 1, other: 0 } as const;
 
 /** One lane for each changed config. Resources on which the config changed in the same way share a lane. */
-export function configLanes(context: ReportContext): ConfigLanes {
+export function configLanes(context: ReportContext, findings: readonly RenderedFinding[]): ConfigLanes {
   if (context.axis.edges.length === 0) return { lanes: [], drawn: new Set() };
 
-  const historiesPerLane = groupByFields(notableHistories(context), (history) => laneIdentity(context, history));
+  const harmful = harmfulChanges(context, findings);
+  const historiesPerLane = groupByFields(notableHistories(context), (history) => laneIdentity(context, history, harmful));
   const candidates = historiesPerLane.map((histories) => candidateOf(context, histories));
   const drawnCandidates = context.takeAndCountOmitted(context.ranked(candidates), MAX_CONFIG_LANES, 'config lane');
 
   const drawnHistories = drawnCandidates.flatMap(({ histories }) => histories);
   const drawnChanges = drawnHistories.flatMap((history) => history.slice(0, MAX_CHANGES_PER_LANE));
-  return { lanes: drawnCandidates.map((candidate) => laneOf(context, candidate)), drawn: new Set(drawnChanges) };
+  return { lanes: drawnCandidates.map((candidate) => laneOf(context, candidate, harmful)), drawn: new Set(drawnChanges) };
 }
 
-/** The ids of the findings that only report config changes which the lanes show. */
+/** The ids of the notices that only report config changes which the lanes show. A problem keeps its title in the timeline. */
 export function findingsInLanes(
-  { scope }: ReportContext,
+  context: ReportContext,
   found: readonly RenderedFinding[],
   drawnChanges: ReadonlySet<ConfigChange>,
 ): string[] {
-  const changes = chosenChanges(scope).filter((change) => isShownSeparately(change) && mayHaveEffect(change));
-  const isInLanes = ({ first, last, about }: Finding) => {
-    const reportedChanges = changes.filter((change) => about.configKeys?.includes(change.key) && isBetween(change.at, first, last));
+  const changes = reportableChanges(context);
+  const isInLanes = (finding: Finding) => {
+    const reportedChanges = changes.filter((change) => reports(finding, change));
     return reportedChanges.length > 0 && reportedChanges.every((change) => drawnChanges.has(change));
   };
 
-  const changeFindings = found.filter(({ row }) => CHANGE_FINDINGS.has(row.code));
-  const drawnFindings = changeFindings.filter(({ linked }) => isInLanes(linked.finding));
-  return drawnFindings.flatMap(({ row }) => row.id ?? []);
+  const notices = found.filter(({ row }) => CHANGE_FINDINGS.has(row.code) && row.severity === 'notice');
+  return notices.filter(({ linked }) => isInLanes(linked.finding)).flatMap(({ row }) => row.id ?? []);
+}
+
+/** The changes that a problem reports, or names as the cause of failures. */
+function harmfulChanges(context: ReportContext, findings: readonly RenderedFinding[]): Set<ConfigChange> {
+  const problems = findings.filter(({ row }) => row.severity === 'problem');
+  const subjects = new Set<unknown>(problems.flatMap(({ linked }) => linked.finding.subjects ?? []));
+  const changeProblems = problems.filter(({ row }) => CHANGE_FINDINGS.has(row.code));
+
+  const isReported = (change: ConfigChange) => changeProblems.some(({ linked }) => reports(linked.finding, change));
+  return new Set(reportableChanges(context).filter((change) => subjects.has(change) || isReported(change)));
+}
+
+function reportableChanges({ scope }: ReportContext): ConfigChange[] {
+  return chosenChanges(scope).filter((change) => isShownSeparately(change) && mayHaveEffect(change));
+}
+
+/** Whether one of `CHANGE_FINDINGS` is about a change. */
+function reports({ first, last, about }: Finding, { resource, key, at }: ConfigChange): boolean {
+  if (!isBetween(at, first, last) || !about.configKeys?.includes(key)) return false;
+  return resource.type !== TOPIC || Boolean(about.topics?.some(({ name }) => name === resource.name));
 }
 
 /** Includes both ends. False if a time is unknown. */
@@ -106,12 +126,12 @@ function notableHistories({ model, scope }: ReportContext): Changes[] {
 }
 
 /** Equal for histories that would be drawn alike. */
-function laneIdentity({ model, axis }: ReportContext, history: Changes): unknown {
+function laneIdentity({ model, axis }: ReportContext, history: Changes, harmful: ReadonlySet<ConfigChange>): unknown {
   const [{ server, resource, key, broker }] = history;
   const bands = history.map((change) => {
     const startSeconds = (startMillisOf(change) ?? 0) / 1000;
     const isContradicted = change.conflictingRead !== undefined;
-    return [change.from.value, change.to.value, change.to.isSet, isContradicted, axis.indexOf(startSeconds)];
+    return [change.from.value, change.to.value, change.to.isSet, isContradicted, harmful.has(change), axis.indexOf(startSeconds)];
   });
   return [clusterIdOf(model, server), resource.type, key, broker, bands];
 }
@@ -129,7 +149,7 @@ function weightOf(context: ReportContext, { resource, madeBy, server }: ConfigCh
   return madeBy === null ? Weight.other : Weight.knownAuthor;
 }
 
-function laneOf(context: ReportContext, { histories, subject }: LaneCandidate): Lane {
+function laneOf(context: ReportContext, { histories, subject }: LaneCandidate, harmful: ReadonlySet<ConfigChange>): Lane {
   const [history] = histories;
   const [firstChange] = history;
   const { key, broker, server } = firstChange;
@@ -143,6 +163,6 @@ function laneOf(context: ReportContext, { histories, subject }: LaneCandidate): 
     name: context.text(literal(key)),
     detail: `${firstResource}${otherResources}${location}`,
     subject,
-    bands: bandsOf(context, history),
+    bands: bandsOf(context, history, harmful),
   };
 }

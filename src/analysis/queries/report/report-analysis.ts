@@ -49,7 +49,7 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
   const findings = findingsOf(context, folded);
   context.featureSubjectsOf(findings);
 
-  const configs = configLanes(context);
+  const configs = configLanes(context, unfolded);
   const idsInLanes = findingsInLanes(context, onlyListed(folded, findings), configs.drawn);
 
   return {

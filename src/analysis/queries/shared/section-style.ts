@@ -15,5 +15,10 @@ export interface SectionStyle {
   readonly listsAllFindings?: boolean;
 }
 
+/** The reader of a report may have neither the capture nor the command, so a report's sections suggest no options. */
+export function isInReport({ width }: Pick<SectionStyle, 'width'>): boolean {
+  return width === undefined;
+}
+
 /** For callers that use the facts, but print no page. */
 export const NO_STYLE: SectionStyle = { clock: () => '', explain: () => null, maxRows: 0 };

@@ -6,15 +6,16 @@ import { sentence } from '../../findings/sentences.ts';
 import * as say from '../../wording/say.ts';
 import { type CellValue, cellText } from './cells.ts';
 import { fitColumns } from './column-widths.ts';
-import type { SectionStyle } from './section-style.ts';
+import { isInReport, type SectionStyle } from './section-style.ts';
 import type { Column } from './table-column.ts';
 import { notesReplacingColumns, unseenNote } from './table-notes.ts';
 import { ABNORMAL_WEIGHT, cellOf, groupIntoRows, mostImportant } from './table-rows.ts';
 
 const TOP_ROWS = 8;
-/** The widths to which lists are shortened in a report, and in a pipe. */
+/** The width to which lists are shortened in a pipe, and in a report, whose cells wrap. */
+const WIDTH_WITHOUT_TERMINAL = 400;
+/** About as many characters as a line of the report has. */
 const REPORT_WIDTH = 120;
-const PIPE_WIDTH = 400;
 
 export interface TableOptions<Item> extends Pick<Section, 'note' | 'prose'> {
   /** Printed below the table. */
@@ -54,7 +55,9 @@ export function table<Item>(
   const width = availableWidth(style);
   // A column with the same cell in every row can become a note beside the title, except in a pipe, where grep needs complete rows.
   const mayReplaceColumns = rows.length > 1 && !isPiped(style);
-  const columnNotes = mayReplaceColumns ? notesReplacingColumns(filledColumns, items, width) : new Map<Column<Item>, Message>();
+  const columnNotes = mayReplaceColumns
+    ? notesReplacingColumns(filledColumns, items, isInReport(style) ? REPORT_WIDTH : width)
+    : new Map<Column<Item>, Message>();
   const remainingColumns = filledColumns.filter((column) => !columnNotes.has(column));
 
   const printedColumns = withItemCountsInFirstColumn(remainingColumns, printedRows);
@@ -94,8 +97,7 @@ function hasValues<Item>({ cells, omitIfAllZero }: FilledColumn<Item>): boolean 
 function availableWidth(style: Styled['style']): number {
   const isPrintedInFull = !Number.isFinite(style.maxRows);
   if (isPrintedInFull) return Number.POSITIVE_INFINITY;
-  if (isPiped(style)) return PIPE_WIDTH;
-  return style.width ?? REPORT_WIDTH;
+  return style.width ?? WIDTH_WITHOUT_TERMINAL;
 }
 
 function isPiped({ width }: Styled['style']): boolean {
