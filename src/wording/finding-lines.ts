@@ -23,6 +23,9 @@ export interface LabelledFindingRow extends FindingRow {
   readonly lines?: readonly FindingLine[];
   /** It says what the heading of `summary` says about TLS connections that were not decrypted. */
   readonly isAboutKeys?: boolean;
+  readonly isAboutGroups?: boolean;
+  /** One request or connection failed, and nothing else came of it. */
+  readonly isSingleFailure?: boolean;
 }
 
 export function linesInForm<Text>(lines: readonly FindingLine<Text>[], form: FindingForm): FindingLine<Text>[] {

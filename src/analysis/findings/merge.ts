@@ -30,6 +30,7 @@ export function mergeFindings(model: Model, members: NonEmpty<LinkedFinding>): F
   return {
     ...worst,
     about: mergeAbout(findings),
+    configChanges: findings.flatMap(({ configChanges = [] }) => configChanges),
     count: sumOf(findings, ({ count }) => count),
     first: earliest(findings.map(({ first }) => first)),
     last: latest(findings.map(({ last }) => last)),

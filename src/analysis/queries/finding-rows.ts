@@ -1,3 +1,4 @@
+import { isSingleFailure } from '../findings/notice-order.ts';
 import { argumentsOf, withCommand, withSuggestedPage } from '../../base/text/filter-words.ts';
 import type { FindingRow } from '../../contract/rows.ts';
 import { isoEndTime, isoTime } from '../../contract/time.ts';
@@ -125,5 +126,11 @@ export function labelledRow({ row, wording, linked }: RenderedFinding): Labelled
     const plainLine = { ...line, text: messageText(text) };
     return withMessages(plainLine, { label: literal(line.label), text });
   });
-  return Object.assign(row, { lines, isAboutKeys: linked.finding.isAboutKeys === true });
+  const { isAboutKeys, about } = linked.finding;
+  return Object.assign(row, {
+    lines,
+    isAboutKeys: isAboutKeys === true,
+    isAboutGroups: Boolean(about.groups?.length),
+    isSingleFailure: isSingleFailure(linked),
+  });
 }

@@ -1,3 +1,4 @@
+import { costliestFirst } from '../findings/notice-order.ts';
 import { isSecurityRisk } from '../../contract/findings.ts';
 import type { FindingRow } from '../../contract/rows.ts';
 import type { PacketNames } from '../../request/instants.ts';
@@ -47,12 +48,12 @@ export function withoutRedundant(findings: readonly RenderedFinding[]): readonly
 }
 
 /**
- * The findings as people read them, with security risks last. Similar findings are merged into one, which is called a fold and has them as
+ * The findings as people read them: notices in order of cost, and security risks last. Similar findings are merged into one, which is called a fold and has them as
  * its `members`. A finding that is merged with no other becomes a fold with one member.
  */
 export function foldedFindings(findings: readonly RenderedFinding[], scope: Scope, packets: PacketNames): RenderedFinding[] {
   const renderedByFinding = new Map(withoutRedundant(findings).map((rendered) => [rendered.linked, rendered]));
-  const folds = fold(scope.model, [...renderedByFinding.keys()]);
+  const folds = costliestFirst(fold(scope.model, [...renderedByFinding.keys()]));
   const firstMemberOf = ({ members }: Fold) => renderedByFinding.get(members[0]) as RenderedFinding;
 
   // A finding keeps its id, and a fold takes the id of its first member.

@@ -1,9 +1,6 @@
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
-import type { FindingCode } from '../../../contract/findings.ts';
-import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
-import { elapsed } from '../../../request/instants.ts';
 import { literal } from '../../../wording/message.ts';
 import type { Lane } from '../../../wording/report.ts';
 import { clusterIdOf } from '../../entities/brokers.ts';
@@ -21,8 +18,6 @@ import type { ReportContext } from './context.ts';
 // A history is all changes of one key on one resource, in order.
 
 const MAX_CONFIG_LANES = 8;
-/** The findings whose time is that of a config change, and not that of its consequences. */
-const CHANGE_FINDINGS: ReadonlySet<FindingCode> = new Set(['config-changed', 'configs-reset', 'retention-cut', 'safety-lowered']);
 
 interface ConfigLanes {
   readonly lanes: Lane[];
@@ -56,44 +51,16 @@ export function configLanes(context: ReportContext, findings: readonly RenderedF
 }
 
 /** The ids of the notices that only report config changes which the lanes show. A problem keeps its title in the timeline. */
-export function findingsInLanes(
-  context: ReportContext,
-  found: readonly RenderedFinding[],
-  drawnChanges: ReadonlySet<ConfigChange>,
-): string[] {
-  const changes = reportableChanges(context);
-  const isInLanes = (finding: Finding) => {
-    const reportedChanges = changes.filter((change) => reports(finding, change));
-    return reportedChanges.length > 0 && reportedChanges.every((change) => drawnChanges.has(change));
-  };
-
-  const notices = found.filter(({ row }) => CHANGE_FINDINGS.has(row.code) && row.severity === 'notice');
-  return notices.filter(({ linked }) => isInLanes(linked.finding)).flatMap(({ row }) => row.id ?? []);
+export function findingsInLanes(found: readonly RenderedFinding[], drawnChanges: ReadonlySet<ConfigChange>): string[] {
+  const isInLanes = ({ configChanges = [] }: Finding) => configChanges.length > 0 && configChanges.every((each) => drawnChanges.has(each));
+  return found.filter(({ row, linked }) => row.severity === 'notice' && isInLanes(linked.finding)).flatMap(({ row }) => row.id ?? []);
 }
 
-/** The changes that a problem reports, or names as the cause of failures. */
-function harmfulChanges(context: ReportContext, findings: readonly RenderedFinding[]): Set<ConfigChange> {
-  const problems = findings.filter(({ row }) => row.severity === 'problem');
-  const subjects = new Set<unknown>(problems.flatMap(({ linked }) => linked.finding.subjects ?? []));
-  const changeProblems = problems.filter(({ row }) => CHANGE_FINDINGS.has(row.code));
-
-  const isReported = (change: ConfigChange) => changeProblems.some(({ linked }) => reports(linked.finding, change));
-  return new Set(reportableChanges(context).filter((change) => subjects.has(change) || isReported(change)));
-}
-
-function reportableChanges({ scope }: ReportContext): ConfigChange[] {
-  return chosenChanges(scope).filter((change) => isShownSeparately(change) && mayHaveEffect(change));
-}
-
-/** Whether one of `CHANGE_FINDINGS` is about a change. */
-function reports({ first, last, about }: Finding, { resource, key, at }: ConfigChange): boolean {
-  if (!isBetween(at, first, last) || !about.configKeys?.includes(key)) return false;
-  return resource.type !== TOPIC || Boolean(about.topics?.some(({ name }) => name === resource.name));
-}
-
-/** Includes both ends. False if a time is unknown. */
-function isBetween(time: PacketTime, start: PacketTime | null, end: PacketTime | null): boolean {
-  return elapsed(start, time) >= 0 && elapsed(time, end) >= 0;
+/** The changes that a harmful finding reports, or names as the cause of failures. */
+function harmfulChanges({ model }: ReportContext, findings: readonly RenderedFinding[]): Set<ConfigChange> {
+  const harmful = findings.map(({ linked }) => linked.finding).filter(({ harm }) => harm);
+  const named = new Set<unknown>(harmful.flatMap(({ configChanges = [], subjects = [] }) => [...configChanges, ...subjects]));
+  return new Set(model.configs.changes().filter((change) => named.has(change)));
 }
 
 /**

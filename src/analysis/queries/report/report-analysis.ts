@@ -50,7 +50,7 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
   context.featureSubjectsOf(findings);
 
   const configs = configLanes(context, unfolded);
-  const idsInLanes = findingsInLanes(context, onlyListed(folded, findings), configs.drawn);
+  const idsInLanes = findingsInLanes(onlyListed(folded, findings), configs.drawn);
 
   return {
     capturedAt: capturePoint(model),

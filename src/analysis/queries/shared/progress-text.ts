@@ -19,7 +19,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   incomplete: 'timestamps or commits are missing',
   'share-group': 'a share group commits no offsets',
   'never-commits': 'it may be hung, or store its offsets outside Kafka',
-  'no-members': 'no active consumer seen',
+  'no-members': 'no active consumer seen at the end',
   'transactions-unseen': 'needs a capture of its transaction coordinator too',
   'no-offset': 'none of its commits was seen to succeed',
   interrupted: 'no commit seen since the break in the capture',

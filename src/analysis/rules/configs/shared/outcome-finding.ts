@@ -35,6 +35,7 @@ export function findingWithOutcome(model: Model, changes: readonly ConfigChange[
 
   return {
     ...changeFinding(model, changes, { keys: words.keys ?? [], clients: isHarmful ? laterAuthors(changes) : [] }),
+    configChanges: changes,
     title,
     action,
     ...causeAndObservations(changes, words),

@@ -59,10 +59,17 @@ export function staticFinding(model: Model, newValues: readonly StaticChange[], 
     keys: inheritedChanges.map(({ key }) => key),
   });
   const about = { ...finding.about, ...entitiesOfConfigs(model, allChanges), brokers };
-  if (isCertain) return { ...finding, about, harm: advice.harmful?.harm ?? null };
+  if (isCertain) return { ...finding, about, configChanges: allChanges, harm: advice.harmful?.harm ?? null };
 
   // What became of a change is not told if there may have been none.
-  return { ...finding, about, title: message`${title} (or brokers differ)`, outcome: null, ...MAY_BE_DISAGREEMENT };
+  return {
+    ...finding,
+    about,
+    configChanges: allChanges,
+    title: message`${title} (or brokers differ)`,
+    outcome: null,
+    ...MAY_BE_DISAGREEMENT,
+  };
 }
 
 function describeNewValues(subjectAndVerb: Message, changes: readonly ConfigChange[]) {
