@@ -290,10 +290,17 @@ test('a small topic in trouble is drawn before large ones', async (t) => {
   t.is(report.charts[0]?.omitted, 3);
 });
 
-test('the findings are those of summary with plaintext passwords last, each with its exchange', async (t) => {
+test('the findings are those of summary, with notices by cost and plaintext passwords last, each with its exchange', async (t) => {
   const { report } = await pageOf(RECORDED);
   const found = (await summary(RECORDED)).filter((row) => row.type === 'finding');
-  const rows = [...found.filter(({ code }) => code !== 'secrets-readable'), ...found.filter(({ code }) => code === 'secrets-readable')];
+  const problems = found.filter(({ severity }) => severity === 'problem');
+  const withCodes = (rows: typeof found, ...codes: string[]) => codes.flatMap((code) => rows.filter((row) => row.code === code));
+  const notices = found.filter((row) => !problems.includes(row));
+  const rows = [
+    ...problems.filter(({ code }) => code !== 'secrets-readable'),
+    ...withCodes(notices, 'config-storm', 'topic-differs', 'kafka4-refuses', 'config-changed', 'request-refused', 'not-a-kafka-client'),
+    ...withCodes(problems, 'secrets-readable'),
+  ];
   t.deepEqual(
     report.findings.map((each) => [each.id, each.title, textUnder('Cause', each), textUnder('Probably', each), textUnder('Do', each)]),
     rows.map(({ id, title, cause, probableCause, advice }) => [id, title, cause, probableCause, advice]),

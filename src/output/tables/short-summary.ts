@@ -1,10 +1,10 @@
-// The short summary says each thing once. It omits a table that only repeats the findings on the screen. If something went wrong, it also
+// The short summary says each thing once. It omits a table that only repeats the findings above it. If something went wrong, it also
 // omits the tables that have nothing to do with that. `--full` has them all.
 
 import { type FindingCode, isCaveat } from '../../contract/findings.ts';
 import type { AlterationRow, FindingRow, SummaryRow } from '../../contract/rows.ts';
 import type { LabelledFindingRow } from '../../wording/finding-lines.ts';
-import { findingsOnScreen } from './finding-table.ts';
+import { detailedFindings } from './finding-table.ts';
 
 type Tests = {
   readonly [Type in SummaryRow['type']]?: (row: Extract<SummaryRow, { type: Type }>) => boolean;
@@ -26,7 +26,7 @@ const HANDSHAKE_FINDINGS: readonly FindingCode[] = ['tls-refused', 'tls-to-plain
 /** The types of rows whose table is omitted, because none of their rows adds anything. `findings` are those under "What stands out". */
 export function omittedRowTypes(rows: readonly { readonly type: string }[], findings: readonly LabelledFindingRow[]): Set<string> {
   const hasIncident = findings.some((row) => row.severity === 'problem' && !isCaveat(row));
-  const tests = hasIncident ? testsBesideIncident(findings) : testsWithoutIncident(findingsOnScreen(findings));
+  const tests = hasIncident ? testsBesideIncident(findings) : testsWithoutIncident(detailedFindings(findings));
 
   const omitted = new Set(Object.keys(tests));
   for (const row of rows) {
@@ -71,8 +71,10 @@ function testsBesideIncident(findings: readonly LabelledFindingRow[]): Tests {
   };
 }
 
-/** Times are in ISO format, so they compare as text. */
-function reportsWrite({ code, clientId, firstTime, lastTime }: FindingRow, write: AlterationRow): boolean {
-  if (!WRITE_FINDINGS.includes(code) || clientId !== write.clientId || write.errorName === null) return false;
-  return write.time !== null && firstTime !== null && lastTime !== null && firstTime <= write.time && write.time <= lastTime;
+/** A finding about several requests or resources only sums them up, so it covers the row of just its first packet and resource. */
+function reportsWrite(finding: FindingRow, write: AlterationRow): boolean {
+  if (!WRITE_FINDINGS.includes(finding.code) || write.errorName === null) return false;
+
+  const isSameRequest = finding.clientId === write.clientId && finding.packet === write.packet && finding.capture === write.capture;
+  return isSameRequest && finding.resourceName === write.resourceName;
 }
