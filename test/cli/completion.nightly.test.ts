@@ -26,7 +26,7 @@ const answers: readonly (readonly [words: readonly string[], some: readonly stri
     ['--hex', '--depth'],
   ],
   [['show', '1', '--'], ['--format', '--api'], ['--left']],
-  [['--format', ''], ['tree', 'ndjson', 'line'], ['table']],
+  [['--format', ''], ['table', 'tree', 'ndjson', 'line'], ['markdown']],
   [['summary', '-f', ''], ['table', 'ndjson'], ['tree']],
   [['--quiet', '--color', ''], ['always', 'auto', 'never'], []],
   [['--api', ''], ['DescribeConfigs', 'AlterConfigs', 'all'], ['32']],

@@ -154,9 +154,9 @@ const messageOptions = {
 
 export const dissectOptions = {
   ...formatOptions(
-    ['tree', 'ndjson', 'line', 'configs', 'csv'],
-    'Output format (default: results and trees, with repeats merged, on a terminal; ndjson otherwise). ' +
-      'tree prints every field of every exchange, line one line per exchange, configs one per config, csv the rows of --rows',
+    ['table', 'tree', 'ndjson', 'line', 'configs', 'csv'],
+    'Output format (default: table on a terminal, ndjson otherwise). table prints results, writes and trees, with repeats merged; ' +
+      'tree every field of every exchange, line one line per exchange, configs one per config, csv the rows of --rows',
   ),
   rows: {
     ...outputChoice(

@@ -22,7 +22,7 @@ export async function printTimelineHint(
   parsed: PrintArguments,
   run: Run,
 ): Promise<void> {
-  if (run.streams.terminal === null) return;
+  if (!hasHintsInOutput(parsed, run)) return;
 
   const hasWrites = [...writeApis].some((api) => run.totals?.apis.has(api));
   if (hasWrites && !view.showsAllWrites)
@@ -40,7 +40,7 @@ export async function printKeyHint(resourceCount: number, parsed: PrintArguments
 
 /** Says how many of the listed requests got no response, and which servers refused connections. `summary` looks for the causes of both. */
 export async function printFailureHint(unanswered: number, parsed: PrintArguments, run: Run): Promise<void> {
-  if (run.streams.terminal === null) return;
+  if (!hasHintsInOutput(parsed, run)) return;
 
   const failures = [unanswered === 0 ? null : `${pluralize(unanswered, 'request')} got no response.`, refusalsText(run)].filter(
     (text) => text !== null,
@@ -54,14 +54,19 @@ export async function printFailureHint(unanswered: number, parsed: PrintArgument
  */
 export async function printShowHint(number: number, parsed: PrintArguments, run: Run): Promise<void> {
   const api = apiWords(parsed.api);
-  if (run.inputs.isInterface || (run.streams.terminal === null && api.length === 0)) return;
+  if (run.inputs.isInterface || (!hasHintsInOutput(parsed, run) && api.length === 0)) return;
   await printHint('To see one exchange in full:', ['show', String(number), ...api], parsed, run);
+}
+
+/** `-f table` is a copy of the screen. Scripts may read the other formats, so in a pipe their hints go to stderr. */
+function hasHintsInOutput({ format }: PrintArguments, { streams }: Run): boolean {
+  return streams.terminal !== null || format === 'table';
 }
 
 async function printHint(lead: string, words: readonly string[], parsed: PrintArguments, run: Run): Promise<void> {
   const { streams, inputs, redactor, writer } = run;
   const command = suggestedCommand(words, inputs, redactor !== null);
-  if (run.streams.terminal === null) {
+  if (!hasHintsInOutput(parsed, run)) {
     run.note([[lead, ...wrapCommand(command, Number.POSITIVE_INFINITY)].join(' ')]);
     return;
   }

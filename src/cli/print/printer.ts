@@ -41,7 +41,7 @@ interface TextPrinter {
   finish?(): void;
 }
 
-const printers = { tree: treePrinter, line: linePrinter, configs: configsPrinter } as const;
+const printers = { table: treePrinter, tree: treePrinter, line: linePrinter, configs: configsPrinter } as const;
 /** The default format on a terminal, by what is printed. */
 const TERMINAL_FORMATS = { exchange: 'tree', config: 'ndjson', record: 'line' } as const;
 
@@ -52,7 +52,7 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
   if (format === 'ndjson') return ndjsonPrinter(parsed, run);
   const writes = shownWrites(parsed, isFiltered);
   const printer = await printers[format](parsed, run);
-  const showsNumbers = format === 'line' || (run.streams.terminal !== null && parsed.format !== 'tree');
+  const showsNumbers = format === 'line' || format === 'table' || (run.streams.terminal !== null && parsed.format !== 'tree');
   let firstNumber: number | null = null;
   let unanswered = 0;
   return {
@@ -87,7 +87,7 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
 
 /** The writes that the view prints: all that the capture has, those that match a filter, or none. */
 function shownWrites({ format, api }: PrintArguments, isFiltered: boolean): 'all' | 'some' | 'none' {
-  if (format !== undefined || api !== undefined) return 'none';
+  if ((format !== undefined && format !== 'table') || api !== undefined) return 'none';
   return isFiltered ? 'some' : 'all';
 }
 
@@ -103,7 +103,7 @@ export function chosenFormat(parsed: PrintArguments, { terminal }: Streams): Non
     ['--hex', parsed.hex],
     ['--depth', parsed.depth !== undefined],
   ] as const) {
-    if (given && format !== 'tree')
+    if (given && format !== 'tree' && format !== 'table')
       throw new UsageError(`${option} is for trees, but the format is ${format} here: ${parsed.format ? 'use' : 'add'} --format tree`);
   }
   timeStyle(parsed, format);
