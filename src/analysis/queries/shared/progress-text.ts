@@ -28,7 +28,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'committer-unseen': 'the capture may lack its latest commits',
   'writers-unseen': 'needs a capture that has the writes to its partitions',
   'leaders-unseen': 'needs a capture that includes the leaders of all its partitions',
-  'member-without-commit': 'a member committed nothing, and may be hung or have nothing to read',
+  'member-without-commit': 'a member committed nothing: it may be idle or hung',
   'topic-unnamed': 'needs a capture that includes Metadata of its topic',
   'may-be-long-batch': 'needs a capture longer than max.poll.interval.ms',
   'steady-lag': 'it is behind, without a clear trend',
