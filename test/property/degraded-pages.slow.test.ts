@@ -44,6 +44,11 @@ const ERRORS = 'Errors and closed connections';
 const UNAVOIDABLE: Readonly<Record<string, RegExp>> = {
   // The client closes its connection without waiting for a response. That the broker still sends one was cut away.
   'client-without-sasl': /^without the middle.*no response/,
+  // A connection's last responses and its close were cut away, so its requests look like those that a broker never answers.
+  'acl-for-configs': /^without the middle.*no response/,
+  'retention-cut-behind-a-host-name': /^without the (middle|end).*no response/,
+  // The same, or the response that announced the throttling was cut away.
+  'quota-of-a-user': /^without the (start: answers-slow|middle.*(no response|unanswered))/,
   // A write times out during the stop. The later success that makes the stop a notice was cut away.
   'frozen-after-a-restart': /^without the end: broker-stopped/,
   // The event is real, and what explained or undid it was cut away.

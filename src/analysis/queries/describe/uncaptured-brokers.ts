@@ -1,11 +1,10 @@
 // The caveats which say that the capture lacks, or may lack, the clients' requests to some brokers.
 
-import { unique } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import { onlyClientHost } from '../../inference/capture-point.ts';
+import { coverageOf } from '../../inference/capture-point.ts';
 import { capturedBroker } from '../../inference/captured-broker.ts';
 import * as say from '../../wording/say.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
@@ -32,7 +31,7 @@ export function uncapturedBrokersCaveats(
 
 /** For when the brokers that matter to a page are unknown, so that we can't tell whether they were captured. */
 export function unknownBrokersCaveats(facts: ScopeFacts, unknown: Message): Sentences {
-  return isCapturedAtClients(facts) ? [] : [message`the capture doesn't show ${unknown}, so it may lack some traffic`];
+  return isCertainlyAtClient(facts) ? [] : [message`the capture doesn't show ${unknown}, so it may lack some traffic`];
 }
 
 const brokersWithData = oncePerCapture(
@@ -79,20 +78,14 @@ function noRequestSentence(facts: ScopeFacts, brokers: Message): Message | null 
 /** Behind NAT or a proxy, a broker is not at its advertised address, so any unidentified server may be one of `brokers`. */
 function unknownAddressSentence(facts: ScopeFacts, brokers: Message, unidentified: readonly Broker[]): Message | null {
   // A capture on the clients' host misses none of their requests, whichever broker is at which address.
-  if (isCapturedAtClients(facts)) return null;
+  if (isCertainlyAtClient(facts)) return null;
 
   const addresses = say.list(unidentified.flatMap(({ servers }) => servers.map(say.server)));
   return message`requests to ${brokers} may be missing: the capture doesn't show which broker is at ${addresses}`;
 }
 
-/**
- * Whether the capture was evidently taken on the clients' host: all clients are on one host, and they reach brokers on several hosts. Such
- * a capture has all requests of those clients.
- */
-const isCapturedAtClients = oncePerCapture((facts) => {
-  const clientHost = onlyClientHost(facts.model);
-  // A follower also reaches several brokers, but a capture on its host lacks the requests that applications send to them.
-  const isApplication = (client: Client) => client.host === clientHost && !isFollower(client);
-  const reachedBrokers = [...facts.clientsByBroker].filter(([, clients]) => clients.some(isApplication)).map(([broker]) => broker);
-  return unique(reachedBrokers, ({ servers }) => servers[0]?.host).length > 1;
-});
+/** A capture on the clients' host has all their requests. */
+function isCertainlyAtClient({ model }: ScopeFacts): boolean {
+  const { brokers, isAtClient } = coverageOf(model);
+  return isAtClient && brokers === 'all';
+}
