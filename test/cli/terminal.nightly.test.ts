@@ -46,7 +46,7 @@ import { ProcessStreams } from '${process.cwd()}/dist/src/cli/io/process-streams
 const wait = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 const streams = new ProcessStreams();
 const totals = () => ({ inputBytes: ${inputBytes}, packets: 1, frames: { requests: 1 } });
-const progress = ProgressLine.of(await Inputs.resolve({ inputs: ['${path}'] }, streams), streams, false, totals);
+const progress = ProgressLine.of(await Inputs.resolve({ inputs: ['${path}'], nameHint: null }, streams), streams, false, totals);
 if (progress === null) process.stderr.write('no bar\\n');
 else {
   for (let i = 0; i < 20; i++) await wait(100);

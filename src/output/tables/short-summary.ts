@@ -56,7 +56,7 @@ function testsBesideIncident(findings: readonly LabelledFindingRow[]): Tests {
   const serversWithHandshakeFinding = new Set(findings.flatMap((row) => (HANDSHAKE_FINDINGS.includes(row.code) ? [row.server] : [])));
 
   return {
-    // A write that took effect or was refused is a finding.
+    // A config write with a response is already a finding. `errorName` is null if it had no response.
     alteration: ({ errorName }) => errorName === null,
     created: ({ topic, errorName }) => errorName === null || (errorName === 'NONE' && topics.has(topic)),
     // A group's first generation is just its start.

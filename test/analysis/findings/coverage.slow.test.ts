@@ -127,7 +127,7 @@ test('a producer did not stop where the capture lacks the time in which it may h
 
 test('a reset whose SYN is missing does not show that a stopped broker was back', async (t) => {
   const busy = ['a', 'b', 'c'].map((id) =>
-    connectionFrom(id, [read(1), unanswered(fetchExchange(9.9, {}, {}))], { closedBy: 'server', closedAt: 10 }),
+    connectionFrom(id, [read(1), unanswered(produce(9.9, { 'orders-0': { records: [batch(1)] } }))], { closedBy: 'server', closedAt: 10 }),
   );
   const capture = captureOf(monitor, ...busy, connectionFrom('a', [], { syn: 'refused', closedAt: 30 }));
   const withoutSyn = await worsened(capture, ({ share, isRequest }) => !(isRequest && share > 0.4 && share < 0.6));

@@ -41,7 +41,7 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
   'one slow member of three': [
     { partitions: [{}, { ...SLOW, member: 1 }, { member: 2 }] },
     'falls-behind',
-    /^falls behind · offsets: (3\.\d|4)\/s committed, 10\/s written in partition 1 ·/,
+    /^falls behind · offsets in partition 1: (3\.\d|4)\/s committed, 10\/s written ·/,
   ],
   'one stuck member of two': [{ partitions: [{}, { ...STUCK, member: 1 }] }, 'no-progress', /at offset 5000 of partition 1 ·/],
   'a partition that is never committed': [
@@ -52,7 +52,7 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
   'a hung member that commits nothing': [
     { partitions: [{}, { ...STUCK, member: 1 }], commitsOnlyChanges: true },
     'falls-behind',
-    /nothing committed, 10\/s written in partition 1 · lag ≥ 600 · no commit seen in partition 1 /,
+    /offsets in partition 1: nothing committed, 10\/s written · lag ≥ 600 · no commit seen in partition 1 /,
   ],
   'a hung member at another broker': [
     { partitions: [{}, elsewhere({ ...STUCK, member: 1 })], commitsOnlyChanges: true },
@@ -110,7 +110,7 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
   'a member that is slow at both brokers': [
     { partitions: [SLOW, elsewhere(SLOW)] },
     'falls-behind',
-    /4\/s committed, 10\/s written in partition 0/,
+    /offsets in partition 0: 4\/s committed, 10\/s written/,
   ],
   'an idle partition at another broker': [{ partitions: [elsewhere()], hasNoWrites: true }, 'unknown', /^progress unknown/],
   transactions: [{ partitions: [{}], transactions: 'committed' }, 'keeps-up', /^keeps up · offsets: 10\/s committed/],

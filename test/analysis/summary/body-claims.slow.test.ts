@@ -101,12 +101,12 @@ const CASES: { title: string; connections: ScriptedConnection[]; says: RegExp; o
   {
     title: 'keeps the fetches of one partition apart from the commits of all',
     connections: atCoordinator,
-    says: /falls behind · offsets: 3\/s committed, 10\/s written in partition 0 · lag 20 → 153 in 2 partitions .*\n +in +partition 0 +fetched 200 records /,
+    says: /falls behind · offsets in partition 0: 3\/s committed, 10\/s written · lag 20 → 153 in 2 partitions .*\n +in +partition 0 +fetched 200 records /,
   },
   {
     title: 'names only the partition whose commits fall behind',
     connections: [app(range(20).flatMap((at) => [read(at), { ...read(at, 'orders-1'), at: at + 0.1 }, ...slowInPartition0(at)]))],
-    says: / · offsets: 3\/s committed, 10\/s written in partition 0 · /,
+    says: / · offsets in partition 0: 3\/s committed, 10\/s written · /,
   },
   {
     title: 'gives no wait beside the lag of an earlier time',

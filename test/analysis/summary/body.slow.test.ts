@@ -233,7 +233,11 @@ const lookup = changed(leaders(1, [1]), { topics: [{ name: 'orders', topicId: 'A
 const idleClient = { ...connectionOnPort('export', 1, lookup, initProducerId(1.1, '')), closedBy: 'client' } as const;
 
 test('the body of summary lists a client that only asked for a topic', async (t) => {
-  const text = await summaryOf(t, [idleClient]);
+  t.regex(await summaryOf(t, [idleClient]), /sent no Produce or Fetch to the captured brokers, but may have to others/);
+
+  // Requests to a second broker's host show that the capture is from the client's host.
+  const atOtherBroker = { ...idleClient, client: '10.0.0.9:41000', server: '10.0.0.2:9092' };
+  const text = await summaryOf(t, [idleClient, atOtherBroker]);
   t.regex(
     text,
     /orders +1 partition, 2 replicas · no write seen\n +client +export .*sent no Produce or Fetch · then closed its connections\n/,

@@ -103,7 +103,7 @@ export class GroupPartitions {
   #logsLackingCommits(group: Group, server: Server): PartitionLog[] {
     const model = this.#model;
     const offsets = this.subscribedOffsets(group);
-    // Beside commits, a topic that only has fetches is left out: its fetches may have only its id, and its commits only its name (KIP-516).
+    // If the group has commits, only their topics count. A topic with fetches alone may be one of those, known by its id (KIP-516).
     const uses = this.#offsetsByGroup.has(group) ? offsets : (readsByGroup(model).get(group) ?? []);
     const topics = unique<{ readonly topic: Topic }, Topic>(uses, ({ topic }) => topic);
 

@@ -34,7 +34,7 @@ export function troubleSections(facts: ScopeFacts, groups: readonly Group[], top
   return [table(facts, 'Groups that are behind', groupsInTrouble, columns, { prose: true, toneOf: () => 'notable' })];
 }
 
-/** `falls behind; offsets: nothing committed, 11/s written in partitions 0 and 1; lag ≥ 698` */
+/** `falls behind; offsets in partitions 0 and 1: nothing committed, 11/s written; lag ≥ 698` */
 function stateText(facts: ScopeFacts, group: Group): Message {
   const progress = facts.lag.progressOf(group);
   return say.joined('; ', progressText(progress), ratesText(facts, progress), isTrouble(progress.state) && lagText(facts, group));

@@ -11,7 +11,7 @@ import {
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { countResponses } from '../../entities/failures.ts';
-import { showsAllBrokers } from '../../inference/capture-point.ts';
+import { lacksBrokers } from '../../inference/capture-point.ts';
 import { lastingStatuses } from '../../inference/groups/streams.ts';
 import { reportedFailures } from '../../inference/requests/triage.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -96,7 +96,7 @@ function lastGroupStepText(model: Model, { profile, members, stages }: ClientFac
   if (hasJoined && hasOnlyEmptyAssignments) return message`Joined its group, but was assigned no partition`;
 
   // The missing step may have happened before the capture began, or at another broker.
-  if (profile.lifeCycle.wasRunning || !showsAllBrokers(model)) return null;
+  if (profile.lifeCycle.wasRunning || lacksBrokers(model)) return null;
   if (!hasJoined) return message`Tried to join its group, but the capture shows no successful join`;
 
   const assignment = stages.includes('sync') ? ' and got its assignment' : '';
@@ -104,7 +104,7 @@ function lastGroupStepText(model: Model, { profile, members, stages }: ClientFac
 }
 
 function lastSetupStepText(model: Model, profile: Profile): Message | null {
-  if (!showsAllBrokers(model) || !hasOnlyPrepared(model, profile)) return null;
+  if (lacksBrokers(model) || !hasOnlyPrepared(model, profile)) return null;
 
   const step = SETUP_STEPS.findLast(({ apiKey }) => profile.requests.has(apiKey))?.name ?? 'connecting';
   const { connections } = profile.lifeCycle;

@@ -79,6 +79,12 @@ function timeLagCell({ lag, seconds }: Lag): Message | null {
   return literal(timeLagText(seconds.value, seconds.bound === 'lower'));
 }
 
+/** A lower bound is not measured at a commit, so a 0 beside it would wrongly suggest that nothing is written. */
+function writtenSinceCell({ lag, writtenSince }: Lag): number | null {
+  if (lag === null || (lag.bound === 'lower' && writtenSince === 0)) return null;
+  return writtenSince;
+}
+
 /** The footnote for a table in which some lag was measured at the last commit, and so leaves out later writes. */
 export function lagLegend(items: readonly Lag[]): Message | null {
   return items.some(({ isAtCommits }) => isAtCommits) ? literal(LAG_AT_COMMITS) : null;
@@ -89,6 +95,6 @@ export function lagColumns<Item extends Lag>(facts: ScopeFacts, items: readonly 
   return [
     { ...quantityColumn(facts, 'lag', ({ lag }: Item) => lag), nounIfUnseen: 'the lag' },
     hasTimeLag && { heading: TIME_LAG, of: timeLagCell, isNumber: true, omitIfNarrow: true },
-    { heading: 'written since', of: ({ lag, writtenSince }) => (lag ? writtenSince : null), omitIfAllZero: true, omitIfNarrow: true },
+    { heading: 'written since', of: writtenSinceCell, omitIfAllZero: true, omitIfNarrow: true },
   ];
 }

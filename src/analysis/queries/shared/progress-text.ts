@@ -62,13 +62,14 @@ function stallText(stalled: readonly PartitionProgress[], namesTopics: boolean):
   return message`${places[0] ?? ''}, and in ${say.pluralize(places.length - 1, 'more partition')}`;
 }
 
-/** `offsets: 8/s committed, 12/s written`. Offsets are not records: transaction markers have offsets too. */
+/** `offsets in partition 1: 8/s committed, 12/s written`. Offsets are not records: transaction markers have offsets too. */
 export function ratesText(facts: ScopeFacts, progress: ProgressResult): Message | null {
   const { advance } = progress;
   if (advance === null) return null;
 
-  const rates = say.joined(', ', message`offsets: ${rateText(advance.committed, advance)} committed`, writesText(progress, advance));
-  return say.joined(' ', rates, placeText(progress, advance), timeText(facts, advance));
+  const subject = say.joined(' ', literal('offsets'), placeText(progress, advance));
+  const rates = say.joined(', ', message`${rateText(advance.committed, advance)} committed`, writesText(progress, advance));
+  return say.joined(' ', message`${subject}: ${rates}`, timeText(facts, advance));
 }
 
 /** An `Advance` says by how many offsets the commits and the log ends moved in a period. */

@@ -106,7 +106,9 @@ function describeClosedListeners(model: Model, outage: Outage, { broker, listene
     title: message`${broker} stopped${andCameBack}`,
     seen: [
       closedAll,
-      message`the capture ${mayHaveMissedHandover(model, outage) ? 'began too late to' : 'does not'} show how the broker stopped`,
+      mayHaveMissedHandover(model, outage)
+        ? message`the capture began too late to show how the broker stopped, since a controlled shutdown starts seconds before the close`
+        : message`the capture does not show how the broker stopped`,
     ],
   };
 }

@@ -24,7 +24,7 @@ export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange)
   const removal = say.filledCommand(KAFKA_COMMANDS.deleteBrokerDefault, 'KEY', say.configKey(brokerKeyOf(change)));
   return joinSentences(
     message`if this was a mistake, override it at once, since deleted records cannot be restored (${override})`,
-    message`that applies to all brokers, so first check that none must keep records for longer`,
+    message`that sets the value on all brokers, so use a higher one if any broker must keep records for longer`,
     message`then correct the properties file of ${say.brokers(brokers)}, and restart one broker at a time`,
     message`finally remove the override, since it hides the file's value (${removal})`,
   );
