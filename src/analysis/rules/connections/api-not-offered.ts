@@ -13,7 +13,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { isJavaClientSince } from '../../../wording/client-libraries.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { aboutServers, type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { showsAllBrokers } from '../../inference/capture-point.ts';
+import { lacksBrokers } from '../../inference/capture-point.ts';
 import type { Model } from '../../model/model.ts';
 import type { Profile } from '../../model/profile.ts';
 import type { ServerState } from '../../model/servers.ts';
@@ -84,7 +84,7 @@ function* missingApiFindings(model: Model): Generator<Finding> {
 function missingVersionFindings(model: Model): Finding[] {
   const idleClients = [...model.profiles.all()].filter(hasAskedNothing);
   // If the capture lacks some brokers, the client may have sent its call to one of those.
-  if (idleClients.length === 0 || !showsAllBrokers(model)) return [];
+  if (idleClients.length === 0 || lacksBrokers(model)) return [];
 
   const missingVersions = idleClients.flatMap((profile) => missingVersionFor(model, profile) ?? []);
   return groupByFields(missingVersions, ({ request, need }) => [request.server, need]).map((group) => describeMissingVersion(model, group));
