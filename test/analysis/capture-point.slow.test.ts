@@ -97,7 +97,7 @@ test.serial('a group that is not found is explained by where the capture was tak
   for (const command of ['describe', 'summary'])
     t.regex(
       await outputOf(t, [command, '--group', 'audit'], atFirstBroker()),
-      /taken at broker 1, .*\n.*group's coordinator.*\n.*--describe --state/,
+      /taken at broker 1, .*\n.*a broker outside the capture coordinates it.*\n.*--describe --state/,
     );
   t.notRegex(await outputOf(t, ['describe', '--topic', 'audit'], atFirstBroker()), /coordinator/);
   t.notRegex(

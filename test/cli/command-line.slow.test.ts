@@ -48,7 +48,7 @@ for (const [line, other] of same) {
     const read = (text: string) => {
       const line = readCommandLine(text.split(' '));
       if (line.asksFor !== 'run') throw new Error(`${text} asks for ${line.asksFor}`);
-      const { r, afterRedact, inputs, ...options } = line.parsed;
+      const { r, afterRedact, nameHint, inputs, ...options } = line.parsed;
       return { command: line.command.name, options, inputs: inputs.map((word) => word.replace('./', '')) };
     };
     t.deepEqual(read(line), read(other));

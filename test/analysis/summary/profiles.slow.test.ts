@@ -421,7 +421,12 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
     [],
     /Got NOT_LEADER_OR_FOLLOWER for Produce\./,
   ],
-  'a producer that went silent': [[app(1, write(0)), until(70)], ['silent'], /Sent nothing in the last 70 s of the capture/],
+  'a producer that went silent': [[app(1, write(0)), until(70)], ['silent'], /Sent nothing to the captured brokers in the last 70 s/],
+  'a producer that went silent at the only broker': [
+    [app(1, brokers(0, 1), write(0)), until(70)],
+    ['silent'],
+    /Sent nothing in the last 70 s of the capture/,
+  ],
   'a producer that followed a leader change': [
     [app(1, produce(0, { 'orders-0': { records: [batch(1)], errorCode: errorCodeOf('NOT_LEADER_OR_FOLLOWER') } }), write(1))],
     [],

@@ -120,7 +120,7 @@ export class DropPolicy {
 function isHealthCheck({ answer, clientBytes, serverBytes, responses, lastData, endedBy }: ConnectionFacts): boolean {
   if (answer !== 'accepted' || endedBy !== 'client') return false;
 
-  const isAnsweredProbe = responses <= MAX_PROBE_RESPONSES && lastData?.sender === 'server';
+  const isAnsweredProbe = clientBytes > 0 && responses <= MAX_PROBE_RESPONSES && lastData?.sender === 'server';
   return clientBytes + serverBytes === 0 || isAnsweredProbe;
 }
 
