@@ -1,4 +1,3 @@
-import { isSingleFailure } from '../findings/notice-order.ts';
 import { argumentsOf, withCommand, withSuggestedPage } from '../../base/text/filter-words.ts';
 import type { FindingRow } from '../../contract/rows.ts';
 import { isoEndTime, isoTime } from '../../contract/time.ts';
@@ -8,6 +7,7 @@ import { literal, type Message, messageText, withMessages } from '../../wording/
 import { withPatternsAmong } from '../../wording/service-name.ts';
 import { isFolded } from '../findings/fold.ts';
 import type { LinkedFinding } from '../findings/link.ts';
+import { isSingleFailure } from '../findings/notice-order.ts';
 import { render, type Wording } from '../findings/render.ts';
 import type { Finding } from '../findings/rule.ts';
 import type { Scope } from '../scope/scope.ts';

@@ -1,4 +1,3 @@
-import { costliestFirst } from '../findings/notice-order.ts';
 import { isSecurityRisk } from '../../contract/findings.ts';
 import type { FindingRow } from '../../contract/rows.ts';
 import type { PacketNames } from '../../request/instants.ts';
@@ -6,6 +5,7 @@ import { withCluster } from '../findings/clusters.ts';
 import { tryRule } from '../findings/failed-checks.ts';
 import { type Fold, fold, isFolded } from '../findings/fold.ts';
 import { type LinkedFinding, link } from '../findings/link.ts';
+import { costliestFirst } from '../findings/notice-order.ts';
 import type { Rule } from '../findings/rule.ts';
 import { withConfigValues } from '../findings/wording/config-values.ts';
 import { type Model, memoized } from '../model/model.ts';

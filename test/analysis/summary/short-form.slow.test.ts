@@ -16,7 +16,12 @@ async function screenOf(...words: string[]): Promise<string> {
 const tablesIn = (screen: string) => ROUTINE_TABLES.filter((title) => screen.includes(`\n${title}`));
 
 const read = (topic: string, key: string, value: string) => describeConfigs(0, `topic:${topic}`, [{ key, value, source: 1 }]);
-const cut = connectionOnPort('ops', 1, read('orders', 'retention.ms', '604800000'), alter(1, 'topic:orders', [['retention.ms', 0, '1000']]));
+const cut = connectionOnPort(
+  'ops',
+  1,
+  read('orders', 'retention.ms', '604800000'),
+  alter(1, 'topic:orders', [['retention.ms', 0, '1000']]),
+);
 const harmlessChange = (index: number) =>
   connectionOnPort(`tuner${'x'.repeat(index)}`, 10 + index, alter(2 + index, `topic:t${index}`, [['segment.ms', 0, `${index + 1}000000`]]));
 const refusedWrites = (clientId: string, port: number, error: string, times: number) =>
