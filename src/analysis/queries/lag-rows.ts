@@ -1,7 +1,6 @@
 import { groupByFields, type NonEmpty } from '../../base/collections.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { GroupRow, LagRow } from '../../contract/traffic-rows.ts';
-import { isTrouble } from '../../wording/progress.ts';
 import type { Group } from '../entities/groups.ts';
 import { type Flow, logsOf, type Topic } from '../entities/topics.ts';
 import { soleGroupOfFlow } from '../inference/consumers/consumer-groups.ts';
@@ -45,7 +44,7 @@ export function* groupRows(
   });
 
   for (const [index, use] of [...withOffsets, ...groupsWithoutOffsets(model, chosen.flows, withOffsets)].entries()) {
-    if (index < maxRows || isTrouble(lagQuery.progressOf(use.group).state)) yield groupRow(scope, lagQuery, use);
+    if (index < maxRows || lagQuery.isInTrouble(use.group)) yield groupRow(scope, lagQuery, use);
   }
 }
 

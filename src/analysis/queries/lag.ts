@@ -13,9 +13,11 @@ import { maxOf, sumOf } from '../../base/collections.ts';
 import { isoTime } from '../../contract/time.ts';
 import { type LagMembers, type LagWithoutCommit, type MeasuredLag, TIME_PARTS } from '../../contract/traffic-rows.ts';
 import { spanOf } from '../../request/instants.ts';
+import { isTrouble } from '../../wording/progress.ts';
 import type { Group } from '../entities/groups.ts';
 import { type CommittedOffset, firstUncommittedOffset, lagAt } from '../entities/offsets.ts';
 import { type ShareOffset, shareOffsetsIn } from '../entities/shares.ts';
+import type { Topic } from '../entities/topics.ts';
 import { MAX_UNSEEN_MARKERS } from '../inference/consumers/consumers.ts';
 import {
   GroupPartitions,
@@ -55,6 +57,7 @@ export class LagQuery {
   readonly #window: LagTimeWindow | null;
   readonly #counts: Scope['filteredCounts']['offsets'];
   #trend: LagTrend | null = null;
+  readonly #partitions: GroupPartitions;
   readonly #progress: GroupProgress;
 
   constructor({ model, span: { start, end }, filteredCounts }: Scope) {
@@ -62,9 +65,9 @@ export class LagQuery {
     this.#counts = filteredCounts.offsets;
     this.#window = start === null || end === null ? null : { start: secondsOf(start), end: secondsOf(end) };
 
-    const partitions = new GroupPartitions(model, this.#counts, this.#window?.end ?? null);
-    this.offsets = [...partitions.all(), ...shareOffsetsIn(model, this.#counts.shares)];
-    this.#progress = new GroupProgress(model, partitions, this.#window && { from: this.#window.start, to: this.#window.end });
+    this.#partitions = new GroupPartitions(model, this.#counts, this.#window?.end ?? null);
+    this.offsets = [...this.#partitions.all(), ...shareOffsetsIn(model, this.#counts.shares)];
+    this.#progress = new GroupProgress(model, this.#partitions, this.#window && { from: this.#window.start, to: this.#window.end });
   }
 
   /** The lag as fields of a row: the sum over those of a group's offsets whose lag is known. */
@@ -79,6 +82,12 @@ export class LagQuery {
   /** Whether a group keeps up, in all its topics. */
   progressOf(group: Group): ProgressResult {
     return this.#progress.of(group);
+  }
+
+  /** Whether a group falls behind or makes no progress. With a `topic`, the group must also still subscribe to it. */
+  isInTrouble(group: Group, topic?: Topic): boolean {
+    if (!isTrouble(this.progressOf(group).state)) return false;
+    return topic === undefined || !this.#partitions.unsubscribedTopicsOf(group).has(topic);
   }
 
   /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */

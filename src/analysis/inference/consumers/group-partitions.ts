@@ -4,7 +4,7 @@
 // Many clients commit only the offsets that have changed, so a partition in which they hang has no commit at all. Such a partition is
 // listed too, because the records that were written there are part of the group's lag.
 
-import { groupBy, unique } from '../../../base/collections.ts';
+import { getOrCreate, groupBy, unique } from '../../../base/collections.ts';
 import { MAX_COMMITTED_OFFSETS } from '../../../limits.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Group } from '../../entities/groups.ts';
@@ -48,6 +48,7 @@ export class GroupPartitions {
   readonly #offsets: readonly CommittedOffset[];
   readonly #offsetsByGroup: ReadonlyMap<Group, readonly CommittedOffset[]>;
   readonly #growingLogs: ReadonlyMap<Topic, readonly PartitionLog[]>;
+  readonly #unsubscribedTopics = new Map<Group, ReadonlySet<Topic>>();
 
   /** `stores` are as they were at the time `end`, which is null if the capture has no timestamps. */
   constructor(model: Model, stores: Pick<Model, 'offsets' | 'traffic'>, end: number | null) {
@@ -71,9 +72,17 @@ export class GroupPartitions {
 
   /** The group's offsets, except in the topics that it no longer subscribes to. */
   subscribedOffsets(group: Group): CommittedOffset[] {
-    const end = this.#end === null ? null : instantAt(this.#end);
-    const offsetsByTopic = groupBy(this.#offsetsByGroup.get(group) ?? [], ({ topic }) => topic);
-    return [...offsetsByTopic.values()].filter((offsets) => !isUnsubscribed(this.#model, offsets, end)).flat();
+    const unsubscribed = this.unsubscribedTopicsOf(group);
+    return [...this.#offsetsByTopicOf(group)].flatMap(([topic, offsets]) => (unsubscribed.has(topic) ? [] : offsets));
+  }
+
+  /** The topics in which a group only keeps its old offsets. */
+  unsubscribedTopicsOf(group: Group): ReadonlySet<Topic> {
+    return getOrCreate(this.#unsubscribedTopics, group, () => {
+      const end = this.#end === null ? null : instantAt(this.#end);
+      const unsubscribed = [...this.#offsetsByTopicOf(group)].filter(([, offsets]) => isUnsubscribed(this.#model, offsets, end));
+      return new Set(unsubscribed.map(([topic]) => topic));
+    });
   }
 
   withoutCommit(group: Group): PartitionWithoutCommit[] {
@@ -98,6 +107,10 @@ export class GroupPartitions {
   /** The logs of a topic that got records. */
   growingLogsOf(topic: Topic): readonly PartitionLog[] {
     return this.#growingLogs.get(topic) ?? [];
+  }
+
+  #offsetsByTopicOf(group: Group): ReadonlyMap<Topic, readonly CommittedOffset[]> {
+    return groupBy(this.#offsetsByGroup.get(group) ?? [], ({ topic }) => topic);
   }
 
   #logsLackingCommits(group: Group, server: Server): PartitionLog[] {

@@ -6,7 +6,7 @@ import type { Group } from '../../entities/groups.ts';
 import { offsetsByGroup } from '../../entities/offsets.ts';
 import { flowsByClient, type Topic } from '../../entities/topics.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
-import { isInTrouble } from '../shared/group-trouble.ts';
+import type { LagQuery } from '../lag.ts';
 import { flowsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 
@@ -47,13 +47,13 @@ export class Relevance {
   /** A client is entered under the string that {@link keyOf} returns. */
   readonly #levels = new Map<Topic | Group | string, number>();
   readonly #clientsByKey = new Map<string, Client>();
-  readonly #facts: ScopeFacts;
+  readonly #lag: LagQuery;
   /** The groups of which a problem says that they fall behind or make no progress. */
   readonly #reportedGroups = new Set<Group>();
 
   /** `uses` are the flows and offsets that match the filter, those of the largest topic first. */
   constructor(facts: ScopeFacts, findings: readonly LinkedFinding[], uses: readonly Use[]) {
-    this.#facts = facts;
+    this.#lag = facts.lag;
     this.#isFiltered = facts.scope.filter !== null;
     for (const [topic, topicUses] of groupBy(uses, (use) => use.topic)) {
       this.#groupsByTopic.set(topic, new Set(topicUses.map(({ group }) => group)));
@@ -90,7 +90,7 @@ export class Relevance {
 
   /** Whether a group that reads a topic falls behind or makes no progress, and no problem says so. */
   hasUnreportedTrouble(group: Group, topic: Topic): boolean {
-    return !this.#reportedGroups.has(group) && isInTrouble(this.#facts, group, topic);
+    return !this.#reportedGroups.has(group) && this.#lag.isInTrouble(group, topic);
   }
 
   /** Whether {@link hasUnreportedTrouble} holds for any selected group of a topic. */

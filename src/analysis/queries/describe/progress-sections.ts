@@ -9,7 +9,6 @@ import type { Topic } from '../../entities/topics.ts';
 import * as say from '../../wording/say.ts';
 import { name } from '../shared/cells.ts';
 import { lagOver } from '../shared/group-lag.ts';
-import { isInTrouble } from '../shared/group-trouble.ts';
 import { offsetsAbout } from '../shared/lookups.ts';
 import { progressText, ratesText } from '../shared/progress-text.ts';
 import { quantityText } from '../shared/quantity.ts';
@@ -24,7 +23,7 @@ export function progressSection(facts: ScopeFacts, group: Group): Section {
 
 /** For other pages: those of their groups that fall behind or make no progress, if any. A topic's page passes its `topic`. */
 export function troubleSections(facts: ScopeFacts, groups: readonly Group[], topic?: Topic): Section[] {
-  const groupsInTrouble = groups.filter((group) => isInTrouble(facts, group, topic));
+  const groupsInTrouble = groups.filter((group) => facts.lag.isInTrouble(group, topic));
   if (groupsInTrouble.length === 0) return [];
 
   const columns: Column<Group>[] = [
@@ -41,9 +40,8 @@ function stateText(facts: ScopeFacts, group: Group): Message {
 }
 
 function lagText(facts: ScopeFacts, group: Group): Message | null {
-  const allOffsets = offsetsAbout(facts, [group]);
-  const topics = unique(allOffsets, ({ topic }) => topic).filter((topic) => isInTrouble(facts, group, topic));
-  const offsets = allOffsets.filter(({ topic }) => topics.includes(topic));
+  const offsets = offsetsAbout(facts, [group]).filter(({ topic }) => facts.lag.isInTrouble(group, topic));
+  const topics = unique(offsets, ({ topic }) => topic);
   const { lag } = lagOver(facts, offsets, topics);
   // A lower bound holds however many partitions it covers.
   const text = quantityText(facts, lag?.bound ? { ...lag, partitions: undefined } : lag);

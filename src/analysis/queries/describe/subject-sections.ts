@@ -16,7 +16,6 @@ import type { Offset } from '../offset-lag.ts';
 import { listOf, name, sizeCell, topicName } from '../shared/cells.ts';
 import { volumeOf } from '../shared/flow-counts.ts';
 import { type Lag, lagColumns, lagOver } from '../shared/group-lag.ts';
-import { isInTrouble } from '../shared/group-trouble.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
 import { absenceOf, isOutOfSight } from '../shared/member-states.ts';
 import { countOrLowerBound, type Quantity, quantityColumn } from '../shared/quantity.ts';
@@ -135,7 +134,7 @@ function groupRowsOf(facts: ScopeFacts, groups: readonly Group[], pageTopic: Top
       flows,
       topics,
       members,
-      isInTrouble: isInTrouble(facts, group, pageTopic),
+      isInTrouble: facts.lag.isInTrouble(group, pageTopic),
       ...lagOver(facts, offsets, topics),
     };
   });
