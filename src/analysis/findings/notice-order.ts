@@ -1,7 +1,7 @@
 // The order in which people read the notices. NDJSON keeps the order of link.ts.
 
 import type { FindingCode } from '../../contract/findings.ts';
-import type { LinkedFinding } from './link.ts';
+import { type LinkedFinding, rootCauseOf } from './link.ts';
 
 /** What a notice costs, the highest cost first. */
 const Cost = {
@@ -41,16 +41,12 @@ const FAILURES: ReadonlySet<FindingCode> = new Set([
 
 /** Sorts the root causes by cost. Problems keep their order, and each symptom still follows its cause. */
 export function costliestFirst<Linked extends LinkedFinding>(findings: readonly Linked[]): Linked[] {
-  return findings.toSorted((one, other) => costOf(rootOf(one)) - costOf(rootOf(other)));
+  return findings.toSorted((one, other) => costOf(rootCauseOf(one)) - costOf(rootCauseOf(other)));
 }
 
 /** Whether one request or connection failed, without blocking a producer or a consumer and without leading to anything else. */
 export function isSingleFailure({ rule, finding: { count, harm }, symptoms }: LinkedFinding): boolean {
   return FAILURES.has(rule.code) && count === 1 && symptoms.length === 0 && (!harm || harm.kind === 'failed');
-}
-
-function rootOf(linked: LinkedFinding): LinkedFinding {
-  return linked.cause === null ? linked : rootOf(linked.cause);
 }
 
 function costOf(root: LinkedFinding): number {

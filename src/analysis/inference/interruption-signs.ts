@@ -15,7 +15,7 @@ import { type Model, memoized } from '../model/model.ts';
 import { instantAt } from '../model/series.ts';
 import { SILENCE_MILLIS } from '../model/servers.ts';
 import { type EpochInterval, epochSeconds, firstEndingAfter, IntervalIndex, interval, middleOf } from './intervals.ts';
-import { missedSilences } from './missed-silences.ts';
+import { innerSilences } from './missed-silences.ts';
 import { wouldShowClosing } from './tcp-coverage.ts';
 
 /** Active clients send something within this time, even if they have to reconnect first. */
@@ -23,14 +23,10 @@ const MAX_QUIET_MILLIS = RECOVERY_MILLIS;
 
 /** Whether some server is known to have had traffic during the pause. */
 export function hasMissedTraffic(model: Model, pause: EpochInterval): boolean {
-  return allMissedSilences(model).hasOverlap(middleOf(pause));
+  return innerSilencesByTime(model).hasOverlap(middleOf(pause));
 }
 
-/** A silence with an infinite end lies before or after a server's traffic. */
-const allMissedSilences = memoized((model) => {
-  const innerSilences = [...missedSilences(model).values()].flat().filter((period) => period.every(Number.isFinite));
-  return new IntervalIndex(innerSilences, (period) => period);
-});
+const innerSilencesByTime = memoized((model) => new IntervalIndex([...innerSilences(model).values()].flat(), (period) => period));
 
 export function mayContainGap(model: Model, pause: EpochInterval): boolean {
   if (!unreadData(model).some((each) => each.diagnostic === 'tcp-gap' && hidesTraffic(each))) return false;

@@ -33,6 +33,12 @@ export const missedSilences = memoized((model) => {
   return missedByServer;
 });
 
+/** The {@link missedSilences} between two responses. A silence with an infinite end lies before or after a server's traffic. */
+export const innerSilences = memoized((model) => {
+  const isInner = (period: EpochInterval) => period.every(Number.isFinite);
+  return new Map(Array.from(missedSilences(model), ([server, silences]) => [server, silences.filter(isInner)]));
+});
+
 /**
  * Whether a long silence is due to the capture, as when a rotated file is missing. A hole shows that there was traffic meanwhile. But a
  * request that waited through the silence for a late response proves that the server really was silent. Both are looked for at the middle

@@ -12,7 +12,7 @@ import { instantAt } from '../model/series.ts';
 import { capturedUntil, isDuringAnotherCapture, periodsOutsideCapture } from './captured-spans.ts';
 import { interruptionsAt } from './interruptions.ts';
 import { type EpochInterval, firstEndingAfter, IntervalIndex } from './intervals.ts';
-import { missedSilences } from './missed-silences.ts';
+import { innerSilences, missedSilences } from './missed-silences.ts';
 
 /** For each server that ever responded, the periods in which its traffic was not captured. */
 export const uncapturedPeriods = memoized((model) => {
@@ -30,12 +30,6 @@ export function interruptionAfter(model: Model, server: Server, time: PacketTime
   const starts = nextPeriods.filter((period) => period !== null).map(([from]) => from);
   return starts.length === 0 ? null : instantAt(Math.min(...starts));
 }
-
-/** A silence with an infinite end lies before or after the capture, and doesn't interrupt it. */
-const innerSilences = memoized((model) => {
-  const isInner = (period: EpochInterval) => period.every(Number.isFinite);
-  return new Map(Array.from(missedSilences(model), ([server, silences]) => [server, silences.filter(isInner)]));
-});
 
 /**
  * Until when a request is known to have had no response: the first interruption after the last packet of its connection, or else the end of

@@ -48,8 +48,8 @@ export function withoutRedundant(findings: readonly RenderedFinding[]): readonly
 }
 
 /**
- * The findings as people read them: notices in order of cost, and security risks last. Similar findings are merged into one, which is called a fold and has them as
- * its `members`. A finding that is merged with no other becomes a fold with one member.
+ * The findings as people read them: notices in order of cost, and security risks last. Similar findings are merged into one,
+ * which is called a fold and has them as its `members`. A finding that is merged with no other becomes a fold with one member.
  */
 export function foldedFindings(findings: readonly RenderedFinding[], scope: Scope, packets: PacketNames): RenderedFinding[] {
   const renderedByFinding = new Map(withoutRedundant(findings).map((rendered) => [rendered.linked, rendered]));

@@ -2,10 +2,10 @@ import type { Server } from '../../request/server.ts';
 import type { CommittedOffset } from '../entities/offsets.ts';
 import type { ShareOffset } from '../entities/shares.ts';
 import { isInDoubt, plus } from '../entities/traffic.ts';
-import { type GroupPartition, isWithoutCommit } from '../inference/consumers/group-partitions.ts';
+import { type ConsumedPartition, isWithoutCommit } from '../inference/consumers/group-partitions.ts';
 
 /** How far a consumer group or a share group has got in a partition. */
-export type Offset = GroupPartition | ShareOffset;
+export type Offset = ConsumedPartition | ShareOffset;
 
 export function isCommittedOffset(offset: Offset): offset is CommittedOffset {
   return 'committed' in offset;
@@ -16,7 +16,7 @@ export function isShareOffset(offset: Offset): offset is ShareOffset {
 }
 
 /** Whether an offset is that of a consumer group, and not of a share group. */
-export function isOfConsumerGroup(offset: Offset): offset is GroupPartition {
+export function isOfConsumerGroup(offset: Offset): offset is ConsumedPartition {
   return !isShareOffset(offset);
 }
 

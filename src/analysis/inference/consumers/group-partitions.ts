@@ -34,7 +34,7 @@ export interface PartitionWithoutCommit {
   readonly uncommittedFrom: Point;
 }
 
-export type GroupPartition = CommittedOffset | PartitionWithoutCommit;
+export type ConsumedPartition = CommittedOffset | PartitionWithoutCommit;
 
 /** What each group fetched. A flow sums up a client's traffic in one topic. */
 export const readsByGroup = memoized((model) => {
@@ -61,8 +61,8 @@ export class GroupPartitions {
   }
 
   /** The partitions of all groups. Those without a commit are added only up to the model's limit for those with one. */
-  all(): GroupPartition[] {
-    const partitions: GroupPartition[] = [...this.#offsets];
+  all(): ConsumedPartition[] {
+    const partitions: ConsumedPartition[] = [...this.#offsets];
     for (const group of memberships(this.#model).keys()) {
       if (partitions.length >= MAX_COMMITTED_OFFSETS) break;
       for (const partition of this.withoutCommit(group)) partitions.push(partition);

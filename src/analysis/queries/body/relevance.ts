@@ -5,7 +5,7 @@ import type { Client } from '../../../request/request-info.ts';
 import type { Group } from '../../entities/groups.ts';
 import { offsetsByGroup } from '../../entities/offsets.ts';
 import { flowsByClient, type Topic } from '../../entities/topics.ts';
-import type { LinkedFinding } from '../../findings/link.ts';
+import { type LinkedFinding, rootCauseOf } from '../../findings/link.ts';
 import type { LagQuery } from '../lag.ts';
 import { flowsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
@@ -135,10 +135,6 @@ export class Relevance {
 function topicsOfGroups(facts: ScopeFacts, groups: readonly Group[]): Topic[] {
   const offsets = groups.flatMap((group) => offsetsByGroup(facts.model).get(group) ?? []);
   return [...flowsAbout(facts, groups), ...offsets].map(({ topic }) => topic);
-}
-
-function rootCauseOf(linked: LinkedFinding): LinkedFinding {
-  return linked.cause === null ? linked : rootCauseOf(linked.cause);
 }
 
 /** Clients are compared by value, since a finding may have only their id and host. */

@@ -18,7 +18,7 @@ import type { Column } from '../shared/table-column.ts';
 
 /** For a group's own page. */
 export function progressSection(facts: ScopeFacts, group: Group): Section {
-  return { title: 'Consumption', note: stateText(facts, group) };
+  return { title: 'Consumption', note: consumptionText(facts, group) };
 }
 
 /** For other pages: those of their groups that fall behind or make no progress, if any. A topic's page passes its `topic`. */
@@ -28,18 +28,18 @@ export function troubleSections(facts: ScopeFacts, groups: readonly Group[], top
 
   const columns: Column<Group>[] = [
     { heading: '', of: (group) => name('group', group.id), isName: true },
-    { heading: '', of: (group) => stateText(facts, group) },
+    { heading: '', of: (group) => consumptionText(facts, group) },
   ];
   return [table(facts, 'Groups that are behind', groupsInTrouble, columns, { prose: true, toneOf: () => 'notable' })];
 }
 
 /** `falls behind; offsets in partitions 0 and 1: nothing committed, 11/s written; lag ≥ 698` */
-function stateText(facts: ScopeFacts, group: Group): Message {
+function consumptionText(facts: ScopeFacts, group: Group): Message {
   const progress = facts.lag.progressOf(group);
-  return say.joined('; ', progressText(progress), ratesText(facts, progress), isTrouble(progress.state) && lagText(facts, group));
+  return say.joined('; ', progressText(progress), ratesText(facts, progress), isTrouble(progress.state) && totalLagText(facts, group));
 }
 
-function lagText(facts: ScopeFacts, group: Group): Message | null {
+function totalLagText(facts: ScopeFacts, group: Group): Message | null {
   const offsets = offsetsAbout(facts, [group]).filter(({ topic }) => facts.lag.isInTrouble(group, topic));
   const topics = unique(offsets, ({ topic }) => topic);
   const { lag } = lagOver(facts, offsets, topics);

@@ -4,13 +4,13 @@
 import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { isGenericId } from '../../../wording/service-name.ts';
 import type { Flow } from '../../entities/topics.ts';
-import type { GroupPartition } from '../../inference/consumers/group-partitions.ts';
+import type { ConsumedPartition } from '../../inference/consumers/group-partitions.ts';
 import { byServiceInTopic, type ClientService, serviceCell } from '../../wording/services.ts';
 import type { Candidate, ReportContext } from './context.ts';
 import type { SubjectLabel } from './labels.ts';
 
 /** What one client wrote to a topic or read from it, or one partition of a group. */
-export type TrafficItem = Flow | GroupPartition;
+export type TrafficItem = Flow | ConsumedPartition;
 
 /** One line of a chart or a table, with the items that it sums up. Its weight is their number of records. */
 export interface TrafficLine extends Candidate {
