@@ -17,19 +17,19 @@ const EXCHANGE = [PACKET, 'pipeline/kafka/exchange.ts', 'pipeline/kafka/decoded-
 const FACTS = ['pipeline/tcp/connection-facts.ts', 'pipeline/tls/tls-facts.ts'];
 
 const CONTRACT = [...DECODING, ...EXCHANGE, PLATFORM, 'contract/'];
-const RECORDS = [...CONTRACT, 'wording/'];
+const RECORDS = [...CONTRACT, 'wording/*.ts'];
 const MODEL = [...RECORDS, ...FACTS, 'request/', 'configs/', 'analysis/model/'];
 const INFERENCE = [...MODEL, 'analysis/entities/', 'analysis/inference/'];
-const FINDINGS = [...INFERENCE, 'analysis/wording/', 'analysis/findings/'];
+const FINDINGS = [...INFERENCE, 'analysis/names/', 'analysis/findings/', 'analysis/wording/'];
 /** Only handlers know the fields of messages. */
 const NO_FIELDS = ['views', 'walk', 'values', 'results'].map((name) => `!protocol/decode/${name}.ts`);
-/** Rules get brokers and hosts from entities/. They never import each other, and share code only within their subject. */
-const RULE = [...FINDINGS, ...NO_FIELDS, '!contract/address.ts', '!analysis/model/brokers.ts', './shared/'];
+/** Rules get brokers and hosts from entities/. They never import each other, or a file in another rule's folder. */
+const RULE = [...FINDINGS, ...NO_FIELDS, '!contract/address.ts', '!analysis/model/brokers/brokers.ts'];
 const ANSWERS = [...RECORDS, 'request/', 'configs/', 'analysis/', 'dissection/', 'filters/', 'redact/', 'library/'];
 
 /**
  * What the files under each path may import, besides packages and the files under the same path. The first path that matches a file
- * applies. `*` stands for one name, `!` excludes a path, and `./` stands for the folder of the file.
+ * applies. `*` stands for one name, and `!` excludes a path.
  */
 const LAYERS = {
   'base/platform/': [...BASE, 'node:'],
@@ -51,30 +51,31 @@ const LAYERS = {
   ],
   'paste/': [...DECODING, 'pipeline/capture/'],
   'contract/': [...CONTRACT, ...FACTS, ADDRESS, 'paste/pasted-frame.ts'],
-  'wording/': [...CONTRACT, ...FACTS],
+  'wording/exchanges/': [...DECODING, ...EXCHANGE, 'contract/', 'wording/'],
+  'wording/*.ts': [...RECORDS, ...FACTS],
   'request/': [...EXCHANGE, 'contract/'],
   'configs/': [...RECORDS, ...NO_FIELDS, 'request/'],
   'dissection/': [...RECORDS, 'pipeline/', 'request/timings.ts'],
   'extract/': [...CONTRACT, 'pipeline/capture/', 'pipeline/net/'],
   'filters/': [...DECODING, ...EXCHANGE, 'dissection/interfaces.ts', 'contract/exchange-timing.ts'],
   'redact/': [...DECODING, ...EXCHANGE, PLATFORM, 'contract/value-kind.ts', 'wording/message.ts'],
-  'phrases/': [...DECODING, ...EXCHANGE, 'contract/', 'wording/'],
-  'output/': [...RECORDS, 'request/', 'configs/', 'phrases/', 'protocol/encode/', 'paste/pasted-frame.ts'],
+  'output/': [...RECORDS, 'request/', 'configs/', 'wording/exchanges/', 'protocol/encode/', 'paste/pasted-frame.ts'],
   'analysis/model/': [...MODEL, ...NO_FIELDS],
   'analysis/entities/': [...MODEL, ...NO_FIELDS],
   'analysis/inference/': [...INFERENCE, ...NO_FIELDS],
-  'analysis/wording/': [...INFERENCE, ...NO_FIELDS],
-  'analysis/findings/': [...FINDINGS, ...NO_FIELDS],
+  'analysis/names/': [...INFERENCE, ...NO_FIELDS],
+  'analysis/findings/': [...INFERENCE, ...NO_FIELDS, 'analysis/names/'],
+  'analysis/wording/': [...FINDINGS, ...NO_FIELDS],
   'analysis/rules/index.ts': [...FINDINGS, 'analysis/rules/'],
-  'analysis/rules/*/shared/': RULE,
+  'analysis/rules/*/*/': RULE,
   'analysis/rules/*/*.ts': RULE,
   'analysis/scope/': [...FINDINGS, 'filters/'],
-  'analysis/trace/': [...FINDINGS, 'analysis/scope/', 'phrases/'],
+  'analysis/trace/': [...FINDINGS, 'analysis/scope/', 'wording/exchanges/'],
   'analysis/queries/': [...FINDINGS, ...NO_FIELDS, 'analysis/rules/index.ts', 'analysis/scope/', 'filters/'],
   'analysis/read/': [...MODEL, 'analysis/scope/', 'analysis/trace/', 'filters/', 'dissection/interfaces.ts'],
   'analysis/*.ts': [...MODEL, '!analysis/model/'],
   'library/': ANSWERS,
-  'report/': [...DECODING, PLATFORM, 'contract/', 'wording/', 'library/', 'output/'],
+  'report/': [...DECODING, PLATFORM, 'contract/', 'wording/*.ts', 'library/', 'output/'],
   'cli/': [...ANSWERS, 'extract/', 'output/', 'paste/', 'node:'],
   'index.ts': [...ANSWERS, ...FACTS, STREAM],
 };
@@ -86,7 +87,7 @@ function mayImport(file, target) {
   const layer = Object.keys(LAYERS).find((pattern) => matchOf(pattern, file));
   if (layer === undefined) return false;
   if (target.startsWith(matchOf(layer, file))) return true;
-  const matching = LAYERS[layer].filter((pattern) => matchOf(pattern.replace('!', '').replace(/^\./, posix.dirname(file)), target));
+  const matching = LAYERS[layer].filter((pattern) => matchOf(pattern.replace('!', ''), target));
   return matching.length > 0 && !matching.some((pattern) => pattern.startsWith('!'));
 }
 

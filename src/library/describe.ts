@@ -3,7 +3,7 @@ import { Details } from '../analysis/model/details/details.ts';
 import { describePages } from '../analysis/queries/describe/describe.ts';
 import { describeRows } from '../analysis/queries/describe/describe-rows.ts';
 import { subjectListPage } from '../analysis/queries/describe/subject-list.ts';
-import type { SectionStyle } from '../analysis/queries/shared/section-style.ts';
+import type { SectionStyle } from '../analysis/queries/shared/tables/section-style.ts';
 import { clientDetails } from '../analysis/read/details/clients.ts';
 import { fetchDetails } from '../analysis/read/details/fetches.ts';
 import { memberDetails } from '../analysis/read/details/members.ts';

@@ -1,7 +1,7 @@
 import { Details } from '../analysis/model/details/details.ts';
 import { type DescribeOptions, ScopeFacts } from '../analysis/queries/shared/scope-facts.ts';
-import { NO_STYLE } from '../analysis/queries/shared/section-style.ts';
 import { chosenSubjects } from '../analysis/queries/shared/subjects.ts';
+import { NO_STYLE } from '../analysis/queries/shared/tables/section-style.ts';
 import type { Handler } from '../analysis/read/handler.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { SubjectChoice } from '../analysis/scope/subject-choice.ts';

@@ -1,10 +1,10 @@
-import { inferTopicNames } from '../analysis/model/offset-names.ts';
-import { commits } from '../analysis/read/commits.ts';
-import { fetchedVolumes } from '../analysis/read/fetch.ts';
-import { groupMembers } from '../analysis/read/groups.ts';
+import { inferTopicNames } from '../analysis/model/topics/offset-names.ts';
+import { commits } from '../analysis/read/consumers/commits.ts';
+import { fetchedVolumes } from '../analysis/read/consumers/fetch.ts';
+import { groupMembers } from '../analysis/read/groups/groups.ts';
 import type { Handler } from '../analysis/read/handler.ts';
 import { ModelBuilder } from '../analysis/read/model-builder.ts';
-import { produces } from '../analysis/read/produce.ts';
+import { produces } from '../analysis/read/producers/produce.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { isSampled } from '../base/sampling.ts';
 import type { TopicNamer } from '../dissection/interfaces.ts';
@@ -30,7 +30,7 @@ class ExchangesOnlyBuilder extends ModelBuilder {
 
 /**
  * Infers the names of topic ids with the handlers of `traffic` and `summary`: from record batches that appear under both
- * (analysis/model/batch-names.ts), and from consumers' commits (analysis/model/offset-names.ts).
+ * (analysis/model/topics/batch-names.ts), and from consumers' commits (analysis/model/topics/offset-names.ts).
  *
  * If every name seen so far has a known id, nothing can be inferred, so most requests aren't decoded. A name that first appears late and
  * with only a few batches can therefore be missed here, although `summary` infers it.

@@ -1,6 +1,6 @@
 import { maxShiftMillis } from '../analysis/model/model.ts';
-import { profileRow } from '../analysis/queries/profiles/profiles.ts';
-import { SingleClientHandler } from '../analysis/read/single-client.ts';
+import { profileRow } from '../analysis/queries/shared/clients/profiles.ts';
+import { SingleClientHandler } from '../analysis/read/clients/single-client.ts';
 import { contextHandler, stepHandler, transactionsOnly } from '../analysis/read/steps.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { stepRows } from '../analysis/trace/rows.ts';

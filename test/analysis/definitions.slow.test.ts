@@ -1,5 +1,5 @@
 import test from 'ava';
-import * as say from '../../src/analysis/wording/say.ts';
+import * as say from '../../src/analysis/names/say.ts';
 import type { ExchangeRecord } from '../../src/contract/records.ts';
 import { summary, trace } from '../../src/index.ts';
 import { messageText } from '../../src/wording/message.ts';
@@ -10,7 +10,7 @@ import { captureOf, type ScriptedExchange, timeAt } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { captureFrom, segmentsIn } from '../property/rewritten.ts';
-import { pageOf, tableOf, textOf } from './describe/page.ts';
+import { pageOf, tableOf, textOf } from './queries/describe/page.ts';
 import { scenes as rebalanceScenes } from './rules/groups/rebalance-slow.scenes.ts';
 import { inputOf } from './rules/scene.ts';
 

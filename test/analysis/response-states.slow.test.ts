@@ -7,7 +7,7 @@ import { type ScriptedConnection, type ScriptedExchange, timeAt } from '../helpe
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { captureFrom, segmentsIn } from '../property/rewritten.ts';
-import { pageOf, tableOf } from './describe/page.ts';
+import { pageOf, tableOf } from './queries/describe/page.ts';
 
 // All screens agree on what became of a request.
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { pageOf, tableOf } from '../analysis/describe/page.ts';
+import { pageOf, tableOf } from '../analysis/queries/describe/page.ts';
 import { captureOf, describeConfigs } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';

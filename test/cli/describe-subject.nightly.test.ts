@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import test from 'ava';
-import { pageOf } from '../analysis/describe/page.ts';
+import { pageOf } from '../analysis/queries/describe/page.ts';
 import { apiVersions, captureOf, describeConfigs } from '../helpers/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { runCli, runScript } from '../helpers/run-cli.ts';

@@ -2,7 +2,7 @@ import test, { type ExecutionContext } from 'ava';
 import { findSubject } from '../../src/cli/run/find-subject.ts';
 import { Run } from '../../src/cli/run/run.ts';
 import { describeAnswer } from '../../src/library/describe.ts';
-import { pageOf } from '../analysis/describe/page.ts';
+import { pageOf } from '../analysis/queries/describe/page.ts';
 import { offsetFetch } from '../helpers/group-lab.ts';
 import { captureOf, describeConfigs, type ScriptedExchange } from '../helpers/lab.ts';
 import { runCli, withStreams } from '../helpers/run-cli.ts';

@@ -10,12 +10,17 @@ type Entry = readonly [code: string, docs: CodeDocs];
 const SUBJECTS = {
   configs: 'Configs',
   brokers: 'Brokers',
-  requests: 'Failed requests and admin operations',
+  replication: 'Replication',
+  topics: 'Topics',
+  admin: 'Admin operations',
+  access: 'Logins, ACLs and quotas',
+  requests: 'Failed requests',
   producers: 'Producers',
   consumers: 'Consumers',
   groups: 'Consumer groups',
   connections: 'Connections',
   network: 'Network',
+  capture: 'The capture',
   internal: 'Internal errors',
 };
 
@@ -49,7 +54,8 @@ function findingsBySubject(): string {
 
 /** Throws for a rule without a subject, which would otherwise be missing from the page. */
 function folderOf(code: string): string {
-  const folder = Object.keys(SUBJECTS).find((name) => existsSync(`src/analysis/rules/${name}/${code}.ts`));
+  const hasRule = (subject: string) => [code, `${code}.ts`].some((name) => existsSync(`src/analysis/rules/${subject}/${name}`));
+  const folder = Object.keys(SUBJECTS).find(hasRule);
   if (folder === undefined) throw new Error(`${code}.ts is in no folder of src/analysis/rules that has a heading in SUBJECTS`);
   return folder;
 }

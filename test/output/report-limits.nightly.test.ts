@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import test from 'ava';
-import { ChartActivity, OTHERS } from '../../src/analysis/model/activity.ts';
+import { ChartActivity, OTHERS } from '../../src/analysis/model/traffic/activity.ts';
 import { sumOf } from '../../src/base/collections.ts';
 import { observe } from '../../src/library/reading.ts';
 import {

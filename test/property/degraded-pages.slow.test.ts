@@ -6,8 +6,8 @@ import { waits, waitsByFault } from '../../src/analysis/inference/brokers/waits.
 import { Details } from '../../src/analysis/model/details/details.ts';
 import { pageOf } from '../../src/analysis/queries/describe/pages.ts';
 import { ScopeFacts } from '../../src/analysis/queries/shared/scope-facts.ts';
-import { NO_STYLE } from '../../src/analysis/queries/shared/section-style.ts';
 import { chosenSubjects, NO_SUBJECTS, type Subjects } from '../../src/analysis/queries/shared/subjects.ts';
+import { NO_STYLE } from '../../src/analysis/queries/shared/tables/section-style.ts';
 import { everySubjectHandlers } from '../../src/analysis/read/details/every-subject.ts';
 import { allHandlers } from '../../src/analysis/read/index.ts';
 import { rules } from '../../src/analysis/rules/index.ts';

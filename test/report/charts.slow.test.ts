@@ -2,7 +2,7 @@ import test from 'ava';
 import { contentOf, type Report } from '../../src/output/report/report.ts';
 import type { Chart } from '../../src/wording/report.ts';
 import { summaryOf } from '../analysis/body-lab.ts';
-import { simulate } from '../analysis/progress/simulated-group.ts';
+import { simulate } from '../analysis/inference/consumers/progress/simulated-group.ts';
 import { range } from '../helpers/group-lab.ts';
 import { captureOf, describeConfigs, metadata, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
 import { batch, fetchExchange, produce } from '../helpers/traffic-lab.ts';

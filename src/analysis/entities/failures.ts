@@ -2,13 +2,13 @@ import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../
 import { NOT_ENOUGH_REPLICAS } from '../../protocol/schema/effective-error.ts';
 import { elapsed, inOrder, isAfter, isBefore } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
-import { THROTTLED } from '../model/errors.ts';
 import { type Model, memoized } from '../model/model.ts';
-import type { StoredFailure } from '../model/stored-failure.ts';
-import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from './brokers.ts';
-import { type Group, groupAt } from './groups.ts';
+import { THROTTLED } from '../model/requests/errors.ts';
+import type { StoredFailure } from '../model/requests/stored-failure.ts';
+import { type Broker, brokerAt, brokerWithId, mayBeOneCluster } from './brokers/brokers.ts';
+import { type Group, groupAt } from './groups/groups.ts';
 import type { AnyResource } from './resources.ts';
-import { type Topic, topicAt } from './topics.ts';
+import { type Topic, topicAt } from './topics/topics.ts';
 
 /** One episode of an error: the same error code, repeated to one client by one API for one resource of one cluster. */
 export interface Failure extends Readonly<Omit<StoredFailure, 'recordError' | 'recordSuccess'>> {

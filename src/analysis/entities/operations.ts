@@ -2,9 +2,9 @@ import { groupBy } from '../../base/collections.ts';
 import type { Acl } from '../../protocol/schema/acls.ts';
 import { type Model, memoized } from '../model/model.ts';
 import type { StoredOperation } from '../model/operations.ts';
-import { type Group, groupAt } from './groups.ts';
+import { type Group, groupAt } from './groups/groups.ts';
 import { type AnyResource, resourceAt } from './resources.ts';
-import { type Topic, topicAt } from './topics.ts';
+import { type Topic, topicAt } from './topics/topics.ts';
 
 interface Entities {
   topic: Topic;

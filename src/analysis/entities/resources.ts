@@ -4,10 +4,10 @@ import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
 import type { Server } from '../../request/server.ts';
 import type { Model } from '../model/model.ts';
-import type { NamedResource } from '../model/stored-failure.ts';
-import { brokerAt, brokerWithId } from './brokers.ts';
-import { Group, groupAt } from './groups.ts';
-import { Topic, topicAt } from './topics.ts';
+import type { NamedResource } from '../model/requests/stored-failure.ts';
+import { brokerAt, brokerWithId } from './brokers/brokers.ts';
+import { Group, groupAt } from './groups/groups.ts';
+import { Topic, topicAt } from './topics/topics.ts';
 
 // Config changes and ACLs name a resource of any type. These functions look up its topic, group or broker on demand. Other facts are
 // copied with their entities filled in, but config changes can't be copied, because they refer to each other.

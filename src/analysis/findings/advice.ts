@@ -11,7 +11,7 @@ import { isBlocking } from './harm.ts';
 import type { LinkedFinding } from './link.ts';
 import { doubtOf, mentionsConfigOf, probableCauseOf, sentence } from './sentences.ts';
 import { configSymptom, deeperSymptom, lastingSymptom } from './symptoms.ts';
-import { topicNameAdvice } from './wording/topic-ids.ts';
+import { topicNameAdvice } from './topic-ids.ts';
 
 /** These also happen in the normal operation of a cluster. */
 const NORMAL_EVENTS: ReadonlySet<FindingCode> = new Set(['broker-stopped', 'cluster-changed', 'config-changed', 'leader-changed']);

@@ -3,10 +3,10 @@ import type { Instant } from '../../contract/time.ts';
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import type { Group } from '../entities/groups.ts';
-import type { Partition, Topic } from '../entities/topics.ts';
+import type { Group } from '../entities/groups/groups.ts';
+import type { Partition, Topic } from '../entities/topics/topics.ts';
 import type { ResponseWait } from '../inference/brokers/waits.ts';
-import type { NamedResource } from '../model/stored-failure.ts';
+import type { NamedResource } from '../model/requests/stored-failure.ts';
 
 /**
  * The view that shows the evidence for a finding, and what to select in it. scope/suggestion.ts turns this into a suggested command, and

@@ -8,7 +8,7 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../base/collections.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../request/timings.ts';
 import { messageText } from '../../wording/message.ts';
-import { type EpochInterval, interval } from '../inference/intervals.ts';
+import { type EpochInterval, interval } from '../inference/statistics/intervals.ts';
 import type { LinkedFinding } from './link.ts';
 import { routineOf } from './render.ts';
 import type { About } from './rule.ts';

@@ -5,7 +5,7 @@ import type { Instant } from '../../contract/time.ts';
 import { elapsed, isKnownBefore } from '../../request/instants.ts';
 import { type Message, message, typed } from '../../wording/message.ts';
 import type { Model } from '../model/model.ts';
-import * as say from '../wording/say.ts';
+import * as say from '../names/say.ts';
 import type { Evidence } from './evidence.ts';
 import { tryRule } from './failed-checks.ts';
 import type { LinkedFinding } from './link.ts';

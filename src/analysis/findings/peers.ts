@@ -1,9 +1,9 @@
 import { getOrCreate, type NonEmpty, unique } from '../../base/collections.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { literal, type Message, message } from '../../wording/message.ts';
+import type { Profile } from '../model/clients/profile.ts';
 import { type Model, memoized } from '../model/model.ts';
-import type { Profile } from '../model/profile.ts';
-import * as say from '../wording/say.ts';
+import * as say from '../names/say.ts';
 import type { Sentences } from './rule.ts';
 import { type ClientAttempt, isMissingLogin, mostSimilarPeer, type PeerComparison } from './similar-peer.ts';
 

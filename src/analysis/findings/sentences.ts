@@ -1,7 +1,7 @@
 // Selects and punctuates the sentences of a finding, for both its facts and its advice.
 
 import { type Message, messageText } from '../../wording/message.ts';
-import * as say from '../wording/say.ts';
+import * as say from '../names/say.ts';
 import type { LinkedFinding } from './link.ts';
 import type { Finding, OptionalSentence, Sentences } from './rule.ts';
 

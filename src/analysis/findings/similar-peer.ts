@@ -8,7 +8,7 @@ import type { Client } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { literal, type Message, message, messageText } from '../../wording/message.ts';
 import { isGenericId, serviceKey } from '../../wording/service-name.ts';
-import * as say from '../wording/say.ts';
+import * as say from '../names/say.ts';
 
 /** The characters that brokers accept in a software name or version (`ApiVersionsRequest.isValid`). Also used for SASL mechanisms. */
 const PLAIN_NAME = /^[\w.-]{1,80}$/;

@@ -1,9 +1,9 @@
-import { Errors } from './errors.ts';
+import { Offsets } from './consumers/offsets.ts';
+import { Shares } from './consumers/share-groups/shares.ts';
 import type { Model } from './model.ts';
-import { Offsets } from './offsets.ts';
-import { Requests } from './requests.ts';
-import { Shares } from './shares.ts';
-import { Traffic } from './traffic.ts';
+import { Errors } from './requests/errors.ts';
+import { Requests } from './requests/requests.ts';
+import { Traffic } from './traffic/traffic.ts';
 
 /**
  * The stores that hold sums or latest values, which can't be filtered afterwards. The model's stores count all exchanges. So a user's

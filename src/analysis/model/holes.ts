@@ -2,8 +2,8 @@ import { MAX_CONNECTION_EVENTS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
-import { Store } from './bounded.ts';
-import { MIN_PAUSE_SECONDS } from './gauge-intervals.ts';
+import { Store } from './memory/bounded.ts';
+import { MIN_PAUSE_SECONDS } from './statistics/gauge-intervals.ts';
 
 /** A connection can always keep this many holes. Beyond that, holes may be merged to save memory. */
 const KEPT_HOLES = 8;

@@ -4,49 +4,49 @@
 // - Each fact is stored once, with its time.
 // - Servers and topic ids are stored as the messages had them, because a server's node id or a topic's name may appear later in the
 //   capture. entities/ resolves them for each query.
-// - Names and ids are unique only within a cluster. All state that is kept under one is in a PerCluster (per-cluster.ts).
-// - Each store has its own limit and reports what it drops (bounded.ts), so that 50,000 described topics can't displace one error.
-//   It drops what has ended first. With a small heap, the limits are lower (heap-budget.ts).
-// - transactions.ts tracks the latest transactions of each transactional id. When the user gives a filter, the matching traffic is counted
-//   separately, but transactions are still looked up in this unfiltered store. So a filter can't hide an abort.
+// - Names and ids are unique only within a cluster. All state that is kept under one is in a PerCluster (memory/per-cluster.ts).
+// - Each store has its own limit and reports what it drops (memory/bounded.ts), so that 50,000 described topics can't displace one error.
+//   It drops what has ended first. With a small heap, the limits are lower (memory/heap-budget.ts).
+// - producers/transactions/ tracks the latest transactions of each transactional id. When the user gives a filter, the matching traffic is
+//   counted separately, but transactions are still looked up in this unfiltered store. So a filter can't hide an abort.
 // - configs/completeness.ts decides whether a key that is missing from a DescribeConfigs result means anything.
 //
-// A Server (server.ts) is an address, a port and a TLS server name. A Client (clients.ts) is a client id on a host; that host is the source
-// in the PROXY header, if there is one.
+// A Server is an address, a port and a TLS server name. A Client is a client id on a host; that host is the source in the PROXY header, if
+// there is one.
 
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { Instant } from '../../contract/time.ts';
 import type { OffsetChange } from '../../pipeline/tcp/connection-facts.ts';
-import { Bootstraps } from './bootstraps.ts';
-import { Brokers } from './brokers.ts';
-import { Clients } from './clients.ts';
-import { Configs } from './configs.ts';
-import { Confirmations } from './confirmations.ts';
-import { Connections } from './connections.ts';
-import { Errors } from './errors.ts';
-import { ExclusiveIds } from './exclusive-ids.ts';
-import { FetchedRanges } from './fetched-ranges.ts';
-import { Fetchers } from './fetchers.ts';
-import { GroupDescriptions } from './group-descriptions.ts';
-import { GroupStarts } from './group-starts.ts';
-import { Groups } from './groups.ts';
-import { AcceptedLogins } from './logins.ts';
-import { Leaderships } from './losses.ts';
+import { AcceptedLogins } from './access/logins.ts';
+import { Brokers } from './brokers/brokers.ts';
+import { ServerDirectory } from './brokers/server-directory.ts';
+import { Servers } from './brokers/servers.ts';
+import { Clients } from './clients/clients.ts';
+import { Profiles } from './clients/profiles.ts';
+import { Configs } from './configs/configs.ts';
+import { Bootstraps } from './connections/bootstraps.ts';
+import { Connections } from './connections/connections.ts';
+import { takeReplaced } from './connections/replaced.ts';
+import { Fetchers } from './consumers/fetchers.ts';
+import { GroupStarts } from './consumers/group-starts.ts';
+import { Offsets } from './consumers/offsets.ts';
+import { SharePartitions } from './consumers/share-groups/share-partitions.ts';
+import { Shares } from './consumers/share-groups/shares.ts';
+import { ExclusiveIds } from './groups/exclusive-ids.ts';
+import { GroupDescriptions } from './groups/group-descriptions.ts';
+import { Groups } from './groups/groups.ts';
+import { Limits } from './memory/store-limits.ts';
 import { Network } from './network.ts';
-import { Offsets } from './offsets.ts';
 import { Operations } from './operations.ts';
-import { Producers } from './producers.ts';
-import { Profiles } from './profiles.ts';
-import { takeReplaced } from './replaced.ts';
-import { Requests } from './requests.ts';
-import { ServerDirectory } from './server-directory.ts';
-import { Servers } from './servers.ts';
-import { SharePartitions } from './share-partitions.ts';
-import { Shares } from './shares.ts';
-import { Limits } from './store-limits.ts';
-import { Topics } from './topics.ts';
-import { Traffic } from './traffic.ts';
-import { Transactions } from './transactions.ts';
+import { Producers } from './producers/producers.ts';
+import { Transactions } from './producers/transactions/transactions.ts';
+import { Confirmations } from './replication/confirmations.ts';
+import { Leaderships } from './replication/losses.ts';
+import { Errors } from './requests/errors.ts';
+import { Requests } from './requests/requests.ts';
+import { FetchedRanges } from './topics/fetched-ranges.ts';
+import { Topics } from './topics/topics.ts';
+import { Traffic } from './traffic/traffic.ts';
 
 /** How far the captures had been read when a query began. */
 export interface CaptureState {

@@ -4,12 +4,12 @@ import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { Store, textLength, UNREPORTED } from './bounded.ts';
-import { BoundedMap } from './bounded-map.ts';
-import { Counter } from './counter.ts';
-import { PRECISION_SECONDS, Resolution } from './resolution.ts';
-import { secondsOf } from './series.ts';
-import { Limits } from './store-limits.ts';
+import { Store, textLength, UNREPORTED } from './memory/bounded.ts';
+import { BoundedMap } from './memory/bounded-map.ts';
+import { Limits } from './memory/store-limits.ts';
+import { Counter } from './statistics/counter.ts';
+import { PRECISION_SECONDS, Resolution } from './statistics/resolution.ts';
+import { secondsOf } from './statistics/series.ts';
 
 /**
  * How many of a path's slowest Produce requests are kept, to show the effect of packet loss. The number is a heuristic: one of them is

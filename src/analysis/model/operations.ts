@@ -4,10 +4,10 @@ import type { Quota, QuotaEntity, QuotaFilter } from '../../protocol/schema/quot
 import { compareTimes, elapsed } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { textLength } from './bounded.ts';
-import { Listings } from './listings.ts';
-import type { OffsetMove } from './non-member-client.ts';
-import { PerClusterStore } from './per-cluster.ts';
+import { Listings } from './access/listings.ts';
+import type { OffsetMove } from './consumers/non-member-client.ts';
+import { textLength } from './memory/bounded.ts';
+import { PerClusterStore } from './memory/per-cluster.ts';
 
 /** An admin action that a broker accepted. */
 export type Action =

@@ -7,14 +7,14 @@ import type { TransitTime } from '../../pipeline/tcp/connection-facts.ts';
 import { readSaslToken } from '../../protocol/decode/sasl.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import type { Clients } from '../model/clients.ts';
-import type { ConfigClient } from '../model/config-client.ts';
-import type { ReplicationLink } from '../model/confirmations.ts';
-import type { LateResponse, Unanswered } from '../model/connections.ts';
+import type { ServerDirectory } from '../model/brokers/server-directory.ts';
+import type { Clients } from '../model/clients/clients.ts';
+import type { ProfiledConnection } from '../model/clients/profile.ts';
+import type { ConfigClient } from '../model/configs/config-client.ts';
+import type { LateResponse, Unanswered } from '../model/connections/connections.ts';
 import type { Hole } from '../model/holes.ts';
 import type { ConnectionUse } from '../model/network.ts';
-import type { ProfiledConnection } from '../model/profile.ts';
-import type { ServerDirectory } from '../model/server-directory.ts';
+import type { ReplicationLink } from '../model/replication/confirmations.ts';
 
 /**
  * What is known so far about one connection and its client. The handlers in this folder use the public fields to carry facts from one

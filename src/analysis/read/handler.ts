@@ -14,7 +14,7 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
 import type { ConnectionState } from './connection-state.ts';
-import type { FetchedPartition, ProducedPartition, RequestedPartition } from './partitions.ts';
+import type { FetchedPartition, ProducedPartition, RequestedPartition } from './traffic/partitions.ts';
 
 /** `Produce`, `Metadata`, … */
 export type Api = WithoutRequestSuffix<keyof Bodies>;
@@ -93,7 +93,7 @@ export type ExchangeHook<Name extends Api = Api> = (
 
 export type PartitionHook<Event> = (event: Event, exchange: ReadExchange, model: Model) => void;
 
-/** produce.ts and fetch.ts walk each message once, and pass its partitions to the handlers that need them too. */
+/** producers/produce.ts and consumers/fetch.ts walk each message once, and pass its partitions to the handlers that need them too. */
 export interface PartitionHandler {
   /** A partition of a Produce request, with its result. */
   readonly produced?: PartitionHook<ProducedPartition> | undefined;

@@ -7,32 +7,32 @@
 // - A command uses only the handlers that it needs.
 // - hooks.ts calls the handlers, and withholds from them the messages that don't match their schema.
 
-import { admin } from './admin.ts';
-import { bootstraps, offers } from './bootstraps.ts';
-import { commits } from './commits.ts';
-import { describedConfigs } from './configs.ts';
-import { confirmations } from './confirmations.ts';
-import { connections } from './connections.ts';
-import { lookups } from './dns.ts';
-import { errors } from './errors.ts';
-import { exclusiveIds } from './exclusive-ids.ts';
-import { fetches } from './fetch.ts';
-import { groupDescriptions } from './group-descriptions.ts';
-import { groupMembers } from './groups.ts';
+import { loginOutcomes } from './access/logins.ts';
+import { exposedFields, exposedLogins } from './access/secrets.ts';
+import { admin } from './admin/admin.ts';
+import { profiles } from './clients/profiles.ts';
+import { describedConfigs } from './configs/configs.ts';
+import { writtenConfigs } from './configs/written-configs.ts';
+import { bootstraps, offers } from './connections/bootstraps.ts';
+import { connections } from './connections/connections.ts';
+import { lookups } from './connections/dns.ts';
+import { commits } from './consumers/commits.ts';
+import { fetches } from './consumers/fetch.ts';
+import { sharePartitions } from './consumers/share-groups/share-partitions.ts';
+import { shareDeliveries } from './consumers/share-groups/shares.ts';
+import { exclusiveIds } from './groups/exclusive-ids.ts';
+import { groupDescriptions } from './groups/group-descriptions.ts';
+import { groupMembers } from './groups/groups.ts';
 import type { Handler } from './handler.ts';
-import { loginOutcomes } from './logins.ts';
-import { partitionStates } from './metadata.ts';
-import { metadataLog } from './metadata-log.ts';
 import { pathUses } from './network.ts';
-import { producerBatches, produces } from './produce.ts';
-import { profiles } from './profiles.ts';
-import { followerFetches, replication } from './replication.ts';
-import { requests } from './requests.ts';
-import { exposedFields, exposedLogins } from './secrets.ts';
-import { sharePartitions } from './share-partitions.ts';
-import { shareDeliveries } from './shares.ts';
-import { transactions } from './transactions.ts';
-import { writtenConfigs } from './written-configs.ts';
+import { producerBatches, produces } from './producers/produce.ts';
+import { transactions } from './producers/transactions.ts';
+import { confirmations } from './replication/confirmations.ts';
+import { partitionStates } from './replication/metadata.ts';
+import { metadataLog } from './replication/metadata-log.ts';
+import { followerFetches, replication } from './replication/replication.ts';
+import { errors } from './requests/errors.ts';
+import { requests } from './requests/requests.ts';
 
 /** All the handlers that findings need, with the caller's choice of a handler for DescribeConfigs responses. */
 export const handlersWith = (describeConfigsHandler: Handler): readonly Handler[] => [

@@ -1,12 +1,12 @@
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { Client } from '../../request/request-info.ts';
 import type { Tracer } from '../trace/tracer.ts';
-import { connections } from './connections.ts';
-import { groupMembers } from './groups.ts';
+import { lifeCycles } from './clients/life-cycles.ts';
+import { connections } from './connections/connections.ts';
+import { groupMembers } from './groups/groups.ts';
 import type { ExchangeHook, Handler } from './handler.ts';
-import { lifeCycles } from './life-cycles.ts';
-import { readProduce } from './produce.ts';
-import { transactions } from './transactions.ts';
+import { readProduce } from './producers/produce.ts';
+import { transactions } from './producers/transactions.ts';
 
 /** Passes exchanges and connection events to the tracer of `trace`. */
 export function stepHandler(tracer: Tracer): Handler {

@@ -1,9 +1,9 @@
 import { hostOf } from '../../contract/address.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
-import { type Broker, brokerAt } from '../entities/brokers.ts';
-import { serverAt } from '../entities/servers.ts';
-import { flowsOf } from '../entities/topics.ts';
+import { type Broker, brokerAt } from '../entities/brokers/brokers.ts';
+import { serverAt } from '../entities/brokers/servers.ts';
+import { flowsOf } from '../entities/topics/topics.ts';
 import type { Finding } from '../findings/rule.ts';
 import { Names, relatedNames, statedNames } from './names.ts';
 import type { Scope } from './scope.ts';

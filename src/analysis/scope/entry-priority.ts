@@ -2,8 +2,8 @@ import type { Filter } from '../../filters/filter.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
+import type { PrioritizedEntry, Priority } from '../model/memory/store-limits.ts';
 import type { Model } from '../model/model.ts';
-import type { PrioritizedEntry, Priority } from '../model/store-limits.ts';
 import type { Matches } from './matches.ts';
 import { resourceOf } from './names.ts';
 

@@ -3,8 +3,8 @@ import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { Client } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { isLongLived } from '../model/clients.ts';
-import { PerClusterStore } from '../model/per-cluster.ts';
+import { isLongLived } from '../model/clients/clients.ts';
+import { PerClusterStore } from '../model/memory/per-cluster.ts';
 
 /** The exchanges that a filter matched, and their clients, servers, topics and groups. */
 export class Matches extends PerClusterStore {

@@ -2,13 +2,13 @@ import { unique } from '../../base/collections.ts';
 import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
 import { capturePointText } from '../../wording/capture-point.ts';
 import { literal, type Message, message } from '../../wording/message.ts';
-import { type Broker, brokerAt, brokerWithId } from '../entities/brokers.ts';
-import { showsAllBrokers } from '../inference/capture-point.ts';
-import { capturedBroker } from '../inference/captured-broker.ts';
-import { capturePoint } from '../inference/captured-broker-roles.ts';
+import { type Broker, brokerAt, brokerWithId } from '../entities/brokers/brokers.ts';
+import { showsAllBrokers } from '../inference/capture/capture-point.ts';
+import { capturedBroker } from '../inference/capture/captured-broker.ts';
+import { capturePoint } from '../inference/capture/captured-broker-roles.ts';
 import type { Coordinator } from '../model/details/details.ts';
 import type { Model } from '../model/model.ts';
-import * as say from '../wording/say.ts';
+import * as say from '../names/say.ts';
 
 /**
  * Lines that say why a capture may lack a group: only its coordinator receives its heartbeats and commits. `reportedCoordinators` are those

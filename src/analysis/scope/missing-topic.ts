@@ -1,9 +1,9 @@
 import { groupBy, sumOf } from '../../base/collections.ts';
 import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
 import { literal, type Message, message } from '../../wording/message.ts';
-import { type Flow, flowsOf } from '../entities/topics.ts';
+import { type Flow, flowsOf } from '../entities/topics/topics.ts';
 import type { Model } from '../model/model.ts';
-import * as say from '../wording/say.ts';
+import * as say from '../names/say.ts';
 
 const LISTED_IDS = 10;
 

@@ -3,10 +3,10 @@ import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
-import { Group } from '../entities/groups.ts';
-import { Topic } from '../entities/topics.ts';
+import { Group } from '../entities/groups/groups.ts';
+import { Topic } from '../entities/topics/topics.ts';
 import type { Finding, LinkSubject } from '../findings/rule.ts';
-import type { PrioritizedEntry } from '../model/store-limits.ts';
+import type { PrioritizedEntry } from '../model/memory/store-limits.ts';
 
 /** A resource with either a numeric `type`, or a `typeName` such as `TOPIC`. */
 type AnyResource = NonNullable<PrioritizedEntry['resource']>;

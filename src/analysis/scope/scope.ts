@@ -1,7 +1,7 @@
 // This folder applies the user's filter after the model is built, so the handlers and rules that build and analyse the model can ignore it.
 // A finding is selected by its time and by the names in its `about` (`chosen-findings.ts`), and its `evidence` is turned into a command
 // that shows it (`suggestion.ts`). `read/matcher.ts` records which exchanges match, and counts them a second time. When a store of the
-// model is full, it drops the entries that match the filter last (`model/bounded.ts`).
+// model is full, it drops the entries that match the filter last (`model/memory/bounded.ts`).
 
 import type { Filter } from '../../filters/filter.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';

@@ -3,8 +3,8 @@ import { Filter } from '../../filters/filter.ts';
 import type { FilterOptions } from '../../filters/filter-options.ts';
 import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import type { Client } from '../../request/request-info.ts';
+import type { PrioritizedEntry, Priority } from '../model/memory/store-limits.ts';
 import type { Model } from '../model/model.ts';
-import type { PrioritizedEntry, Priority } from '../model/store-limits.ts';
 import { resourceOf } from './names.ts';
 
 /**

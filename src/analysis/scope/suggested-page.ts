@@ -1,9 +1,9 @@
 import { filterWords, type SuggestedPage } from '../../base/text/filter-words.ts';
 import { SUBJECT_KINDS, type SubjectKind, subjectFilter } from '../../wording/subject-kinds.ts';
 import { failuresOf } from '../entities/failures.ts';
-import { memberships } from '../entities/memberships.ts';
+import { memberships } from '../entities/groups/memberships.ts';
 import { operationsOf } from '../entities/operations.ts';
-import { flowsOf } from '../entities/topics.ts';
+import { flowsOf } from '../entities/topics/topics.ts';
 import type { Finding } from '../findings/rule.ts';
 import { memoized } from '../model/model.ts';
 import type { Scope } from './scope.ts';

@@ -6,7 +6,7 @@ import type { RequestInfo } from '../../request/request-info.ts';
 import { RECOVERY_MILLIS } from '../../request/timings.ts';
 import type { Evidence } from '../findings/evidence.ts';
 import type { Finding } from '../findings/rule.ts';
-import { QUICK_MILLIS } from '../model/connections.ts';
+import { QUICK_MILLIS } from '../model/connections/connections.ts';
 import { type Model, maxShiftMillis } from '../model/model.ts';
 import type { Scope } from './scope.ts';
 

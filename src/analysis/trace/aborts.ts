@@ -1,6 +1,6 @@
 import { durationText, pluralize } from '../../base/text/quantities.ts';
-import { joined } from '../../phrases/words.ts';
-import type { Transaction } from '../model/transaction.ts';
+import { joined } from '../../wording/exchanges/words.ts';
+import type { Transaction } from '../model/producers/transactions/transaction.ts';
 
 /** The transactions that the requests of a step aborted, or found aborted. */
 export interface Aborts {

@@ -1,7 +1,7 @@
 import { getOrCreate } from '../../base/collections.ts';
-import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
+import { type ExchangePhrases, phraseText } from '../../wording/exchanges/description.ts';
 import { heartbeatApis, stateApis } from './api-classes.ts';
 import type { TracedClient } from './client-registry.ts';
 import type { ConnectionHistory } from './connection-history.ts';

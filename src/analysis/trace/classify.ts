@@ -1,11 +1,11 @@
 import { latencyMillis } from '../../contract/exchange-members.ts';
 import { LATE_MILLIS, serverDelayMillis } from '../../contract/exchange-timing.ts';
-import type { Describer } from '../../phrases/describer.ts';
-import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
-import type { Transfer } from '../../phrases/transfer.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
+import type { Describer } from '../../wording/exchanges/describer.ts';
+import { type ExchangePhrases, phraseText } from '../../wording/exchanges/description.ts';
+import type { Transfer } from '../../wording/exchanges/transfer.ts';
 import { mergeRuleOf } from './merge-rule-choice.ts';
 import { mergeRules, type TraceEntry } from './step.ts';
 

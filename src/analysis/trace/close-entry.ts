@@ -1,13 +1,13 @@
 import { durationText } from '../../base/text/quantities.ts';
 import { LATE_MILLIS } from '../../contract/exchange-timing.ts';
-import { joined, shortList } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { elapsed, isAfter, isBefore } from '../../request/instants.ts';
-import type { LifeCycle } from '../model/life-cycle.ts';
-import { preparingApis } from '../model/start-up-apis.ts';
+import { joined, shortList } from '../../wording/exchanges/words.ts';
+import type { LifeCycle } from '../model/clients/life-cycle.ts';
+import { preparingApis } from '../model/clients/start-up-apis.ts';
 import type { ConnectionHistory, TracedRequest } from './connection-history.ts';
 import { connectionsText } from './connection-steps.ts';
 import { type ConnectionEvent, connectionEventEntry, mergeRules, type TraceEntry } from './step.ts';

@@ -1,11 +1,11 @@
-import type { ExchangePhrases } from '../../phrases/description.ts';
-import { isUnusual, type Transfer } from '../../phrases/transfer.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { isClosed, wasLeftWaiting } from '../../pipeline/kafka/exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
 import { isProtocolStep } from '../../protocol/schema/error-table.ts';
+import type { ExchangePhrases } from '../../wording/exchanges/description.ts';
+import { isUnusual, type Transfer } from '../../wording/exchanges/transfer.ts';
 import { heartbeatApis, lookupApis, negotiatedApis, setupApis, steadyWorkApis } from './api-classes.ts';
 import { type MergeRule, mergeRules } from './step.ts';
 

@@ -2,7 +2,7 @@ import { getOrCreate } from '../../base/collections.ts';
 import { hostOf } from '../../contract/address.ts';
 import { isAfter, type PacketNames } from '../../request/instants.ts';
 import type { Client } from '../../request/request-info.ts';
-import { withServerAndHost } from '../entities/connections.ts';
+import { withServerAndHost } from '../entities/connections/connections.ts';
 import type { Model } from '../model/model.ts';
 import type { TracedClient } from './client-registry.ts';
 import type { NetworkEntry } from './network-entry.ts';

@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import type { CapturedConnection } from '../entities/connections.ts';
+import type { CapturedConnection } from '../entities/connections/connections.ts';
 import { connectionEventEntry, type MergeRule, type TraceEntry } from './step.ts';
 
 /** An event of TCP or TLS in `trace`, before it is merged with similar ones. */

@@ -1,6 +1,6 @@
-import type { PartitionTransfer } from '../../phrases/transfer.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { isAfter } from '../../request/instants.ts';
+import type { PartitionTransfer } from '../../wording/exchanges/transfer.ts';
 import { isSuccessfulTransfer, mergeRules, type TraceEntry } from './step.ts';
 import type { StepMerger } from './step-merger.ts';
 

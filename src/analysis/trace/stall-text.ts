@@ -1,8 +1,8 @@
 import { pluralize } from '../../base/text/quantities.ts';
-import { clauses } from '../../phrases/words.ts';
 import { FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
-import type { TcpStall } from '../entities/connections.ts';
-import { otherSide } from '../entities/connections.ts';
+import { clauses } from '../../wording/exchanges/words.ts';
+import type { TcpStall } from '../entities/connections/connections.ts';
+import { otherSide } from '../entities/connections/connections.ts';
 import { isUnconfirmed } from '../inference/network/path-faults.ts';
 
 // The words of `trace` for a stall: a time in which a TCP connection made no progress. Stalls with the same key share a step (one line).

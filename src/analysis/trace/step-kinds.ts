@@ -1,9 +1,9 @@
 import { LATE_MILLIS } from '../../contract/exchange-timing.ts';
 import type { StepRow } from '../../contract/step-row.ts';
-import { phraseText } from '../../phrases/description.ts';
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../request/instants.ts';
-import { lacksPackets } from '../inference/coverage.ts';
+import { phraseText } from '../../wording/exchanges/description.ts';
+import { lacksPackets } from '../inference/capture/coverage.ts';
 import type { Model } from '../model/model.ts';
 import type { TraceStep } from './step.ts';
 

@@ -1,13 +1,13 @@
 import { groupByFields } from '../../base/collections.ts';
 import { countText, durationText, pluralize } from '../../base/text/quantities.ts';
-import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
-import type { Transfer } from '../../phrases/transfer.ts';
-import { transferPhrase, transferRequest } from '../../phrases/transfer-text.ts';
-import { clauses, joined, shortList } from '../../phrases/words.ts';
 import { apiKeysOf, apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { elapsed } from '../../request/instants.ts';
-import type { Member } from '../model/members.ts';
+import { type ExchangePhrases, phraseText } from '../../wording/exchanges/description.ts';
+import type { Transfer } from '../../wording/exchanges/transfer.ts';
+import { transferPhrase, transferRequest } from '../../wording/exchanges/transfer-text.ts';
+import { clauses, joined, shortList } from '../../wording/exchanges/words.ts';
+import type { Member } from '../model/groups/members.ts';
 import { abortsText } from './aborts.ts';
 import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
 import { isSuccessfulTransfer, type TraceStep } from './step.ts';

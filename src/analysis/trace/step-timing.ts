@@ -1,7 +1,7 @@
 import { durationText } from '../../base/text/quantities.ts';
-import type { Transfer } from '../../phrases/transfer.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
+import type { Transfer } from '../../wording/exchanges/transfer.ts';
 import { Median } from './median.ts';
 
 /** A step with fewer intervals, or a shorter one, has no meaningful request interval. */

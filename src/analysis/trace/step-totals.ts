@@ -1,7 +1,7 @@
-import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
-import { addTransfer } from '../../phrases/transfer.ts';
-import { hasRecords } from '../../phrases/transfer-text.ts';
 import { isAfter, isBefore } from '../../request/instants.ts';
+import { type ExchangePhrases, phraseText } from '../../wording/exchanges/description.ts';
+import { addTransfer } from '../../wording/exchanges/transfer.ts';
+import { hasRecords } from '../../wording/exchanges/transfer-text.ts';
 import { addAborts } from './aborts.ts';
 import type { ConnectionEvent, TraceEntry, TraceStep } from './step.ts';
 import { StepTiming } from './step-timing.ts';

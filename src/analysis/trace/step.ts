@@ -1,7 +1,7 @@
 import type { StepRow } from '../../contract/step-row.ts';
-import type { ExchangePhrases } from '../../phrases/description.ts';
-import type { Transfer } from '../../phrases/transfer.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { ExchangePhrases } from '../../wording/exchanges/description.ts';
+import type { Transfer } from '../../wording/exchanges/transfer.ts';
 import type { Aborts } from './aborts.ts';
 import type { StepTiming } from './step-timing.ts';
 

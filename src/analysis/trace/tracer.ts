@@ -1,17 +1,16 @@
 // This folder merges each client's exchanges and connection events into the steps of `trace`. A step is one line of output, such as a run
-// of fetches. `classify.ts` decides what an exchange merges with and which steps it ends, `step-merger.ts` does the merging, and `phrases/`
-// supplies the words. Who a client is, when it restarted and whether it left its group come from the model. An entry is one exchange or
-// event before merging, and a transfer is the records or offsets of a Produce, Fetch or commit.
+// of fetches. `classify.ts` decides what an exchange merges with and which steps it ends, `step-merger.ts` does the merging, and
+// `wording/exchanges/` supplies the words. Who a client is, when it restarted and whether it left its group come from the model. An entry
+// is one exchange or event before merging, and a transfer is the records or offsets of a Produce, Fetch or commit.
 //
 // A "break reason" tells the merger why an entry should begin a new step: the client paused, the response differs from the previous one
 // (`changed`), or the offsets jumped or the connection is new (both `jump`).
 //
 // For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `NameFormatter`
-// (`phrases/words.ts`), and a test over all APIs checks that `--redact` covers it.
+// (`wording/exchanges/words.ts`), and a test over all APIs checks that `--redact` covers it.
 
 import { scaledToHeap } from '../../base/platform/heap.ts';
 import { MAX_TRACE_BYTES } from '../../limits.ts';
-import { Describer, type DescriberOptions } from '../../phrases/describer.ts';
 import { copyPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, ConnectionName, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
@@ -19,8 +18,9 @@ import type { TlsAlert, TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { TIMEOUT_MILLIS } from '../../request/timings.ts';
-import type { LifeCycle, Reconnect } from '../model/life-cycle.ts';
-import type { Transaction } from '../model/transaction.ts';
+import { Describer, type DescriberOptions } from '../../wording/exchanges/describer.ts';
+import type { LifeCycle, Reconnect } from '../model/clients/life-cycle.ts';
+import type { Transaction } from '../model/producers/transactions/transaction.ts';
 import type { Scope } from '../scope/scope.ts';
 import { abortsOf } from './aborts.ts';
 import { BreakDetector } from './break-detector.ts';

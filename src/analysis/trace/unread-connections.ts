@@ -1,10 +1,10 @@
 import { durationText, pluralize } from '../../base/text/quantities.ts';
-import { joined } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
-import { wereSimilarConnectionsDropped } from '../entities/connection-counts.ts';
-import type { CapturedConnection } from '../entities/connections.ts';
-import { isTls } from '../entities/first-bytes.ts';
+import { joined } from '../../wording/exchanges/words.ts';
+import { wereSimilarConnectionsDropped } from '../entities/connections/connection-counts.ts';
+import type { CapturedConnection } from '../entities/connections/connections.ts';
+import { isTls } from '../entities/connections/first-bytes.ts';
 import { isHandshakeUnfinished } from '../inference/connections/opaque-tls.ts';
 import { connectionsText } from './connection-steps.ts';
 import { entryOn, type NetworkEntry } from './network-entry.ts';

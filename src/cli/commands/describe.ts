@@ -1,4 +1,4 @@
-import { NO_STYLE, type SectionStyle } from '../../analysis/queries/shared/section-style.ts';
+import { NO_STYLE, type SectionStyle } from '../../analysis/queries/shared/tables/section-style.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
 import type { DescribeRow } from '../../contract/describe-rows.ts';
 import type { SummaryRecord } from '../../contract/records.ts';

@@ -1,5 +1,5 @@
-import { countHiddenProblems } from '../../analysis/queries/findings.ts';
-import { newestFindingRows } from '../../analysis/queries/newest-findings.ts';
+import { countHiddenProblems } from '../../analysis/queries/shared/findings/findings.ts';
+import { newestFindingRows } from '../../analysis/queries/traffic/newest-findings.ts';
 import { allHandlers } from '../../analysis/read/index.ts';
 import type { ReadSettings } from '../../library/settings.ts';
 import { trafficAnswer } from '../../library/traffic.ts';

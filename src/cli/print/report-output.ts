@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import { countHiddenProblems } from '../../analysis/queries/findings.ts';
+import { countHiddenProblems } from '../../analysis/queries/shared/findings/findings.ts';
 import type { Scope } from '../../analysis/scope/scope.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import type { SummaryRecord } from '../../contract/records.ts';

@@ -1,9 +1,9 @@
 // The conditions of `--fail-on`. They are tested on the analysis, so that the format and `--rows` can't change the exit code.
 
-import type { ConfigComparison } from '../../analysis/queries/diff.ts';
-import { findingsIn } from '../../analysis/queries/findings.ts';
-import { incompleteReasons } from '../../analysis/queries/incomplete.ts';
-import { TrafficQuery } from '../../analysis/queries/traffic.ts';
+import type { ConfigComparison } from '../../analysis/queries/diff/diff.ts';
+import { findingsIn } from '../../analysis/queries/shared/findings/findings.ts';
+import { incompleteReasons } from '../../analysis/queries/summary/incomplete.ts';
+import { TrafficQuery } from '../../analysis/queries/traffic/traffic.ts';
 import type { Scope } from '../../analysis/scope/scope.ts';
 import { groupByFields } from '../../base/collections.ts';
 import { pluralize } from '../../base/text/quantities.ts';

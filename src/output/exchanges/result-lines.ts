@@ -1,11 +1,11 @@
 import { getOrCreate, groupBy } from '../../base/collections.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
-import { Describer } from '../../phrases/describer.ts';
-import { phraseText } from '../../phrases/description.ts';
-import { joined } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { Describer } from '../../wording/exchanges/describer.ts';
+import { phraseText } from '../../wording/exchanges/description.ts';
+import { joined } from '../../wording/exchanges/words.ts';
 import { absenceText, missingResponseText } from '../../wording/reasons.ts';
 import { askedKeys, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
 import { MANY_RESOURCES, namesText } from './name-lists.ts';

@@ -2,12 +2,12 @@ import { utf8Text } from '../../base/wire/text.ts';
 import { exchangeId } from '../../contract/exchange-id.ts';
 import { latencyMillis } from '../../contract/exchange-members.ts';
 import { isoTime } from '../../contract/time.ts';
-import { type ExchangePhrases, phraseText } from '../../phrases/description.ts';
-import { joined } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { principalOf } from '../../pipeline/kafka/exchange.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
+import { type ExchangePhrases, phraseText } from '../../wording/exchanges/description.ts';
+import { joined } from '../../wording/exchanges/words.ts';
 import type { ExchangeLine } from './report.ts';
 
 /** In characters, more than a row of the exchange list can show. The tree has the full text. */

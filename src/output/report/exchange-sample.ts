@@ -1,12 +1,12 @@
 import { countWhile, sumOf } from '../../base/collections.ts';
 import { bytesText } from '../../base/text/quantities.ts';
 import { MAX_REPORT_EXCHANGES, MAX_REPORT_POOL_BYTES } from '../../limits.ts';
-import { Describer } from '../../phrases/describer.ts';
-import type { Show } from '../../phrases/words.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
+import { Describer } from '../../wording/exchanges/describer.ts';
+import type { Show } from '../../wording/exchanges/words.ts';
 import type { Claim } from '../../wording/report.ts';
 import { packetKey } from '../../wording/report.ts';
 import { exchangeLine } from './exchange-line.ts';

@@ -1,7 +1,7 @@
-import { type Show, term } from '../../phrases/words.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { mentionsOf } from '../../protocol/decode/mentions.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
+import { type Show, term } from '../../wording/exchanges/words.ts';
 import type { SubjectKey } from '../../wording/report.ts';
 
 /** The topics and groups that a message names. A topic keeps its id if its name isn't known yet. `decoded` must not be redacted. */

@@ -3,7 +3,7 @@ import { countText, durationText, pluralize } from '../../base/text/quantities.t
 import type { BodyRow } from '../../contract/block-rows.ts';
 import type { SummaryRow } from '../../contract/rows.ts';
 import { hidesTraffic } from '../../contract/unread.ts';
-import { clauses } from '../../phrases/words.ts';
+import { clauses } from '../../wording/exchanges/words.ts';
 import { noFaultText } from '../../wording/verdict.ts';
 import type { Cells } from './cells.ts';
 import type { Cell } from './table.ts';

@@ -4,7 +4,7 @@ import { ChecksumBuffer } from '../../base/wire/checksum-buffer.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { CaptureError } from '../../errors.ts';
 import { MAX_NESTED_FORMATS, MERGED_READ_BYTES, READ_BYTES } from '../../limits.ts';
-import { KeyLogFound, readKeyLog } from './archived-key-log.ts';
+import { KeyLogFound, readKeyLog } from './archives/archived-key-log.ts';
 import type { CaptureFormat } from './file-header.ts';
 import { DESCRIBED_BYTES, describeForeign } from './foreign-format.ts';
 import { isKeyLog } from './foreign-text.ts';
@@ -96,7 +96,7 @@ async function recognize(window: SlidingWindow, opening: OpenContext): Promise<C
       : unpack(format, window, opening);
   if (format === null) {
     const before = await findCapture(window);
-    if (before === null && (await (await import('./tar-header.ts')).isTar(window))) return unpack('tar', window, opening);
+    if (before === null && (await (await import('./archives/tar-header.ts')).isTar(window))) return unpack('tar', window, opening);
     if (before === null) throw await notCapture(window, opening);
     skipLeadingText(window, before, opening);
   }
@@ -122,7 +122,7 @@ async function notCapture(window: SlidingWindow, opening: OpenContext): Promise<
   const around = outer.at(-1);
   const isCompressed = around === 'gzip' || around === 'zstd';
   const description = `${isCompressed ? `inside of ${around}: ` : ''}${describeForeign(start)}`;
-  const { isLaterZipPart, SPLIT_ZIP_PART } = await import('./split-zip.ts');
+  const { isLaterZipPart, SPLIT_ZIP_PART } = await import('./archives/split-zip.ts');
   const isZipPart = around === undefined && start.length > 0 && (await isLaterZipPart(window, name));
   return new CaptureError(name, isZipPart ? SPLIT_ZIP_PART : description, { problem: problemOf(start) });
 }
@@ -154,7 +154,10 @@ async function unpack(format: Exclude<ReadFormat, CaptureFormat>, window: Slidin
   const warn: SourceWarning = (code, message, bytes) => diagnostics.report({ code, message, capture, bytes });
   const inner = { ...opening, outer: [...outer, format] };
   if (format === 'zip' || format === 'tar') return openArchive(format, window, inner, warn);
-  const Source = format === 'gzip' ? (await import('./gzip-source.ts')).GzipSource : (await import('./zstd-source.ts')).ZstdSource;
+  const Source =
+    format === 'gzip'
+      ? (await import('./compression/gzip-source.ts')).GzipSource
+      : (await import('./compression/zstd-source.ts')).ZstdSource;
   const reopen = through(opening.reopen, (input) => new Source(input, ignore));
   return recognize(new SlidingWindow(new Source(window, warn), window.readBytes), { ...inner, reopen });
 }
@@ -178,7 +181,8 @@ async function openArchive(
   warn: SourceWarning,
 ): Promise<CaptureReader> {
   const { name, capture, diagnostics, packet, reopen, reading = new Set() } = opening;
-  const filesIn = format === 'zip' ? (await import('./zip-archive.ts')).zippedFiles : (await import('./tar-archive.ts')).tarredFiles;
+  const filesIn =
+    format === 'zip' ? (await import('./archives/zip-archive.ts')).zippedFiles : (await import('./archives/tar-archive.ts')).tarredFiles;
   const archiveIn = (input: SlidingWindow, warning: SourceWarning) => ({ input: input.source, files: filesIn(input, warning) });
   if (reopen === null) {
     // A key log may follow its capture.
@@ -186,11 +190,11 @@ async function openArchive(
     const { readBytes } = window;
     // The files are read one after the other, so they share one buffer.
     const buffer = windowBuffer(readBytes);
-    const { ArchiveReader } = await import('./archive-reader.ts');
+    const { ArchiveReader } = await import('./archives/archive-reader.ts');
     const open = (source: ByteSource) => recognize(new SlidingWindow(source, readBytes, buffer), opening);
     return new ArchiveReader(archiveIn(window, warn), packet, diagnostics, open).open(name);
   }
-  const { mergeArchive } = await import('./merged-archive.ts');
+  const { mergeArchive } = await import('./archives/merged-archive.ts');
   const merged = await mergeArchive(archiveIn(window, ignore), {
     ...{ name, capture, diagnostics, reading },
     reopen: async (warning) => archiveIn(await reopenedWindow(reopen), warning),

@@ -7,7 +7,7 @@ import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../..
 import { recordBatch } from '../../helpers/record-batch.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { idOf, produce } from '../../helpers/traffic-lab.ts';
-import { pageOf, textOf } from '../describe/page.ts';
+import { pageOf, textOf } from '../queries/describe/page.ts';
 
 function topicsWith(count: number, id = 'orders', leaderEpoch = 0) {
   const state = { errorCode: 0, leaderId: 1, leaderEpoch, replicaNodes: [1], isrNodes: [1], offlineReplicas: [] };

@@ -15,7 +15,7 @@ import {
 import { runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { batch, fetchExchange, produce } from '../../helpers/traffic-lab.ts';
-import { pageOf, textOf } from '../describe/page.ts';
+import { pageOf, textOf } from '../queries/describe/page.ts';
 
 const recording = (name: string) => `test/data/configs/${name}`;
 const fileOf = (t: ExecutionContext, ...connections: ScriptedConnection[]) => scratchFile(t, 'a.pcap', captureOf(...connections));

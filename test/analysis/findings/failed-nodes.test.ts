@@ -4,7 +4,7 @@ import { errorCodeOf } from '../../helpers/error-codes.ts';
 import { captureOf, describeConfigs, type ScriptedConnection } from '../../helpers/lab.ts';
 import { fetchExchange } from '../../helpers/traffic-lab.ts';
 import { captureFile, removeCaptures, pageOf as reportOf } from '../../report/incident.ts';
-import { pageOf, textOf } from '../describe/page.ts';
+import { pageOf, textOf } from '../queries/describe/page.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { wordingFaults } from '../rules/wording.ts';
 

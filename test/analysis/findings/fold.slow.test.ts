@@ -1,10 +1,10 @@
 import test from 'ava';
-import { findingsIn, foldedFindings } from '../../../src/analysis/queries/findings.ts';
+import { findingsIn, foldedFindings } from '../../../src/analysis/queries/shared/findings/findings.ts';
 import { PacketNames } from '../../../src/request/instants.ts';
 import { connectionFrom, ordersMetadata } from '../../helpers/cluster-lab.ts';
 import { metadata } from '../../helpers/lab.ts';
 import { runCli } from '../../helpers/run-cli.ts';
-import { pageOf, textOf } from '../describe/page.ts';
+import { pageOf, textOf } from '../queries/describe/page.ts';
 import { type Captures, modelOf, findingsIn as rowsIn } from '../rules/scene.ts';
 
 const PLAIN_CLIENT = 'test/data/findings/plain-client-on-a-sasl-listener.pcap.gz';

@@ -1,12 +1,12 @@
 import test from 'ava';
 import { link } from '../../../src/analysis/findings/link.ts';
 import type { Finding, Rule } from '../../../src/analysis/findings/rule.ts';
-import { instantAt } from '../../../src/analysis/model/series.ts';
-import { answersSlow } from '../../../src/analysis/rules/brokers/answers-slow.ts';
-import { brokerStopped } from '../../../src/analysis/rules/brokers/broker-stopped.ts';
-import { consumerStopped } from '../../../src/analysis/rules/consumers/consumer-stopped.ts';
-import { consumerStuck } from '../../../src/analysis/rules/consumers/consumer-stuck.ts';
-import { lagGrowing } from '../../../src/analysis/rules/consumers/lag-growing.ts';
+import { instantAt } from '../../../src/analysis/model/statistics/series.ts';
+import { answersSlow } from '../../../src/analysis/rules/brokers/answers-slow/answers-slow.ts';
+import { brokerStopped } from '../../../src/analysis/rules/brokers/broker-stopped/broker-stopped.ts';
+import { consumerStopped } from '../../../src/analysis/rules/consumers/consumer-stopped/consumer-stopped.ts';
+import { consumerStuck } from '../../../src/analysis/rules/consumers/consumer-stuck/consumer-stuck.ts';
+import { lagGrowing } from '../../../src/analysis/rules/consumers/lag-growing/lag-growing.ts';
 import { range } from '../../helpers/group-lab.ts';
 
 /** Links the findings of many stalled groups, one lagging group and one stuck consumer, and counts how often a rule or a finding is read. */

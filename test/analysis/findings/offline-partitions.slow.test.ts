@@ -5,7 +5,7 @@ import { errorCodeOf } from '../../helpers/error-codes.ts';
 import { captureOf, metadata } from '../../helpers/lab.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { idOf } from '../../helpers/traffic-lab.ts';
-import { pageOf, textOf } from '../describe/page.ts';
+import { pageOf, textOf } from '../queries/describe/page.ts';
 import { findingsIn } from '../rules/scene.ts';
 import { wordingFaults } from '../rules/wording.ts';
 

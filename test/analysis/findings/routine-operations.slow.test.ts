@@ -1,5 +1,5 @@
 import test from 'ava';
-import { foldedFindings, findingsIn as foundIn } from '../../../src/analysis/queries/findings.ts';
+import { foldedFindings, findingsIn as foundIn } from '../../../src/analysis/queries/shared/findings/findings.ts';
 import { PacketNames } from '../../../src/request/instants.ts';
 import { connectionFrom, exchange, ordersMetadata, unanswered } from '../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';

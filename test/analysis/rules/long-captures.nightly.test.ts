@@ -1,5 +1,5 @@
 import test from 'ava';
-import { flowsOf } from '../../../src/analysis/entities/topics.ts';
+import { flowsOf } from '../../../src/analysis/entities/topics/topics.ts';
 import { partialConsumersOf } from '../../../src/analysis/inference/consumers/partial-consumers.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import { aclChange, quota } from '../../helpers/cluster-lab.ts';

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { sep } from 'node:path';
 import test from 'ava';
 import { fold } from '../../../src/analysis/findings/fold.ts';
-import { findingsIn as foundIn } from '../../../src/analysis/queries/findings.ts';
+import { findingsIn as foundIn } from '../../../src/analysis/queries/shared/findings/findings.ts';
 import { rules } from '../../../src/analysis/rules/index.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import { findingCodes } from '../../../src/contract/findings.ts';
@@ -57,10 +57,11 @@ for (const { code, about, trigger, expected, also = [], nearMiss } of scenes) {
 
 test('the scenes of each rule, and no others, lie at the path that mirrors the rule', (t) => {
   const paths = readdirSync(new URL('../../../src/analysis/rules/', import.meta.url), { recursive: true, encoding: 'utf8' });
-  const pathOf = (code: FindingCode) =>
-    paths.map((path) => path.replaceAll(sep, '/')).find((path) => path.match(/^\w+\/([\w-]+)\.js$/)?.[1] === code);
+  // A rule is a file, or a folder of the same name.
+  const names = paths.map((path) => path.replaceAll(sep, '/').replace(/\.js$/, ''));
+  const pathOf = (code: FindingCode) => names.find((name) => name.match(/^\w+\/([\w-]+)$/)?.[1] === code);
   t.deepEqual(
-    Object.fromEntries(sceneFiles.map((file) => [`${file.rule}.js`, [...new Set(file.scenes.map(({ code }) => code))]])),
+    Object.fromEntries(sceneFiles.map((file) => [file.rule, [...new Set(file.scenes.map(({ code }) => code))]])),
     // No capture triggers check-failed, so it has a test of its own instead of scenes.
     Object.fromEntries(rules.filter(({ code }) => code !== 'check-failed').map(({ code }) => [pathOf(code), [code]])),
   );

@@ -1,4 +1,4 @@
-import { findingsIn as foundIn } from '../../../src/analysis/queries/findings.ts';
+import { findingsIn as foundIn } from '../../../src/analysis/queries/shared/findings/findings.ts';
 import { captureInputs } from '../../../src/base/platform/given-capture.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import type { FindingRow } from '../../../src/contract/rows.ts';

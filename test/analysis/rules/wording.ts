@@ -1,4 +1,4 @@
-import type { RenderedFinding } from '../../../src/analysis/queries/finding-rows.ts';
+import type { RenderedFinding } from '../../../src/analysis/queries/shared/findings/finding-rows.ts';
 import { statedNames } from '../../../src/analysis/scope/names.ts';
 import type { FindingRow } from '../../../src/contract/rows.ts';
 import { parseTexts } from '../../../src/filters/pattern.ts';

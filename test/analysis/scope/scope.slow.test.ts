@@ -1,5 +1,5 @@
 import test from 'ava';
-import { BoundedList } from '../../../src/analysis/model/bounded-map.ts';
+import { BoundedList } from '../../../src/analysis/model/memory/bounded-map.ts';
 import { Scope } from '../../../src/analysis/scope/scope.ts';
 import { Filter } from '../../../src/filters/filter.ts';
 import { type FilterOptions, summary, timeline, traffic } from '../../../src/index.ts';

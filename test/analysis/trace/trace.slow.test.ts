@@ -13,7 +13,7 @@ import { runCli, runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { scripted } from '../../helpers/tcp-script.ts';
 import { batch, commit, fetchExchange, produce } from '../../helpers/traffic-lab.ts';
-import { anyExchange } from '../../phrases/any-message.ts';
+import { anyExchange } from '../../wording/exchanges/any-message.ts';
 
 const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
 

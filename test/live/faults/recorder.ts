@@ -2,7 +2,7 @@ import { deepStrictEqual, match, ok } from 'node:assert';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { STALE_MILLIS } from '../../../src/analysis/model/leader-signs.ts';
+import { STALE_MILLIS } from '../../../src/analysis/model/replication/leader-signs.ts';
 import { BROKERS, hostOf } from '../cluster/cluster.ts';
 import type { Running } from '../running.ts';
 import { startTcpdump } from '../tcpdump.ts';

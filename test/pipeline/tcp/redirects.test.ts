@@ -1,5 +1,5 @@
 import test from 'ava';
-import { tcpConnections } from '../../../src/analysis/entities/connections.ts';
+import { tcpConnections } from '../../../src/analysis/entities/connections/connections.ts';
 import { dissect } from '../../../src/index.ts';
 import { modelOf } from '../../analysis/rules/scene.ts';
 import { frame } from '../../helpers/lab.ts';

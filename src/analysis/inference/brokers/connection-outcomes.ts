@@ -1,6 +1,6 @@
 import { elapsed } from '../../../request/instants.ts';
 import { MIN_RTO_MILLIS } from '../../../request/timings.ts';
-import type { CapturedConnection } from '../../entities/connections.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
 
 // What one TCP connection shows about its listener. `synCount` counts the captured SYNs, so it is 0 for a connection that began earlier.
 

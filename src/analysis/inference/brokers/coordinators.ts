@@ -3,12 +3,12 @@ import { isPseudonym } from '../../../contract/pseudonym.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isKnownBefore } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
-import { type Broker, brokerWithId } from '../../entities/brokers.ts';
+import { type Broker, brokerWithId } from '../../entities/brokers/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { type Partition, topicAt } from '../../entities/topics.ts';
+import { type Partition, topicAt } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { ReplicationState } from '../../model/partition-states.ts';
-import { leaderMoves, offlineFromTheStart } from './leader-moves.ts';
+import type { ReplicationState } from '../../model/replication/partition-states.ts';
+import { leaderMoves, offlineFromTheStart } from '../replication/leader-moves.ts';
 
 const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
 const MIN_INT32 = -(2 ** 31);

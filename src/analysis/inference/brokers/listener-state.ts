@@ -1,9 +1,9 @@
 import { lastWhere } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, isKnownBefore } from '../../../request/instants.ts';
-import type { CapturedConnection } from '../../entities/connections.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
 import { isServed, provesListenerRan } from './connection-outcomes.ts';
-import { SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
+import { SHUTDOWN_MILLIS, STOP_MILLIS } from './outages/stop-timings.ts';
 
 // A connection is "served" if the listener accepted it and did not just drop it.
 

@@ -3,8 +3,8 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, type Span } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { failuresOf } from '../../entities/failures.ts';
-import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import { THROTTLED } from '../../model/requests/errors.ts';
 
 /** How long the broker may have muted the connection: it doesn't read from a client while throttling it (KIP-219). */
 export function mutedMillis(model: Model, { client, sentAt }: RequestInfo): number {

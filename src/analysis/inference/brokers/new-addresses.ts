@@ -2,8 +2,8 @@ import { groupBy } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isKnownBefore, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import type { Broker } from '../../entities/brokers.ts';
-import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
+import type { Broker } from '../../entities/brokers/brokers.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 // A broker may come back at another address, as a Kubernetes pod does whenever it is replaced.

@@ -1,8 +1,8 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { Server } from '../../../request/server.ts';
-import { brokerAt, identifyServers } from '../../entities/brokers.ts';
+import { brokerAt, identifyServers } from '../../entities/brokers/brokers.ts';
 import type { Model } from '../../model/model.ts';
-import { outages } from './outages.ts';
+import { outages } from './outages/outages.ts';
 
 /**
  * Updates the model with the node ids that only outages reveal, and returns it. Metadata omits a broker that is down, so an address may

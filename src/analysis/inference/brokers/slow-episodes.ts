@@ -4,10 +4,10 @@ import { groupBy, isNonEmpty, maxOf, type NonEmpty } from '../../../base/collect
 import { elapsed } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import type { Model } from '../../model/model.ts';
-import { isFrequent, splitAtGaps } from '../episodes.ts';
-import { brokerOf, type Outage } from './outage.ts';
-import { outageAt } from './outages.ts';
-import { SHUTDOWN_MILLIS } from './stop-timings.ts';
+import { isFrequent, splitAtGaps } from '../statistics/episodes.ts';
+import { brokerOf, type Outage } from './outages/outage.ts';
+import { outageAt } from './outages/outages.ts';
+import { SHUTDOWN_MILLIS } from './outages/stop-timings.ts';
 import type { ResponseWait } from './waits.ts';
 
 /** Fewer slow responses within a minute may come from a broker that was busy for a moment. */

@@ -4,7 +4,7 @@ import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
-import { brokerAt } from '../../entities/brokers.ts';
+import { brokerAt } from '../../entities/brokers/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 /** The changes that somebody made to an existing resource during the capture, and that may have had an effect. */

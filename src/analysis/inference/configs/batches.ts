@@ -1,7 +1,7 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { elapsed } from '../../../request/instants.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
+import { clusterIdOf } from '../../entities/brokers/brokers.ts';
 import type { Model } from '../../model/model.ts';
 
 export type Changes = Readonly<NonEmpty<ConfigChange>>;

@@ -3,7 +3,7 @@ import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
-import { isOneCluster } from '../../entities/brokers.ts';
+import { isOneCluster } from '../../entities/brokers/brokers.ts';
 import type { Model } from '../../model/model.ts';
 
 // A description is a DescribeConfigs result, which one server returned unchanged from `first` to `last`.

@@ -6,7 +6,7 @@ import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Server } from '../../../request/server.ts';
-import { CAPTURE_END } from '../../model/configs.ts';
+import { CAPTURE_END } from '../../model/configs/configs.ts';
 import type { Model } from '../../model/model.ts';
 
 /**

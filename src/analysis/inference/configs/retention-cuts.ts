@@ -5,9 +5,9 @@ import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed, isAfter, isKnownBefore } from '../../../request/instants.ts';
-import { positionsOf } from '../../entities/positions.ts';
+import { positionsOf } from '../../entities/consumers/positions.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
-import { CAPTURE_END } from '../../model/configs.ts';
+import { CAPTURE_END } from '../../model/configs/configs.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isTopicSetup, topicLevelKey } from './topic-changes.ts';
 

@@ -4,7 +4,7 @@ import { fallbackKeys } from '../../../configs/synonyms.ts';
 import { isOneBroker, isStaticChange } from '../../../configs/values.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
-import { type Broker, brokerAt, clusterIdOf } from '../../entities/brokers.ts';
+import { type Broker, brokerAt, clusterIdOf } from '../../entities/brokers/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { mayComeFromSeveralClusters } from './alterations.ts';
 import type { Changes } from './batches.ts';

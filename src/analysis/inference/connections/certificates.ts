@@ -1,7 +1,7 @@
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { CertificateFacts, TlsFacts } from '../../../pipeline/tls/tls-facts.ts';
-import { isAdvertisedByAddress } from '../../entities/brokers.ts';
-import type { WithServerAndHost } from '../../entities/connections.ts';
+import { isAdvertisedByAddress } from '../../entities/brokers/brokers.ts';
+import type { WithServerAndHost } from '../../entities/connections/connections.ts';
 import type { Model } from '../../model/model.ts';
 
 type Handshake = Pick<WithServerAndHost<TlsFacts>, 'server' | 'serverName' | 'lacksServerName'>;

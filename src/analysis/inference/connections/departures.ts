@@ -1,9 +1,9 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
-import { type CapturedConnection, connectionOf } from '../../entities/connections.ts';
-import { type Member, NO_GENERATION } from '../../model/members.ts';
+import { type CapturedConnection, connectionOf } from '../../entities/connections/connections.ts';
+import { type Member, NO_GENERATION } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { lacksPackets } from '../coverage.ts';
+import { lacksPackets } from '../capture/coverage.ts';
 
 /** The time that a closing client may take from its first close to its LeaveGroup. */
 const SHUTDOWN_MILLIS = 2000;

@@ -2,13 +2,13 @@ import { groupBy } from '../../../base/collections.ts';
 import { hasKafkaPort, isLoopback } from '../../../contract/address.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import { hasSshOrHttpPort } from '../../entities/connection-sides.ts';
-import { brokersOnHost, type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
-import { isExpectedToBeKafka } from '../../entities/kafka-servers.ts';
+import { isExpectedToBeKafka } from '../../entities/brokers/kafka-servers.ts';
+import { hasSshOrHttpPort } from '../../entities/connections/connection-sides.ts';
+import { brokersOnHost, type CapturedConnection, tcpConnections } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isNotAccepted } from '../brokers/connection-outcomes.ts';
-import { isFrequent } from '../episodes.ts';
-import { lacksOneDirection } from '../tcp-coverage.ts';
+import { lacksOneDirection } from '../capture/tcp-coverage.ts';
+import { isFrequent } from '../statistics/episodes.ts';
 import { clientHosts } from './failed-lookups.ts';
 import { bytesAfterHello, isHandshakeUnfinished } from './opaque-tls.ts';
 

@@ -1,7 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
 import { isLoopback } from '../../../contract/address.ts';
-import type { Bootstrap } from '../../model/bootstraps.ts';
-import { dnsName, type FailedLookup } from '../../model/lookups.ts';
+import type { Bootstrap } from '../../model/connections/bootstraps.ts';
+import { dnsName, type FailedLookup } from '../../model/connections/lookups.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 /** The DNS lookups of advertised names that failed. The `host` of a lookup is the address that sent the query. */

@@ -1,11 +1,11 @@
 import { groupBy, groupByFields, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { elapsed, inOrder, isKnownBefore } from '../../../request/instants.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
-import { isTls } from '../../entities/first-bytes.ts';
-import { carriesKafka } from '../../entities/kafka-servers.ts';
+import { carriesKafka } from '../../entities/brokers/kafka-servers.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections/connections.ts';
+import { isTls } from '../../entities/connections/first-bytes.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { outageConnections } from '../brokers/outage-connections.ts';
+import { outageConnections } from '../brokers/outages/outage-connections.ts';
 import { failedConnections, isHelloGivenUp } from './failed-attempts.ts';
 import { bytesAfterHello } from './opaque-tls.ts';
 import { proxyFailures } from './proxy-failures.ts';

@@ -3,12 +3,12 @@
 
 import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import type { WaitInSilence } from '../../../pipeline/tcp/connection-facts.ts';
-import { withCorrectSides } from '../../entities/connection-sides.ts';
-import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
-import { carriesKafka } from '../../entities/kafka-servers.ts';
+import { carriesKafka } from '../../entities/brokers/kafka-servers.ts';
+import { withCorrectSides } from '../../entities/connections/connection-sides.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { isServerAtFault } from '../brokers/silent-servers.ts';
-import { lacksOneDirection } from '../tcp-coverage.ts';
+import { isServerAtFault } from '../brokers/outages/silent-servers.ts';
+import { lacksOneDirection } from '../capture/tcp-coverage.ts';
 import { mayBeOnlyLogin } from './opaque-tls.ts';
 import { medianMillis, repliesOf } from './reply-times.ts';
 

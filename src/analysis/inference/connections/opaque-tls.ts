@@ -1,7 +1,7 @@
 import { uint16 } from '../../../base/wire/bytes.ts';
 import { MAX_LOGIN_RESPONSES } from '../../../pipeline/tcp/connection-facts.ts';
-import type { CapturedConnection } from '../../entities/connections.ts';
-import { isTls } from '../../entities/first-bytes.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
+import { isTls } from '../../entities/connections/first-bytes.ts';
 
 // What the sizes and the order of TLS records show without decryption.
 

@@ -2,8 +2,8 @@ import { lastWhere } from '../../../base/collections.ts';
 import { hasKafkaPort } from '../../../contract/address.ts';
 import { elapsed, isBefore } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import { type CapturedConnection, peerHost, tcpConnections } from '../../entities/connections.ts';
-import { isExpectedToBeKafka } from '../../entities/kafka-servers.ts';
+import { isExpectedToBeKafka } from '../../entities/brokers/kafka-servers.ts';
+import { type CapturedConnection, peerHost, tcpConnections } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { pathKey } from '../network/paths.ts';
 

@@ -4,8 +4,8 @@
 // In this file, a "connection" goes from the client to the proxy, and an "attempt" from the proxy to the broker.
 
 import { groupBy } from '../../../base/collections.ts';
-import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
-import { isExpectedToBeKafka } from '../../entities/kafka-servers.ts';
+import { isExpectedToBeKafka } from '../../entities/brokers/kafka-servers.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { isLikelyBroker } from './proxy-attempts.ts';
 import { pairWithProxyAttempts } from './proxy-pairs.ts';

@@ -1,7 +1,7 @@
 import { countWhile, groupBy } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import type { CapturedConnection } from '../../entities/connections.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
 import type { Model } from '../../model/model.ts';
 import { skipWhile } from '../brokers/listener-state.ts';
 import { pathKey } from '../network/paths.ts';

@@ -3,11 +3,11 @@
 import { groupByFields, isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed } from '../../../request/instants.ts';
-import type { CapturedConnection } from '../../entities/connections.ts';
-import { isTls } from '../../entities/first-bytes.ts';
-import { carriesKafka } from '../../entities/kafka-servers.ts';
+import { carriesKafka } from '../../entities/brokers/kafka-servers.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
+import { isTls } from '../../entities/connections/first-bytes.ts';
 import type { Model } from '../../model/model.ts';
-import { lacksOneDirection } from '../tcp-coverage.ts';
+import { lacksOneDirection } from '../capture/tcp-coverage.ts';
 import { SHORTEST_TIMEOUT_MILLIS } from './failed-attempts.ts';
 import { headerOnlyConnections } from './header-only.ts';
 import { tlsCloser } from './opaque-tls.ts';

@@ -1,7 +1,7 @@
 import { sumOf } from '../../../base/collections.ts';
 import type { Replies } from '../../../pipeline/tcp/connection-facts.ts';
-import type { CapturedConnection } from '../../entities/connections.ts';
-import { MIN_RESPONSES } from '../brokers/silent-servers.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
+import { MIN_RESPONSES } from '../brokers/outages/silent-servers.ts';
 
 /** This many reply times are enough for a median. It is a prime, so that the draws don't hit the same reply of each connection. */
 const MAX_DRAWN = 1009;

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import type { CapturedConnection } from '../../entities/connections.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 /** The addresses that sent a ServerHello only to clients that gave a server name. */

@@ -1,9 +1,9 @@
 import { groupByFields, isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
-import { type CapturedConnection, peerHost, tcpConnections } from '../../entities/connections.ts';
-import { carriesKafka } from '../../entities/kafka-servers.ts';
+import { carriesKafka } from '../../entities/brokers/kafka-servers.ts';
+import { type CapturedConnection, peerHost, tcpConnections } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { isFrequent } from '../episodes.ts';
+import { isFrequent } from '../statistics/episodes.ts';
 import { type ConnectionEnding, endingOf } from './early-endings.ts';
 import { FINISHED_BYTES } from './opaque-tls.ts';
 

@@ -2,7 +2,7 @@ import { groupByFields, sumOf } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { TlsAlert, TlsFacts } from '../../../pipeline/tls/tls-facts.ts';
 import { spanOf } from '../../../request/instants.ts';
-import { type WithServerAndHost, withServerAndHost } from '../../entities/connections.ts';
+import { type WithServerAndHost, withServerAndHost } from '../../entities/connections/connections.ts';
 import type { Model } from '../../model/model.ts';
 
 /** Handshakes with one server that ended in the same alert. The facts are those of one of them. */

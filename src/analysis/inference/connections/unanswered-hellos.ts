@@ -1,10 +1,10 @@
 import type { TlsReason } from '../../../pipeline/tls/tls-facts.ts';
 import type { Server } from '../../../request/server.ts';
-import { type CapturedConnection, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
-import { isTls } from '../../entities/first-bytes.ts';
-import { isExpectedToBeKafka, speaksPlaintextKafka } from '../../entities/kafka-servers.ts';
+import { isExpectedToBeKafka, speaksPlaintextKafka } from '../../entities/brokers/kafka-servers.ts';
+import { type CapturedConnection, serverClosedAfter, tcpConnections } from '../../entities/connections/connections.ts';
+import { isTls } from '../../entities/connections/first-bytes.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { outageConnections } from '../brokers/outage-connections.ts';
+import { outageConnections } from '../brokers/outages/outage-connections.ts';
 import { proxyFailures } from './proxy-failures.ts';
 import { shortConnections } from './short-connections.ts';
 

@@ -1,13 +1,13 @@
 import { getOrCreate, unique } from '../../../base/collections.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
-import { assignedPartitions, subscribedTopics, topicsOfMember } from '../../entities/assignments.ts';
-import type { Group } from '../../entities/groups.ts';
-import { groupOfMember } from '../../entities/memberships.ts';
-import { committedOffsetsOf } from '../../entities/offsets.ts';
+import { committedOffsetsOf } from '../../entities/consumers/offsets.ts';
+import { assignedPartitions, subscribedTopics, topicsOfMember } from '../../entities/groups/assignments.ts';
+import type { Group } from '../../entities/groups/groups.ts';
+import { groupOfMember } from '../../entities/groups/memberships.ts';
 import { operationsOf } from '../../entities/operations.ts';
-import type { Flow, Topic } from '../../entities/topics.ts';
+import type { Flow, Topic } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { adminOperations } from '../requests/operations.ts';
+import { adminOperations } from '../admin/operations.ts';
 
 /** In an index key, stands for all topics of which the capture has the name but not the id. */
 const ANY_TOPIC_WITHOUT_ID = 'any';

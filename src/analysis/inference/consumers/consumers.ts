@@ -1,13 +1,13 @@
 import { getOrCreate, groupBy, groupByFields } from '../../../base/collections.ts';
-import { assignedPartitions, topicsOfMember } from '../../entities/assignments.ts';
-import type { Group } from '../../entities/groups.ts';
-import { memberships, membersOf } from '../../entities/memberships.ts';
-import type { CommittedOffset } from '../../entities/offsets.ts';
-import type { ConsumerRead, FetchPosition } from '../../entities/positions.ts';
-import type { Partition } from '../../entities/topics.ts';
-import type { Member } from '../../model/members.ts';
+import type { CommittedOffset } from '../../entities/consumers/offsets.ts';
+import type { ConsumerRead, FetchPosition } from '../../entities/consumers/positions.ts';
+import { assignedPartitions, topicsOfMember } from '../../entities/groups/assignments.ts';
+import type { Group } from '../../entities/groups/groups.ts';
+import { memberships, membersOf } from '../../entities/groups/memberships.ts';
+import type { Partition } from '../../entities/topics/topics.ts';
+import type { Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { secondsAt, secondsOf } from '../../model/series.ts';
+import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
 import { middleThirdOf, type SecondsSpan } from './commit-rhythm.ts';
 
 // Identifies consumers. A consumer is either a group member or a connection that fetches. A Fetch names no group, so only the client id and

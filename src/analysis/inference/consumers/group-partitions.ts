@@ -7,15 +7,15 @@
 import { getOrCreate, groupBy, unique } from '../../../base/collections.ts';
 import { MAX_COMMITTED_OFFSETS } from '../../../limits.ts';
 import type { Server } from '../../../request/server.ts';
-import type { Group } from '../../entities/groups.ts';
-import { membersAt, memberships } from '../../entities/memberships.ts';
-import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
-import { flowsOf, logsOf, type Partition, type PartitionLog, type Topic } from '../../entities/topics.ts';
-import type { Point } from '../../model/gauge-intervals.ts';
-import { AUTO_COMMIT_MILLIS, type Member } from '../../model/members.ts';
+import { type CommittedOffset, committedOffsetsOf } from '../../entities/consumers/offsets.ts';
+import type { Group } from '../../entities/groups/groups.ts';
+import { membersAt, memberships } from '../../entities/groups/memberships.ts';
+import { flowsOf, logsOf, type Partition, type PartitionLog, type Topic } from '../../entities/topics/topics.ts';
+import { AUTO_COMMIT_MILLIS, type Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { instantAt, secondsAt, secondsOf } from '../../model/series.ts';
-import { lastResumedAt } from '../interruptions.ts';
+import type { Point } from '../../model/statistics/gauge-intervals.ts';
+import { instantAt, secondsAt, secondsOf } from '../../model/statistics/series.ts';
+import { lastResumedAt } from '../capture/interruptions.ts';
 import { isCapturedAtCoordinator } from './commit-coverage.ts';
 import { isUnsubscribed } from './subscribers.ts';
 

@@ -1,16 +1,16 @@
 import { getOrCreate, groupBy, unique } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
-import { brokerAt } from '../../entities/brokers.ts';
-import { connectionOf } from '../../entities/connections.ts';
-import { isMemberOf } from '../../entities/memberships.ts';
-import { fetchersByClient, positionsOf } from '../../entities/positions.ts';
-import type { Flow, Partition, Topic } from '../../entities/topics.ts';
-import type { Fetcher } from '../../model/fetcher.ts';
+import { brokerAt } from '../../entities/brokers/brokers.ts';
+import { connectionOf } from '../../entities/connections/connections.ts';
+import { fetchersByClient, positionsOf } from '../../entities/consumers/positions.ts';
+import { isMemberOf } from '../../entities/groups/memberships.ts';
+import type { Flow, Partition, Topic } from '../../entities/topics/topics.ts';
+import type { Fetcher } from '../../model/consumers/fetcher.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { secondsOf } from '../../model/series.ts';
-import { hasDroppedAtLimit } from '../blind-spots.ts';
-import { coverageOf, isCapturedAtServer } from '../capture-point.ts';
-import { wouldShowTraffic } from '../coverage.ts';
+import { secondsOf } from '../../model/statistics/series.ts';
+import { hasDroppedAtLimit } from '../capture/blind-spots.ts';
+import { coverageOf, isCapturedAtServer } from '../capture/capture-point.ts';
+import { wouldShowTraffic } from '../capture/coverage.ts';
 import { groupsOfFlow } from './consumer-groups.ts';
 
 // A `Flow` sums up one client's reads from one topic. A `Fetcher` is one connection that sends Fetch requests.

@@ -1,13 +1,13 @@
 import { getOrCreate, groupBy, maxOf } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
-import type { Group } from '../../entities/groups.ts';
-import { isMemberOf, memberships } from '../../entities/memberships.ts';
-import { type CommittedOffset, committedOffsetsOf } from '../../entities/offsets.ts';
-import { type ConsumerRead, type FetchPosition, positionsOf } from '../../entities/positions.ts';
-import type { Partition } from '../../entities/topics.ts';
+import { type CommittedOffset, committedOffsetsOf } from '../../entities/consumers/offsets.ts';
+import { type ConsumerRead, type FetchPosition, positionsOf } from '../../entities/consumers/positions.ts';
+import type { Group } from '../../entities/groups/groups.ts';
+import { isMemberOf, memberships } from '../../entities/groups/memberships.ts';
+import type { Partition } from '../../entities/topics/topics.ts';
+import { MAX_SCANNED_ITEMS } from '../../model/memory/small-index.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { secondsOf } from '../../model/series.ts';
-import { MAX_SCANNED_ITEMS } from '../../model/small-index.ts';
+import { secondsOf } from '../../model/statistics/series.ts';
 
 // Finds the consumers of a partition. A consumer is a group member or a connection: groups are known by their commits, and connections by
 // their fetches. A Fetch names no group, so only the client (its id and host) relates the two.

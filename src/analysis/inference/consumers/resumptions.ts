@@ -1,9 +1,9 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter } from '../../../request/instants.ts';
-import { membersOf } from '../../entities/memberships.ts';
-import type { CommittedOffset } from '../../entities/offsets.ts';
+import type { CommittedOffset } from '../../entities/consumers/offsets.ts';
+import { membersOf } from '../../entities/groups/memberships.ts';
 import type { Model } from '../../model/model.ts';
-import { secondsOf } from '../../model/series.ts';
+import { secondsOf } from '../../model/statistics/series.ts';
 import { positionsOfGroup } from './partition-consumers.ts';
 
 /**

@@ -2,16 +2,16 @@ import { getOrCreate } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isKnownBefore } from '../../../request/instants.ts';
-import { assignedPartitions, currentDescription, type MemberTopics, subscribedTopics } from '../../entities/assignments.ts';
-import type { Group } from '../../entities/groups.ts';
-import { memberships } from '../../entities/memberships.ts';
-import type { CommittedOffset } from '../../entities/offsets.ts';
-import type { Topic } from '../../entities/topics.ts';
+import type { CommittedOffset } from '../../entities/consumers/offsets.ts';
+import { assignedPartitions, currentDescription, type MemberTopics, subscribedTopics } from '../../entities/groups/assignments.ts';
+import type { Group } from '../../entities/groups/groups.ts';
+import { memberships } from '../../entities/groups/memberships.ts';
+import type { Topic } from '../../entities/topics/topics.ts';
+import type { Participant } from '../../model/groups/participants.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { Participant } from '../../model/participants.ts';
-import { secondsOf } from '../../model/series.ts';
-import { hasDroppedAtLimit } from '../blind-spots.ts';
-import { isCapturedAtServer } from '../capture-point.ts';
+import { secondsOf } from '../../model/statistics/series.ts';
+import { hasDroppedAtLimit } from '../capture/blind-spots.ts';
+import { isCapturedAtServer } from '../capture/capture-point.ts';
 
 // Decides whether a group has stopped consuming a topic. That needs the subscriptions of all its members, also of those outside the
 // capture. Only a description of the group and the JoinGroup response to its leader list them all.

@@ -1,10 +1,10 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { elapsed } from '../../../request/instants.ts';
-import type { Member } from '../../model/members.ts';
+import type { Member } from '../../model/groups/members.ts';
+import type { Participant } from '../../model/groups/participants.ts';
 import type { Model } from '../../model/model.ts';
-import type { Participant } from '../../model/participants.ts';
-import { wouldShowTraffic } from '../coverage.ts';
+import { wouldShowTraffic } from '../capture/coverage.ts';
 import { type JoinPhase, SIMULTANEOUS_MILLIS } from './join-phase.ts';
 
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.

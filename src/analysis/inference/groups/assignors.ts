@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, isAfter, isKnownBefore } from '../../../request/instants.ts';
-import { type Group, groupAt } from '../../entities/groups.ts';
+import { type Group, groupAt } from '../../entities/groups/groups.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 /** The joins of each group whose responses name an assignor, in order of time. */

@@ -1,9 +1,9 @@
 import { groupBy } from '../../../base/collections.ts';
-import { brokerAt } from '../../entities/brokers.ts';
-import { membersOf } from '../../entities/memberships.ts';
-import type { Member } from '../../model/members.ts';
+import { brokerAt } from '../../entities/brokers/brokers.ts';
+import { membersOf } from '../../entities/groups/memberships.ts';
+import type { Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { wouldShowTraffic } from '../coverage.ts';
+import { wouldShowTraffic } from '../capture/coverage.ts';
 import { type Expiry, fellSilentBefore, possibleExpiries } from './possible-expiries.ts';
 import { type Rebalance, rebalancesOf } from './rebalances.ts';
 

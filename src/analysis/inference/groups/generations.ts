@@ -1,8 +1,8 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
-import { brokerAt } from '../../entities/brokers.ts';
+import { brokerAt } from '../../entities/brokers/brokers.ts';
+import { type Participant, PENDING_GENERATION } from '../../model/groups/participants.ts';
 import type { Model } from '../../model/model.ts';
-import { type Participant, PENDING_GENERATION } from '../../model/participants.ts';
 
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
 // The generation of a JoinGroup that was never answered is PENDING_GENERATION.

@@ -4,9 +4,9 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
+import { type Participant, PENDING_GENERATION } from '../../model/groups/participants.ts';
 import type { Model } from '../../model/model.ts';
-import { type Participant, PENDING_GENERATION } from '../../model/participants.ts';
-import { interruptionAfter } from '../uncaptured-periods.ts';
+import { interruptionAfter } from '../capture/uncaptured-periods.ts';
 
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.
 // A JoinGroup that was never answered has PENDING_GENERATION.

@@ -1,5 +1,5 @@
-import type { CommittedOffset } from '../../entities/offsets.ts';
-import { AUTO_COMMIT_MILLIS, type Member } from '../../model/members.ts';
+import type { CommittedOffset } from '../../entities/consumers/offsets.ts';
+import { AUTO_COMMIT_MILLIS, type Member } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
 import { POLL_TOLERANCE_MILLIS, type PollGap } from './poll-intervals.ts';
 import { successorOf } from './successors.ts';

@@ -1,6 +1,6 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isBefore } from '../../../request/instants.ts';
-import { HEARTBEATS_PER_SESSION, type Member } from '../../model/members.ts';
+import { HEARTBEATS_PER_SESSION, type Member } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
 import { POLL_KEY, sendsPollInterval } from './member-libraries.ts';
 import type { Removal } from './removals.ts';

@@ -1,8 +1,8 @@
 import { getOrCreate, isNonEmpty, lastWhere } from '../../../base/collections.ts';
 import { elapsed, isBefore } from '../../../request/instants.ts';
-import { assignedPartitions } from '../../entities/assignments.ts';
-import type { Partition } from '../../entities/topics.ts';
-import { type Member, NO_GENERATION } from '../../model/members.ts';
+import { assignedPartitions } from '../../entities/groups/assignments.ts';
+import type { Partition } from '../../entities/topics/topics.ts';
+import { type Member, NO_GENERATION } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
 import type { Rebalance } from './rebalances.ts';
 import { sessionTimeoutOf, shortestSessionMillis } from './timeouts.ts';

@@ -1,10 +1,10 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
-import { isGone } from '../../entities/memberships.ts';
-import type { Member } from '../../model/members.ts';
+import { isGone } from '../../entities/groups/memberships.ts';
+import type { Member } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
-import { wouldShowTraffic } from '../coverage.ts';
+import { wouldShowTraffic } from '../capture/coverage.ts';
 
 // A consumer that joins its group again becomes a new member. This file works out which members were the same consumer.
 

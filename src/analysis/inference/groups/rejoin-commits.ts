@@ -1,11 +1,11 @@
 import { groupByFields, lastWhere } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, isAfter, isBefore, spanOf } from '../../../request/instants.ts';
-import type { Membership } from '../../entities/memberships.ts';
-import { type CommittedOffset, knownSince, offsetsByGroup } from '../../entities/offsets.ts';
-import type { Member } from '../../model/members.ts';
+import { type CommittedOffset, knownSince, offsetsByGroup } from '../../entities/consumers/offsets.ts';
+import type { Membership } from '../../entities/groups/memberships.ts';
+import type { Member } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
-import { secondsOf } from '../../model/series.ts';
+import { secondsOf } from '../../model/statistics/series.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import type { Rejoin } from './rejoin-chains.ts';
 

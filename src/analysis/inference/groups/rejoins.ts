@@ -1,6 +1,6 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { elapsed } from '../../../request/instants.ts';
-import { type Membership, memberships } from '../../entities/memberships.ts';
+import { type Membership, memberships } from '../../entities/groups/memberships.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { finalRequestOf, type Rejoin, rejoinChainsOf } from './rejoin-chains.ts';
 import { committedAllByRejoin } from './rejoin-commits.ts';

@@ -3,9 +3,9 @@ import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isAfter, type Span } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Failure } from '../../entities/failures.ts';
-import type { Member } from '../../model/members.ts';
+import type { Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { wouldShowTraffic } from '../coverage.ts';
+import { wouldShowTraffic } from '../capture/coverage.ts';
 import { successorOf } from './successors.ts';
 import { sessionTimeoutOf, shortestSessionMillis, type Timeout } from './timeouts.ts';
 

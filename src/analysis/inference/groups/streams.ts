@@ -4,8 +4,8 @@ import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Failure } from '../../entities/failures.ts';
-import type { Subtopology } from '../../model/groups.ts';
-import type { Member, StreamsStatus } from '../../model/members.ts';
+import type { Subtopology } from '../../model/groups/groups.ts';
+import type { Member, StreamsStatus } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 /** A new application gets some statuses until its internal topics exist, which takes one or two heartbeats of 5 s. */

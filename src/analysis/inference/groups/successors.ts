@@ -1,7 +1,7 @@
 import { groupBy, lastWhere } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
-import type { Member } from '../../model/members.ts';
+import type { Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { finalRequestOf } from './rejoin-chains.ts';
 

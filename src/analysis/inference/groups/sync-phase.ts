@@ -1,10 +1,10 @@
 import type { Instant } from '../../../contract/time.ts';
 import { wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
 import { elapsed, isAfter, isKnownBefore } from '../../../request/instants.ts';
-import { connectionOf } from '../../entities/connections.ts';
+import { connectionOf } from '../../entities/connections/connections.ts';
+import type { Participant } from '../../model/groups/participants.ts';
 import type { Model } from '../../model/model.ts';
-import type { Participant } from '../../model/participants.ts';
-import { wouldShowResponse, wouldShowTraffic } from '../coverage.ts';
+import { wouldShowResponse, wouldShowTraffic } from '../capture/coverage.ts';
 
 // In the second phase of a classic rebalance, the members send SyncGroup and wait for the leader's assignment.
 // A participant is one member in one generation, with its `join` and `sync` requests as far as the capture shows them.

@@ -1,8 +1,8 @@
 import { groupBy } from '../../../base/collections.ts';
 import { BROKER, GROUP } from '../../../protocol/schema/enums.ts';
-import { brokerAt } from '../../entities/brokers.ts';
-import { groupOfMember, memberships } from '../../entities/memberships.ts';
-import type { Member } from '../../model/members.ts';
+import { brokerAt } from '../../entities/brokers/brokers.ts';
+import { groupOfMember, memberships } from '../../entities/groups/memberships.ts';
+import type { Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { libraryOfClient, POLL_KEY } from './member-libraries.ts';
 import { successorOf } from './successors.ts';

@@ -4,7 +4,7 @@ import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { elapsed, inOrder } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { splitAtGaps, type Timed } from '../episodes.ts';
+import { splitAtGaps, type Timed } from '../statistics/episodes.ts';
 import { faultsOf, type PathFault } from './path-faults.ts';
 import { pathKey } from './paths.ts';
 import { extent } from './stall-cases.ts';

@@ -5,16 +5,16 @@ import { STALL_MILLIS } from '../../../pipeline/tcp/connection-facts.ts';
 import { inOrder } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { AtServer, Server } from '../../../request/server.ts';
-import { isReversed, pathFacts } from '../../entities/connection-sides.ts';
-import { otherSide, peerHost, type TcpStall, withServerAndHost } from '../../entities/connections.ts';
-import { carriesKafka } from '../../entities/kafka-servers.ts';
-import type { Counter } from '../../model/counter.ts';
+import { carriesKafka } from '../../entities/brokers/kafka-servers.ts';
+import { isReversed, pathFacts } from '../../entities/connections/connection-sides.ts';
+import { otherSide, peerHost, type TcpStall, withServerAndHost } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { PathMeter } from '../../model/network.ts';
-import { instantAt, secondsOf } from '../../model/series.ts';
-import { interruptionsAt } from '../interruptions.ts';
-import { epochSeconds, firstEndingAfter } from '../intervals.ts';
-import { lacksPureAcks } from '../tcp-coverage.ts';
+import type { Counter } from '../../model/statistics/counter.ts';
+import { instantAt, secondsOf } from '../../model/statistics/series.ts';
+import { interruptionsAt } from '../capture/interruptions.ts';
+import { lacksPureAcks } from '../capture/tcp-coverage.ts';
+import { epochSeconds, firstEndingAfter } from '../statistics/intervals.ts';
 
 /** Times in seconds since 1970 are rounded, so a stall that ends with the last packet of a file may seem to end slightly later. */
 const TIME_ERROR_MILLIS = 1;

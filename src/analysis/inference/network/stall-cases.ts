@@ -2,9 +2,9 @@ import { groupBy, lastWhere, maxOf, type NonEmpty } from '../../../base/collecti
 import { type Episode, STALL_MILLIS, type StallEvidence } from '../../../pipeline/tcp/connection-facts.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { IDLE_MILLIS as MIN_FIREWALL_TIMEOUT_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
-import { peerHost, type TcpStall } from '../../entities/connections.ts';
+import { peerHost, type TcpStall } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { splitAtGaps, type Timed } from '../episodes.ts';
+import { splitAtGaps, type Timed } from '../statistics/episodes.ts';
 import { lossCountsOf } from './episode-counts.ts';
 import { hasDataWithin, type NetworkPath, stalls } from './paths.ts';
 

@@ -1,8 +1,8 @@
 import { groupBy } from '../../../base/collections.ts';
 import { isBefore } from '../../../request/instants.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
-import { historiesOf } from '../../entities/replicas.ts';
-import { logsOf, type Partition, type Topic } from '../../entities/topics.ts';
+import { historiesOf } from '../../entities/replication/replicas.ts';
+import { logsOf, type Partition, type Topic } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 const writtenByTopic = memoized((model) => {

@@ -1,11 +1,11 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { compareTimes, isAfter, isBefore } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
+import { clusterIdOf } from '../../entities/brokers/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { Transaction } from '../../model/transaction.ts';
-import { abortedErrors } from '../../model/transaction-ends.ts';
+import type { Transaction } from '../../model/producers/transactions/transaction.ts';
+import { abortedErrors } from '../../model/producers/transactions/transaction-ends.ts';
 
 /** The transactions of one client that timed out in one cluster, in order of time. */
 export interface Timeouts {

@@ -2,15 +2,15 @@ import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, inOrder, isAfter } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
-import { mayBeOneCluster } from '../../entities/brokers.ts';
+import { mayBeOneCluster } from '../../entities/brokers/brokers.ts';
 import { type Failure, failuresOf, sameErrorsOfNamedTopics } from '../../entities/failures.ts';
-import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { needsAnyTopic } from './acl-decisions.ts';
+import { THROTTLED } from '../../model/requests/errors.ts';
+import { needsAnyTopic } from '../access/acl-decisions.ts';
+import { flowsBefore } from '../access/earlier-use.ts';
+import { loweredQuota } from '../access/lowered-quotas.ts';
+import { sentFarLessThan } from '../access/quota-usage.ts';
 import { ONSET_MILLIS, unknownTopicErrors } from './change-effects.ts';
-import { flowsBefore } from './earlier-use.ts';
-import { loweredQuota } from './lowered-quotas.ts';
-import { sentFarLessThan } from './quota-usage.ts';
 import { aclSuspects, allSuspects, type SuspectChange, suspectsForTopicOf, suspectsWithUnknownIds, topicOfChange } from './suspects.ts';
 
 // Decides which change of a config, ACL, quota, password or topic caused a failure. A suspect is any change that can make requests fail.

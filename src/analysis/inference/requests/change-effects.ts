@@ -7,8 +7,8 @@ import { elapsed } from '../../../request/instants.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
 import type { Model } from '../../model/model.ts';
-import { aclEffect } from './acl-effects.ts';
-import { loweredQuota } from './lowered-quotas.ts';
+import { aclEffect } from '../access/acl-effects.ts';
+import { loweredQuota } from '../access/lowered-quotas.ts';
 
 /**
  * Errors must begin within this time after a change to count as immediate. It allows for a lowered quota, which may take 11 s to show,

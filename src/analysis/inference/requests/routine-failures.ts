@@ -4,11 +4,11 @@ import { elapsed, isAfter } from '../../../request/instants.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { type Failure, failuresOf, groupEpisodesByError } from '../../entities/failures.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { isFrequent } from '../episodes.ts';
+import { creations } from '../admin/operations.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
+import { isFrequent } from '../statistics/episodes.ts';
 import { unknownTopicErrors } from './change-effects.ts';
 import { MIN_FAILED_RETRIES } from './error-verdicts.ts';
-import { creations } from './operations.ts';
 import { reportedFailures } from './triage.ts';
 
 /** A client goes on after these, but at a price: it loses its partitions, skips or rereads records, or sends all its partitions again. */

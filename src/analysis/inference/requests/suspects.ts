@@ -7,10 +7,10 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { topicAt } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import { adjacentOperations } from '../admin/operations.ts';
 import { canBreakRequests, configCauses, operationCauses } from './change-effects.ts';
-import { adjacentOperations } from './operations.ts';
 
 /** Of each list of suspects, such as those of one topic, only this many of the latest are examined. */
 const MAX_SUSPECTS = 1000;

@@ -4,10 +4,10 @@ import { PRODUCE, recordApis, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../..
 import { errorCodesOf, isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
 import { inOrder } from '../../../request/instants.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
-import { THROTTLED } from '../../model/errors.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { Outage } from '../brokers/outage.ts';
-import { mayHost, outageAt } from '../brokers/outages.ts';
+import { THROTTLED } from '../../model/requests/errors.ts';
+import type { Outage } from '../brokers/outages/outage.ts';
+import { mayHost, outageAt } from '../brokers/outages/outages.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
 import { causingChanges } from './blame.ts';

@@ -2,8 +2,8 @@ import { nanosBetween, type PacketPosition } from '../../../pipeline/capture/pac
 import type { Call } from '../../../pipeline/kafka/exchange.ts';
 import { isAfter, isBefore } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
-import { SparseTimeHistogram } from '../percentiles.ts';
-import { ResponseCounts } from '../request-counts.ts';
+import { ResponseCounts } from '../requests/request-counts.ts';
+import { SparseTimeHistogram } from '../statistics/percentiles.ts';
 
 /** The most versions of one API that are kept for a client. Only a fuzzer uses more. */
 const MAX_VERSIONS = 8;

@@ -1,7 +1,7 @@
 import { getOrCreate } from '../../../base/collections.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
-import { secondsOf } from '../series.ts';
+import { secondsOf } from '../statistics/series.ts';
 import { RequestIntervals } from './request-intervals.ts';
 import { WaitingTime } from './waiting-time.ts';
 

@@ -6,10 +6,10 @@ import { MAX_CLIENTS, MAX_GROUP_MEMBERS, MAX_TOPIC_NAMES } from '../../../limits
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
-import { isLongLived } from '../clients.ts';
-import type { Member } from '../members.ts';
+import { isLongLived } from '../clients/clients.ts';
+import type { Member } from '../groups/members.ts';
+import { PerClusterStore } from '../memory/per-cluster.ts';
 import type { Model } from '../model.ts';
-import { PerClusterStore } from '../per-cluster.ts';
 import type { ClientBehaviour } from './client-behaviour.ts';
 import type { MemberActivity } from './member-activity.ts';
 import { NodeDetails } from './nodes.ts';

@@ -2,7 +2,7 @@ import { MAX_BROKER_ADDRESSES } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
-import { PerClusterStore } from '../per-cluster.ts';
+import { PerClusterStore } from '../memory/per-cluster.ts';
 
 export interface Advertised {
   readonly nodeId: number;

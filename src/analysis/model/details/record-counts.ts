@@ -1,9 +1,9 @@
 import { MAX_INSPECTED_BYTES, MAX_INSPECTED_RECORDS, MAX_TOPIC_NAMES } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Server } from '../../../request/server.ts';
-import { PerClusterStore } from '../per-cluster.ts';
-import { Retries } from '../retries.ts';
-import type { Produced } from '../traffic-events.ts';
+import { PerClusterStore } from '../memory/per-cluster.ts';
+import { Retries } from '../producers/retries.ts';
+import type { Produced } from '../traffic/traffic-events.ts';
 
 /** In place of a partition, for a key that was seen in several. */
 const SEVERAL_PARTITIONS = -1;

@@ -1,8 +1,8 @@
 import { MAX_BROKER_ADDRESSES, MAX_PARTITION_DETAILS } from '../../../limits.ts';
 import { isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
-import { PerClusterStore } from '../per-cluster.ts';
-import type { PartitionEvent } from '../traffic-events.ts';
+import { PerClusterStore } from '../memory/per-cluster.ts';
+import type { PartitionEvent } from '../traffic/traffic-events.ts';
 import { Follower, type TimedOffset } from './follower.ts';
 
 /** Far above any replication factor in use. */

@@ -1,8 +1,8 @@
 import { sumOf } from '../../../base/collections.ts';
 import type { Percentiles } from '../../../contract/rows.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
-import { SparseTimeHistogram } from '../percentiles.ts';
-import { secondsOf } from '../series.ts';
+import { SparseTimeHistogram } from '../statistics/percentiles.ts';
+import { secondsOf } from '../statistics/series.ts';
 
 /** The times between consecutive requests of one client, over all its connections. */
 export class RequestIntervals {

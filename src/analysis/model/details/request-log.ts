@@ -3,10 +3,10 @@ import { MAX_API_USAGES, MAX_CONNECTION_EVENTS, MAX_STORE_TEXT, MAX_SUMMARY_ROWS
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Closing } from '../../../pipeline/kafka/exchange.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
-import { Store } from '../bounded.ts';
-import { isConnected } from '../bounded-map.ts';
-import { senderTextLength } from '../clients.ts';
-import { StoreSize } from '../heap-budget.ts';
+import { senderTextLength } from '../clients/clients.ts';
+import { Store } from '../memory/bounded.ts';
+import { isConnected } from '../memory/bounded-map.ts';
+import { StoreSize } from '../memory/heap-budget.ts';
 import { ApiUsage } from './api-usage.ts';
 import type { SentRequest } from './connection-log.ts';
 

@@ -5,10 +5,10 @@ import { MAX_WRITER_DETAILS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, isBefore } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
-import { Store, UNREPORTED } from '../bounded.ts';
-import { SparseTimeHistogram } from '../percentiles.ts';
-import { ageWhenSentMillis } from '../producers.ts';
-import type { PartitionEvent, Produced } from '../traffic-events.ts';
+import { Store, UNREPORTED } from '../memory/bounded.ts';
+import { ageWhenSentMillis } from '../producers/producers.ts';
+import { SparseTimeHistogram } from '../statistics/percentiles.ts';
+import type { PartitionEvent, Produced } from '../traffic/traffic-events.ts';
 import type { KeySample } from './key-sample.ts';
 import { RequestIntervals } from './request-intervals.ts';
 

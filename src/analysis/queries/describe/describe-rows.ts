@@ -4,16 +4,16 @@
 import type { DescribeRow } from '../../../contract/describe-rows.ts';
 import type { TrafficRow } from '../../../contract/traffic-rows.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
-import { hostText } from '../host-text.ts';
-import { profileRow } from '../profiles/profiles.ts';
-import { involves } from '../replicas.ts';
-import { lastValueRow, lastValuesOf } from '../shared/last-values.ts';
+import { profileRow } from '../shared/clients/profiles.ts';
+import { lastValueRow, lastValuesOf } from '../shared/configs/last-values.ts';
+import { involves } from '../shared/replication/replicas.ts';
 import { type DescribeOptions, ScopeFacts } from '../shared/scope-facts.ts';
-import { NO_STYLE } from '../shared/section-style.ts';
 import { chosenSubjects, hasAnySubject, type Subjects } from '../shared/subjects.ts';
-import { historyRows } from '../timeline.ts';
-import { TrafficQuery } from '../traffic.ts';
-import { chosenResources, isChosenResource } from './chosen-resources.ts';
+import { hostText } from '../shared/tables/host-text.ts';
+import { NO_STYLE } from '../shared/tables/section-style.ts';
+import { historyRows } from '../timeline/timeline.ts';
+import { TrafficQuery } from '../traffic/traffic.ts';
+import { chosenResources, isChosenResource } from './configs/chosen-resources.ts';
 import { findingsAbout } from './finding-section.ts';
 
 /** The rows that other commands have for the chosen subjects, and the last values of their configs. */

@@ -3,13 +3,13 @@
 
 import type { DescribePage } from '../../../wording/description.ts';
 import { literal, message } from '../../../wording/message.ts';
+import * as say from '../../names/say.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
-import * as say from '../../wording/say.ts';
 import { unidentifiedBrokers } from '../shared/all-subjects.ts';
 import { type DescribeOptions, ScopeFacts } from '../shared/scope-facts.ts';
-import type { SectionStyle } from '../shared/section-style.ts';
 import { brokerOption, chosenSubjects, hasAnySubject, NO_SUBJECTS, type Subjects, subjectsOfPages } from '../shared/subjects.ts';
-import { chosenResources } from './chosen-resources.ts';
+import type { SectionStyle } from '../shared/tables/section-style.ts';
+import { chosenResources } from './configs/chosen-resources.ts';
 import { matchesPage, overviewPage } from './overview.ts';
 import { pageOf } from './pages.ts';
 import { firstOfEachKind, pagesWithTrouble } from './related-pages.ts';

@@ -1,9 +1,9 @@
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import type { BlindSpot } from '../../inference/blind-spots.ts';
+import type { BlindSpot } from '../../inference/capture/blind-spots.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { table } from '../shared/table.ts';
+import { table } from '../shared/tables/table.ts';
 
 /** Each text completes the note "unknown, since …". */
 const REASONS: Readonly<Record<BlindSpot, string>> = {

@@ -3,9 +3,9 @@ import { inOrder } from '../../../request/instants.ts';
 import type { Section, SectionRow } from '../../../wording/description.ts';
 import type { Message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
-import * as say from '../../wording/say.ts';
+import * as say from '../../names/say.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
-import { punctuated, table } from '../shared/table.ts';
+import { punctuated, table } from '../shared/tables/table.ts';
 
 /** Something that happened once or repeatedly. Its sentences are built only if it is shown. */
 export interface PageEvent {

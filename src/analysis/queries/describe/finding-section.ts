@@ -3,13 +3,13 @@ import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { routineLine } from '../../../wording/routine.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
-import * as say from '../../wording/say.ts';
-import type { RenderedFinding } from '../finding-rows.ts';
-import { foldedFindings } from '../findings.ts';
+import * as say from '../../names/say.ts';
+import type { RenderedFinding } from '../shared/findings/finding-rows.ts';
+import { foldedFindings } from '../shared/findings/findings.ts';
 import { ANY_SUBJECT, indexedLookup } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { lookupKeysOf, type Mentioned, NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
-import { table } from '../shared/table.ts';
+import { table } from '../shared/tables/table.ts';
 
 /** ✖ is a problem, ! a security risk, and • a notice. └ is a symptom: a finding that was caused by one above it. */
 type Mark = '✖' | '!' | '•' | '└';

@@ -1,16 +1,16 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal } from '../../../wording/message.ts';
-import { type Broker, clusterIdOf } from '../../entities/brokers.ts';
-import type { Group } from '../../entities/groups.ts';
-import type { Topic } from '../../entities/topics.ts';
+import { type Broker, clusterIdOf } from '../../entities/brokers/brokers.ts';
+import type { Group } from '../../entities/groups/groups.ts';
+import type { Topic } from '../../entities/topics/topics.ts';
 import { oncePerCapture } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { NO_SUBJECTS, type Subjects } from '../shared/subjects.ts';
-import { accessSection } from './access-section.ts';
-import { changeSection } from './change-section.ts';
-import { errorSection } from './error-section.ts';
+import { accessSection } from './access/access-section.ts';
+import { changeSection } from './admin/change-section.ts';
 import { findingSection } from './finding-section.ts';
+import { errorSection } from './requests/error-section.ts';
 
 /** What the subjects of a page use. */
 interface Dependencies {

@@ -6,12 +6,12 @@ import type { DescribePage } from '../../../wording/description.ts';
 import { message, typed } from '../../../wording/message.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';
-import { brokerPage } from './broker-page.ts';
-import { clientPage } from './client-page.ts';
-import { captureCaveats, soleClientHostNote } from './coverage.ts';
-import { groupPage } from './group-page.ts';
+import { brokerPage } from './brokers/broker-page.ts';
+import { captureCaveats, soleClientHostNote } from './capture/coverage.ts';
+import { clientPage } from './clients/client-page.ts';
+import { groupPage } from './groups/group-page.ts';
 import { abnormalSubjects } from './related-pages.ts';
-import { topicPage } from './topic-page.ts';
+import { topicPage } from './topics/topic-page.ts';
 
 /** `subjects` are one topic, group or broker, or some clients with their hosts. */
 export function pageOf(facts: ScopeFacts, subjects: Subjects): DescribePage {

@@ -4,16 +4,16 @@ import { libraryOf } from '../../../wording/client-libraries.ts';
 import type { DescribePage, Section } from '../../../wording/description.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { SubjectKind } from '../../../wording/subject-kinds.ts';
+import * as say from '../../names/say.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
-import * as say from '../../wording/say.ts';
-import { clientIdCell } from '../shared/cells.ts';
 import { type DescribeOptions, ScopeFacts } from '../shared/scope-facts.ts';
-import type { SectionStyle } from '../shared/section-style.ts';
 import { chosenSubjects, type Subjects } from '../shared/subjects.ts';
-import { punctuated, table } from '../shared/table.ts';
-import { captureCaveats } from './coverage.ts';
+import { clientIdCell } from '../shared/tables/cells.ts';
+import type { SectionStyle } from '../shared/tables/section-style.ts';
+import { punctuated, table } from '../shared/tables/table.ts';
+import { captureCaveats } from './capture/coverage.ts';
 import { trafficCaveats } from './overview.ts';
-import { volumeColumns } from './request-sections.ts';
+import { volumeColumns } from './requests/request-sections.ts';
 import { brokerSection, groupSection, topicSection } from './subject-sections.ts';
 
 const SECTIONS: Readonly<Record<SubjectKind, (facts: ScopeFacts, subjects: Subjects) => Section>> = {

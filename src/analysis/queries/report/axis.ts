@@ -1,9 +1,9 @@
 import { MAX_SECONDS } from '../../../contract/time.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { TimeSpan } from '../../../wording/report.ts';
-import { AXIS_INTERVALS } from '../../model/activity.ts';
-import type { Bucket, Counter } from '../../model/counter.ts';
 import type { CaptureState } from '../../model/model.ts';
+import type { Bucket, Counter } from '../../model/statistics/counter.ts';
+import { AXIS_INTERVALS } from '../../model/traffic/activity.ts';
 
 /** Rates over less than a second are noisy, so such short steps are used only if this many of them cover the capture. */
 const MAX_SUBSECOND_INTERVALS = 32;

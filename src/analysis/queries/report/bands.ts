@@ -1,5 +1,5 @@
 import type { Band } from '../../../wording/report.ts';
-import { IntervalIndex } from '../../inference/intervals.ts';
+import { IntervalIndex } from '../../inference/statistics/intervals.ts';
 
 // A band is a coloured period with a text, in one row of the report's timeline.
 

@@ -1,11 +1,11 @@
 import { groupByFields, maxOf } from '../../../base/collections.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Band, Chart, Lane, TimeSpan, Values } from '../../../wording/report.ts';
-import { offlineLogDirsOf } from '../../entities/brokers.ts';
-import type { Outage } from '../../inference/brokers/outage.ts';
-import { outages } from '../../inference/brokers/outages.ts';
-import { type ChartActivity, OTHERS } from '../../model/activity.ts';
-import type { CoarseLatency } from '../../model/coarse-latency.ts';
+import { offlineLogDirsOf } from '../../entities/brokers/brokers.ts';
+import type { Outage } from '../../inference/brokers/outages/outage.ts';
+import { outages } from '../../inference/brokers/outages/outages.ts';
+import type { CoarseLatency } from '../../model/statistics/coarse-latency.ts';
+import { type ChartActivity, OTHERS } from '../../model/traffic/activity.ts';
 import { type Axis, millisOf } from './axis.ts';
 import { band, flattened } from './bands.ts';
 import { OTHERS_LABEL, type ReportContext } from './context.ts';

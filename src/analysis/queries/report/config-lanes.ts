@@ -3,14 +3,14 @@ import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal } from '../../../wording/message.ts';
 import type { Lane } from '../../../wording/report.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
-import { topicAt } from '../../entities/topics.ts';
+import { clusterIdOf } from '../../entities/brokers/brokers.ts';
+import { topicAt } from '../../entities/topics/topics.ts';
 import type { Finding } from '../../findings/rule.ts';
-import { resourcesMessage } from '../../findings/wording/config-names.ts';
 import { type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { isHarmful } from '../../inference/configs/config-harm.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
-import type { RenderedFinding } from '../finding-rows.ts';
+import { resourcesMessage } from '../../wording/configs/config-names.ts';
+import type { RenderedFinding } from '../shared/findings/finding-rows.ts';
 import { bandsOf, MAX_CHANGES_PER_LANE, startMillisOf } from './config-bands.ts';
 import type { ReportContext } from './context.ts';
 

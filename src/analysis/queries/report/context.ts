@@ -1,8 +1,8 @@
 import type { Chart, ReportFinding, SubjectKey, Values } from '../../../wording/report.ts';
-import type { Counter } from '../../model/counter.ts';
 import type { Model } from '../../model/model.ts';
+import type { Counter } from '../../model/statistics/counter.ts';
 import type { Scope } from '../../scope/scope.ts';
-import { TrafficQuery } from '../traffic.ts';
+import { TrafficQuery } from '../traffic/traffic.ts';
 import type { Axis } from './axis.ts';
 import { Labels, type ShowMessage, type SubjectLabel } from './labels.ts';
 import { unseenReasons } from './unseen.ts';

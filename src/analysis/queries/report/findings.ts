@@ -8,8 +8,8 @@ import { withSubjectWords } from '../../../wording/page-command.ts';
 import type { ReportFinding, SubjectKey } from '../../../wording/report.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
 import type { About, Finding } from '../../findings/rule.ts';
-import * as say from '../../wording/say.ts';
-import type { RenderedFinding } from '../finding-rows.ts';
+import * as say from '../../names/say.ts';
+import type { RenderedFinding } from '../shared/findings/finding-rows.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';
 

@@ -2,11 +2,11 @@ import type { Server } from '../../../request/server.ts';
 import { inferredMark } from '../../../wording/inferred-name.ts';
 import { type Message, typed } from '../../../wording/message.ts';
 import type { LinkedText, Series, SubjectKey } from '../../../wording/report.ts';
-import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
-import type { Group } from '../../entities/groups.ts';
-import type { Topic } from '../../entities/topics.ts';
+import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers/brokers.ts';
+import type { Group } from '../../entities/groups/groups.ts';
+import type { Topic } from '../../entities/topics/topics.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
+import * as say from '../../names/say.ts';
 
 /** The name to display, and the key that links it to its page and its findings. */
 export type SubjectLabel = Pick<Series, 'name' | 'subject'>;

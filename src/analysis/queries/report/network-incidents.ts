@@ -6,10 +6,10 @@ import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { faultNames } from '../../../wording/path-faults.ts';
 import type { TimeSpan } from '../../../wording/report.ts';
 import type { LinkSubject } from '../../findings/rule.ts';
-import { serverSilences } from '../../inference/brokers/silent-servers.ts';
-import { hasSlowNetwork, type SlowFollowerPeriod, slowFollowers } from '../../inference/brokers/slow-followers.ts';
+import { serverSilences } from '../../inference/brokers/outages/silent-servers.ts';
 import { faultKinds, type PathFault, pathFaults } from '../../inference/network/path-faults.ts';
 import { type NetworkPath, pathKey, paths } from '../../inference/network/paths.ts';
+import { hasSlowNetwork, type SlowFollowerPeriod, slowFollowers } from '../../inference/replication/slow-followers.ts';
 import type { Model } from '../../model/model.ts';
 
 /** A time of trouble on the path between one client host and one server. */

@@ -6,7 +6,7 @@ import { durationText } from '../../../base/text/quantities.ts';
 import type { Band, Chart, Lane, TimeSpan } from '../../../wording/report.ts';
 import type { LinkSubject } from '../../findings/rule.ts';
 import { bothWays, type NetworkPath } from '../../inference/network/paths.ts';
-import { chosenPaths } from '../paths.ts';
+import { chosenPaths } from '../shared/paths.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened, MIN_BAND_SHARE } from './bands.ts';
 import type { ReportContext } from './context.ts';

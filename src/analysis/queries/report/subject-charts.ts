@@ -1,6 +1,6 @@
 import type { Chart } from '../../../wording/report.ts';
-import type { ChartActivity } from '../../model/activity.ts';
-import { isOfConsumerGroup } from '../offset-lag.ts';
+import type { ChartActivity } from '../../model/traffic/activity.ts';
+import { isOfConsumerGroup } from '../shared/consumers/offset-lag.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';

@@ -6,7 +6,7 @@ import type { DescribePage } from '../../../wording/description.ts';
 import type { Message } from '../../../wording/message.ts';
 import { withSubjectWords } from '../../../wording/page-command.ts';
 import type { PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../../wording/report.ts';
-import type { ChartActivity } from '../../model/activity.ts';
+import type { ChartActivity } from '../../model/traffic/activity.ts';
 import { pageOf } from '../describe/pages.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { NO_SUBJECTS } from '../shared/subjects.ts';

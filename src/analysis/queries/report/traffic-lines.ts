@@ -3,9 +3,9 @@
 
 import { groupBy, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { isGenericId } from '../../../wording/service-name.ts';
-import type { Flow } from '../../entities/topics.ts';
+import type { Flow } from '../../entities/topics/topics.ts';
 import type { ConsumedPartition } from '../../inference/consumers/group-partitions.ts';
-import { byServiceInTopic, type ClientService, serviceCell } from '../../wording/services.ts';
+import { byServiceInTopic, type ClientService, serviceCell } from '../../names/services.ts';
 import type { Candidate, ReportContext } from './context.ts';
 import type { SubjectLabel } from './labels.ts';
 

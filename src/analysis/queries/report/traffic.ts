@@ -5,10 +5,10 @@ import { maxOf, sumOf } from '../../../base/collections.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { typed } from '../../../wording/message.ts';
 import type { Chart, Series, TopicTraffic, Values } from '../../../wording/report.ts';
-import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/offsets.ts';
-import type { Flow } from '../../entities/topics.ts';
+import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/consumers/offsets.ts';
+import type { Flow } from '../../entities/topics/topics.ts';
 import { isWithoutCommit, uncommittedCount } from '../../inference/consumers/group-partitions.ts';
-import { knownLagSums } from '../../inference/consumers/lag-coverage.ts';
+import { knownLagSums } from '../../inference/consumers/lag/lag-coverage.ts';
 import type { ReportContext } from './context.ts';
 import { isFlow, perTopic, perUser, type Split, type TrafficItem, type TrafficLine } from './traffic-lines.ts';
 

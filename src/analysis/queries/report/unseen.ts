@@ -2,15 +2,15 @@
 
 import { unique } from '../../../base/collections.ts';
 import type { Band, MeasuredAt } from '../../../wording/report.ts';
-import { brokerCount } from '../../entities/brokers.ts';
-import { flowsOf } from '../../entities/topics.ts';
-import { brokerOf } from '../../inference/brokers/outage.ts';
-import { outages } from '../../inference/brokers/outages.ts';
-import { coverageOf, onlyClientHost } from '../../inference/capture-point.ts';
-import { capturedSince, capturedUntil } from '../../inference/captured-spans.ts';
-import { interruptions } from '../../inference/interruptions.ts';
-import { type EpochInterval, IntervalIndex, interval, middleOf } from '../../inference/intervals.ts';
-import { uncapturedPeriods } from '../../inference/uncaptured-periods.ts';
+import { brokerCount } from '../../entities/brokers/brokers.ts';
+import { flowsOf } from '../../entities/topics/topics.ts';
+import { brokerOf } from '../../inference/brokers/outages/outage.ts';
+import { outages } from '../../inference/brokers/outages/outages.ts';
+import { coverageOf, onlyClientHost } from '../../inference/capture/capture-point.ts';
+import { capturedSince, capturedUntil } from '../../inference/capture/captured-spans.ts';
+import { interruptions } from '../../inference/capture/interruptions.ts';
+import { uncapturedPeriods } from '../../inference/capture/uncaptured-periods.ts';
+import { type EpochInterval, IntervalIndex, interval, middleOf } from '../../inference/statistics/intervals.ts';
 import type { Axis } from './axis.ts';
 import { band } from './bands.ts';
 import type { Labels } from './labels.ts';

@@ -1,13 +1,13 @@
 import { unique } from '../../../base/collections.ts';
 import { BROKER, GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
-import { descriptions } from '../../entities/assignments.ts';
-import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers.ts';
-import { type Group, groupAt } from '../../entities/groups.ts';
-import { isExpectedToBeKafka } from '../../entities/kafka-servers.ts';
-import { memberships } from '../../entities/memberships.ts';
+import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers/brokers.ts';
+import { isExpectedToBeKafka } from '../../entities/brokers/kafka-servers.ts';
+import { descriptions } from '../../entities/groups/assignments.ts';
+import { type Group, groupAt } from '../../entities/groups/groups.ts';
+import { memberships } from '../../entities/groups/memberships.ts';
 import { operationsOf } from '../../entities/operations.ts';
-import { type Topic, topicAt } from '../../entities/topics.ts';
+import { type Topic, topicAt } from '../../entities/topics/topics.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
 // Finds the clients, topics, groups and brokers that a capture names anywhere. The `all` lists may have duplicates.

@@ -2,10 +2,10 @@
 // their items are about. Each index is built when a page first needs it.
 
 import { getOrCreate, groupBy } from '../../../base/collections.ts';
-import { brokerAt } from '../../entities/brokers.ts';
-import { flowKey } from '../flow-totals.ts';
-import { isCommittedOffset } from '../offset-lag.ts';
+import { brokerAt } from '../../entities/brokers/brokers.ts';
+import { isCommittedOffset } from './consumers/offset-lag.ts';
 import type { ScopeFacts } from './scope-facts.ts';
+import { flowKey } from './traffic/flow-totals.ts';
 
 /** Caches a value that all pages share. */
 export function oncePerCapture<Value>(derive: (facts: ScopeFacts) => Value): (facts: ScopeFacts) => Value {

@@ -5,14 +5,14 @@ import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.t
 import { elapsed } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message } from '../../../wording/message.ts';
-import { currentDescription, type MemberTopics } from '../../entities/assignments.ts';
-import type { Broker } from '../../entities/brokers.ts';
-import { type CapturedConnection, tcpConnections } from '../../entities/connections.ts';
+import type { Broker } from '../../entities/brokers/brokers.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections/connections.ts';
+import { type FetchPosition, positionsOf } from '../../entities/consumers/positions.ts';
+import { type ShareDelivery, shareDeliveriesIn } from '../../entities/consumers/shares.ts';
 import { type FailurePart, failurePartsOf } from '../../entities/failures.ts';
-import type { Group } from '../../entities/groups.ts';
-import { isGone, membersOf } from '../../entities/memberships.ts';
-import { type FetchPosition, positionsOf } from '../../entities/positions.ts';
-import { type ShareDelivery, shareDeliveriesIn } from '../../entities/shares.ts';
+import { currentDescription, type MemberTopics } from '../../entities/groups/assignments.ts';
+import type { Group } from '../../entities/groups/groups.ts';
+import { isGone, membersOf } from '../../entities/groups/memberships.ts';
 import {
   type Flow,
   flowsOf,
@@ -23,27 +23,27 @@ import {
   type PartitionLog,
   type Topic,
   topicAt,
-} from '../../entities/topics.ts';
-import { hasDroppedAtLimit } from '../../inference/blind-spots.ts';
+} from '../../entities/topics/topics.ts';
+import { hasDroppedAtLimit } from '../../inference/capture/blind-spots.ts';
 import { groupsOfFlow } from '../../inference/consumers/consumer-groups.ts';
 import type { ApiUsage } from '../../model/details/api-usage.ts';
 import type { Details, ListedTopic } from '../../model/details/details.ts';
 import type { ClientOffsets, Sent } from '../../model/details/partitions.ts';
-import type { GroupDescription } from '../../model/group-descriptions.ts';
-import type { Member } from '../../model/members.ts';
+import type { GroupDescription } from '../../model/groups/group-descriptions.ts';
+import type { Member } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
-import { BrokerQuery } from '../brokers.ts';
-import type { ConfigOptions } from '../config-fields.ts';
-import type { RenderedFinding } from '../finding-rows.ts';
-import { findingsIn } from '../findings.ts';
-import { LagQuery } from '../lag.ts';
-import { LeaderQuery } from '../leaders.ts';
-import type { Offset } from '../offset-lag.ts';
-import { ReplicaQuery } from '../replicas.ts';
-import { memberTopicsAtWindowEnd } from './member-topics.ts';
-import type { Quantity } from './quantity.ts';
-import type { SectionStyle } from './section-style.ts';
+import { BrokerQuery } from './brokers/brokers.ts';
+import type { ConfigOptions } from './configs/config-fields.ts';
+import { LagQuery } from './consumers/lag.ts';
+import type { Offset } from './consumers/offset-lag.ts';
+import type { RenderedFinding } from './findings/finding-rows.ts';
+import { findingsIn } from './findings/findings.ts';
+import { memberTopicsAtWindowEnd } from './groups/member-topics.ts';
+import { LeaderQuery } from './replication/leaders.ts';
+import { ReplicaQuery } from './replication/replicas.ts';
+import type { Quantity } from './tables/quantity.ts';
+import type { SectionStyle } from './tables/section-style.ts';
 
 export type SeenOffsets = InPartition<ClientOffsets>;
 

@@ -3,7 +3,7 @@ import { UNKNOWN_OFFSET } from '../../../protocol/schema/special-values.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { ClientOffsets } from '../../model/details/partitions.ts';
 import { OLD_RECORD_MILLIS } from '../../model/details/record-times.ts';
-import { ageWhenSentMillis } from '../../model/producers.ts';
+import { ageWhenSentMillis } from '../../model/producers/producers.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { followerIdOf, type Handler } from '../handler.ts';

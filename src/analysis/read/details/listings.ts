@@ -1,8 +1,8 @@
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { Scope } from '../../scope/scope.ts';
-import { GROUP_KEY } from '../error-details.ts';
 import type { Handler, ReadExchange } from '../handler.ts';
+import { GROUP_KEY } from '../requests/error-details.ts';
 import { isAfterWindow } from './time-window.ts';
 
 const UNKNOWN_PARTITION_COUNT = null;

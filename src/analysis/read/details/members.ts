@@ -4,7 +4,7 @@ import { isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Details } from '../../model/details/details.ts';
 import { MemberActivity } from '../../model/details/member-activity.ts';
-import type { Member } from '../../model/members.ts';
+import type { Member } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';

@@ -4,8 +4,8 @@ import { emptyCounts } from '../../model/counts.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
-import { errors } from '../errors.ts';
 import type { Handler } from '../handler.ts';
+import { errors } from '../requests/errors.ts';
 import { isAfterWindow } from './time-window.ts';
 
 /** `EndpointType.CONTROLLER` (KIP-919) */

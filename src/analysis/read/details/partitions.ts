@@ -3,12 +3,12 @@ import { GROUP } from '../../../protocol/schema/enums.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../../protocol/schema/special-values.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { OffsetKind } from '../../model/details/partitions.ts';
-import type { PartitionEvent } from '../../model/traffic-events.ts';
+import type { PartitionEvent } from '../../model/traffic/traffic-events.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
-import { fetchedOffsets } from '../commits.ts';
+import { fetchedOffsets } from '../consumers/commits.ts';
 import type { Handler } from '../handler.ts';
-import { ByPartition } from '../partitions.ts';
+import { ByPartition } from '../traffic/partitions.ts';
 import { isAfterWindow } from './time-window.ts';
 
 /**

@@ -2,7 +2,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Reassignment, ReplicaDetails } from '../../model/details/replicas.ts';
 import type { Model } from '../../model/model.ts';
 import type { ReadExchange } from '../handler.ts';
-import { ByPartition } from '../partitions.ts';
+import { ByPartition } from '../traffic/partitions.ts';
 
 export function readAlteredReassignments(
   exchange: ReadExchange<'AlterPartitionReassignments'>,

@@ -5,11 +5,11 @@ import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../../../protocol/decod
 import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
 import type { Details } from '../../model/details/details.ts';
 import type { RecordTally } from '../../model/details/record-counts.ts';
-import type { Produced } from '../../model/traffic-events.ts';
+import type { Produced } from '../../model/traffic/traffic-events.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { followerIdOf, type Handler, type ReadExchange } from '../handler.ts';
-import { batchesOf, type ProducedPartition } from '../partitions.ts';
+import { batchesOf, type ProducedPartition } from '../traffic/partitions.ts';
 
 /** Keys up to this size are compared whole. A longer key is identified by its length, its CRC and this many of its last bytes. */
 const WHOLE_KEY_BYTES = 40;

@@ -1,6 +1,6 @@
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import type { Details } from '../../model/details/details.ts';
-import type { PartitionEvent } from '../../model/traffic-events.ts';
+import type { PartitionEvent } from '../../model/traffic/traffic-events.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { followerIdOf, type Handler } from '../handler.ts';

@@ -9,7 +9,7 @@ import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import type { ConnectionState } from '../connection-state.ts';
 import type { Handler, ReadExchange } from '../handler.ts';
-import type { ProducedPartition } from '../partitions.ts';
+import type { ProducedPartition } from '../traffic/partitions.ts';
 import { hasKeptRecords, isWritten, keyDigestOf } from './records.ts';
 
 const SAMPLED_RECORDS_PER_BATCH = 16;

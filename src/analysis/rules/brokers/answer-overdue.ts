@@ -1,9 +1,9 @@
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/capture/tcp-coverage.ts';
 import { networkFindingCodes } from '../../inference/network/path-faults.ts';
-import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/tcp-coverage.ts';
-import * as say from '../../wording/say.ts';
-import { unansweredWaits } from './shared/unanswered-waits.ts';
+import * as say from '../../names/say.ts';
+import { unansweredWaits } from '../../wording/brokers/unanswered-waits.ts';
 
 export const answerOverdue: Rule = {
   code: 'answer-overdue',

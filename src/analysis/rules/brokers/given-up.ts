@@ -1,7 +1,7 @@
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { networkFindingCodes } from '../../inference/network/path-faults.ts';
-import { unansweredWaits } from './shared/unanswered-waits.ts';
+import { unansweredWaits } from '../../wording/brokers/unanswered-waits.ts';
 
 export const givenUp: Rule = {
   code: 'given-up',

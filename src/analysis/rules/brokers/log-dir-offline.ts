@@ -4,15 +4,15 @@ import { KAFKA_STORAGE_ERROR } from '../../../protocol/schema/error-codes.ts';
 import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import { isBefore, spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import { type Broker, offlineLogDirsOf } from '../../entities/brokers.ts';
+import { type Broker, offlineLogDirsOf } from '../../entities/brokers/brokers.ts';
 import { failuresOf } from '../../entities/failures.ts';
-import { partitionHistories } from '../../entities/replicas.ts';
+import { partitionHistories } from '../../entities/replication/replicas.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { outOfSyncPeriods } from '../../inference/brokers/isr.ts';
-import { outageAtStateChange } from '../../inference/brokers/outages.ts';
+import { outageAtStateChange } from '../../inference/brokers/outages/outages.ts';
+import { outOfSyncPeriods } from '../../inference/replication/isr.ts';
+import type { OfflineLogDir } from '../../model/brokers/servers.ts';
 import type { Model } from '../../model/model.ts';
-import type { OfflineLogDir } from '../../model/servers.ts';
-import * as say from '../../wording/say.ts';
+import * as say from '../../names/say.ts';
 
 export const logDirOffline: Rule = {
   code: 'log-dir-offline',

@@ -1,12 +1,12 @@
 import { isReload, readBackMessage } from '../../../configs/wording.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { valueWithSourceMessage } from '../../findings/wording/config-at-incident.ts';
-import { authorMessage, repeatsAction } from '../../findings/wording/config-changes.ts';
-import { configsInShort } from '../../findings/wording/config-names.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
 import { repeatsAmong } from '../../inference/configs/redundant-writes.ts';
-import { changeFinding } from './shared/change-finding.ts';
+import { changeFinding } from '../../wording/configs/change-finding.ts';
+import { valueWithSourceMessage } from '../../wording/configs/config-at-incident.ts';
+import { authorMessage, repeatsAction } from '../../wording/configs/config-changes.ts';
+import { configsInShort } from '../../wording/configs/config-names.ts';
 
 export const changeRedundant: Rule = {
   code: 'change-redundant',

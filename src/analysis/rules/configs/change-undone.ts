@@ -4,14 +4,14 @@ import { valuesMessage } from '../../../configs/wording.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { authorMessage, changedOrSet, unconfirmedSentence } from '../../findings/wording/config-changes.ts';
-import { configsInShort, configsMessage } from '../../findings/wording/config-names.ts';
-import { finalValueSentences } from '../../findings/wording/config-outcomes.ts';
 import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
 import { conflictingWrites } from '../../inference/configs/conflicting-writes.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { changeFinding } from './shared/change-finding.ts';
+import * as say from '../../names/say.ts';
+import { changeFinding } from '../../wording/configs/change-finding.ts';
+import { authorMessage, changedOrSet, unconfirmedSentence } from '../../wording/configs/config-changes.ts';
+import { configsInShort, configsMessage } from '../../wording/configs/config-names.ts';
+import { finalValueSentences } from '../../wording/configs/config-outcomes.ts';
 
 export const changeUndone: Rule = {
   code: 'change-undone',

@@ -5,23 +5,23 @@ import { groupByFields } from '../../../base/collections.ts';
 import { effectMessage, fallbackMessage, isReload, isShortValue, readBackMessage, valueMessage } from '../../../configs/wording.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
+import { clusterIdOf } from '../../entities/brokers/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { batchSentences } from '../../findings/wording/config-batches.ts';
-import { caveatSentences, changedOrSet } from '../../findings/wording/config-changes.ts';
-import { configsInShort, keysInShort } from '../../findings/wording/config-names.ts';
-import { joinSentences } from '../../findings/wording/sentences.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { type Batch, batches, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
 import { isHarmful, riskOf } from '../../inference/configs/config-harm.ts';
 import { conflictingWrites } from '../../inference/configs/conflicting-writes.ts';
+import { replicasAfter } from '../../inference/configs/read-back.ts';
 import { cutsRetention } from '../../inference/configs/retention-cuts.ts';
 import { type StaticChange, staticChanges } from '../../inference/configs/static-changes.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { findingWithOutcome } from './shared/outcome-finding.ts';
-import { replicasAfter } from './shared/read-back.ts';
-import { staticFinding } from './shared/static-finding.ts';
+import * as say from '../../names/say.ts';
+import { batchSentences } from '../../wording/configs/config-batches.ts';
+import { caveatSentences, changedOrSet } from '../../wording/configs/config-changes.ts';
+import { configsInShort, keysInShort } from '../../wording/configs/config-names.ts';
+import { findingWithOutcome } from '../../wording/configs/outcome-finding.ts';
+import { staticFinding } from '../../wording/configs/static-finding.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 
 export const configChanged: Rule = {
   code: 'config-changed',

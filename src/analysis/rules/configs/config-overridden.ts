@@ -5,17 +5,17 @@ import { valueMessage } from '../../../configs/wording.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
+import { clusterIdOf } from '../../entities/brokers/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { mayDeleteRecords } from '../../findings/wording/config-advice.ts';
-import { authorMessage, overriddenSentence, unconfirmedSentence } from '../../findings/wording/config-changes.ts';
-import { configsMessage, resourcesInShort } from '../../findings/wording/config-names.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
 import { type Override, overridesOf } from '../../inference/configs/overrides.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { changeFinding } from './shared/change-finding.ts';
+import * as say from '../../names/say.ts';
+import { changeFinding } from '../../wording/configs/change-finding.ts';
+import { mayDeleteRecords } from '../../wording/configs/config-advice.ts';
+import { authorMessage, overriddenSentence, unconfirmedSentence } from '../../wording/configs/config-changes.ts';
+import { configsMessage, resourcesInShort } from '../../wording/configs/config-names.ts';
 
 export const configOverridden: Rule = {
   code: 'config-overridden',

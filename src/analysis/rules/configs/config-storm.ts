@@ -1,11 +1,11 @@
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import { hasSeveralClusters } from '../../entities/brokers.ts';
+import { hasSeveralClusters } from '../../entities/brokers/brokers.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import type { ConfigClient } from '../../model/config-client.ts';
+import type { ConfigClient } from '../../model/configs/config-client.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
+import * as say from '../../names/say.ts';
 
 /** Hosts that share a client id and ask about once each are starting up, as in a deployment. They are not polling. */
 const MIN_REQUESTS_PER_HOST = 2;

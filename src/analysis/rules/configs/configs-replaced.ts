@@ -5,13 +5,13 @@ import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { evidenceOfRequests } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { replacementAction } from '../../findings/wording/config-changes.ts';
-import { resourcesInShort } from '../../findings/wording/config-names.ts';
 import { senderKeyOf } from '../../inference/configs/batches.ts';
 import { hasKnownOverrides } from '../../inference/configs/redundant-writes.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { writeFinding } from './shared/change-finding.ts';
+import * as say from '../../names/say.ts';
+import { writeFinding } from '../../wording/configs/change-finding.ts';
+import { replacementAction } from '../../wording/configs/config-changes.ts';
+import { resourcesInShort } from '../../wording/configs/config-names.ts';
 
 export const configsReplaced: Rule = {
   code: 'configs-replaced',

@@ -3,17 +3,17 @@ import { fallbackMessage, valueMessage } from '../../../configs/wording.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { mayDeleteRecords, undoMessage } from '../../findings/wording/config-advice.ts';
-import { authorMessage, replacementAction, unconfirmedSentence } from '../../findings/wording/config-changes.ts';
-import { configsInShort, keysMessage } from '../../findings/wording/config-names.ts';
-import { joinSentences } from '../../findings/wording/sentences.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { riskOf } from '../../inference/configs/config-harm.ts';
 import { cutsRetention } from '../../inference/configs/retention-cuts.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { findingWithOutcome } from './shared/outcome-finding.ts';
+import * as say from '../../names/say.ts';
+import { mayDeleteRecords, undoMessage } from '../../wording/configs/config-advice.ts';
+import { authorMessage, replacementAction, unconfirmedSentence } from '../../wording/configs/config-changes.ts';
+import { configsInShort, keysMessage } from '../../wording/configs/config-names.ts';
+import { findingWithOutcome } from '../../wording/configs/outcome-finding.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 
 export const configsReset: Rule = {
   code: 'configs-reset',

@@ -8,14 +8,14 @@ import { isAfter, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
-import { logsOf, type Topic } from '../../entities/topics.ts';
+import { logsOf, type Topic } from '../../entities/topics/topics.ts';
 import { type Finding, type Rule, resourceFields } from '../../findings/rule.ts';
-import { valueWithSourceMessage } from '../../findings/wording/config-at-incident.ts';
-import { conflictSentence } from '../../findings/wording/config-changes.ts';
-import { configsMessage, resourcesInShort } from '../../findings/wording/config-names.ts';
 import type { Model } from '../../model/model.ts';
-import { ACKS_ALL } from '../../model/traffic.ts';
-import * as say from '../../wording/say.ts';
+import { ACKS_ALL } from '../../model/traffic/traffic.ts';
+import * as say from '../../names/say.ts';
+import { valueWithSourceMessage } from '../../wording/configs/config-at-incident.ts';
+import { conflictSentence } from '../../wording/configs/config-changes.ts';
+import { configsMessage, resourcesInShort } from '../../wording/configs/config-names.ts';
 
 const MIN_ISR_KEY = 'min.insync.replicas';
 

@@ -6,19 +6,19 @@ import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message, messageText, typed } from '../../../wording/message.ts';
 import type { Harm } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { undoMessage } from '../../findings/wording/config-advice.ts';
-import { batchSentences } from '../../findings/wording/config-batches.ts';
-import { resourcesInShort } from '../../findings/wording/config-names.ts';
-import { joinSentences } from '../../findings/wording/sentences.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { cutsRetention, DELETION_MILLIS } from '../../inference/configs/retention-cuts.ts';
 import { staticChanges } from '../../inference/configs/static-changes.ts';
 import type { Model } from '../../model/model.ts';
-import { instantAt, secondsOf } from '../../model/series.ts';
-import { findingWithOutcome } from './shared/outcome-finding.ts';
-import { stopDeletionAdvice } from './shared/static-advice.ts';
-import { staticFinding } from './shared/static-finding.ts';
+import { instantAt, secondsOf } from '../../model/statistics/series.ts';
+import { undoMessage } from '../../wording/configs/config-advice.ts';
+import { batchSentences } from '../../wording/configs/config-batches.ts';
+import { resourcesInShort } from '../../wording/configs/config-names.ts';
+import { findingWithOutcome } from '../../wording/configs/outcome-finding.ts';
+import { stopDeletionAdvice } from '../../wording/configs/static-advice.ts';
+import { staticFinding } from '../../wording/configs/static-finding.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 
 const AFTER_UNDO =
   'The old value is back. To see whether records were deleted in the meantime, look at the earliest offsets of the ' +

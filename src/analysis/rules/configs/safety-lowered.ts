@@ -3,10 +3,6 @@ import type { ConfigChange } from '../../../configs/facts.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import { mayDeleteRecords, undoMessage } from '../../findings/wording/config-advice.ts';
-import { batchSentences } from '../../findings/wording/config-batches.ts';
-import { resourcesInShort } from '../../findings/wording/config-names.ts';
-import { joinSentences } from '../../findings/wording/sentences.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { riskOf } from '../../inference/configs/config-harm.ts';
@@ -14,9 +10,13 @@ import { staticChanges } from '../../inference/configs/static-changes.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { fixesOfUnblamedFailures } from '../../inference/requests/fixes.ts';
 import type { Model } from '../../model/model.ts';
-import { findingWithOutcome } from './shared/outcome-finding.ts';
-import { staticUndoMessage, stopDeletionAdvice } from './shared/static-advice.ts';
-import { staticFinding } from './shared/static-finding.ts';
+import { mayDeleteRecords, undoMessage } from '../../wording/configs/config-advice.ts';
+import { batchSentences } from '../../wording/configs/config-batches.ts';
+import { resourcesInShort } from '../../wording/configs/config-names.ts';
+import { findingWithOutcome } from '../../wording/configs/outcome-finding.ts';
+import { staticUndoMessage, stopDeletionAdvice } from '../../wording/configs/static-advice.ts';
+import { staticFinding } from '../../wording/configs/static-finding.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 
 const AFTER_UNDO = 'The old value is back. Ask whoever made the change, and check whether records were lost while it applied.';
 

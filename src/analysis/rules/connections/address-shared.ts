@@ -5,14 +5,14 @@ import { spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Message, message, typed } from '../../../wording/message.ts';
-import { type Broker, brokersDescribedAt, sharedAddressesOf } from '../../entities/brokers.ts';
+import { type Broker, brokersDescribedAt, sharedAddressesOf } from '../../entities/brokers/brokers.ts';
+import { serverAt } from '../../entities/brokers/servers.ts';
 import { countResponses, failuresOf } from '../../entities/failures.ts';
-import { serverAt } from '../../entities/servers.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import type { SeenIds } from '../../model/bootstraps.ts';
+import type { SeenIds } from '../../model/connections/bootstraps.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
+import * as say from '../../names/say.ts';
 
 const wrongBrokerErrors = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR');
 

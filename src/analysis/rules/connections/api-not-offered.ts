@@ -13,11 +13,11 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { isJavaClientSince } from '../../../wording/client-libraries.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { aboutServers, type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { lacksBrokers } from '../../inference/capture-point.ts';
+import { lacksBrokers } from '../../inference/capture/capture-point.ts';
+import type { ServerState } from '../../model/brokers/servers.ts';
+import type { Profile } from '../../model/clients/profile.ts';
 import type { Model } from '../../model/model.ts';
-import type { Profile } from '../../model/profile.ts';
-import type { ServerState } from '../../model/servers.ts';
-import * as say from '../../wording/say.ts';
+import * as say from '../../names/say.ts';
 
 /**
  * The config calls that the Java admin client fails by itself, without a request, if the broker lacks a version of an API. `release` is the

@@ -1,11 +1,11 @@
 import { type Message, message } from '../../../wording/message.ts';
-import { hasSshOrHttpPort } from '../../entities/connection-sides.ts';
-import type { CapturedConnection } from '../../entities/connections.ts';
+import { hasSshOrHttpPort } from '../../entities/connections/connection-sides.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
-import { clientCertificateAdvice } from './shared/alert-advice.ts';
-import { comparedConnections } from './shared/connection-peers.ts';
-import { perServer } from './shared/per-server.ts';
+import { clientCertificateAdvice } from '../../wording/connections/alert-advice.ts';
+import { comparedConnections } from '../../wording/connections/connection-peers.ts';
+import { perServer } from '../../wording/connections/per-server.ts';
 
 /**
  * A server that rejects a client certificate responds twice: with its handshake messages, and then with an alert. More responses suggest

@@ -3,12 +3,12 @@ import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { message, typed } from '../../../wording/message.ts';
-import { flowsByClient } from '../../entities/topics.ts';
+import { flowsByClient } from '../../entities/topics/topics.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
-import type { SeenIds } from '../../model/bootstraps.ts';
+import type { SeenIds } from '../../model/connections/bootstraps.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { clientIdOrCount } from './shared/per-server.ts';
+import * as say from '../../names/say.ts';
+import { clientIdOrCount } from '../../wording/connections/per-server.ts';
 
 export const clustersMixed: Rule = {
   code: 'clusters-mixed',

@@ -2,9 +2,9 @@ import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { shortConnections } from '../../inference/connections/short-connections.ts';
-import * as say from '../../wording/say.ts';
-import { perServer } from './shared/per-server.ts';
-import { serverNameSentence } from './shared/server-names.ts';
+import * as say from '../../names/say.ts';
+import { perServer } from '../../wording/connections/per-server.ts';
+import { serverNameSentence } from '../../wording/connections/server-names.ts';
 
 export const connectionLimit: Rule = {
   code: 'connection-limit',

@@ -2,10 +2,10 @@ import { groupByFields, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import { evidenceOfRequests } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { versionKey } from '../../model/requests.ts';
-import * as say from '../../wording/say.ts';
-import { closings } from './shared/closings.ts';
-import { clientIdOrCount } from './shared/per-server.ts';
+import { closings } from '../../inference/connections/closings.ts';
+import { versionKey } from '../../model/requests/requests.ts';
+import * as say from '../../names/say.ts';
+import { clientIdOrCount } from '../../wording/connections/per-server.ts';
 
 export const kafka4Refuses: Rule = {
   code: 'kafka4-refuses',

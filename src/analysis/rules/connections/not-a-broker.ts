@@ -6,15 +6,15 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import { isAdvertised, isAdvertisedPort } from '../../entities/brokers.ts';
-import { connectionOf, tcpConnections } from '../../entities/connections.ts';
-import { beginsWith } from '../../entities/first-bytes.ts';
+import { isAdvertised, isAdvertisedPort } from '../../entities/brokers/brokers.ts';
+import { connectionOf, tcpConnections } from '../../entities/connections/connections.ts';
+import { beginsWith } from '../../entities/connections/first-bytes.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { theClient } from '../../findings/wording/connection-advice.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { clientIdOrCount, perServer } from './shared/per-server.ts';
+import * as say from '../../names/say.ts';
+import { theClient } from '../../wording/connections/connection-advice.ts';
+import { clientIdOrCount, perServer } from '../../wording/connections/per-server.ts';
 
 /** How the first reply of each protocol begins. */
 const GREETINGS = [

@@ -1,10 +1,10 @@
 import { groupByFields } from '../../../base/collections.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
-import { withServerAndHost } from '../../entities/connections.ts';
-import { speaksPlaintextKafka } from '../../entities/kafka-servers.ts';
+import { speaksPlaintextKafka } from '../../entities/brokers/kafka-servers.ts';
+import { withServerAndHost } from '../../entities/connections/connections.ts';
 import { aboutServers, type Rule } from '../../findings/rule.ts';
-import * as say from '../../wording/say.ts';
+import * as say from '../../names/say.ts';
 
 export const notAKafkaClient: Rule = {
   code: 'not-a-kafka-client',

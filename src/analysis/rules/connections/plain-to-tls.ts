@@ -1,11 +1,11 @@
 import { message } from '../../../wording/message.ts';
-import { tcpConnections } from '../../entities/connections.ts';
-import { isProxyHeader, isTls } from '../../entities/first-bytes.ts';
+import { tcpConnections } from '../../entities/connections/connections.ts';
+import { isProxyHeader, isTls } from '../../entities/connections/first-bytes.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { useTlsAdvice } from '../../findings/wording/connection-advice.ts';
 import { clientsOf } from '../../inference/network/paths.ts';
-import * as say from '../../wording/say.ts';
-import { perServer } from './shared/per-server.ts';
+import * as say from '../../names/say.ts';
+import { useTlsAdvice } from '../../wording/connections/connection-advice.ts';
+import { perServer } from '../../wording/connections/per-server.ts';
 
 export const plainToTls: Rule = {
   code: 'plain-to-tls',

@@ -1,10 +1,10 @@
 import { unique } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
-import { peerHost, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
-import { isProxyHeader } from '../../entities/first-bytes.ts';
+import { peerHost, serverClosedAfter, tcpConnections } from '../../entities/connections/connections.ts';
+import { isProxyHeader } from '../../entities/connections/first-bytes.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../wording/say.ts';
-import { perServer } from './shared/per-server.ts';
+import * as say from '../../names/say.ts';
+import { perServer } from '../../wording/connections/per-server.ts';
 
 export const proxyHeader: Rule = {
   code: 'proxy-header',

@@ -4,13 +4,13 @@ import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { LibraryName } from '../../../wording/client-libraries.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { connectionOf, mayLackCloses } from '../../entities/connections.ts';
+import { connectionOf, mayLackCloses } from '../../entities/connections/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { commonLibrary } from '../../findings/wording/client-settings.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { clientIdOrCount } from './shared/per-server.ts';
+import * as say from '../../names/say.ts';
+import { commonLibrary } from '../../wording/client-settings.ts';
+import { clientIdOrCount } from '../../wording/connections/per-server.ts';
 
 /** A client that rejects a response closes the connection within this time, because it only needs to read the size. */
 const CLOSE_MILLIS = 250;

@@ -3,7 +3,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { aboutServers, type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
+import * as say from '../../names/say.ts';
 
 export const responsesOutOfOrder: Rule = {
   code: 'responses-out-of-order',

@@ -1,18 +1,18 @@
 import { literal, message } from '../../../wording/message.ts';
-import { connectionCount } from '../../entities/connection-counts.ts';
-import { hasSshOrHttpPort } from '../../entities/connection-sides.ts';
-import { type CapturedConnection, serverClosedAfter, tcpConnections } from '../../entities/connections.ts';
-import { isTls } from '../../entities/first-bytes.ts';
-import { carriesKafka } from '../../entities/kafka-servers.ts';
+import { carriesKafka } from '../../entities/brokers/kafka-servers.ts';
+import { connectionCount } from '../../entities/connections/connection-counts.ts';
+import { hasSshOrHttpPort } from '../../entities/connections/connection-sides.ts';
+import { type CapturedConnection, serverClosedAfter, tcpConnections } from '../../entities/connections/connections.ts';
+import { isTls } from '../../entities/connections/first-bytes.ts';
 import { aboutServers, type Finding, type Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import { type AlertedHandshakes, alertedHandshakes } from '../../inference/connections/tls-alerts.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { CHECK_SERVER_CERTIFICATE, diagnoseAlert } from './shared/alert-advice.ts';
-import { comparedConnections } from './shared/connection-peers.ts';
-import { perServer } from './shared/per-server.ts';
-import { SEND_SERVER_NAME, serverNameSentence } from './shared/server-names.ts';
+import * as say from '../../names/say.ts';
+import { CHECK_SERVER_CERTIFICATE, diagnoseAlert } from '../../wording/connections/alert-advice.ts';
+import { comparedConnections } from '../../wording/connections/connection-peers.ts';
+import { perServer } from '../../wording/connections/per-server.ts';
+import { SEND_SERVER_NAME, serverNameSentence } from '../../wording/connections/server-names.ts';
 
 export const tlsRefused: Rule = {
   code: 'tls-refused',

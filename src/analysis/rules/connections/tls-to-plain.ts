@@ -1,13 +1,13 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
-import { connectionCount } from '../../entities/connection-counts.ts';
-import type { CapturedConnection } from '../../entities/connections.ts';
-import { speaksPlaintextKafka } from '../../entities/kafka-servers.ts';
+import { speaksPlaintextKafka } from '../../entities/brokers/kafka-servers.ts';
+import { connectionCount } from '../../entities/connections/connection-counts.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { unansweredHellos } from '../../inference/connections/unanswered-hellos.ts';
 import type { Model } from '../../model/model.ts';
-import { perServer } from './shared/per-server.ts';
-import { SEND_SERVER_NAME, serverNameSentence } from './shared/server-names.ts';
+import { perServer } from '../../wording/connections/per-server.ts';
+import { SEND_SERVER_NAME, serverNameSentence } from '../../wording/connections/server-names.ts';
 
 export const tlsToPlain: Rule = {
   code: 'tls-to-plain',

@@ -3,15 +3,15 @@ import { DESCRIBE_CONFIGS, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import { aboutServers, type Finding, findingFromRequests, type Rule, type Sentences } from '../../findings/rule.ts';
-import { olderVersionAdvice, theClient } from '../../findings/wording/connection-advice.ts';
+import type { CloseReason } from '../../inference/connections/close-reasons.ts';
+import { closings, type UnansweredClose } from '../../inference/connections/closings.ts';
+import type { ServerState } from '../../model/brokers/servers.ts';
 import type { Model } from '../../model/model.ts';
-import { versionKey } from '../../model/requests.ts';
-import type { ServerState } from '../../model/servers.ts';
-import * as say from '../../wording/say.ts';
-import type { CloseReason } from './shared/close-reasons.ts';
-import { closings, type UnansweredClose } from './shared/closings.ts';
-import { comparedUnanswered } from './shared/connection-peers.ts';
-import { clientsAndHosts } from './shared/per-server.ts';
+import { versionKey } from '../../model/requests/requests.ts';
+import * as say from '../../names/say.ts';
+import { olderVersionAdvice, theClient } from '../../wording/connections/connection-advice.ts';
+import { comparedUnanswered } from '../../wording/connections/connection-peers.ts';
+import { clientsAndHosts } from '../../wording/connections/per-server.ts';
 
 /** The broker doesn't offer the version, Kafka 4 removed it, or the client went on after its ApiVersions request was refused. */
 const VERSION_REASONS: readonly CloseReason[] = ['version', 'old-version', 'unnegotiated'];

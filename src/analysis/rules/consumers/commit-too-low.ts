@@ -1,13 +1,13 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
-import { type CommittedOffset, offsetsByGroup } from '../../entities/offsets.ts';
+import { type CommittedOffset, offsetsByGroup } from '../../entities/consumers/offsets.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
+import { wouldShowTraffic } from '../../inference/capture/coverage.ts';
 import { positionsOfGroup } from '../../inference/consumers/partition-consumers.ts';
-import { wouldShowTraffic } from '../../inference/coverage.ts';
 import type { Model } from '../../model/model.ts';
-import { instantAt, secondsAt } from '../../model/series.ts';
-import * as say from '../../wording/say.ts';
-import { fullNames } from './shared/wording.ts';
+import { instantAt, secondsAt } from '../../model/statistics/series.ts';
+import * as say from '../../names/say.ts';
+import { fullNames } from '../../wording/consumers/consumer-names.ts';
 
 // A commit should name the next offset to read. If a log has the records 0 to 9, its end (the high watermark) is 10, and a consumer that
 // has processed everything commits 10. A commit of 9 is "one short". That is also what a correct consumer commits while it still processes

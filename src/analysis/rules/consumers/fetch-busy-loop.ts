@@ -3,13 +3,13 @@ import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { clusterIdOf } from '../../entities/brokers.ts';
+import { clusterIdOf } from '../../entities/brokers/brokers.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { clientSetting } from '../../findings/wording/client-settings.ts';
-import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound } from '../../model/fetcher.ts';
+import { BUSY_LOOP_MILLIS, type Fetcher, type FetchRound } from '../../model/consumers/fetcher.ts';
 import type { Model } from '../../model/model.ts';
-import type { OccurrenceCount } from '../../model/occurrences.ts';
-import * as say from '../../wording/say.ts';
+import type { OccurrenceCount } from '../../model/statistics/occurrences.ts';
+import * as say from '../../names/say.ts';
+import { clientSetting } from '../../wording/client-settings.ts';
 
 /** A busy loop gets at least this many immediate, empty responses within one time window. */
 const MIN_EMPTY_RESPONSES = 100;

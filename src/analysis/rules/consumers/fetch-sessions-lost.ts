@@ -4,14 +4,14 @@ import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { Broker } from '../../entities/brokers.ts';
-import { fetchersByBroker } from '../../entities/positions.ts';
+import type { Broker } from '../../entities/brokers/brokers.ts';
+import { fetchersByBroker } from '../../entities/consumers/positions.ts';
 import { type Finding, findingFromRequests, type PartialFinding, type Rule } from '../../findings/rule.ts';
-import { ROLLING_RESTART } from '../../findings/wording/connection-advice.ts';
-import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH } from '../../model/fetcher.ts';
+import { FETCH_SESSION_ID_NOT_FOUND, type Fetcher, INVALID_FETCH_SESSION_EPOCH } from '../../model/consumers/fetcher.ts';
 import type { Model } from '../../model/model.ts';
-import type { OccurrenceCount } from '../../model/occurrences.ts';
-import * as say from '../../wording/say.ts';
+import type { OccurrenceCount } from '../../model/statistics/occurrences.ts';
+import * as say from '../../names/say.ts';
+import { ROLLING_RESTART } from '../../wording/connections/connection-advice.ts';
 
 /** A connection loses a session or two when a broker restarts or its consumer pauses. */
 const MIN_LOSSES = 3;

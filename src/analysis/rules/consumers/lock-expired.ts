@@ -1,15 +1,15 @@
 import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { compareTimes, spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
+import { type SharePartition, sharePartitionsOf } from '../../entities/consumers/shares.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
-import type { Group } from '../../entities/groups.ts';
-import { type SharePartition, sharePartitionsOf } from '../../entities/shares.ts';
+import type { Group } from '../../entities/groups/groups.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
+import type { ExpiredLocks } from '../../model/consumers/share-groups/share-locks.ts';
+import { INVALID_RECORD_STATE } from '../../model/consumers/share-groups/share-partitions.ts';
 import type { Model } from '../../model/model.ts';
-import type { ExpiredLocks } from '../../model/share-locks.ts';
-import { INVALID_RECORD_STATE } from '../../model/share-partitions.ts';
-import * as say from '../../wording/say.ts';
-import { groupConfigAt, offsetsIn, shareApis } from './shared/share-groups.ts';
+import * as say from '../../names/say.ts';
+import { groupConfigAt, offsetsIn, shareApis } from '../../wording/consumers/share-groups.ts';
 
 const LOCK_KEY = 'share.record.lock.duration.ms';
 const RENEW_KEY = 'share.renew.acknowledge.enable';

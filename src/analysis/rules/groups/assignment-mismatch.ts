@@ -1,18 +1,18 @@
 import { groupBy } from '../../../base/collections.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
-import { assignedPartitions, subscribedTopics } from '../../entities/assignments.ts';
-import type { Group } from '../../entities/groups.ts';
-import { type Membership, memberships } from '../../entities/memberships.ts';
-import { offsetsByGroup } from '../../entities/offsets.ts';
-import type { Partition, Topic } from '../../entities/topics.ts';
+import { offsetsByGroup } from '../../entities/consumers/offsets.ts';
+import { assignedPartitions, subscribedTopics } from '../../entities/groups/assignments.ts';
+import type { Group } from '../../entities/groups/groups.ts';
+import { type Membership, memberships } from '../../entities/groups/memberships.ts';
+import type { Partition, Topic } from '../../entities/topics/topics.ts';
 import type { Finding, Rule, Sentences } from '../../findings/rule.ts';
-import { memberName } from '../../findings/wording/member-name.ts';
 import { type Rebalance, rebalancesOf } from '../../inference/groups/rebalances.ts';
+import type { Participant } from '../../model/groups/participants.ts';
 import type { Model } from '../../model/model.ts';
-import type { Participant } from '../../model/participants.ts';
-import * as say from '../../wording/say.ts';
-import { groupFields } from './shared/group-findings.ts';
+import * as say from '../../names/say.ts';
+import { groupFields } from '../../wording/groups/group-findings.ts';
+import { memberName } from '../../wording/groups/member-name.ts';
 
 /** A mismatch must last this long. A member that rejects its assignment rejoins at once, and the others follow at their next heartbeat. */
 const LASTING_MILLIS = 10_000;

@@ -1,7 +1,7 @@
 import { literal, message } from '../../../wording/message.ts';
 import { failedChecks } from '../../findings/failed-checks.ts';
 import type { Rule } from '../../findings/rule.ts';
-import * as say from '../../wording/say.ts';
+import * as say from '../../names/say.ts';
 
 export const checkFailed: Rule = {
   code: 'check-failed',

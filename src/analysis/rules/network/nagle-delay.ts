@@ -2,12 +2,12 @@ import { sumOf } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { commonLibrary } from '../../findings/wording/client-settings.ts';
-import { theClient } from '../../findings/wording/connection-advice.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { perFault } from './shared/fault-finding.ts';
-import { fromAndTo } from './shared/fault-parties.ts';
+import * as say from '../../names/say.ts';
+import { commonLibrary } from '../../wording/client-settings.ts';
+import { theClient } from '../../wording/connections/connection-advice.ts';
+import { perFault } from '../../wording/network/fault-finding.ts';
+import { fromAndTo } from '../../wording/network/fault-parties.ts';
 
 export const nagleDelay: Rule = {
   code: 'nagle-delay',

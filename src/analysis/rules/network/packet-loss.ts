@@ -2,15 +2,15 @@ import { groupBy, unique } from '../../../base/collections.ts';
 import { MIN_RTO_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { PartialFinding, Rule } from '../../findings/rule.ts';
-import { joinSentences } from '../../findings/wording/sentences.ts';
+import { packetLossTotals } from '../../inference/network/episode-totals.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import { bothWays, type NetworkPath } from '../../inference/network/paths.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { packetLossTotals } from './shared/episode-totals.ts';
-import { perFault } from './shared/fault-finding.ts';
-import type { Parties } from './shared/fault-parties.ts';
-import { otherHosts, servedMeanwhile, slowestProduce } from './shared/fault-sentences.ts';
+import * as say from '../../names/say.ts';
+import { perFault } from '../../wording/network/fault-finding.ts';
+import type { Parties } from '../../wording/network/fault-parties.ts';
+import { otherHosts, servedMeanwhile, slowestProduce } from '../../wording/network/fault-sentences.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 
 /** From this loss rate on, loss affects the 99th percentile of request latency. */
 const HEAVY_LOSS_RATE = 0.01;

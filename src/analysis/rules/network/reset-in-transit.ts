@@ -1,13 +1,13 @@
 import { message } from '../../../wording/message.ts';
-import { otherSide } from '../../entities/connections.ts';
+import { otherSide } from '../../entities/connections/connections.ts';
 import type { PartialFinding, Rule } from '../../findings/rule.ts';
-import { idleTimeoutAdvice } from '../../findings/wording/connection-advice.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { perFault } from './shared/fault-finding.ts';
-import type { Parties } from './shared/fault-parties.ts';
-import { idleBefore } from './shared/fault-sentences.ts';
+import * as say from '../../names/say.ts';
+import { idleTimeoutAdvice } from '../../wording/connections/connection-advice.ts';
+import { perFault } from '../../wording/network/fault-finding.ts';
+import type { Parties } from '../../wording/network/fault-parties.ts';
+import { idleBefore } from '../../wording/network/fault-sentences.ts';
 
 export const resetInTransit: Rule = {
   code: 'reset-in-transit',

@@ -3,17 +3,17 @@ import { bytesText } from '../../../base/text/quantities.ts';
 import type { TcpSide } from '../../../pipeline/tcp/connection-facts.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { otherSide } from '../../entities/connections.ts';
+import { otherSide } from '../../entities/connections/connections.ts';
 import type { PartialFinding, Rule } from '../../findings/rule.ts';
-import { commonLibrary } from '../../findings/wording/client-settings.ts';
-import { joinSentences } from '../../findings/wording/sentences.ts';
+import { windowLimitTotals } from '../../inference/network/episode-totals.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { windowLimitTotals } from './shared/episode-totals.ts';
-import { perFault } from './shared/fault-finding.ts';
-import { fromAndTo, type Parties } from './shared/fault-parties.ts';
-import { slowestProduce } from './shared/fault-sentences.ts';
+import * as say from '../../names/say.ts';
+import { commonLibrary } from '../../wording/client-settings.ts';
+import { perFault } from '../../wording/network/fault-finding.ts';
+import { fromAndTo, type Parties } from '../../wording/network/fault-parties.ts';
+import { slowestProduce } from '../../wording/network/fault-sentences.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 
 /** A sender that is limited for less than this share of the time has spare throughput, so the limit explains no other finding. */
 const MIN_LIMITED_SHARE = 0.25;

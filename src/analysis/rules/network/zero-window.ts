@@ -1,15 +1,15 @@
 import { REQUEST_TIMEOUT_MILLIS, TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { TcpStall } from '../../entities/connections.ts';
+import type { TcpStall } from '../../entities/connections/connections.ts';
 import type { Finding, PartialFinding, Rule } from '../../findings/rule.ts';
-import { splitAtGaps } from '../../inference/episodes.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import { longestOf } from '../../inference/network/stall-cases.ts';
+import { splitAtGaps } from '../../inference/statistics/episodes.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
-import { perFault } from './shared/fault-finding.ts';
-import { fromAndTo, type Parties } from './shared/fault-parties.ts';
-import { othersServed } from './shared/fault-sentences.ts';
+import * as say from '../../names/say.ts';
+import { perFault } from '../../wording/network/fault-finding.ts';
+import { fromAndTo, type Parties } from '../../wording/network/fault-parties.ts';
+import { othersServed } from '../../wording/network/fault-sentences.ts';
 
 // A stall is a period in which the receive window of one connection was closed. A pause is a period in which the receiving process did not
 // read, which can stall several of its connections at once.

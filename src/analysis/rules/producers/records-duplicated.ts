@@ -2,12 +2,12 @@ import { groupByFields, type NonEmpty, sumOf, unique } from '../../../base/colle
 import { elapsed } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import { duplicatesOf } from '../../entities/duplicates.ts';
+import { duplicatesOf } from '../../entities/producers/duplicates.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { clientSetting, lacksSetting } from '../../findings/wording/client-settings.ts';
 import { networkFindingCodes } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
-import * as say from '../../wording/say.ts';
+import * as say from '../../names/say.ts';
+import { clientSetting, lacksSetting } from '../../wording/client-settings.ts';
 
 export const recordsDuplicated: Rule = {
   code: 'records-duplicated',

@@ -1,9 +1,9 @@
 import { groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
-import { skewedRecordsOf } from '../../entities/producers.ts';
+import { skewedRecordsOf } from '../../entities/producers/producers.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { ageWhenSentMillis, isSkewed } from '../../model/producers.ts';
-import * as say from '../../wording/say.ts';
+import { ageWhenSentMillis, isSkewed } from '../../model/producers/producers.ts';
+import * as say from '../../names/say.ts';
 
 /** The units that a producer may use by mistake, each with its length in milliseconds. */
 const WRONG_UNITS = [

@@ -1,15 +1,15 @@
 import { sumOf } from '../../../base/collections.ts';
 import { elapsed, type Span, spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import { topicsWrittenBy } from '../../entities/producers.ts';
-import type { Topic } from '../../entities/topics.ts';
+import { topicsWrittenBy } from '../../entities/producers/producers.ts';
+import type { Topic } from '../../entities/topics/topics.ts';
 import type { Harm } from '../../findings/harm.ts';
 import { type Finding, type Rule, type Sentences, senderFields } from '../../findings/rule.ts';
-import { clientSetting } from '../../findings/wording/client-settings.ts';
 import { type Timeouts, timeoutsOf } from '../../inference/producers/timeouts.ts';
 import type { Model } from '../../model/model.ts';
-import type { Transaction } from '../../model/transaction.ts';
-import * as say from '../../wording/say.ts';
+import type { Transaction } from '../../model/producers/transactions/transaction.ts';
+import * as say from '../../names/say.ts';
+import { clientSetting } from '../../wording/client-settings.ts';
 
 export const transactionTimedOut: Rule = {
   code: 'transaction-timed-out',

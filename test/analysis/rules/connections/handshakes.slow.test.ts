@@ -1,7 +1,7 @@
 import test from 'ava';
 import { covers } from '../../../../src/analysis/inference/connections/certificates.ts';
 import { alertedHandshakes } from '../../../../src/analysis/inference/connections/tls-alerts.ts';
-import { diagnoseAlert } from '../../../../src/analysis/rules/connections/shared/alert-advice.ts';
+import { diagnoseAlert } from '../../../../src/analysis/wording/connections/alert-advice.ts';
 import type { CertificateFacts } from '../../../../src/pipeline/tls/tls-facts.ts';
 import { messageText } from '../../../../src/wording/message.ts';
 import type { ScriptedConnection } from '../../../helpers/lab.ts';

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import test from 'ava';
 import type { FindingRow } from '../../../../src/contract/rows.ts';
 import { runCli } from '../../../helpers/run-cli.ts';
-import { pageOf, tableOf } from '../../describe/page.ts';
+import { pageOf, tableOf } from '../../queries/describe/page.ts';
 import { findingsIn } from '../scene.ts';
 
 const FOLDER = 'test/data/consumers';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { pageOf, tableOf } from '../../describe/page.ts';
+import { pageOf, tableOf } from '../../queries/describe/page.ts';
 import { findingsIn } from '../scene.ts';
 
 /** The findings of one code in each recording of test/data/findings, as `severity: text`. The README there says what happened. */

@@ -1,7 +1,7 @@
 import { mock } from 'node:test';
 import test, { type ExecutionContext } from 'ava';
-import { newestFindingRows } from '../../../../src/analysis/queries/newest-findings.ts';
-import { loginWanted } from '../../../../src/analysis/rules/connections/login-wanted.ts';
+import { newestFindingRows } from '../../../../src/analysis/queries/traffic/newest-findings.ts';
+import { loginWanted } from '../../../../src/analysis/rules/access/login-wanted.ts';
 import { captureInputs } from '../../../../src/base/platform/given-capture.ts';
 import { ExitCode } from '../../../../src/cli/exit-code.ts';
 import { describe, summary } from '../../../../src/index.ts';

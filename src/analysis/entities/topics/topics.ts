@@ -1,0 +1,245 @@
+// Topics and partitions, and the two views of their traffic: a "flow" is what one client wrote to one topic or read from it, and a "log" is
+// what all clients wrote to one partition and read from it.
+
+import { getOrCreate, groupBy } from '../../../base/collections.ts';
+import type { Server } from '../../../request/server.ts';
+import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from '../../model/memory/small-index.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import type { ListedState } from '../../model/replication/partition-states.ts';
+import type { StoredFlow, StoredPartitionLog as StoredLog } from '../../model/traffic/traffic-entries.ts';
+import type { PartitionEvent } from '../../model/traffic/traffic-events.ts';
+import { type Broker, brokerWithId, clusterIdOf, hasSeveralClusters } from '../brokers/brokers.ts';
+import { type Group, groupAt, groupOfConsumer } from '../groups/groups.ts';
+import { joinLogs, mergeByKey, sumOfFlows } from '../traffic.ts';
+import { provesNewTopic } from './topic-id-changes.ts';
+
+/** A topic of one cluster, whether messages gave its name or its id. There is one object for each, so `===` compares topics. */
+export class Topic {
+  /** Unique in a query, for keys of maps. */
+  readonly serial: number;
+  /** The topic's name, or its id if {@link isUnnamed}. */
+  readonly name: string;
+  /**
+   * True if no message has both the topic's name and its id, and the two were matched through the commits or subscriptions of consumers
+   * (model/topics/offset-names.ts).
+   */
+  readonly isNameInferred: boolean;
+  /** Null unless the capture has several clusters. */
+  readonly clusterId: string | null;
+  readonly #model: Model;
+  /** A server of the topic's cluster, by which the model tells topics with the same name apart. */
+  readonly #server: Server;
+  #partitions: SmallIndex<Partition> = NO_ITEMS;
+
+  constructor(model: Model, serial: number, name: string, server: Server) {
+    this.serial = serial;
+    this.name = name;
+    this.isNameInferred = model.topics.isInferred(name);
+    this.clusterId = clusterIdOf(model, server);
+    this.#model = model;
+    this.#server = server;
+  }
+
+  /** The capture has only its id. */
+  get isUnnamed(): boolean {
+    return this.#model.isUnnamedTopic(this.name);
+  }
+
+  /** Its latest id; null if that is unknown, in which case any unnamed topic may really be this one. */
+  get id(): string | null {
+    return this.isUnnamed ? this.name : this.#model.topics.id(this.name, this.#server);
+  }
+
+  get partitionCount(): number | null {
+    return this.#model.topics.partitionCount(this.name, this.#server);
+  }
+
+  /** The node ids that hold a replica of any partition; none where that isn't known. */
+  get replicas(): number[] {
+    return this.replicaLists.flat();
+  }
+
+  /** The replicas of each partition; empty for those where that isn't known. */
+  get replicaLists(): (readonly number[])[] {
+    return this.#model.topics.replicasOf(this.name, this.#server);
+  }
+
+  /** What each client wrote to the topic, or read from it. */
+  get flows(): readonly Flow[] {
+    return flowsByTopic(this.#model).get(this) ?? [];
+  }
+
+  /** The capture shows a follower that fetches it. */
+  get hasFollowerFetches(): boolean {
+    return followedTopics(this.#model).has(this);
+  }
+
+  /** The capture shows the end of a transaction that wrote to it. */
+  get hasTransactions(): boolean {
+    return transactionalTopics(this.#model).has(this);
+  }
+
+  /** The one object for a partition, which is created on first use. */
+  partition(index: number): Partition {
+    // A `SmallIndex` is a map that saves memory. While it is small, `candidates` returns all its items, so the key must be checked.
+    for (const candidate of candidates(this.#partitions, index)) if (candidate.index === index) return candidate;
+
+    const partition = new Partition(this.#model, this, index);
+    this.#partitions = withItem(this.#partitions, partition, (each) => each.index);
+    return partition;
+  }
+
+  /** The latest leader and ISR of a partition. */
+  stateOf(partition: number): ListedState | undefined {
+    return this.#model.topics.partition(this.name, partition, this.#server);
+  }
+
+  /** Lets a topic be part of a key for `groupByFields`, which compares keys as JSON. */
+  toJSON(): number {
+    return this.serial;
+  }
+}
+
+/** A partition of a topic. One object for each. */
+export class Partition {
+  readonly topic: Topic;
+  readonly index: number;
+  readonly #model: Model;
+
+  constructor(model: Model, topic: Topic, index: number) {
+    this.topic = topic;
+    this.index = index;
+    this.#model = model;
+  }
+
+  /** Null if it has none, or if the capture doesn't show it. */
+  get leader(): Broker | null {
+    const state = this.topic.stateOf(this.index);
+    return state === undefined || state.leader < 0 ? null : brokerWithId(this.#model, state.leader, state.server);
+  }
+
+  /** Its traffic at all brokers; undefined if it had none. */
+  get log(): PartitionLog | undefined {
+    return logsOf(this.#model).get(this);
+  }
+
+  /** Its high watermark as each server showed it, under the topic's name and its id. */
+  get logsByServer(): Pick<PartitionLog, 'server' | 'highWatermark'>[] {
+    const { name, id } = this.topic;
+    const hasNameAndId = id !== null && id !== name;
+    const keys = hasNameAndId ? [name, id] : [name];
+    return keys.flatMap((key) => this.#model.traffic.logsOf(key, this.index));
+  }
+}
+
+const topicRegistry = memoized(() => ({ count: 0, byCluster: new Map<string | null, Map<string, Topic>>() }));
+
+/** The topic that a message to or from a server gave by its name or its id. */
+export function topicAt(model: Model, nameOrId: string, server: Server): Topic {
+  const registry = topicRegistry(model);
+  const name = model.topics.name(nameOrId);
+  const byName = getOrCreate(registry.byCluster, clusterIdOf(model, server), () => new Map<string, Topic>());
+  return getOrCreate(byName, name, () => new Topic(model, registry.count++, name, server));
+}
+
+/** The topics that got a new id, because they were deleted and created again. */
+export function idChangesOf(model: Model) {
+  return [...model.topics.idChanges.values()]
+    .filter((change) => provesNewTopic(model, change))
+    .map(({ topic, from, to }) => ({ topic: topicAt(model, topic, to.server), from, to }));
+}
+
+/** A fact of the model, with entities in place of its topic's name and its partition's index. */
+export type InPartition<Fact> = Readonly<Omit<Fact, 'topic' | 'partition'>> & { readonly topic: Topic; readonly partition: Partition };
+
+export function inPartition<Event extends PartitionEvent>(model: Model, event: Event): InPartition<Event> {
+  const topic = topicAt(model, event.topic, event.request.server);
+  return { ...event, topic, partition: topic.partition(event.partition) };
+}
+
+/** Like {@link inPartition}, but sets the members of the stored object, because copies would nearly double the memory of a large model. */
+export function withPartition<Stored extends Pick<StoredLog, 'nameOrId' | 'index'>>(model: Model, stored: Stored, server: Server) {
+  const topic = topicAt(model, stored.nameOrId, server);
+  return Object.assign(stored, { topic, partition: topic.partition(stored.index) });
+}
+
+/** What one client wrote to one topic, or read from it: a stored flow whose placeholders `topic` and `group` were set in place. */
+export interface Flow extends Readonly<Omit<StoredFlow, 'topic' | 'group' | 'clientSerial'>> {
+  readonly topic: Topic;
+  /** Null for producers and followers, and where the capture shows no group or several. */
+  readonly group: Group | null;
+}
+
+/** One flow for each client, topic and role. `traffic` may be the counts of only those exchanges that match a filter. */
+export function flowsOf(model: Model, traffic = model.traffic): readonly Flow[] {
+  const isUnfiltered = traffic === model.traffic;
+  if (isUnfiltered) return allFlows(model);
+
+  // Take each group from the unfiltered flow, because a share group may be named only in exchanges that the filter left out.
+  const unfilteredGroups = new Map(allFlows(model).map((flow) => [keyOfFlow(flow), flow.group]));
+  return resolvedFlows(model, traffic).map((flow) => {
+    const group = unfilteredGroups.get(keyOfFlow(flow)) ?? flow.group;
+    return Object.assign(flow, { group });
+  });
+}
+
+const allFlows = memoized((model) => resolvedFlows(model, model.traffic));
+const flowsByTopic = memoized((model) => groupBy(allFlows(model), ({ topic }) => topic));
+
+/** What each client wrote and read. */
+export const flowsByClient = memoized((model) => groupBy(allFlows(model), ({ request }) => request.client));
+
+function resolvedFlows(model: Model, traffic: Model['traffic']): Flow[] {
+  const storedFlows = [...traffic.topics()].flatMap((topic) => itemsOf(topic.flows));
+  const flows = storedFlows.map((flow) => resolvedFlow(model, flow));
+
+  // A flow is stored in several parts if its topic's name or its server's cluster became known only after it began.
+  const mayHaveParts = hasSeveralClusters(model) || flows.some(({ topic, nameOrId }) => topic.name !== nameOrId);
+  if (!mayHaveParts) return flows;
+  return Array.from(groupBy(flows, keyOfFlow).values(), sumOfFlows);
+}
+
+/** Sets the `topic` and `group` of a stored flow in place. */
+function resolvedFlow(model: Model, flow: StoredFlow): Flow {
+  const { request, role, shareGroup, nameOrId } = flow;
+  let group = shareGroup === null ? null : groupAt(model, shareGroup, request.server);
+  if (role === 'consumer') group ??= groupOfConsumer(model, { request, topic: nameOrId });
+  return Object.assign(flow, { topic: topicAt(model, nameOrId, request.server), group });
+}
+
+function keyOfFlow({ request, role, topic }: Flow): string {
+  return `${request.client.serial} ${role} ${topic.serial}`;
+}
+
+/** What went into a partition and out of it, at all brokers of its cluster. */
+export type PartitionLog = InPartition<StoredLog>;
+
+/** The partitions that had traffic. `traffic` may be the counts of only those exchanges that match a filter. */
+export function logsOf(model: Model, traffic = model.traffic): ReadonlyMap<Partition, PartitionLog> {
+  return getOrCreate(cachedLogs(model), traffic, () => {
+    const logs = traffic.logs().map((log): PartitionLog => withPartition(model, log, log.server));
+    return mergeByKey(logs, ({ partition }) => partition, joinLogs);
+  });
+}
+
+const cachedLogs = memoized(() => new Map<Model['traffic'], Map<Partition, PartitionLog>>());
+
+/**
+ * The only item that may be about `topic`; undefined if there is none or several. A topic known only by its id may be the same as one
+ * known by its name. Pass only items that match in everything else, such as broker, partition and offset.
+ */
+export function guessByTopic<Item extends { readonly topic: Topic }>(topic: Topic, items: readonly Item[]): Item | undefined {
+  const mayBeSameTopic = (other: Topic) => other.isUnnamed !== topic.isUnnamed;
+  const matches = items.filter((item) => mayBeSameTopic(item.topic));
+  return matches.length === 1 ? matches[0] : undefined;
+}
+
+const followedTopics = topicsWithFlow(({ role }) => role === 'follower');
+const transactionalTopics = topicsWithFlow((flow) => flow.transactionsCommitted + flow.transactionsAborted > 0);
+
+function topicsWithFlow(test: (flow: Flow) => boolean): (model: Model) => ReadonlySet<Topic> {
+  return memoized((model) => {
+    const flows = flowsOf(model).filter(test);
+    return new Set(flows.map(({ topic }) => topic));
+  });
+}

@@ -1,0 +1,113 @@
+// Decides which brokers the capture shows. A capture on a broker's host has the requests of all clients to that broker, and a capture on a
+// client's host has that client's requests to all brokers. No packet says where it was captured, so this is inferred from the hosts.
+//
+// The command `traffic` doesn't analyse TCP and must agree with `summary`, so the decision rests on Kafka's requests.
+
+import { groupBy, unique } from '../../../base/collections.ts';
+import { isLoopback } from '../../../contract/address.ts';
+import type { Server } from '../../../request/server.ts';
+import { type Broker, brokerAt, brokerCount, sharedAddressesOf } from '../../entities/brokers/brokers.ts';
+import { tcpConnections } from '../../entities/connections/connections.ts';
+import { committedOffsetsOf } from '../../entities/consumers/offsets.ts';
+import { flowsOf } from '../../entities/topics/topics.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { brokersUsedByClients, capturedBroker, capturedBrokerWithoutMetadata, hasSeveralHosts } from './captured-broker.ts';
+
+export interface Coverage {
+  /**
+   * - `all`: a captured client's requests would be seen at every broker.
+   * - `some`: brokers are missing.
+   * - `unknown`: brokers may be missing, as when no Metadata response lists them.
+   */
+  readonly brokers: 'all' | 'some' | 'unknown';
+  /** The capture has one client host, and nothing suggests that it lacks a broker. So it was probably taken on that host. */
+  readonly isAtClient: boolean;
+  /** The captured brokers, if others are missing, or if there is only one and the cluster's size is unknown. Otherwise empty. */
+  readonly partOfCluster: readonly Broker[];
+}
+
+const ALL_BROKERS: Coverage = { brokers: 'all', isAtClient: false, partOfCluster: [] };
+const UNKNOWN: Coverage = { brokers: 'unknown', isAtClient: false, partOfCluster: [] };
+
+export const coverageOf = memoized((model): Coverage => {
+  const localBroker = capturedBroker(model) ?? capturedBrokerWithoutMetadata(model);
+  if (localBroker !== null) return { ...UNKNOWN, brokers: 'some', partOfCluster: [localBroker] };
+  if (onlyClientHost(model) !== null) return coverageOfOneClientHost(model);
+
+  const clusterSize = brokerCount(model);
+  const captured = brokersWithClients(model);
+  if (clusterSize > 0 && captured.length >= clusterSize) return ALL_BROKERS;
+  // An address that several brokers advertise doesn't show which of them responded.
+  if (sharedAddressesOf(model).length > 0) return UNKNOWN;
+
+  // A broker that only refuses connections, or has only encrypted ones, was captured too.
+  const contacted = unique(tcpConnections(model), ({ broker }) => broker).filter(({ nodeId }) => nodeId !== null);
+  const partOfCluster = [...new Set([...captured, ...contacted])].filter(({ isController }) => !isController);
+  if (clusterSize === 0) return partOfCluster.length === 1 ? { ...UNKNOWN, partOfCluster } : UNKNOWN;
+  return partOfCluster.length < clusterSize ? { ...UNKNOWN, brokers: 'some', partOfCluster } : UNKNOWN;
+});
+
+/** Whether the capture would show a client's requests to any broker. */
+export function showsAllBrokers(model: Model): boolean {
+  return coverageOf(model).brokers === 'all';
+}
+
+/** Whether some brokers are known to be missing. */
+export function lacksBrokers(model: Model): boolean {
+  return coverageOf(model).brokers === 'some';
+}
+
+/** Whether the capture would show the requests of every client to every broker. */
+export function showsAllWrites(model: Model): boolean {
+  return showsAllBrokers(model) && !coverageOf(model).isAtClient;
+}
+
+/** Requests to one broker host look the same at that host as at the client's, so other brokers may then be missing. */
+function coverageOfOneClientHost(model: Model): Coverage {
+  // A follower also reaches several brokers, but a capture on its host lacks the requests that applications send to them.
+  const hasFollower = [...model.clients.all()].some(({ nodeId }) => nodeId !== null);
+  if (hasFollower) return UNKNOWN;
+
+  const brokerHosts = unique(model.servers.paths(), ({ server }) => server.host);
+  const brokers = unique(model.servers.paths(), ({ server }) => brokerAt(model, server));
+  if (brokerHosts.length > 1) return { ...ALL_BROKERS, isAtClient: true };
+  if (brokerCount(model) === 0) return { ...UNKNOWN, isAtClient: true };
+  return brokers.length >= brokerCount(model) ? { ...ALL_BROKERS, isAtClient: true } : UNKNOWN;
+}
+
+/** The brokers that got requests of applications. A capture at one broker also has that broker's own requests to the others. */
+function brokersWithClients(model: Model): Broker[] {
+  const paths = model.servers.paths();
+  const brokerHosts = new Set(paths.map(({ server }) => server.host));
+  const applicationPaths = paths.filter(({ host }) => isLoopback(host) || !brokerHosts.has(host));
+
+  const requests = [...applicationPaths, ...Array.from(model.groups.members(), ({ lastRequest }) => lastRequest)];
+  const brokers = new Set([...brokersUsedByClients(model), ...requests.map(({ server }) => brokerAt(model, server))]);
+  return [...brokers].filter(({ isController }) => !isController);
+}
+
+/** The host of all clients, on which the capture was probably taken; null if clients have several hosts, or a loopback address. */
+export const onlyClientHost = memoized((model): string | null => {
+  const [host, ...others] = unique(model.servers.paths(), (path) => path.host);
+  return host === undefined || others.length > 0 || isLoopback(host) ? null : host;
+});
+
+/** Whether the capture was taken on the host of this server, and so would show every client of it. */
+export function isCapturedAtServer(model: Model, server: Server): boolean {
+  return server.isLoopback || hostsWithSeveralClientHosts(model).has(server.host);
+}
+
+/** The server hosts that got writes, fetches or a group's requests from more than one client host. */
+const hostsWithSeveralClientHosts = memoized((model) => {
+  const requests = [
+    ...flowsOf(model).map(({ request }) => request),
+    ...[...model.groups.members()].flatMap(({ request: firstRequest, lastRequest }) => [firstRequest, lastRequest]),
+    ...committedOffsetsOf(model).flatMap(({ lastCommit }) => lastCommit ?? []),
+  ];
+
+  const serverHosts = new Set<string>();
+  for (const [serverHost, requestsToHost] of groupBy(requests, ({ server }) => server.host)) {
+    if (hasSeveralHosts(requestsToHost.map(({ client }) => client))) serverHosts.add(serverHost);
+  }
+  return serverHosts;
+});

@@ -1,0 +1,70 @@
+import { getOrCreate } from '../../../base/collections.ts';
+import type { Unread } from '../../../contract/unread.ts';
+import type { PacketTime } from '../../../pipeline/capture/packet.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
+import { unreadData } from '../../entities/connections/connections.ts';
+import type { Hole } from '../../model/holes.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { type EpochInterval, type IntervalIndex, interval } from '../statistics/intervals.ts';
+import { indexHoles } from './missed-silences.ts';
+import { uncapturedPeriods } from './uncaptured-periods.ts';
+
+// Says whether the capture would have shown some traffic. A hole is a period in which bytes of one connection are missing from the capture.
+
+/** A server or, if `endpoint` is set, one client connection to that server. A {@link RequestInfo} can be passed as its connection. */
+export interface ServerOrConnection {
+  readonly server: Server;
+  readonly endpoint?: string;
+}
+
+const MICROSECOND_IN_MILLIS = 0.001;
+
+/**
+ * Whether the capture would have shown traffic between two times; a null `to` means the end of the capture. A rule must check this before
+ * it claims that something did not happen.
+ *
+ * - For a server: it was captured throughout, including its responses. Single packets may still be missing, so use this only for events
+ *   that would have happened repeatedly.
+ * - For a connection: in addition, no byte is missing in either direction.
+ */
+export function wouldShowTraffic(model: Model, { server, endpoint }: ServerOrConnection, from: PacketTime, to: PacketTime | null): boolean {
+  const span = intervalWithoutEnds(from, to ?? model.capture.end);
+  const uncaptured = uncapturedPeriods(model).get(server);
+  // A server has no entry if none of its responses was captured.
+  if (uncaptured === undefined || uncaptured.hasOverlap(span)) return false;
+  return endpoint === undefined || !hasHole(model, endpoint, server, span);
+}
+
+/** The interval is a microsecond shorter at both ends, so that periods that only touch it don't overlap it. */
+function intervalWithoutEnds(from: PacketTime, to: PacketTime | null): EpochInterval {
+  return interval(from, to, { millisBefore: -MICROSECOND_IN_MILLIS, millisAfter: -MICROSECOND_IN_MILLIS });
+}
+
+/**
+ * Whether the capture would have shown the response to a request. Holes matter only if whole packets were lost: a packet that was truncated
+ * by a short snapshot length still has the size prefix, which shows that a response came.
+ */
+export function wouldShowResponse(model: Model, { server, endpoint, sentAt }: RequestInfo, to: PacketTime | null): boolean {
+  return !lacksPackets(model) || !hasHole(model, endpoint, server, interval(sentAt, to));
+}
+
+const PACKET_LOSS_CODES: ReadonlySet<Unread['diagnostic']> = new Set(['tcp-gap', 'packets-dropped', 'responses-not-captured']);
+
+/**
+ * Whether the capture lost any packets. A gap is only revealed by a later packet, so in such a capture the last packets of a connection may
+ * be missing unnoticed. A connection that lacks all its requests doesn't count: nothing was read from it, and the others are complete.
+ */
+export const lacksPackets = memoized((model) =>
+  unreadData(model).some(({ reason, diagnostic }) => reason === 'not-captured' && PACKET_LOSS_CODES.has(diagnostic)),
+);
+
+const indexedHoles = memoized(() => new Map<readonly Hole[], IntervalIndex<Hole>>());
+
+function hasHole(model: Model, endpoint: string, server: Server, span: EpochInterval): boolean {
+  const holes = model.connections.holes.of(endpoint, server);
+  if (holes.length === 0) return false;
+
+  const index = getOrCreate(indexedHoles(model), holes, () => indexHoles(holes));
+  return index.hasOverlap(span);
+}

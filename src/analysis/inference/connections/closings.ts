@@ -1,0 +1,93 @@
+import { groupBy, lastWhere } from '../../../base/collections.ts';
+import { STALL_MILLIS } from '../../../pipeline/tcp/connection-facts.ts';
+import { elapsed, inOrder } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { EARLY_MILLIS } from '../../../request/timings.ts';
+import { type CapturedConnection, connectionOf, peerHost, serverClosedAfter } from '../../entities/connections/connections.ts';
+import { isProxyHeader, isTls } from '../../entities/connections/first-bytes.ts';
+import type { Unanswered } from '../../model/connections/connections.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { outageConnections } from '../brokers/outages/outage-connections.ts';
+import { mayBeEndedByStop } from '../brokers/outages/stop-silences.ts';
+import { wouldShowResponse } from '../capture/coverage.ts';
+import { faultBehind } from '../network/fault-behind.ts';
+import { pathKey } from '../network/paths.ts';
+import { type CloseReason, isVersionUnsupported, NOT_CAUSED_BY_REQUEST, requestsEndedByClose, whyClosed } from './close-reasons.ts';
+import { proxyFailures } from './proxy-failures.ts';
+import { shortConnections } from './short-connections.ts';
+
+/** A request after which the server closed the connection instead of responding. */
+export interface UnansweredClose extends Unanswered {
+  readonly why: CloseReason;
+  /** The time from the request to the close. */
+  readonly closedAfterMillis: number;
+}
+
+/** The closings that are not explained by an outage, a local proxy, a network fault, a connection limit or a protocol mismatch. */
+export const closings = memoized((model): UnansweredClose[] =>
+  requestsEndedByClose(model).flatMap((unanswered) => {
+    const connection = connectionOf(model, unanswered.request);
+    const why = reportableReason(model, unanswered, connection);
+    if (why === null) return [];
+    return { ...unanswered, why, closedAfterMillis: elapsed(unanswered.request.sentAt, connection?.ended ?? null) };
+  }),
+);
+
+/** Null if the close belongs to another finding, or if the capture doesn't prove that the server withheld its response. */
+function reportableReason(model: Model, unanswered: Unanswered, connection: CapturedConnection | undefined): CloseReason | null {
+  const { request } = unanswered;
+  if (connection && (outageConnections(model).has(connection) || proxyFailures(model).has(connection))) return null;
+  if (isVersionUnsupported(model, unanswered)) return 'version';
+  if (connection?.outcome !== 'closed-by-server' || hasOtherExplanation(model, request, connection)) return null;
+
+  const why = whyClosed(model, unanswered, connection);
+  if (why === 'unknown' && isQueuedBehindCause(model, unanswered, connection)) return null;
+
+  const isCausedByRequest = !NOT_CAUSED_BY_REQUEST.includes(why);
+  if (isCausedByRequest) return why;
+
+  // The broker may just have been shutting down, or the capture may have missed the response.
+  if (mayBeEndedByStop(model, connection)) return null;
+  return wouldShowResponse(model, request, connection.ended) ? why : null;
+}
+
+/** Whether an earlier pending request of the connection already explains the close. */
+function isQueuedBehindCause(model: Model, { queuedBehind }: Unanswered, connection: CapturedConnection): boolean {
+  if (!queuedBehind?.isEndedByClose) return false;
+
+  const earlierReason = reportableReason(model, queuedBehind, connection);
+  return earlierReason !== null && earlierReason !== 'unknown';
+}
+
+function hasOtherExplanation(model: Model, request: RequestInfo, connection: CapturedConnection): boolean {
+  if (isPassedOnByProxy(model, request, connection)) return true;
+
+  const waitMillis = elapsed(request.sentAt, connection.ended);
+  const isNetworkFault = waitMillis >= STALL_MILLIS && faultBehind(model, request, connection.ended, waitMillis) !== null;
+  const isConnectionLimit = connection.serverBytes === 0 && pathsAtConnectionLimit(model).has(pathKey(connection));
+  const isPlaintextToTls = isTls(connection.serverFirstBytes) && !isTls(connection.clientFirstBytes);
+  return isNetworkFault || isConnectionLimit || isPlaintextToTls || serverClosedAfter(isProxyHeader, connection);
+}
+
+const pathsAtConnectionLimit = memoized((model) => new Set(shortConnections(model, 'rejected').map(([first]) => pathKey(first))));
+
+/** The requests that ended in a close, by the TCP peer that sent them, sorted by time. */
+const closedRequestsByHost = memoized((model) =>
+  groupBy(inOrder(requestsEndedByClose(model).map(({ request }) => request)), ({ endpoint }) => peerHost({ client: endpoint })),
+);
+
+/**
+ * Whether the server is a proxy that only passed on a broker's close. The sign is that, while the client waited, the server's host sent a
+ * request of its own that also ended in a close. The times may be off by EARLY_MILLIS.
+ */
+function isPassedOnByProxy(model: Model, clientRequest: RequestInfo, connection: CapturedConnection): boolean {
+  const { server, ended } = connection;
+  // If the client runs on the server's host, its own request would be mistaken for the proxy's.
+  if (peerHost(connection) === server.host) return false;
+
+  const proxyRequests = closedRequestsByHost(model).get(server.host) ?? [];
+  const isAfterClientWait = ({ sentAt }: RequestInfo) => elapsed(ended, sentAt) > EARLY_MILLIS;
+  const isBeforeClientWait = ({ sentAt }: RequestInfo) => elapsed(sentAt, clientRequest.sentAt) > EARLY_MILLIS;
+  const candidate = lastWhere(proxyRequests, (request) => !isAfterClientWait(request));
+  return candidate !== undefined && !isBeforeClientWait(candidate);
+}

@@ -1,0 +1,60 @@
+import { groupBy, maxOf } from '../../../../base/collections.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
+import { topicsOfMember } from '../../../entities/groups/assignments.ts';
+import { flowsOf, type Topic } from '../../../entities/topics/topics.ts';
+import { HEARTBEATS_PER_SESSION, type Member } from '../../../model/groups/members.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { isCapturedAtCoordinator } from '../commit-coverage.ts';
+import { ownerOf } from '../consumers.ts';
+
+// Times are seconds since 1970. `end` is the end of the period of interest.
+
+/** Until when the capture shows the client that would commit the offset; 0 if it never does. */
+export function committerVisibleUntil(model: Model, offset: CommittedOffset, end: number): number {
+  const owner = ownerOf(model, offset) ?? possibleOwner(model, offset);
+
+  // During a gap, the owner may have committed at a coordinator outside the capture. A gap no longer matters once the offset is seen again.
+  const gap = owner?.coordinatorGaps.find(({ last }) => secondsOf(last) > secondsAt(offset.committed.lastSeenAt));
+  if (gap !== undefined) return secondsOf(gap.first);
+  if (owner?.hasLostCoordinator) return secondsOf(owner.lastRequest.answeredAt);
+
+  if (isCapturedAtCoordinator(model, offset)) return end;
+  if (owner !== null) return memberVisibleUntil(owner, end);
+
+  // A client that commits without joining the group is visible for as long as it fetches the topic.
+  if (offset.member === null && offset.lastCommit !== null) return lastFetchTime(model, offset.lastCommit.client, offset.topic);
+  return 0;
+}
+
+/** For a partition that is in no known assignment: the member that committed it last, if that member's assignment is unknown. */
+function possibleOwner(model: Model, { member }: CommittedOffset): Member | null {
+  if (member === null) return null;
+  const isAssignmentKnown = topicsOfMember(model, member)?.assignment !== undefined;
+  return isAssignmentKnown ? null : member;
+}
+
+function memberVisibleUntil(member: Member, end: number): number {
+  const goneAt = member.fencedAt ?? member.end?.request.answeredAt;
+  if (goneAt !== undefined) return secondsOf(goneAt);
+
+  // A silent member keeps its partitions for its session timeout, so nobody else can commit them in that time. But another process may
+  // replace a static member at once (KIP-345), so a static member counts as present for only one heartbeat interval.
+  const isStatic = member.instanceId !== null;
+  const maxSilenceMillis = isStatic ? member.assumedSessionTimeoutMillis / HEARTBEATS_PER_SESSION : member.assumedSessionTimeoutMillis;
+  const lastRequestAt = secondsOf(member.lastRequest.answeredAt);
+  const silenceSeconds = end - lastRequestAt;
+  const isStillPresent = silenceSeconds <= maxSilenceMillis / 1000;
+  return isStillPresent ? end : lastRequestAt;
+}
+
+function lastFetchTime(model: Model, client: Client, topic: Topic): number {
+  const fetches = fetchesByConsumer(model).get(`${client.serial} ${topic.serial}`) ?? [];
+  return maxOf(fetches, ({ request }) => secondsOf(request.answeredAt));
+}
+
+const fetchesByConsumer = memoized((model) => {
+  const fetches = flowsOf(model).filter(({ role }) => role === 'consumer');
+  return groupBy(fetches, ({ request, topic }) => `${request.client.serial} ${topic.serial}`);
+});

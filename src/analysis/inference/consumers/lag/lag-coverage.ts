@@ -1,0 +1,90 @@
+import { maxOf } from '../../../../base/collections.ts';
+import { rebalanceApis } from '../../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter } from '../../../../request/instants.ts';
+import { type CommittedOffset, lagSums } from '../../../entities/consumers/offsets.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import { groupOfMember } from '../../../entities/groups/memberships.ts';
+import { AUTO_COMMIT_MILLIS, type Member } from '../../../model/groups/members.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { committerVisibleUntil } from './committer-visibility.ts';
+
+// Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. This uses only Kafka
+// requests, since the `traffic` command doesn't analyse TCP and must agree with `summary`. Times are seconds since 1970.
+// test/analysis/queries/traffic/lag-coverage.slow.test.ts has a capture for each case.
+
+/** Consumers commit at this interval by default, so an offset of this age still counts as current. */
+const FRESH_SECONDS = AUTO_COMMIT_MILLIS / 1000;
+
+/** The time after which the capture would not show a commit of this offset; null if it would show one up to `end`. */
+export function commitsHiddenSince(model: Model, offset: CommittedOffset, end: number): number | null {
+  // If a time filter has cut the offset's history short, `atEnd` is its state at the end of the capture.
+  const finalOffset = offset.atEnd ?? offset;
+  const visibleUntil = Math.min(coordinatorVisibleUntil(model, finalOffset, end), committerVisibleUntil(model, finalOffset, end));
+
+  // A later response with the offset, such as to a monitoring tool's OffsetFetch, would reveal a commit too.
+  const lastSeenAt = secondsAt(finalOffset.committed.lastSeenAt);
+  const knownUntil = Math.max(lastSeenAt, visibleUntil);
+  const isStaleAtEnd = end - knownUntil > FRESH_SECONDS;
+  return isStaleAtEnd ? knownUntil : null;
+}
+
+/**
+ * Until when the capture shows the group's coordinator. If the member that sent the group's last request was cut off from the coordinator,
+ * the group may have moved to a broker outside the capture after that request.
+ */
+function coordinatorVisibleUntil(model: Model, offset: CommittedOffset, end: number): number {
+  const member = lastActiveMembers(model).get(offset.group);
+  if (member === undefined || !isCutOffFromCoordinator(member)) return end;
+
+  // An offset that was seen afterwards shows that the capture has the coordinator again.
+  const lostAt = secondsOf(member.lastRequest.answeredAt);
+  return secondsAt(offset.committed.lastSeenAt) > lostAt ? end : lostAt;
+}
+
+const lastActiveMembers = memoized((model) => {
+  const members = new Map<Group, Member>();
+  for (const member of model.groups.members()) {
+    const group = groupOfMember(model, member);
+    const latestSoFar = members.get(group);
+    if (latestSoFar !== undefined && isAfter(latestSoFar.lastRequest.answeredAt, member.lastRequest.answeredAt)) continue;
+    members.set(group, member);
+  }
+  return members;
+});
+
+/**
+ * Whether a member is known to have lost its coordinator, or seems to have while still in the group: its last request got no response, or
+ * the coordinator closed the connection after that request, before the session would have expired.
+ */
+export function isCutOffFromCoordinator(member: Member): boolean {
+  const { lastRequest, disconnectedAt, assumedSessionTimeoutMillis } = member;
+  if (member.hasLostCoordinator) return true;
+  const hasMembershipEnded = member.end !== null;
+  if (hasMembershipEnded) return false;
+
+  // During a rebalance, the coordinator delays its responses on purpose.
+  const lacksResponse = lastRequest.responseState !== 'answered' && !rebalanceApis.has(lastRequest.apiKey);
+  if (lacksResponse) return true;
+
+  if (disconnectedAt === null) return false;
+  const millisUntilDisconnect = elapsed(lastRequest.sentAt, disconnectedAt);
+  const wasDisconnectedAfterLastRequest = millisUntilDisconnect >= 0;
+  return wasDisconnectedAfterLastRequest && millisUntilDisconnect < assumedSessionTimeoutMillis;
+}
+
+/**
+ * The total lag of these offsets at the end of each interval. The total is null once the commits of all the partitions are out of the
+ * capture's view, because unseen commits may have lowered the lag. A total of 0 is kept, since no commit can lower it.
+ */
+export function knownLagSums(model: Model, offsets: readonly CommittedOffset[], intervalEnds: readonly number[]): (number | null)[] {
+  const end = intervalEnds.at(-1) ?? 0;
+  const knownUntil = maxOf(offsets, (offset) => commitsHiddenSince(model, offset, end) ?? end);
+
+  return lagSums(offsets, intervalEnds).map((sum, index) => {
+    if (sum === 0) return sum;
+
+    const intervalStart = intervalEnds[index - 1] ?? 0;
+    return intervalStart < knownUntil ? sum : null;
+  });
+}

@@ -1,0 +1,34 @@
+import { positionsOf } from '../../../entities/consumers/positions.ts';
+import type { Partition, PartitionLog } from '../../../entities/topics/topics.ts';
+import { AUTO_COMMIT_MILLIS } from '../../../model/groups/members.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import type { Gauge } from '../../../model/statistics/gauge.ts';
+import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+
+// Times are seconds since 1970.
+
+/** A log end that no response has confirmed for this long is out of date. */
+const CURRENT_LOG_END_SECONDS = 30;
+
+/** Whether the known log end may be out of date at a time. */
+export function isLogEndOld(model: Model, log: PartitionLog, time: number, committedOffset?: Gauge): boolean {
+  // A fetch session also confirms the high watermarks that its responses omit (KIP-227).
+  const lastSessionResponseAt = lastSessionResponses(model).get(log.partition) ?? 0;
+  const confirmedAt = Math.max(secondsAt(log.highWatermark.lastSeenAt), lastSessionResponseAt);
+  if (time - confirmedAt > CURRENT_LOG_END_SECONDS) return true;
+  if (!committedOffset) return false;
+
+  // The known records should be committed within one commit interval. If the committed offset still moves after that, the log has grown:
+  // the group is presumably fetching from a broker outside the capture.
+  const commitsDueAt = confirmedAt + AUTO_COMMIT_MILLIS / 1000;
+  return time > commitsDueAt && committedOffset.at(time) !== committedOffset.at(commitsDueAt);
+}
+
+/** For each partition, the time of the last response in any fetch session that includes it. */
+const lastSessionResponses = memoized((model) => {
+  const times = new Map<Partition, number>();
+  for (const { partition, sessionRun } of positionsOf(model)) {
+    if (sessionRun) times.set(partition, Math.max(secondsOf(sessionRun.last), times.get(partition) ?? 0));
+  }
+  return times;
+});

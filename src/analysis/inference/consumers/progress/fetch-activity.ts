@@ -1,0 +1,68 @@
+import { unique } from '../../../../base/collections.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import { fetchersByClient } from '../../../entities/consumers/positions.ts';
+import { memberships } from '../../../entities/groups/memberships.ts';
+import { flowsByClient } from '../../../entities/topics/topics.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import { STORE_NAMES } from '../../../model/memory/store-names.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { hasUnreadTraffic } from '../../capture/blind-spots.ts';
+import { coverageOf } from '../../capture/capture-point.ts';
+import type { SecondsSpan } from '../commit-rhythm.ts';
+
+// Decides whether a consumer is still fetching. The commands `traffic` and `summary` must agree on that, so this file uses neither TCP
+// analysis nor fetch positions, which `traffic` lacks.
+
+/**
+ * - `none`: the client sent no Fetch, and the capture would show one.
+ * - `empty`: it is still fetching, and got no records.
+ * - `active`: it is still fetching, and got records or errors.
+ */
+export type FetchActivity = 'none' | 'empty' | 'active' | 'unknown';
+
+export function fetchActivityOf(model: Model, client: Client, { from, to }: SecondsSpan): FetchActivity {
+  // The model has only the latest Fetch of each connection, so it can't tell about an earlier time.
+  const endsEarly = to < secondsAt(model.capture.end);
+  if (endsEarly || model.limits.dropped.has(STORE_NAMES.fetchers)) return 'unknown';
+
+  // A fetcher is a connection that sent Fetch requests. A flow sums up a client's traffic in one topic.
+  const fetchers = fetchersByClient(model).get(client) ?? [];
+  const reads = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'consumer');
+  if (fetchers.length === 0 && reads.length === 0) {
+    const wouldShowFetch = wouldShowFetches(model) && !hasUnreadTraffic(model);
+    return wouldShowFetch ? 'none' : 'unknown';
+  }
+
+  // A Fetch names no group, so it may be that of another process with this client id.
+  if (clientsInSeveralGroups(model).has(client)) return 'unknown';
+
+  const activeFetchers = fetchers.filter(({ latestRound }) => {
+    const idleSeconds = to - secondsOf(latestRound.request.answeredAt);
+    return idleSeconds < MIN_STALL_SECONDS;
+  });
+  if (activeFetchers.length === 0) return 'unknown';
+
+  const hasGotRecords = secondsAt(model.fetchers.lastRecordsAt(client)) >= from;
+  const mayHaveUncountedRecords = reads.some(({ uncounted }) => uncounted > 0);
+  if (hasGotRecords || mayHaveUncountedRecords) return 'active';
+  return activeFetchers.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
+}
+
+/** Whether a consumer's lack of fetches counts as evidence. On its own host, a stuck consumer may talk only to its coordinator. */
+export function wouldShowFetches(model: Model): boolean {
+  const { brokers, isAtClient } = coverageOf(model);
+  return brokers === 'all' || isAtClient;
+}
+
+const clientsInSeveralGroups = memoized((model) => {
+  const inAnyGroup = new Set<Client>();
+  const inSeveralGroups = new Set<Client>();
+  for (const { members } of memberships(model).values()) {
+    for (const client of unique(members, ({ lastRequest }) => lastRequest.client)) {
+      if (inAnyGroup.has(client)) inSeveralGroups.add(client);
+      inAnyGroup.add(client);
+    }
+  }
+  return inSeveralGroups;
+});

@@ -1,0 +1,96 @@
+import { maxOf, unique } from '../../../../base/collections.ts';
+import { membersOf } from '../../../entities/groups/memberships.ts';
+import type { Topic } from '../../../entities/topics/topics.ts';
+import { isInDoubt } from '../../../entities/traffic.ts';
+import type { Model } from '../../../model/model.ts';
+import { onlyClientHost, showsAllBrokers } from '../../capture/capture-point.ts';
+import { lengthOf } from '../commit-rhythm.ts';
+import { isCutOffFromCoordinator } from '../lag/lag-coverage.ts';
+import { type GroupEvidence, hasStopped, predatesInterruption } from './evidence.ts';
+import { hasUnwatchedBacklog, mayHaveHungMember } from './hidden-lag.ts';
+import { type Advance, areWriteBoundsClose } from './rates.ts';
+import { pollSecondsOf } from './stalls.ts';
+
+/** If a lag shows no trend in this time, a longer capture is unlikely to help. */
+const STEADY_SECONDS = 120;
+
+/** Why a group's progress is unknown. */
+export type Obstacle =
+  | 'incomplete' // The capture has no timestamps, or commits were dropped at a memory limit.
+  | 'share-group' // A share group commits no offsets.
+  | 'never-commits' // The group has no offsets, even after a whole poll interval.
+  | 'no-members'
+  | 'transactions-unseen' // The group commits in transactions whose outcome the capture lacks.
+  | 'no-offset' // None of the group's partitions has a known committed offset.
+  | 'interrupted' // The group's offsets were last seen before capturing stopped.
+  | 'coordinator-unseen' // The group lost its coordinator, and may commit at a broker that was not captured.
+  | 'no-coordinator' // The group lost its coordinator, and reached no other.
+  | 'committer-unseen' // Its partitions may belong to members outside the capture.
+  | 'writers-unseen' // Log ends are missing, because the capture has only one client host.
+  | 'leaders-unseen' // Log ends are missing, because some brokers may not have been captured.
+  | 'member-without-commit' // A member may hang in partitions that the capture doesn't show.
+  | 'topic-unnamed' // Commits and log ends can't be matched, because a topic id has no known name.
+  | 'may-be-long-batch' // No offset advanced, but the consumer may still be processing the records of one poll.
+  | 'steady-lag' // The group is behind, and its lag neither grows nor shrinks.
+  | 'too-short'; // A longer capture may show the progress.
+
+/** The first reason that applies. `advance` has the group's commits and the writes over time, if those could be measured. */
+export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advance | null): Obstacle {
+  const { members, offsets, partitions, span } = evidence;
+  const hasOffsets = offsets.length > 0;
+  if (offsets.some(isInDoubt)) return 'transactions-unseen';
+  if (hasOffsets && offsets.every(({ committed }) => committed.value === null)) return 'no-offset';
+  if (hasStopped(model, evidence)) return 'no-members';
+  if (lacksLatestCommits(evidence)) return whyCommitsAreMissing(model, evidence);
+
+  const isWithinPollInterval = lengthOf(span) <= maxOf(members, pollSecondsOf);
+  if (!hasOffsets && !isWithinPollInterval) return 'never-commits';
+
+  const isBehind = partitions.some(({ status }) => status === 'behind');
+  const hasAdvanced = partitions.some(({ consumer }) => consumer.advancedAt !== null);
+  if (!hasAdvanced) {
+    if (members.length === 0) return 'no-members';
+    if (isBehind || !hasOffsets) return isWithinPollInterval ? 'may-be-long-batch' : 'too-short';
+  }
+
+  const lacksLogEnd = partitions.some(({ status, committed }) => committed !== null && status === 'unknown');
+  const lacksWriteRate = advance !== null && !areWriteBoundsClose(advance);
+  if (mayHaveHungMember(model, evidence)) return 'member-without-commit';
+  if (lacksLogEnd || lacksWriteRate || hasUnwatchedBacklog(model, evidence)) return whyLogEndsAreMissing(model, evidence);
+
+  const isMeasuredLongEnough = advance !== null && lengthOf(advance) >= STEADY_SECONDS;
+  return isBehind && isMeasuredLongEnough ? 'steady-lag' : 'too-short';
+}
+
+/** Whether the capture shows the group's latest commits in no partition. */
+function lacksLatestCommits({ members, offsets, partitions }: GroupEvidence): boolean {
+  if (offsets.length === 0) return members.every(({ hasLostCoordinator }) => hasLostCoordinator);
+
+  // `committed` is set only if the capture would show the partition's latest commits.
+  return partitions.every(({ committed }) => committed === null);
+}
+
+/** The broker that showed an offset or a member was the coordinator then. So another place helps only if the group may have left it. */
+function whyCommitsAreMissing(model: Model, { group, offsets, span }: GroupEvidence): Obstacle {
+  if (offsets.some((offset) => predatesInterruption(model, offset, span.to))) return 'interrupted';
+
+  const members = membersOf(model, group);
+  const hasLostCoordinator = members.some(isCutOffFromCoordinator);
+  if (hasLostCoordinator) return showsAllBrokers(model) ? 'no-coordinator' : 'coordinator-unseen';
+  return members.length === 0 ? 'no-members' : 'committer-unseen';
+}
+
+function whyLogEndsAreMissing(model: Model, evidence: GroupEvidence): Obstacle {
+  const withoutLogEnd = evidence.partitions.filter(({ logEnd }) => logEnd === null);
+  const topicsWithoutLogEnd = unique(withoutLogEnd, ({ partition }) => partition.topic);
+  if (topicsWithoutLogEnd.some((topic) => mayHaveOtherName(topic, evidence))) return 'topic-unnamed';
+  if (onlyClientHost(model) !== null) return 'writers-unseen';
+  return showsAllBrokers(model) || withoutLogEnd.length === 0 ? 'too-short' : 'leaders-unseen';
+}
+
+/** Whether the log ends of a topic may be stored under its id while its commits have its name, or the reverse (KIP-516). */
+function mayHaveOtherName(topic: Topic, { topics, partitions }: GroupEvidence): boolean {
+  const hasAnyLogEnd = partitions.some(({ partition, logEnd }) => partition.topic === topic && logEnd !== null);
+  if (hasAnyLogEnd) return false;
+  return topic.isUnnamed || (topic.id === null && topics.some(({ isUnnamed }) => isUnnamed));
+}

@@ -1,0 +1,113 @@
+import { groupBy } from '../../../../base/collections.ts';
+import { type CommittedOffset, firstUncommittedOffset } from '../../../entities/consumers/offsets.ts';
+import type { Partition } from '../../../entities/topics/topics.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import type { Model } from '../../../model/model.ts';
+import type { Gauge } from '../../../model/statistics/gauge.ts';
+import { secondsAt } from '../../../model/statistics/series.ts';
+import type { SecondsSpan } from '../commit-rhythm.ts';
+import { MAX_UNSEEN_MARKERS } from '../consumers.ts';
+import type { PartitionWithoutCommit } from '../group-partitions.ts';
+import { type Consumer, consumerOf, lagMeasuredAt, memberOf } from './consumer.ts';
+import { changedAt } from './offset-changes.ts';
+
+// How far a group has got in each of its partitions. Times are seconds since 1970, and `end` is the end of the examined time window.
+// A `Gauge` is an offset over time. It may interpolate, and knows how far off an interpolated value can be.
+
+/** A lag, or a change of it, of up to this many offsets is within what a few batches cause. */
+export const FEW_OFFSETS = 20;
+/** A healthy consumer commits every 5 s by default (`auto.commit.interval.ms`), so a record is uncommitted for less than twice that. */
+export const NORMAL_WAIT_SECONDS = 10;
+
+export interface PartitionProgress {
+  readonly partition: Partition;
+  readonly consumer: Consumer;
+  /** Null if the capture has no offset of the group in this partition. */
+  readonly committed: Gauge | null;
+  /** The last commit, whether or not it changed the offset; null if the capture has none. */
+  readonly committedAt: number | null;
+  readonly logEnd: Gauge | null;
+  /**
+   * The offset of the oldest uncommitted record. Without `committed`, the records from here on are certainly uncommitted, and older ones
+   * may be.
+   */
+  readonly offset: number;
+  /** `behind`: a record has waited for {@link MIN_STALL_SECONDS}, or may have. `unknown`: the lag is unknown or out of date. */
+  readonly status: 'up-to-date' | 'behind' | 'unknown';
+}
+
+export function committedPartitions(model: Model, offsets: readonly CommittedOffset[], span: SecondsSpan): PartitionProgress[] {
+  const byConsumer = groupBy(offsets, (offset) => memberOf(model, offset) ?? offset.lastCommit?.client);
+
+  return [...byConsumer.values()].flatMap((consumerOffsets) => {
+    const consumer = consumerOf(model, consumerOffsets, span);
+    return consumerOffsets.map((offset) => committedPartition(offset, consumer, span.to));
+  });
+}
+
+function committedPartition(committedOffset: CommittedOffset, consumer: Consumer, end: number): PartitionProgress {
+  const { partition, committed, lastCommit, log } = committedOffset;
+  const committedAt = lastCommit ? secondsAt(lastCommit.answeredAt) : null;
+  const offset = firstUncommittedOffset(committedOffset);
+  const logEnd = log?.highWatermark.first ? log.highWatermark : null;
+
+  const status = logEnd ? statusOf(logEnd, offset, consumer, end) : 'unknown';
+  return { partition, consumer, committed, committedAt, logEnd, offset, status };
+}
+
+export function uncommittedPartition(
+  { partition, log, uncommittedFrom }: PartitionWithoutCommit,
+  consumer: Consumer,
+  end: number,
+): PartitionProgress {
+  const logEnd = log.highWatermark;
+  const offset = uncommittedFrom.value;
+  const isDue = hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - MIN_STALL_SECONDS);
+  return { partition, consumer, committed: null, committedAt: null, logEnd, offset, status: isDue ? 'behind' : 'unknown' };
+}
+
+/** Whether records that are still uncommitted were certainly in the log by a time. Up to `markers` offsets may be transaction markers. */
+export function hasWaitedSince(
+  { logEnd, offset }: Pick<PartitionProgress, 'logEnd' | 'offset'>,
+  time: number,
+  markers = MAX_UNSEEN_MARKERS,
+): boolean {
+  if (logEnd === null) return false;
+
+  const minLogEnd = (logEnd.at(time) ?? 0) - logEnd.maxInterpolationError(time);
+  return minLogEnd - offset > markers;
+}
+
+/** Whether a record has waited for NORMAL_WAIT_SECONDS. Such a wait may be too short for `behind`, but the group doesn't keep up. */
+export function hasLateRecord({ partition: { log }, consumer, committed, logEnd, offset }: PartitionProgress, end: number): boolean {
+  if (committed === null) return false;
+
+  // Only fetched records show whether a log has transaction markers.
+  const mayHaveMarkers = !log?.bytesConsumed || Boolean(log.markers?.length);
+  return hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - NORMAL_WAIT_SECONDS, mayHaveMarkers ? MAX_UNSEEN_MARKERS : 0);
+}
+
+export function hasNewCommit({ committed }: PartitionProgress, span: SecondsSpan): boolean {
+  return (changedAt(committed) ?? 0) > span.from;
+}
+
+function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number): PartitionProgress['status'] {
+  // Records that were written by this time should have been committed.
+  const dueAt = lagMeasuredAt(consumer, end) - MIN_STALL_SECONDS;
+  if (hasWaitedSince({ logEnd, offset }, dueAt)) return 'behind';
+
+  // The records that a log had when it was first seen may be of any age. If many of them are still uncommitted, they count as a backlog. A
+  // few leave the status open, unless they are so few that they may all be transaction markers.
+  const recordsOfUnknownAge = (logEnd.first?.value ?? 0) - offset;
+  if (recordsOfUnknownAge > FEW_OFFSETS) return 'behind';
+  if (recordsOfUnknownAge > MAX_UNSEEN_MARKERS) return 'unknown';
+
+  const isLogEndRecent = secondsAt(logEnd.lastSeenAt) >= dueAt;
+  if (isLogEndRecent) return 'up-to-date';
+
+  // In a fetch session, responses omit a partition without new records (KIP-227). So an old log end holds while the consumer fetches.
+  const wouldShowRecords = consumer.fetches === 'empty' || consumer.fetches === 'active';
+  // A commit beyond the known log end shows that the capture missed records after all.
+  const isLogEndStale = offset > (logEnd.value ?? 0);
+  return wouldShowRecords && !isLogEndStale ? 'up-to-date' : 'unknown';
+}

@@ -1,0 +1,170 @@
+// Decides whether a consumer group keeps up, from its committed offsets and the log ends of all its topics. The result describes the
+// offsets at the end of a time window. It is not a finding: the rules also judge past episodes, and need more evidence.
+//
+// - `evidence.ts` collects a group's members and partitions.
+// - `partitions.ts` says for each partition whether the group is up to date.
+// - `stalls.ts` finds the partitions in which it makes no progress.
+// - `rates.ts` compares its commits with the writes, and `trends.ts` says whether the lag grows or shrinks.
+// - `fetch-activity.ts` says whether a consumer fetches, which tells an idle one from a stuck one.
+// - `hidden-lag.ts` finds reasons to doubt a group that looks healthy.
+// - `obstacles.ts` says why the progress is unknown.
+
+import { getOrCreate } from '../../../../base/collections.ts';
+import type { ProgressState } from '../../../../contract/traffic-rows.ts';
+import { fetchersByClient } from '../../../entities/consumers/positions.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import { isInDoubt } from '../../../entities/traffic.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import type { Member } from '../../../model/groups/members.ts';
+import type { Model } from '../../../model/model.ts';
+import type { Gauge } from '../../../model/statistics/gauge.ts';
+import { hasDroppedAtLimit, hasUnreadTraffic } from '../../capture/blind-spots.ts';
+import { showsAllWrites } from '../../capture/capture-point.ts';
+import { lastResumedAt } from '../../capture/interruptions.ts';
+import { lengthOf, type SecondsSpan } from '../commit-rhythm.ts';
+import { type GroupPartitions, isShareGroup } from '../group-partitions.ts';
+import { evidenceOf, type GroupEvidence, hasStopped } from './evidence.ts';
+import { fetchActivityOf, wouldShowFetches } from './fetch-activity.ts';
+import { hasCommitsWithoutLogEnd, hasUnwatchedBacklog, mayHaveHungMember } from './hidden-lag.ts';
+import { type Obstacle, obstacleOf } from './obstacles.ts';
+import { changedAt } from './offset-changes.ts';
+import { hasLateRecord, hasNewCommit, type PartitionProgress } from './partitions.ts';
+import { type Advance, groupAdvance, isOutpaced } from './rates.ts';
+import { stalledPartitions } from './stalls.ts';
+import { trendOf } from './trends.ts';
+
+/** Only the end of a long capture says how a group is doing now. This is three times the default `max.poll.interval.ms`. */
+const RECENT_SECONDS = 900;
+
+type Verdict =
+  | { readonly state: Exclude<ProgressState, 'no-progress' | 'unknown'> }
+  | { readonly state: 'no-progress'; readonly stalled: readonly PartitionProgress[] }
+  | { readonly state: 'unknown'; readonly obstacle: Obstacle };
+
+export type ProgressResult = Verdict & {
+  /** How many offsets were committed and written; null if that was not measured. */
+  readonly advance: Advance | null;
+  /** The number of partitions in the group's topics, as far as the capture shows them. */
+  readonly partitionCount: number;
+  /** Metadata gave the partition count of each topic, so there are no further partitions. */
+  readonly isPartitionCountKnown: boolean;
+  /** The number of partitions whose lag the capture shows. */
+  readonly judgedCount: number;
+  readonly topicCount: number;
+  /** The state may be worse in partitions that the capture doesn't show. */
+  readonly isPartial: boolean;
+};
+
+const NOT_MEASURED = {
+  advance: null,
+  partitionCount: 0,
+  isPartitionCountKnown: false,
+  judgedCount: 0,
+  topicCount: 0,
+  isPartial: false,
+} as const;
+
+/** The progress of all groups in one time window. */
+export class GroupProgress {
+  readonly #model: Model;
+  readonly #span: SecondsSpan | null;
+  readonly #partitions: GroupPartitions;
+  readonly #results = new Map<Group, ProgressResult>();
+
+  /** `partitions` are as they were at the end of `window`, which is null if the capture has no timestamps. */
+  constructor(model: Model, partitions: GroupPartitions, window: SecondsSpan | null) {
+    this.#model = model;
+    this.#span = window && { from: Math.max(window.from, window.to - RECENT_SECONDS, lastResumedAt(model, window.to)), to: window.to };
+    this.#partitions = partitions;
+  }
+
+  of(group: Group): ProgressResult {
+    return getOrCreate(this.#results, group, () => this.#evaluate(group));
+  }
+
+  #evaluate(group: Group): ProgressResult {
+    const model = this.#model;
+    if (this.#span === null || hasDroppedAtLimit(model, 'commits')) return { state: 'unknown', obstacle: 'incomplete', ...NOT_MEASURED };
+    if (isShareGroup(model, group)) return { state: 'unknown', obstacle: 'share-group', ...NOT_MEASURED };
+
+    const evidence = evidenceOf(model, this.#partitions, group, this.#span);
+    const verdict = decide(model, evidence);
+    const judgedCount = evidence.partitions.filter(({ status }) => status !== 'unknown').length;
+    const { partitionCount, isPartitionCountKnown, topics } = evidence;
+    const counts = { partitionCount, isPartitionCountKnown, judgedCount, topicCount: topics.length };
+    return { ...verdict, ...counts, isPartial: isPartial(model, evidence, verdict.state, judgedCount) };
+  }
+}
+
+function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<ProgressResult, 'advance'> {
+  const { partitions, offsets, span } = evidence;
+  // A group without any offset may store its positions outside Kafka, so its lack of commits is no stall.
+  const stalled = offsets.length > 0 ? stalledPartitions(partitions, span.to, hasUnreadTraffic(model)) : [];
+  if (stalled.length > 0) return { state: 'no-progress', stalled, advance: null };
+
+  const hasAdvanced = partitions.some(({ consumer }) => (consumer.advancedAt ?? 0) > span.from);
+  if (!hasAdvanced && isIdle(model, evidence)) return { state: 'idle', advance: null };
+
+  const trend = trendOf(partitions, span, evidence.partitionCount);
+  // A group whose members have all gone no longer catches up, even if its lag shrank before.
+  const isOutdated = trend?.direction === 'catches-up' && hasStopped(model, evidence);
+  if (trend !== null && !isOutdated) return { state: trend.direction, advance: trend.advance };
+
+  const advance = groupAdvance(partitions, span);
+  if (keepsUp(model, evidence, advance)) return { state: 'keeps-up', advance };
+  return { state: 'unknown', obstacle: obstacleOf(model, evidence, advance), advance };
+}
+
+/** Whether the group has nothing to read: it is at the end of logs that don't grow, or all its members get empty Fetch responses. */
+function isIdle(model: Model, { members, offsets, partitions, growingLogs, span }: GroupEvidence): boolean {
+  if (offsets.some(isInDoubt) || partitions.some(({ status }) => status === 'behind')) return false;
+
+  const isAtEndOfIdleLog = ({ status, logEnd, offset }: PartitionProgress) =>
+    status === 'up-to-date' && offset >= (logEnd?.value ?? 0) && isUnchangedIn(logEnd, span);
+  if (partitions.length > 0 && partitions.every(isAtEndOfIdleLog)) return true;
+
+  // Responses are empty too while an open transaction holds back the records of a growing log.
+  if (!growingLogs.every(({ highWatermark }) => isUnchangedIn(highWatermark, span))) return false;
+  return lengthOf(span) >= MIN_STALL_SECONDS && areAllFetchesEmpty(model, members, span);
+}
+
+/** Members that are known to have no partitions are ignored, and so are those that may fetch only from brokers outside the capture. */
+function areAllFetchesEmpty(model: Model, members: readonly Member[], span: SecondsSpan): boolean {
+  const clients = members.filter(({ assignment }) => assignment?.partitions !== 0).map(({ lastRequest }) => lastRequest.client);
+  const readers = clients.filter((client) => wouldShowFetches(model) || fetchersByClient(model).has(client));
+  return readers.length > 0 && readers.every((client) => fetchActivityOf(model, client, span) === 'empty');
+}
+
+function isUnchangedIn(logEnd: Gauge | null, span: SecondsSpan): boolean {
+  return (changedAt(logEnd) ?? 0) <= span.from;
+}
+
+function keepsUp(model: Model, evidence: GroupEvidence, advance: Advance | null): boolean {
+  const { partitions, span } = evidence;
+  if (partitions.some((each) => each.status === 'behind' || hasLateRecord(each, span.to))) return false;
+  if (advance !== null && isOutpaced(advance)) return false;
+
+  const hasLag = ({ logEnd, offset }: PartitionProgress) => (logEnd?.value ?? 0) > offset;
+  if (hasStopped(model, evidence) && partitions.some(hasLag)) return false;
+
+  // A consumer that commits without fetching is working off a backlog from before the capture. Fetched records would show the log end.
+  if (wouldShowFetches(model) && hasCommitsWithoutLogEnd(evidence)) return false;
+  if (mayHaveHungMember(model, evidence) || hasUnwatchedBacklog(model, evidence)) return false;
+
+  const upToDate = partitions.filter(({ status }) => status === 'up-to-date');
+  return upToDate.some((each) => hasNewCommit(each, span) || isBeyondInitialLogEnd(each, span));
+}
+
+/** This proves progress even if the committed offset was seen only once. */
+function isBeyondInitialLogEnd({ logEnd, offset }: PartitionProgress, span: SecondsSpan): boolean {
+  const initialLogEnd = logEnd?.at(span.from) ?? logEnd?.first?.value;
+  return initialLogEnd !== undefined && offset > initialLogEnd;
+}
+
+function isPartial(model: Model, evidence: GroupEvidence, state: ProgressState, judgedCount: number): boolean {
+  // Further partitions could not change these states.
+  if (state === 'unknown' || state === 'no-progress' || state === 'falls-behind') return false;
+  if (judgedCount === 0 || judgedCount < evidence.partitionCount) return true;
+
+  return !showsAllWrites(model) && !evidence.isPartitionCountKnown;
+}

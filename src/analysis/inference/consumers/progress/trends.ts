@@ -1,0 +1,130 @@
+import { maxOf, sumOf, unique } from '../../../../base/collections.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import { lengthOf, type SecondsSpan } from '../commit-rhythm.ts';
+import { MAX_UNSEEN_MARKERS } from '../consumers.ts';
+import { FEW_OFFSETS, hasWaitedSince, type PartitionProgress } from './partitions.ts';
+import { type Advance, advanceIn, advanceWithKnownLogEnds, COMMIT_SECONDS, RATE_TOLERANCE } from './rates.ts';
+
+// Decides whether a group's lag grows or shrinks. Times are seconds since 1970.
+//
+// An `Advance` says how many offsets were committed and written in a span. The writes are known only within bounds, so a trend must hold
+// for the less favourable bound. A partition has the status `unknown` if the capture doesn't show its lag.
+
+const MIN_TREND_SECONDS = 10;
+
+export interface Trend {
+  readonly direction: 'falls-behind' | 'catches-up';
+  readonly advance: Advance;
+}
+
+/**
+ * Null if the lag neither grows nor shrinks for certain. If the direction has changed, as after a repair, the recent trend counts.
+ * `partitionCount` includes the group's partitions of which the capture shows nothing.
+ */
+export function trendOf(partitions: readonly PartitionProgress[], span: SecondsSpan, partitionCount: number): Trend | null {
+  const overallTrend = trendIn(partitions, span);
+  // As a heuristic, "recent" is the last third of the span, but at least long enough for several commits.
+  const recentSeconds = Math.max(lengthOf(span) / 3, 2 * MIN_STALL_SECONDS);
+  const recentTrend = trendIn(partitions, { from: span.to - recentSeconds, to: span.to });
+
+  const hasDirectionChanged = recentTrend !== null && recentTrend.direction !== overallTrend?.direction;
+  const trend = hasDirectionChanged ? recentTrend : overallTrend;
+  if (trend === null || mayBeBalancedElsewhere(trend, partitions, partitionCount)) return null;
+  return trend;
+}
+
+function trendIn(partitions: readonly PartitionProgress[], span: SecondsSpan): Trend | null {
+  const partitionsWithKnownLag = partitions.filter(({ status }) => status !== 'unknown');
+  const totalAdvance = advanceWithKnownLogEnds(partitionsWithKnownLag, span);
+  if (totalAdvance === null || lengthOf(totalAdvance) < MIN_TREND_SECONDS) return null;
+
+  // The partitions that keep up would hide a single slow one.
+  const measuredSpan = { from: totalAdvance.from, to: totalAdvance.to };
+  const unsteadyPartitions = totalAdvance.partitions.filter((partition) => !isSteady(partition, measuredSpan));
+  const advance = advanceIn(unsteadyPartitions, measuredSpan);
+  const direction = directionOf(advance);
+  if (direction === null) return null;
+  if (direction === 'falls-behind') return { direction, advance };
+
+  // The advance ends with the last commit. The writes since then may have undone the gain.
+  const untilEnd = advanceIn(advance.partitions, { from: advance.from, to: span.to });
+  const hasLagGrownBack = untilEnd.writtenAtLeast >= untilEnd.committed;
+  return hasLagGrownBack ? null : { direction, advance };
+}
+
+/** Whether a partition has no backlog, and about as many offsets were committed as written. */
+function isSteady(partition: PartitionProgress, span: SecondsSpan): boolean {
+  if (partition.status !== 'up-to-date') return false;
+
+  const { committed, writtenAtLeast } = advanceIn([partition], span);
+  return Math.abs(writtenAtLeast - committed) <= RATE_TOLERANCE * committed + MAX_UNSEEN_MARKERS;
+}
+
+function directionOf(advance: Advance): Trend['direction'] | null {
+  const { partitions, committed, writtenAtLeast, writtenAtMost } = advance;
+  const margin = marginOf(advance);
+
+  const hasLagGrown = writtenAtLeast - committed > margin;
+  if (hasLagGrown && partitions.some((partition) => leftRecordsWaiting(partition, advance.to))) return 'falls-behind';
+
+  const hasLagShrunk = committed - writtenAtMost > margin;
+  if (hasLagShrunk && partitions.some(({ status }) => status === 'behind')) return 'catches-up';
+  return null;
+}
+
+/** Whether the consumer's last commit left out records that were already one commit interval old. */
+function leftRecordsWaiting(partition: PartitionProgress, spanEnd: number): boolean {
+  const lastCommitAt = partition.consumer.advancedAt ?? spanEnd;
+  return hasWaitedSince(partition, lastCommitAt - COMMIT_SECONDS);
+}
+
+/** By how many offsets the commits may differ from the writes by chance. */
+function marginOf(advance: Advance): number {
+  return FEW_OFFSETS + interpolationErrorOf(advance) + timingErrorOf(advance);
+}
+
+/** A long series keeps only some of its points, so the offsets at the start of the span are interpolated. */
+function interpolationErrorOf({ partitions, from }: Advance): number {
+  return sumOf(
+    partitions,
+    ({ committed, logEnd }) => (committed?.maxInterpolationError(from) ?? 0) + (logEnd?.maxInterpolationError(from) ?? 0),
+  );
+}
+
+/** Commits may come some seconds early or late. At 100 offsets a second, an uncertainty of 9 s is an error of 900 offsets. */
+function timingErrorOf(advance: Advance): number {
+  const seconds = lengthOf(advance);
+  const consumers = unique(advance.partitions, ({ consumer }) => consumer);
+
+  // Several consumers don't commit at the same times, so each may be up to one interval behind at an end of the span.
+  const skewSeconds = consumers.length > 1 ? maxOf(consumers, ({ medianIntervalSeconds }) => medianIntervalSeconds) : 0;
+  // The tolerance is capped, so that a long capture can't hide a lag that has grown by more than MIN_STALL_SECONDS.
+  const toleranceSeconds = Math.min(RATE_TOLERANCE * seconds, MIN_STALL_SECONDS);
+  const uncertainSeconds = Math.max(skewSeconds, toleranceSeconds);
+  return (advance.committed * uncertainSeconds) / seconds;
+}
+
+/**
+ * Whether the partitions whose lag is unknown may cancel a trend. For example, the lag at the captured broker grows while a consumer
+ * works off its backlog at another.
+ */
+function mayBeBalancedElsewhere({ direction, advance }: Trend, partitions: readonly PartitionProgress[], partitionCount: number): boolean {
+  const consumers = new Set(advance.partitions.map(({ consumer }) => consumer));
+  const partitionsWithUnknownLag = partitions.filter(({ status, consumer }) => status === 'unknown' && consumers.has(consumer));
+  // The lag of a partition without any commit can only grow, so such a partition can cancel only `catches-up`.
+  const uncommittedCount = partitionCount - partitions.length;
+  let unknownCount = partitionsWithUnknownLag.length;
+  if (direction === 'catches-up') unknownCount += uncommittedCount;
+  if (unknownCount === 0) return false;
+
+  // Assume that each unknown partition gets as many records as a measured one. With 2 measured and 4 unknown, the writes are tripled.
+  const scale = 1 + unknownCount / advance.partitions.length;
+  const committedElsewhere = advanceIn(partitionsWithUnknownLag, { from: advance.from, to: advance.to }).committed;
+  const extrapolatedAdvance = {
+    ...advance,
+    committed: advance.committed + committedElsewhere,
+    writtenAtLeast: scale * advance.writtenAtLeast,
+    writtenAtMost: scale * advance.writtenAtMost,
+  };
+  return directionOf(extrapolatedAdvance) !== direction;
+}

@@ -1,0 +1,31 @@
+import { maxOf } from '../../../../base/collections.ts';
+import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
+import { type GaugeInterval, MIN_PAUSE_SECONDS } from '../../../model/statistics/gauge-intervals.ts';
+import type { SecondsSpan } from '../commit-rhythm.ts';
+import { commitWaitsOf } from './commit-waits.ts';
+import { rareStalls } from './rare-stalls.ts';
+
+// Estimates how long records usually wait until a consumer commits them. A stall is a wait that is far longer than the others.
+//
+// There is one wait for each interval between two stored commits. In a long capture, commits are dropped to save memory. An interval then
+// covers many commits, and only the longest of their waits is known.
+
+/** The longest time, in seconds, that records waited for a commit. Rare stalls don't count, and neither do waits in `excludedSpan`. */
+export function longestUsualWait(offset: CommittedOffset, excludedSpan?: SecondsSpan): number {
+  const { waits, hasSufficientSample } = commitWaitsOf(offset);
+  const stalls = new Set(rareStalls(waits, offset));
+  const usualWaits = waits.filter((wait) => !stalls.has(wait) && !isExcluded(wait.interval, excludedSpan));
+  const longestSeconds = maxOf(usualWaits, ({ seconds }) => seconds);
+  if (hasSufficientSample) return longestSeconds;
+
+  // Few waits were measured, so allow for unknown ones. If commits were dropped around a stall, the usual waits of that interval are lost.
+  // Assume that they were as long as the shortest possible stall.
+  const mayLackUsualWaits = [...stalls].some(({ interval }) => interval.dropped !== null);
+  return mayLackUsualWaits ? Math.max(longestSeconds, MIN_PAUSE_SECONDS) : longestSeconds;
+}
+
+/** An interval with dropped commits is never excluded, because it contains other waits too. */
+function isExcluded({ from, to, dropped }: GaugeInterval, excludedSpan: SecondsSpan | undefined): boolean {
+  if (excludedSpan === undefined || dropped !== null) return false;
+  return from.time < excludedSpan.to && to.time > excludedSpan.from;
+}

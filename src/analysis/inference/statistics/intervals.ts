@@ -1,0 +1,86 @@
+import { countWhile } from '../../../base/collections.ts';
+import type { PacketTime } from '../../../pipeline/capture/packet.ts';
+
+/** Seconds since 1970. Both ends are inclusive, and either may be infinite. */
+export type EpochInterval = readonly [from: number, to: number];
+
+export const ALL_TIME: EpochInterval = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
+
+/** An end that is null or has no timestamp becomes infinite. `millisBefore` and `millisAfter` widen the interval. */
+export function interval(from: PacketTime | null, to: PacketTime | null, { millisBefore = 0, millisAfter = 0 } = {}): EpochInterval {
+  return [epochSeconds(from) - millisBefore / 1000, epochSeconds(to, Number.POSITIVE_INFINITY) + millisAfter / 1000];
+}
+
+/** A time in the unit of an {@link EpochInterval}. By default, an unknown time is before all others. */
+export function epochSeconds(time: PacketTime | null, ifUnknown = Number.NEGATIVE_INFINITY): number {
+  return time === null || Number.isNaN(time.seconds) ? ifUnknown : time.seconds + time.nanos / 1e9;
+}
+
+/**
+ * Finds the items that overlap an interval in logarithmic time: an interval tree over a sorted array (Cormen et al., 3rd edition, section
+ * 14.3). The middle entry of each range of the array is the root of a subtree, and the two halves are its children.
+ */
+export class IntervalIndex<Item> {
+  /** Sorted by start. `maxEnd` is the latest end in the entry's subtree. */
+  readonly #entries: { readonly item: Item; readonly span: EpochInterval; maxEnd: number }[];
+
+  constructor(items: Iterable<Item>, intervalOf: (item: Item) => EpochInterval) {
+    this.#entries = Array.from(items, (item) => ({ item, span: intervalOf(item), maxEnd: 0 }));
+    // The difference of two infinite starts is NaN.
+    this.#entries.sort((one, other) => one.span[0] - other.span[0] || 0);
+    this.#setMaxEnd(0, this.#entries.length);
+  }
+
+  /** Of the items that overlap an interval and pass a test, the one that began last. */
+  findLast([from, to]: EpochInterval, test: (item: Item) => boolean = () => true): Item | undefined {
+    const search = (low: number, high: number): Item | undefined => {
+      const middle = (low + high) >>> 1;
+      const entry = low < high ? this.#entries[middle] : undefined;
+      if (entry === undefined || entry.maxEnd < from) return undefined;
+
+      const [start, end] = entry.span;
+      if (start > to) return search(low, middle);
+
+      const laterMatch = search(middle + 1, high);
+      if (laterMatch !== undefined) return laterMatch;
+      return end >= from && test(entry.item) ? entry.item : search(low, middle);
+    };
+    return search(0, this.#entries.length);
+  }
+
+  hasOverlap(span: EpochInterval): boolean {
+    return this.findLast(span) !== undefined;
+  }
+
+  /** The items that overlap an interval, sorted by start. */
+  overlapping(span: EpochInterval): Item[] {
+    const found: Item[] = [];
+    // A test that never passes makes the search visit every overlapping item, the latest first.
+    this.findLast(span, (item) => {
+      found.push(item);
+      return false;
+    });
+    return found.reverse();
+  }
+
+  /** Sets `maxEnd` throughout the subtree of the entries from `low` up to but excluding `high`, and returns that of its root. */
+  #setMaxEnd(low: number, high: number): number {
+    const middle = (low + high) >>> 1;
+    const entry = low < high ? this.#entries[middle] : undefined;
+    if (entry === undefined) return Number.NEGATIVE_INFINITY;
+
+    entry.maxEnd = Math.max(entry.span[1], this.#setMaxEnd(low, middle), this.#setMaxEnd(middle + 1, high));
+    return entry.maxEnd;
+  }
+}
+
+/** The midpoint, as an interval of length zero that can be looked up in an {@link IntervalIndex}. */
+export function middleOf([from, to]: EpochInterval): EpochInterval {
+  return [(from + to) / 2, (from + to) / 2];
+}
+
+export function firstEndingAfter(sortedPeriods: readonly EpochInterval[], time: PacketTime): EpochInterval | null {
+  const seconds = epochSeconds(time);
+  const endedCount = countWhile(sortedPeriods, ([, to]) => to <= seconds);
+  return sortedPeriods[endedCount] ?? null;
+}

@@ -1,0 +1,87 @@
+import { groupBy } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter, isBefore, isKnownBefore, type Span } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
+import type { AdminOperation } from '../../entities/operations.ts';
+import { idChangesOf, type Topic } from '../../entities/topics/topics.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import type { IdChange } from '../../model/topics/topic-ids.ts';
+import { adjacentOperations, isTemporaryTopic } from '../admin/operations.ts';
+
+/** A topic was deleted, and then created again in the same cluster. Both happened within the span. */
+export interface Replacement extends Span {
+  readonly topic: Topic;
+  /** Absent if the capture lacks the request. */
+  readonly deletion: AdminOperation | undefined;
+  readonly creation: AdminOperation | undefined;
+  /** What shows the replacement if the capture lacks one of the two requests. */
+  readonly idChange?: Pick<IdChange, 'from' | 'to'>;
+  /** The client that deleted the old topic had created it, and no other host had used it, as in a test. */
+  readonly wasTemporary: boolean;
+}
+
+/** The requests that created and deleted each topic, in order of time. */
+export const creationsAndDeletions = memoized((model) =>
+  groupBy(
+    [...adjacentOperations(model).keys()].filter((each) => 'topic' in each),
+    ({ topic }) => topic,
+  ),
+);
+
+export const replacements = memoized((model): Replacement[] => {
+  const shownByRequests = [...adjacentOperations(model)].flatMap(([deletion, adjacent]) => {
+    const creation = adjacent.next;
+    if (deletion.kind !== 'topic-deleted' || creation?.kind !== 'topic-created') return [];
+    const first = deletion.request.sentAt;
+    const last = creation.request.answeredAt;
+    return { topic: deletion.topic, deletion, creation, first, last, wasTemporary: isTemporaryTopic(model, deletion) };
+  });
+  const shownByIds = idChangesOf(model).flatMap((change) => replacementShownById(model, change.topic, change) ?? []);
+  return [...shownByRequests, ...shownByIds];
+});
+
+const byTopic = memoized((model) => groupBy(replacements(model), ({ topic }) => topic));
+
+export function replacementsOf(model: Model, topic: Topic): readonly Replacement[] {
+  return byTopic(model).get(topic) ?? [];
+}
+
+export function lastReplacementOf(model: Model, topic: Topic): Replacement | undefined {
+  return byTopic(model)
+    .get(topic)
+    ?.reduce((one, other) => (isAfter(other.last, one.last) ? other : one));
+}
+
+/** The replacement of a topic that was under way at a time. */
+export function replacementAt(model: Model, topic: Topic, at: PacketPosition): Replacement | undefined {
+  return byTopic(model)
+    .get(topic)
+    ?.findLast(({ first, last }) => !isBefore(at, first) && !isAfter(at, last));
+}
+
+/**
+ * A topic that is created again gets a new id, so a change of id shows a replacement. Null if the capture has both the deletion and the
+ * creation, because {@link replacements} already lists that pair.
+ */
+function replacementShownById(model: Model, topic: Topic, idChange: Pick<IdChange, 'from' | 'to'>): Replacement | null {
+  const oldIdSeenAt = idChange.from.answeredAt;
+  const newIdSeenAt = idChange.to.answeredAt;
+  const operations = creationsAndDeletions(model).get(topic) ?? [];
+
+  const deletion = operations.findLast(({ kind, request }) => {
+    // A broker goes on listing the old id until it learns of the deletion.
+    const isTooEarly = elapsed(request.answeredAt, oldIdSeenAt) > PROPAGATION_MILLIS;
+    const isTooLate = isKnownBefore(newIdSeenAt, request.sentAt);
+    return kind === 'topic-deleted' && !isTooEarly && !isTooLate;
+  });
+  const hasBothRequests = deletion !== undefined && adjacentOperations(model).get(deletion)?.next?.kind === 'topic-created';
+  if (hasBothRequests) return null;
+
+  const creation = operations.findLast(({ kind, request }) => {
+    const overlapsIdChange = isAfter(request.answeredAt, oldIdSeenAt) && !isAfter(request.sentAt, newIdSeenAt);
+    return kind === 'topic-created' && overlapsIdChange;
+  });
+  const first = deletion?.request.sentAt ?? oldIdSeenAt;
+  const wasTemporary = deletion !== undefined && isTemporaryTopic(model, deletion);
+  return { topic, deletion, creation, idChange, first, last: newIdSeenAt, wasTemporary };
+}

@@ -1,0 +1,118 @@
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { senderTextLength } from '../clients/clients.ts';
+import { candidates, itemsOf, type SmallIndex } from '../memory/small-index.ts';
+import { type OccurrenceCount, withOccurrence } from '../statistics/occurrences.ts';
+import type { StoredFetchPosition } from './fetch-position.ts';
+import type { SessionRun } from './stable-offset-waits.ts';
+
+/** Empty responses at shorter intervals than this indicate a busy loop: client libraries wait 100 ms or more by default. */
+export const BUSY_LOOP_MILLIS = 25;
+export const FETCH_SESSION_ID_NOT_FOUND = 70;
+export const INVALID_FETCH_SESSION_EPOCH = 71;
+
+/** A "round" is one Fetch request with its response. These are its fields that don't belong to a partition. */
+export interface FetchRound {
+  readonly request: RequestInfo;
+  readonly minBytes: number;
+  readonly maxWaitMs: number;
+  readonly isReadCommitted: boolean;
+  /** -1 without a fetch session, 0 to open one, and counting up within it (KIP-227). */
+  readonly sessionEpoch: number;
+  /** The request got a new fetch session without closing an old one. */
+  readonly addsSession: boolean;
+  /** Null unless the whole response was seen. */
+  readonly errorCode: number | null;
+}
+
+/** The Fetch requests of one connection, and so of one process, whatever client id it shares with others. */
+export class Fetcher {
+  latestRound: FetchRound;
+  /** From the software name in the connection's ApiVersions request; null without one. */
+  isLibrdkafka: boolean | null = null;
+  isClosed = false;
+  /** How much of the budget for all positions is taken by those of this connection. */
+  positionsCost = 0;
+  rounds = 0;
+  /** The latest response had neither records nor errors. */
+  isEmpty = false;
+  /** Whether the latest response had records, and whether any of its partitions had more records available than were returned. */
+  hasRecords = false;
+  hasBacklog = false;
+  reusesSessions = false;
+  sessionsAdded = 0;
+  sessionsEvicted: OccurrenceCount | null = null;
+  wrongEpochs: OccurrenceCount | null = null;
+  /** Empty responses that came within {@link BUSY_LOOP_MILLIS} of the previous empty one. */
+  busyLoopResponses: OccurrenceCount | null = null;
+  /**
+   * The times of the last two responses in the current unbroken series of incremental fetches. Such a response omits unchanged partitions.
+   * Their positions refer to this object, so one update of it confirms them all.
+   */
+  run: SessionRun;
+  /** Where the consumer is in each partition, by name or id of the topic. Followers have no positions. */
+  readonly positions = new Map<string, SmallIndex<StoredFetchPosition>>();
+  /** The number of characters from the capture that this object keeps in memory. */
+  readonly textLength: number;
+  #lastEmptyAt: PacketPosition | null = null;
+  #finalPositions: readonly StoredFetchPosition[] | null = null;
+
+  constructor(round: FetchRound) {
+    this.latestRound = round;
+    this.run = { previous: round.request.answeredAt, last: round.request.answeredAt };
+    this.textLength = senderTextLength(round.request);
+  }
+
+  position(topic: string, partition: number): StoredFetchPosition | undefined {
+    for (const each of candidates(this.positions.get(topic), partition)) if (each.index === partition) return each;
+    return undefined;
+  }
+
+  allPositions(): readonly StoredFetchPosition[] {
+    return this.#finalPositions ?? [...this.positions.values()].flatMap(itemsOf);
+  }
+
+  /** Replaces the index of the positions by a plain list, to free memory. No Fetch may be read after this. */
+  finish(): void {
+    this.#finalPositions = this.allPositions();
+    this.positions.clear();
+  }
+
+  beginRound(round: FetchRound): void {
+    const { request, sessionEpoch, errorCode } = round;
+
+    const isSuccess = errorCode === 0;
+    const isNextInSession = sessionEpoch > 0 && sessionEpoch === this.latestRound.sessionEpoch + 1;
+    if (isSuccess && isNextInSession) {
+      this.run.previous = this.run.last;
+      this.run.last = request.answeredAt;
+    } else {
+      // After a failed, missed or full Fetch, omitted partitions may have changed. Their positions keep the old run, which ends here.
+      this.run = { previous: this.run.last, last: request.answeredAt };
+    }
+
+    this.latestRound = round;
+    this.rounds++;
+
+    // A successful response counts as empty until `Fetchers.recordPartition` finds records or an error in it.
+    this.isEmpty = isSuccess;
+    this.hasRecords = false;
+    this.hasBacklog = false;
+
+    if (sessionEpoch > 0) this.reusesSessions = true;
+    if (round.addsSession) this.sessionsAdded++;
+    if (errorCode === FETCH_SESSION_ID_NOT_FOUND) this.sessionsEvicted = withOccurrence(this.sessionsEvicted, request.answeredAt);
+    if (errorCode === INVALID_FETCH_SESSION_EPOCH) this.wrongEpochs = withOccurrence(this.wrongEpochs, request.answeredAt);
+  }
+
+  /** Called after all partitions of a response to a consumer have been read. */
+  endRound(): void {
+    if (!this.isEmpty) return;
+
+    const { answeredAt } = this.latestRound.request;
+    const isBusyLoop = this.#lastEmptyAt !== null && elapsed(this.#lastEmptyAt, answeredAt) < BUSY_LOOP_MILLIS;
+    if (isBusyLoop) this.busyLoopResponses = withOccurrence(this.busyLoopResponses, answeredAt);
+    this.#lastEmptyAt = answeredAt;
+  }
+}

@@ -1,0 +1,122 @@
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
+import type { Member } from '../groups/members.ts';
+import { Gauge } from '../statistics/gauge.ts';
+import { MIN_PAUSE_SECONDS } from '../statistics/gauge-intervals.ts';
+import type { Resolution } from '../statistics/resolution.ts';
+import { secondsOf } from '../statistics/series.ts';
+import type { Committed } from '../traffic/traffic-events.ts';
+
+/** A committed offset that stands still for this long has a "pause". The pause is a "stall" if records were waiting meanwhile. */
+export const MIN_STALL_SECONDS = MIN_PAUSE_SECONDS;
+const NO_PAUSES: readonly CommitPause[] = [];
+
+/** The committed offset of a group in a partition. */
+export interface GroupOffset {
+  readonly groupId: string;
+  /** The topic, as the messages give it. */
+  readonly nameOrId: string;
+  readonly index: number;
+  // entities/ fills in the next four for a query, in place: copying each object would nearly double the memory of a large model.
+  group: unknown;
+  topic: unknown;
+  partition: unknown;
+  log: unknown;
+  /** The coordinator. */
+  readonly server: Server;
+  readonly committed: Gauge;
+  /** The latest commit; null if the offset is known from OffsetFetch only. */
+  lastCommit: RequestInfo | null;
+  member: Member | null;
+  commits: number;
+  /** Some of the pauses of at least {@link MIN_STALL_SECONDS}: see {@link likeliestStalls}. */
+  pauses: readonly CommitPause[];
+  /**
+   * The number of TxnOffsetCommit requests since the offset was last known for certain. Their outcome may be unknown, because EndTxn goes
+   * to another coordinator, which may not be captured.
+   */
+  unsettledCommits: number;
+}
+
+export interface Commit extends Committed {
+  /** Null for an admin client, or a consumer that assigns its own partitions. */
+  readonly member?: Member | null;
+}
+
+/** A period in which a committed offset didn't advance. */
+export interface CommitPause {
+  readonly offset: number;
+  /** The offset of the commit that ended the pause. */
+  readonly nextOffset: number;
+  /** When `offset` was first seen, in seconds since 1970. */
+  readonly from: number;
+  /** When OffsetFetch last returned this offset, or a commit last repeated it. */
+  readonly lastConfirmedAt: PacketPosition;
+  readonly endedBy: RequestInfo;
+  /** The client and member that had committed before the pause. */
+  readonly before: Pick<GroupOffset, 'lastCommit' | 'member'>;
+  /**
+   * Whether the member that ended the pause has owned the partition since `lastConfirmedAt`. It is enough that the member was connected
+   * by then, because a new owner sends an OffsetFetch, which updates `lastConfirmedAt`.
+   */
+  readonly hadOneOwner: boolean;
+}
+
+export function newGroupOffset({ request: { server }, group, topic, partition }: Committed, resolution: Resolution): GroupOffset {
+  return {
+    groupId: group,
+    nameOrId: topic,
+    index: partition,
+    group: null,
+    topic: null,
+    partition: null,
+    log: null,
+    server,
+    committed: new Gauge(resolution),
+    lastCommit: null,
+    member: null,
+    commits: 0,
+    pauses: NO_PAUSES,
+    unsettledCommits: 0,
+  };
+}
+
+/** Records the time before an advancing commit as a pause, if it was long enough. */
+export function recordPause(stored: GroupOffset, { request, member = null, offset: nextOffset }: Commit, resolution: Resolution): void {
+  const { last: lastChange, lastSeenAt: confirmedAt } = stored.committed;
+  if (lastChange === null || confirmedAt === null) return;
+
+  const unchangedSeconds = secondsOf(request.answeredAt) - lastChange.time;
+  if (unchangedSeconds < MIN_STALL_SECONDS) return;
+
+  const pause = {
+    offset: lastChange.value,
+    nextOffset,
+    from: lastChange.time,
+    lastConfirmedAt: confirmedAt,
+    endedBy: request,
+    before: { lastCommit: stored.lastCommit, member: stored.member },
+    hadOneOwner: member !== null && secondsOf(member.connectedSince) <= secondsOf(confirmedAt),
+  };
+  const withNewPauseFirst = stored.pauses.toSpliced(0, 0, pause);
+  stored.pauses = likeliestStalls(withNewPauseFirst, resolution.maxPauses);
+}
+
+/**
+ * Selects the `count` pauses in which the consumer most likely stalled. Half of them are the longest pauses. But the topic may just have
+ * been idle in those, which isn't known while the capture is being read. So the other half is ranked by length times the records committed
+ * at the end: 20 s that end with 1000 records outrank 600 s that end with one.
+ */
+function likeliestStalls(pauses: CommitPause[], count: number): CommitPause[] {
+  if (pauses.length <= count) return pauses;
+
+  const seconds = ({ from, endedBy }: CommitPause) => secondsOf(endedBy.answeredAt) - from;
+  const weight = (pause: CommitPause) => seconds(pause) * (pause.nextOffset - pause.offset);
+
+  const byLength = pauses.sort((one, other) => seconds(other) - seconds(one));
+  const longest = byLength.slice(0, Math.ceil(count / 2));
+  const restByWeight = byLength.slice(longest.length).sort((one, other) => weight(other) - weight(one));
+  const heaviest = restByWeight.slice(0, count - longest.length);
+  return longest.concat(heaviest);
+}

@@ -1,0 +1,183 @@
+import { sumOf } from '../../../../base/collections.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from '../../../../request/instants.ts';
+import type { Client, RequestInfo } from '../../../../request/request-info.ts';
+import type { StoredFlow, StoredPartitionLog } from '../../traffic/traffic-entries.ts';
+import type { Produced } from '../../traffic/traffic-events.ts';
+
+export type TransactionOutcome = 'committed' | 'aborted';
+
+/** The fields that identify a transaction in a request. In transactions v2 each has an epoch of its own (KIP-890); in v1 many share one. */
+export interface TransactionalProducer {
+  readonly transactionalId: string;
+  readonly producerId: number;
+  readonly producerEpoch: number;
+}
+
+/** The accepted records of a transaction in one partition. */
+export interface Write {
+  /** The counters of the client's writes to the topic, and those of the partition. */
+  readonly flow: StoredFlow;
+  readonly log: StoredPartitionLog;
+  readonly firstOffset: number;
+  nextOffset: number;
+  records: number;
+  /** The outcome of the transaction has been counted in `flow` and `log`. */
+  isSettled: boolean;
+}
+
+/** The requests of a transaction that were refused because it was over. */
+export interface Refusals {
+  readonly firstRequest: RequestInfo;
+  readonly errorCode: number;
+  lastRequest: RequestInfo;
+}
+
+/**
+ * One transaction, as far as the capture shows it.
+ *
+ * Traffic is counted once unfiltered, and again in separate counters for each of the user's filters that it matches. To "settle" a write is
+ * to add the transaction's outcome to its counters.
+ */
+export class Transaction {
+  readonly producer: TransactionalProducer;
+  readonly client: Client;
+  /** Its first captured request. Earlier ones may precede the capture. */
+  readonly request: RequestInfo;
+  /** Null where the capture lacks the producer's InitProducerId. */
+  readonly timeoutMillis: number | null;
+  /** The writes by partition. The key is the partition's unfiltered log. The unfiltered write is first, then one per matching filter. */
+  readonly writes = new Map<StoredPartitionLog, Write[]>();
+  /** Its latest accepted request. */
+  lastRequest: RequestInfo;
+  /** The earliest evidence that the transaction has ended; null while it is open. */
+  endedAt: PacketPosition | null = null;
+  /** Whether `endedAt` is the time at which a commit or abort marker was seen. */
+  isEndFirstSeenInMarker = false;
+  outcome: TransactionOutcome | null = null;
+  /**
+   * - `client`: the producer sent an EndTxn.
+   * - `new-instance`: a new instance of the producer sent an InitProducerId.
+   * - `coordinator`: it ended without these requests, although the capture would have shown them.
+   * - null: unknown.
+   */
+  endedBy: 'client' | 'new-instance' | 'coordinator' | null = null;
+  /** The capture may lack an EndTxn, so in transactions v1 this object may cover several transactions. */
+  hasGap = false;
+  /** Whether the capture would show the end of this producer's transactions, because it has the producer's coordinator or its markers. */
+  areEndsCaptured = false;
+  refusals: Refusals | null = null;
+  /** The flows whose transaction counts already include this transaction. */
+  readonly #countedFlows = new Set<StoredFlow>();
+  #areAllPartitionsSettled = false;
+
+  constructor(producer: TransactionalProducer, client: Client, request: RequestInfo, timeoutMillis: number | null) {
+    this.producer = producer;
+    this.client = client;
+    this.request = this.lastRequest = request;
+    this.timeoutMillis = timeoutMillis;
+  }
+
+  get isTimedOut(): boolean {
+    return this.endedBy === 'coordinator' && this.isOverdueAt(this.endedAt);
+  }
+
+  /** The writes that are known to be aborted. */
+  get abortedWrites(): Write[] {
+    if (this.outcome !== 'aborted') return [];
+    return [...this.writes.values()].flatMap(([unfilteredWrite]) => (unfilteredWrite?.isSettled ? [unfilteredWrite] : []));
+  }
+
+  get abortedRecords(): number {
+    return sumOf(this.abortedWrites, ({ records }) => records);
+  }
+
+  /** The timeout runs from the first partition or group that is added (`TransactionMetadata.txnStartTimestamp`). */
+  isOverdueAt(at: PacketPosition | null): boolean {
+    return this.timeoutMillis !== null && elapsed(this.request.sentAt, at) > this.timeoutMillis;
+  }
+
+  /**
+   * Whether a request may have ended this transaction, because it was sent no later than the first evidence of the end. The time of its
+   * response doesn't matter: the marker that the request causes may be seen first.
+   */
+  mayBeEndedBy({ sentAt }: RequestInfo): boolean {
+    return this.endedAt === null || !isAfter(sentAt, this.endedAt);
+  }
+
+  /**
+   * Whether a batch certainly belongs to this transaction. The end of a transaction writes a marker, which takes an offset. So if the
+   * transaction wrote the offsets 10-19, a batch at 20 continues it, and one below 20 is a retry. A batch at 21 may follow a marker.
+   */
+  isContinuedBy(unfilteredLog: StoredPartitionLog, { request, baseOffset }: Produced): boolean {
+    const isFirstRequest = request === this.request;
+    if (isFirstRequest) return true;
+
+    const unfilteredWrite = this.writes.get(unfilteredLog)?.[0];
+    return baseOffset <= (unfilteredWrite?.nextOffset ?? -1);
+  }
+
+  /** Records a batch whose outcome will be counted in `flow` and `log`, which may be filtered or unfiltered counters. */
+  recordWrite(unfilteredLog: StoredPartitionLog, flow: StoredFlow, log: StoredPartitionLog, { baseOffset, batches }: Produced): void {
+    const writes = this.writes.get(unfilteredLog) ?? [];
+    let write = writes.find((each) => each.log === log);
+    if (write === undefined) {
+      write = { flow, log, firstOffset: baseOffset, nextOffset: 0, records: 0, isSettled: false };
+      this.writes.set(unfilteredLog, [...writes, write]);
+    }
+
+    // A batch that is sent again gets the offset of its first copy.
+    const isRetry = baseOffset < write.nextOffset;
+    if (isRetry) return;
+
+    write.nextOffset = baseOffset + batches.records;
+    write.records += batches.records;
+  }
+
+  /** Records the outcome, and counts it for the writes to all partitions. */
+  settle(outcome: TransactionOutcome): void {
+    this.outcome ??= outcome;
+    if (this.#areAllPartitionsSettled) return;
+
+    // An abort after a gap isn't counted, because some of the records may have been committed during the gap.
+    if (this.hasGap && outcome === 'aborted') return;
+
+    this.#areAllPartitionsSettled = true;
+    for (const writes of this.writes.values()) this.settleWrites(writes, outcome);
+  }
+
+  /** Records an abort, and attributes it to the coordinator unless a captured request has ended the transaction. */
+  abortByCoordinator(): void {
+    this.endedBy ??= 'coordinator';
+    this.settle('aborted');
+  }
+
+  /** Records the outcome, and counts it for the writes to one partition. */
+  settleWrites(writes: readonly Write[], outcome: TransactionOutcome): void {
+    this.outcome ??= outcome;
+    const contradictsEarlierOutcome = this.outcome !== outcome;
+    if (contradictsEarlierOutcome) return;
+
+    for (const write of writes) {
+      if (write.isSettled) continue;
+      write.isSettled = true;
+      countAbortedRecords(write, outcome);
+      this.#countTransactionOnce(write.flow, outcome);
+    }
+  }
+
+  #countTransactionOnce(flow: StoredFlow, outcome: TransactionOutcome): void {
+    if (this.#countedFlows.has(flow)) return;
+
+    this.#countedFlows.add(flow);
+    if (outcome === 'aborted') flow.transactionsAborted++;
+    else flow.transactionsCommitted++;
+  }
+}
+
+/** A commit adds 0, which turns an unknown count (null) into a known one. */
+function countAbortedRecords({ flow, log, records }: Write, outcome: TransactionOutcome): void {
+  const abortedRecords = outcome === 'aborted' ? records : 0;
+  flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
+  log.recordsAborted = (log.recordsAborted ?? 0) + abortedRecords;
+}

@@ -1,0 +1,36 @@
+// Responses on different connections can overtake each other. These functions keep an outdated response from lowering a known offset.
+// An offset of -1 means that the response has none.
+
+import { isKnownBefore } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Gauge } from '../statistics/gauge.ts';
+import { secondsOf } from '../statistics/series.ts';
+import type { StoredPartitionLog } from './traffic-entries.ts';
+import type { Watermarks } from './traffic-events.ts';
+
+/** Sets an offset that a response reports, unless it is lower than one that was seen while the request was in flight. */
+export function recordOffset(gauge: Gauge, { sentAt, answeredAt }: RequestInfo, offset: number): void {
+  const isLower = offset < (gauge.value ?? 0);
+  const isStale = isLower && secondsOf(sentAt) <= (gauge.last?.time ?? 0);
+  if (offset >= 0 && !isStale) gauge.set(answeredAt, offset);
+}
+
+/** Records the log start offset in a response; -1 if it has none. */
+export function recordLogStart(log: StoredPartitionLog, { sentAt }: RequestInfo, offset: number): void {
+  if (offset < 0) return;
+  // The response to an older request may have had to wait, and so have an offset from before a deletion.
+  const isLower = offset < (log.logStartOffset ?? 0);
+  const isStale = isLower && isKnownBefore(sentAt, log.logStartSeen);
+  if (isStale) return;
+
+  log.logStartOffset = offset;
+  log.logStartSeen = sentAt;
+}
+
+/** Call this after recording the high watermark of the same response. */
+export function recordLastStableOffset(log: StoredPartitionLog, event: Watermarks): void {
+  // Only a response with the current high watermark may lower the last stable offset. Any other may be out of date.
+  const isLower = event.lastStableOffset < (log.lastStableOffset ?? 0);
+  const isStale = isLower && event.highWatermark !== log.highWatermark.value;
+  if (event.lastStableOffset >= 0 && !isStale) log.lastStableOffset = event.lastStableOffset;
+}

@@ -1,0 +1,218 @@
+import { MAX_FLOWS, MAX_TRAFFIC_PARTITIONS } from '../../../limits.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
+import { isLongLived, oldestEndedQuarter, senderTextLength } from '../clients/clients.ts';
+import { costInEntries, Store } from '../memory/bounded.ts';
+import type { Budget } from '../memory/budget.ts';
+import { buildIndex, candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from '../memory/small-index.ts';
+import type { Limits, PrioritizedEntry } from '../memory/store-limits.ts';
+import { STORE_NAMES } from '../memory/store-names.ts';
+import { Resolution } from '../statistics/resolution.ts';
+import type { Topics } from '../topics/topics.ts';
+import { newFlow, newLog, type StoredFlow, type StoredPartitionLog } from './traffic-entries.ts';
+import type { FlowRole, PartitionEvent } from './traffic-events.ts';
+
+/** The estimated heap sizes of a `StoredFlow` and of a `StoredPartitionLog`. */
+const FLOW_BYTES = 1200;
+const LOG_BYTES = 700;
+/** What each distinct error code of a flow takes of the budget for flows. */
+const ERROR_CODE_COST = 1;
+
+/** The traffic under one name or id of a topic. */
+interface TopicTraffic {
+  readonly topic: string;
+  /** Whether `topic` is an id, and not a name. */
+  isId: boolean;
+  /** By the serial number of the client. */
+  flows: SmallIndex<StoredFlow>;
+  /** By partition, one for each server. */
+  logs: SmallIndex<StoredPartitionLog>;
+  /** The latest request that added a flow or a partition. */
+  request: RequestInfo;
+}
+
+/**
+ * Stores the totals of Produce and Fetch in two kinds of entries:
+ *
+ * - A "flow" has the totals of one client and one topic, in one role: producer, consumer or follower.
+ * - A "log" has the totals and offsets of one partition at one server.
+ *
+ * Traffic for a topic id is stored under the topic's name if that is already known, and otherwise under the id. The name of a topic id and
+ * the cluster of a server may become known only later, so entities/topics/topics.ts merges the entries for each query.
+ *
+ * Each kind has a memory budget. When it is used up, the entries of disconnected clients and of their topics are dropped. If there are
+ * none, new entries are refused, so that the totals of running clients are complete.
+ *
+ * An entry costs one unit of its budget, and more if its text, such as the topic's name, is long.
+ */
+export class TrafficTable extends Store {
+  readonly resolution = new Resolution();
+  readonly #topics = new Map<string, TopicTraffic>();
+  readonly #flowBudget = this.budget(STORE_NAMES.flows, MAX_FLOWS, FLOW_BYTES, () => this.#dropEndedFlows());
+  readonly #logBudget = this.budget(STORE_NAMES.partitionTraffic, MAX_TRAFFIC_PARTITIONS, LOG_BYTES, () => this.#dropUnusedTopics());
+  protected readonly topicMetadata: Topics;
+  #cachedKey = '';
+  #cachedTraffic: TopicTraffic | undefined;
+
+  constructor(limits: Limits, topicMetadata: Topics) {
+    super(limits);
+    this.topicMetadata = topicMetadata;
+  }
+
+  topics(): Iterable<TopicTraffic> {
+    return this.#topics.values();
+  }
+
+  /** The entries of all partitions. One whose leader changed has an entry for each leader. */
+  logs(): StoredPartitionLog[] {
+    return [...this.topics()].flatMap(({ logs }) => itemsOf(logs));
+  }
+
+  /** The entries of a partition, one for each server, under one name or id of its topic. */
+  logsOf(topic: string, partition: number): readonly StoredPartitionLog[] {
+    return candidates(this.#findTopic(topic)?.logs, partition).filter((log) => log.index === partition);
+  }
+
+  /** The entry of an event's partition for the server of that event. */
+  logOf({ request, topic, partition }: PartitionEvent): StoredPartitionLog | undefined {
+    const logs = candidates(this.#findTopic(topic)?.logs, partition);
+    for (let i = 0; i < logs.length; i++) {
+      const log = logs[i] as StoredPartitionLog;
+      if (log.index === partition && log.server === request.server) return log;
+    }
+    return undefined;
+  }
+
+  isId(topic: string): boolean {
+    return this.#topics.get(topic)?.isId ?? false;
+  }
+
+  /** Finds the flow of a request's client in one role, in the cluster of the request's server. */
+  protected findFlow({ client, server }: RequestInfo, role: FlowRole, topic: string): StoredFlow | undefined {
+    const flows = candidates(this.#findTopic(topic)?.flows, client.serial);
+    for (let i = 0; i < flows.length; i++) {
+      const flow = flows[i] as StoredFlow;
+      if (flow.role === role && flow.clientSerial === client.serial && this.#isInClusterOf(flow, server)) return flow;
+    }
+    return undefined;
+  }
+
+  #isInClusterOf(flow: StoredFlow, server: Server): boolean {
+    if (!this.topicMetadata.hasSeveralClusters || flow.request.server === server) return true;
+    return this.topicMetadata.key(flow.nameOrId, flow.request.server) === this.topicMetadata.key(flow.nameOrId, server);
+  }
+
+  protected addFlow(request: RequestInfo, role: FlowRole, topic: string, isId: boolean): StoredFlow | null {
+    if (!this.#reserve(this.#flowBudget, flowCost(request, topic), { request, topic })) return null;
+
+    const topicTraffic = this.#ensureTopic(topic, request);
+    const flow = newFlow(request, role, topicTraffic.topic, this.resolution);
+    const wasResolvedToName = topicTraffic.topic !== topic;
+    topicTraffic.isId = isId && !wasResolvedToName;
+    topicTraffic.flows = withItem(topicTraffic.flows, flow, ({ clientSerial }) => clientSerial);
+    return flow;
+  }
+
+  recordError(flow: StoredFlow, errorCode: number): void {
+    const isNewCode = !flow.errors?.has(errorCode);
+    if (isNewCode && !this.#reserve(this.#flowBudget, ERROR_CODE_COST, { request: flow.request, topic: flow.nameOrId })) return;
+
+    flow.errors ??= new Map();
+    flow.errors.set(errorCode, (flow.errors.get(errorCode) ?? 0) + 1);
+  }
+
+  /** Like {@link logOf}, but adds the entry if there is none. Null if the limit has been reached. */
+  ensureLog(event: PartitionEvent): StoredPartitionLog | null {
+    return this.logOf(event) ?? this.#addLog(event);
+  }
+
+  #addLog({ request, topic, partition }: PartitionEvent): StoredPartitionLog | null {
+    // Hundreds of servers for one partition would make `logOf` slow, so each log to search costs as much as a character of text.
+    const searchPenalty = candidates(this.#findTopic(topic)?.logs, partition).length;
+    const cost = costInEntries(topic.length + searchPenalty);
+    if (!this.#reserve(this.#logBudget, cost, { request, topic })) return null;
+
+    const topicTraffic = this.#ensureTopic(topic, request);
+    const log = newLog(topicTraffic.topic, partition, request.server, this.resolution);
+    topicTraffic.logs = withItem(topicTraffic.logs, log, ({ index }) => index);
+    return log;
+  }
+
+  /** If a topic's name was known before its id was first used, the id shares the name's entry. */
+  #findTopic(nameOrId: string): TopicTraffic | undefined {
+    // The last result is cached, because this is called several times for each partition.
+    if (nameOrId !== this.#cachedKey || this.#cachedTraffic === undefined) {
+      this.#cachedKey = nameOrId;
+      this.#cachedTraffic = this.#topics.get(nameOrId) ?? this.#topics.get(this.topicMetadata.name(nameOrId));
+    }
+    return this.#cachedTraffic;
+  }
+
+  #ensureTopic(nameOrId: string, request: RequestInfo): TopicTraffic {
+    let topicTraffic = this.#findTopic(nameOrId);
+    if (topicTraffic === undefined) {
+      const topic = this.topicMetadata.name(nameOrId);
+      topicTraffic = { topic, isId: false, flows: NO_ITEMS, logs: NO_ITEMS, request };
+      this.#topics.set(topic, topicTraffic);
+    }
+    topicTraffic.request = request;
+    return topicTraffic;
+  }
+
+  /** Takes room for an entry, and returns false if there is none. Entries that match the user's filter have priority. */
+  #reserve(budget: Budget, cost: number, entry: PrioritizedEntry): boolean {
+    return budget.take(cost, this.limits.priorityOf(entry));
+  }
+
+  /** Drops the oldest quarter of the flows whose clients have disconnected. */
+  #dropEndedFlows(): void {
+    const allFlows = [...this.topics()].flatMap(({ flows }) => itemsOf(flows));
+    const droppedFlows = oldestEndedQuarter(this.limits, allFlows, ({ request, nameOrId }) => ({ request, topic: nameOrId }));
+    if (droppedFlows.size === 0) return;
+
+    for (const flow of droppedFlows) this.#releaseFlow(flow);
+    for (const topicTraffic of this.topics()) {
+      const keptFlows = itemsOf(topicTraffic.flows).filter((flow) => !droppedFlows.has(flow));
+      topicTraffic.flows = buildIndex(keptFlows, ({ clientSerial }) => clientSerial);
+      const isEmpty = keptFlows.length === 0 && topicTraffic.logs === NO_ITEMS;
+      if (isEmpty) this.#dropTopic(topicTraffic);
+    }
+  }
+
+  #dropUnusedTopics(): void {
+    const unusedTopics = [...this.topics()].filter((each) => !hasLongLivedClient(each));
+    const droppedTopics = oldestEndedQuarter(this.limits, unusedTopics, (topicTraffic) => topicTraffic);
+    for (const topicTraffic of droppedTopics) this.#dropTopic(topicTraffic);
+  }
+
+  #dropTopic(topicTraffic: TopicTraffic): void {
+    for (const flow of itemsOf(topicTraffic.flows)) this.#releaseFlow(flow);
+    this.#releaseLogs(topicTraffic);
+    this.#topics.delete(topicTraffic.topic);
+    this.#cachedTraffic = undefined;
+  }
+
+  /** Frees what `#addLog` reserved, except for the search penalty. Each log is reported to the user as a dropped result. */
+  #releaseLogs(topicTraffic: TopicTraffic): void {
+    const logCount = itemsOf(topicTraffic.logs).length;
+    const cost = logCount * costInEntries(topicTraffic.topic.length);
+    this.#logBudget.releaseDropped(cost, logCount, this.limits.priorityOf(topicTraffic));
+  }
+
+  /**
+   * Frees what `addFlow` and `recordError` reserved for a flow. Each of the flow's requests is reported to the user as a dropped result.
+   */
+  #releaseFlow({ request, nameOrId: topic, requests, errors }: StoredFlow): void {
+    const cost = flowCost(request, topic) + ERROR_CODE_COST * (errors?.size ?? 0);
+    this.#flowBudget.releaseDropped(cost, requests, this.limits.priorityOf({ request, topic }));
+  }
+}
+
+function flowCost(request: RequestInfo, topic: string): number {
+  return costInEntries(topic.length + senderTextLength(request));
+}
+
+/** Whether one of a topic's clients is connected, or keeps reconnecting. */
+function hasLongLivedClient({ flows }: TopicTraffic): boolean {
+  return itemsOf(flows).some(({ request }) => isLongLived(request.client));
+}

@@ -1,0 +1,102 @@
+// Collects the entries for the table of offsets: the partitions of each group, with their reads, offsets and owners.
+
+import { groupBy } from '../../../../base/collections.ts';
+import { spareHeapBytes } from '../../../../base/platform/heap.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import type { Flow, Partition } from '../../../entities/topics/topics.ts';
+import type { Offset } from '../../shared/consumers/offset-lag.ts';
+import { offsetsAbout } from '../../shared/lookups.ts';
+import type { ScopeFacts } from '../../shared/scope-facts.ts';
+import type { ClientName } from '../../shared/tables/cells.ts';
+import { assigneesOf, ownersByPartition, partitionsOfClients, partitionsOfMembers } from './group-assignees.ts';
+import { type PartitionRead, partitionReadsOf } from './partition-reads.ts';
+
+/** What one group, or the consumers without a group, did in one partition. */
+export interface GroupPartition {
+  readonly group: Group | null;
+  readonly partition: Partition;
+  readonly reads: readonly PartitionRead[];
+  /** The committed offset, the lack of a commit, or the start offset of a share group. */
+  readonly groupOffset: Offset | null;
+  /** The present members that were assigned the partition. Null on a client's page, and if any member's assignment is unknown. */
+  readonly owners: readonly ClientName[] | null;
+}
+
+/** An entry takes about 1 kB while the table is built. It counts as five times that, to leave most of the heap to the model. */
+const HEAP_BYTES_PER_ENTRY = 5000;
+
+/**
+ * A client's page passes its `clients`, and gets only the partitions that they read or were assigned. A group's page passes null, and gets
+ * all partitions of the group. A flow is what one client read from one topic.
+ */
+export function groupPartitionsOf(
+  facts: ScopeFacts,
+  groups: readonly Group[],
+  consumerFlows: readonly Flow[],
+  clients: readonly Client[] | null,
+): { entries: GroupPartition[]; omittedGroups: number } {
+  const flowsByGroup = splitByGroup(facts, groups, consumerFlows);
+  const pageClients = clients && new Set(clients);
+
+  // A client that uses a new group each time it starts may have more entries than the heap can hold. The loop goes backwards, so that the
+  // groups at the end of the list are the ones that are kept.
+  const entriesByGroup: GroupPartition[][] = [];
+  let remainingEntries = spareHeapBytes() / HEAP_BYTES_PER_ENTRY;
+  for (const [group, flows] of [...flowsByGroup].reverse()) {
+    if (remainingEntries <= 0) break;
+    const entries = entriesOfGroup(facts, group, flows, pageClients);
+    entriesByGroup.push(entries);
+    remainingEntries -= entries.length;
+  }
+
+  return { entries: entriesByGroup.reverse().flat(), omittedGroups: flowsByGroup.size - entriesByGroup.length };
+}
+
+/** The key null has the flows without a group. */
+function splitByGroup(facts: ScopeFacts, groups: readonly Group[], flows: readonly Flow[]): Map<Group | null, Flow[]> {
+  const flowsByGroup = new Map<Group | null, Flow[]>([...groups, null].map((group) => [group, []]));
+  for (const flow of flows) {
+    const flowGroups = facts.groupsOf(flow);
+    if (flowGroups.length === 0) flowsByGroup.get(null)?.push(flow);
+    for (const group of flowGroups) flowsByGroup.get(group)?.push(flow);
+  }
+  return flowsByGroup;
+}
+
+function entriesOfGroup(
+  facts: ScopeFacts,
+  group: Group | null,
+  flows: readonly Flow[],
+  pageClients: ReadonlySet<ClientName> | null,
+): GroupPartition[] {
+  const members = group ? assigneesOf(facts, group) : [];
+  const isClientPage = pageClients !== null;
+  const owners = ownersByPartition(facts, members);
+  const showsOwners = !isClientPage && owners !== null;
+
+  // A Fetch names no group. So if a client is in several groups, its partitions get an entry in each group, but without its reads.
+  const attributableFlows = flows.filter((flow) => facts.groupsOf(flow).length < 2);
+  const reads = byPartition(attributableFlows.flatMap((flow) => partitionReadsOf(facts, flow)));
+  const offsets = byPartition(offsetsAbout(facts, [group]));
+
+  const readPartitions = flows.flatMap((flow) => partitionReadsOf(facts, flow)).map(({ partition }) => partition);
+  // These get an entry even if nobody read them.
+  const expectedPartitions = isClientPage
+    ? partitionsOfClients(facts, members, pageClients)
+    : [...offsets.keys(), ...partitionsOfMembers(facts, members)];
+
+  return [...new Set([...readPartitions, ...expectedPartitions])]
+    .sort((one, other) => one.topic.serial - other.topic.serial || one.index - other.index)
+    .map((partition) => ({
+      group,
+      partition,
+      reads: reads.get(partition) ?? [],
+      groupOffset: offsets.get(partition)?.[0] ?? null,
+      owners: showsOwners ? (owners.get(partition) ?? []) : null,
+    }));
+}
+
+function byPartition<Item extends { readonly partition: Partition }>(items: readonly Item[]): Map<Partition, Item[]> {
+  return groupBy(items, ({ partition }) => partition);
+}

@@ -1,0 +1,112 @@
+import { sumOf, unique } from '../../../../base/collections.ts';
+import type { Section } from '../../../../wording/description.ts';
+import { literal, type Message, message } from '../../../../wording/message.ts';
+import { totalDeliveries } from '../../../entities/consumers/shares.ts';
+import type { Flow, Partition } from '../../../entities/topics/topics.ts';
+import { partialConsumersOf } from '../../../inference/consumers/partial-consumers.ts';
+import * as say from '../../../names/say.ts';
+import { deliveriesByFlow } from '../../shared/lookups.ts';
+import type { ScopeFacts } from '../../shared/scope-facts.ts';
+import { listOf, name, numberRanges, type ShortenableList, sizeCell } from '../../shared/tables/cells.ts';
+import { quantityColumn } from '../../shared/tables/quantity.ts';
+import { table } from '../../shared/tables/table.ts';
+import { type Column, prefixedWith } from '../../shared/tables/table-column.ts';
+import { rereadCounter, volumeOf } from '../../shared/traffic/flow-counts.ts';
+import { flowKey } from '../../shared/traffic/flow-totals.ts';
+import {
+  commonHostNote,
+  compressionColumn,
+  type FlowTableRow,
+  type FlowView,
+  flowRows,
+  hostsHint,
+  nameAndHostColumns,
+  sectionWithoutFlows,
+} from '../traffic/flow-rows.ts';
+import { beginningText, type PartitionRead, partitionReadsOf } from './partition-reads.ts';
+
+/** What each consumer read from each topic. A flow is one client's traffic in one topic, and a row sums the flows in its `instances`. */
+export function readSection(facts: ScopeFacts, title: string, view: FlowView): Section {
+  const flows = view.flows.filter(({ role }) => role === 'consumer');
+  if (flows.length === 0) return sectionWithoutFlows(facts, title, 'reads', view);
+
+  const rows = flowRows(facts, flows, view);
+  const isOfGroup = view.about === 'group';
+  const volume = (row: FlowTableRow, unit: 'records' | 'bytes') => volumeOf(facts, row.instances, 'consumer', unit, isOfGroup);
+  const hasAborts = flows.some(({ recordsAborted }) => recordsAborted);
+
+  const columns: (Column<FlowTableRow> | false)[] = [
+    ...nameAndHostColumns(view, rows),
+    !isOfGroup && { heading: 'group', of: (row) => groupsCell(facts, row), titleNoteIfAllEqual: prefixedWith('group') },
+    view.about === 'topic' && {
+      heading: 'began reading',
+      of: (row) => beginningText(readsOf(facts, row).flatMap(({ began }) => began ?? [])),
+      titleNoteIfAllEqual: prefixedWith('all began reading'),
+    },
+    quantityColumn(facts, 'records', (row) => volume(row, 'records')),
+    { heading: 'of which discarded', of: (row) => discardedRecords(facts, row), omitIfAllZero: true },
+    { heading: 'of which read again', of: (row) => rereadRecords(facts, row), omitIfAllZero: true },
+    // A broker names aborted transactions only to a consumer with read_committed.
+    hasAborts && { heading: 'of which aborted', of: ({ recordsAborted }) => recordsAborted ?? literal('unknown') },
+    { heading: 'accepted', of: (row) => shareTotalsOf(facts, row)?.accepted ?? null },
+    { heading: 'released', of: (row) => shareTotalsOf(facts, row)?.released ?? null },
+    { heading: 'rejected', of: (row) => shareTotalsOf(facts, row)?.rejected ?? null },
+    { ...quantityColumn(facts, 'bytes', (row: FlowTableRow) => volume(row, 'bytes'), sizeCell), omitIfNarrow: true },
+    compressionColumn,
+  ];
+
+  return table(facts, title, rows, columns, {
+    note: commonHostNote(view, rows),
+    weightOf: ({ bytes }) => bytes,
+    footnotes: [
+      hostsHint(facts, view, rows),
+      rows.some((row) => discardedRecords(facts, row) > 0) &&
+        literal('a broker sends whole batches, so a client discards the records before the offset that it asked for'),
+      severalGroupsSentence(facts, flows),
+      ...flows.map((flow) => partialConsumerSentence(facts, flow)),
+    ],
+  });
+}
+
+function groupsCell(facts: ScopeFacts, { instances }: FlowTableRow): ShortenableList | null {
+  const groups = instances.flatMap((flow) => facts.groupsOf(flow));
+  return listOf(groups.map(({ id }) => name('group', id)));
+}
+
+function readsOf(facts: ScopeFacts, { instances }: FlowTableRow): PartitionRead[] {
+  return instances.flatMap((flow) => partitionReadsOf(facts, flow));
+}
+
+function discardedRecords(facts: ScopeFacts, row: FlowTableRow): number {
+  return sumOf(readsOf(facts, row), ({ discarded }) => discarded);
+}
+
+function rereadRecords(facts: ScopeFacts, row: FlowTableRow): number {
+  const rereadsIn = rereadCounter(facts);
+  return shareTotalsOf(facts, row)?.deliveredAgain ?? sumOf(row.instances, (flow) => rereadsIn(flow) ?? 0);
+}
+
+/** What share consumers (KIP-932) did with the records that they acquired; null for other consumers. */
+function shareTotalsOf(facts: ScopeFacts, { instances }: FlowTableRow) {
+  const deliveries = instances.flatMap((flow) => deliveriesByFlow(facts).get(flowKey(flow)) ?? []);
+  return deliveries.length > 0 ? totalDeliveries(deliveries) : null;
+}
+
+function severalGroupsSentence(facts: ScopeFacts, flows: readonly Flow[]): Message | null {
+  const ambiguousFlows = flows.filter((flow) => facts.groupsOf(flow).length > 1);
+  if (ambiguousFlows.length === 0) return null;
+
+  const clients = unique(ambiguousFlows, ({ request }) => request.client);
+  return message`a Fetch names no group, so the counts of ${say.clients(clients)} are of several groups together`;
+}
+
+/** Says that a client fetches only some partitions of a topic. This is judged on the whole capture, so a filtered page leaves it out. */
+function partialConsumerSentence({ model, scope }: ScopeFacts, { request: { client }, topic }: Flow): Message | undefined {
+  const consumer = scope.filter === null ? partialConsumersOf(model, topic).get(client) : undefined;
+  if (consumer === undefined) return undefined;
+
+  const indexesText = (partitions: readonly Partition[]) =>
+    message`${say.plural(partitions.length, 'partition')} ${numberRanges(partitions.map(({ index }) => index))}`;
+  const reads = message`${say.clientOnHost(client)} fetches ${indexesText(consumer.fetched)} of ${say.topic(topic)}`;
+  return message`${reads}, which has ${say.pluralize(topic.partitionCount ?? 0, 'partition')}, but not ${indexesText(consumer.omitted)}`;
+}

@@ -1,0 +1,117 @@
+import type { ConfigEntry } from '../../../configs/config-set.ts';
+import type { ConfigResource, ResourceDescription } from '../../../configs/facts.ts';
+import { justAfter } from '../../../configs/level.ts';
+import { ownSource } from '../../../configs/values.ts';
+import { allDescriptions } from '../../../configs/writes.ts';
+import { nanosSince } from '../../../filters/moment.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
+import { compareTimes } from '../../../request/instants.ts';
+import type { Server } from '../../../request/server.ts';
+import { serverAt } from '../../entities/brokers/servers.ts';
+import type { Model } from '../../model/model.ts';
+import type { Scope } from '../../scope/scope.ts';
+import type { DiffSide } from './diff-side.ts';
+
+// What one side of `diff` knows about configs. A description stands for identical DescribeConfigs results for one resource from one server,
+// and its `last` is the latest of those responses.
+
+/** One side of a comparison, with the model that was built from its captures. */
+export interface ComparedSide {
+  readonly selector: DiffSide;
+  readonly model: Model;
+  readonly scope: Scope;
+}
+
+/** A resource with those of its descriptions that belong to a side. */
+export interface SideResource {
+  readonly side: ComparedSide;
+  readonly resource: ConfigResource;
+  readonly descriptions: readonly ResourceDescription[];
+}
+
+/** The last value of each key. */
+export interface ConfigSnapshot {
+  readonly configs: ReadonlyMap<string, SnapshotValue>;
+  /** A response listed all keys, so a missing key is not set. */
+  readonly isComplete: boolean;
+}
+
+export interface SnapshotValue {
+  readonly entry: ConfigEntry;
+  /**
+   * The entry that applies, which is usually `entry`. But a broker lists `log.retention.ms` as null while `log.retention.hours` applies,
+   * and this entry then has those hours in milliseconds.
+   */
+  readonly inEffect: ConfigEntry;
+  readonly at: PacketPosition;
+}
+
+/** The descriptions of a resource that belong to a side, in the order of their last responses. */
+export function descriptionsOf(side: ComparedSide, resource: ConfigResource): ResourceDescription[] {
+  // `allDescriptions` adds the configs that CreateTopics responses list.
+  const candidates = side.selector.kind === 'topic' ? allDescriptions(resource) : resource.descriptions;
+  return candidates
+    .filter(({ server, last }) => side.scope.selectsPacket(last) && belongsToSide(side, resource, server, last))
+    .sort((one, other) => compareTimes(one.last, other.last));
+}
+
+/** Whether a side includes what a server showed of a resource at some time. */
+export function belongsToSide({ selector, scope }: ComparedSide, { type, name }: Resource, server: Server, at: PacketPosition): boolean {
+  switch (selector.kind) {
+    case 'capture':
+      return true;
+    case 'time':
+      // The side has everything up to and including its moment.
+      return nanosSince(selector.moment, at, scope.start) <= 0;
+    case 'server':
+      return server.address === selector.server;
+    case 'broker':
+      return type === BROKER && name === selector.broker;
+    case 'topic':
+      return type === TOPIC && name === selector.topic && isInCluster(scope.model, server, selector.cluster);
+  }
+}
+
+/** `cluster` is a cluster id, the address of one of its brokers, or null for any cluster. */
+function isInCluster(model: Model, server: Server, cluster: string | null): boolean {
+  const { servers } = model.configs.history;
+  if (cluster === null || cluster === servers.clusterIdOf(server)) return true;
+
+  const namedServer = serverAt(model, cluster);
+  if (!servers.isOneCluster(namedServer, server)) return false;
+
+  // Unlike `isOneCluster`, `clusterOf` tells apart clusters with the same id, such as those that run the same container image.
+  return servers.clusterOf(namedServer) === servers.clusterOf(server);
+}
+
+/** Applies the descriptions in order. A complete one replaces all earlier values, and a partial one only those that it lists. */
+export function snapshotOf({ side, resource, descriptions }: SideResource): ConfigSnapshot {
+  let configs = new Map<string, SnapshotValue>();
+  for (const description of descriptions) {
+    const nextConfigs = description.isComplete ? new Map<string, SnapshotValue>() : configs;
+
+    for (const listedEntry of description.configs.entries) {
+      // DescribeConfigs v0 has no config source. If it repeats the known value, keep the source from the earlier response.
+      const previousEntry = configs.get(listedEntry.key)?.entry;
+      const isRepeatWithoutSource = listedEntry.source === null && previousEntry?.value === listedEntry.value;
+      const entry = isRepeatWithoutSource ? previousEntry : withBrokerDefault(side, resource, description, listedEntry);
+      nextConfigs.set(listedEntry.key, { entry, inEffect: description.configs.inEffect(resource, entry), at: description.last });
+    }
+    configs = nextConfigs;
+  }
+  return { configs, isComplete: descriptions.some(({ isComplete }) => isComplete) };
+}
+
+/**
+ * A CreateTopics response lists the controller's defaults, but the brokers apply their own. So for a key that the new topic does not
+ * override, this returns the brokers' default at that time, if it is known. Any other entry is returned as it is.
+ */
+function withBrokerDefault({ model }: ComparedSide, resource: Resource, description: ResourceDescription, entry: ConfigEntry): ConfigEntry {
+  const { isOfController, server, last } = description;
+  if (!isOfController || entry.source === ownSource(resource)) return entry;
+
+  const brokerDefault = model.configs.history.levelsAt(server).defaultOfBrokers(resource, entry.key, server, justAfter(last));
+  return brokerDefault === null ? entry : { ...entry, value: brokerDefault.value, source: brokerDefault.source };
+}

@@ -1,0 +1,136 @@
+import { unique } from '../../../base/collections.ts';
+import type { ConfigResource } from '../../../configs/facts.ts';
+import { isSecretEntry } from '../../../configs/secret-classifier.ts';
+import type { DifferenceRow, SideValue } from '../../../contract/rows.ts';
+import { isoTime } from '../../../contract/time.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
+import { isDefaultConfig } from '../../../protocol/schema/config-verdicts.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { type ConfigOptions, resourceRowFields, sourcedValue } from '../shared/configs/config-fields.ts';
+import { outdatedConfigs } from './diff-outdated.ts';
+import { compareResource, type ValuePair } from './diff-resource.ts';
+import type { DiffSide } from './diff-side.ts';
+import { type ComparedSide, descriptionsOf, type SideResource, type SnapshotValue } from './diff-snapshots.ts';
+
+// `diff` compares the configs of two "sides", such as two captures, times, brokers or topics. A "description" is a DescribeConfigs result
+// for one resource.
+
+/** The differences between two sides, and counts of what could and could not be compared. */
+export interface ConfigComparison {
+  readonly rows: readonly DifferenceRow[];
+  /** The number of configs that both sides described. */
+  readonly compared: number;
+  /** The numbers of resources that only one side described. */
+  readonly onlyLeft: number;
+  readonly onlyRight: number;
+  /** The number of configs that are unknown on one side. */
+  readonly neverAsked: number;
+  /** The number of configs that were altered after a side last described them, so that the side's value is out of date. */
+  readonly outdated: number;
+  /** Their keys, each once. */
+  readonly outdatedKeys: readonly string[];
+  /** An outdated config was described again after its change, but the response did not show the new value. */
+  readonly hasConflictingRead: boolean;
+}
+
+type DiffOptions = Omit<ConfigOptions, 'packets' | 'scope'>;
+
+/** The resources that a side described. */
+export function resourcesOf(side: ComparedSide): ConfigResource[] {
+  return [...side.model.configs.resources()].filter(
+    (resource) => side.scope.selectsResource(resource) && descriptionsOf(side, resource).length > 0,
+  );
+}
+
+/** The unambiguous names (`topic:NAME@CLUSTER`) of a side's topic, one for each cluster that has a topic of this name. */
+export function qualifiedTopicNames(side: ComparedSide): string[] {
+  if (side.selector.kind !== 'topic') return [];
+
+  const { configs } = side.model;
+  const resource = configs.get(TOPIC, side.selector.topic);
+  if (resource === undefined) return [];
+  return unique(descriptionsOf(side, resource), ({ server }) => `topic:${resource.name}@${configs.history.servers.clusterOf(server)}`);
+}
+
+/** Compares the resources that both sides described, in value and source. */
+export function compare(left: ComparedSide, right: ComparedSide, options: DiffOptions): ConfigComparison {
+  const leftResources = resourcesOf(left);
+  const rightResources = new Set(resourcesOf(right));
+  // Resources are paired by name, unless each side names its own, as in `broker:1` against `broker:2`.
+  const explicitRightName = resourceNameOf(right.selector);
+
+  const rows: DifferenceRow[] = [];
+  let pairedCount = 0;
+  let compared = 0;
+  let neverAsked = 0;
+  for (const resource of leftResources) {
+    const counterpart = right.model.configs.get(resource.type, explicitRightName ?? resource.name);
+    if (counterpart === undefined || !rightResources.has(counterpart)) continue;
+
+    const result = compareResource(describedBy(left, resource), describedBy(right, counterpart));
+    pairedCount++;
+    compared += result.compared;
+    neverAsked += result.neverAsked;
+
+    const names = explicitRightName === null ? {} : bothNames(resource, counterpart);
+    for (const difference of result.differences) {
+      if (options.onlySet && hasOnlyDefaults(resource, difference)) continue;
+      rows.push({
+        type: 'difference',
+        ...resourceRowFields(resource),
+        key: difference.key,
+        left: sideValue(resource, difference.left, options),
+        right: sideValue(resource, difference.right, options),
+        ...names,
+      });
+    }
+  }
+
+  const outdated = [...outdatedConfigs(left, leftResources), ...outdatedConfigs(right, [...rightResources])];
+  return {
+    rows: rows.sort(byName),
+    compared,
+    neverAsked,
+    outdated: unique(outdated, ({ resource, key }) => `${resource.type} ${resource.name} ${key}`).length,
+    outdatedKeys: unique(outdated, ({ key }) => key).sort(),
+    hasConflictingRead: outdated.some(({ hasConflictingRead }) => hasConflictingRead),
+    onlyLeft: leftResources.length - pairedCount,
+    onlyRight: rightResources.size - pairedCount,
+  };
+}
+
+/** Null unless the side is one broker or one topic. */
+function resourceNameOf(side: DiffSide): string | null {
+  if (side.kind === 'broker') return side.broker;
+  if (side.kind === 'topic') return side.topic;
+  return null;
+}
+
+function describedBy(side: ComparedSide, resource: ConfigResource): SideResource {
+  return { side, resource, descriptions: descriptionsOf(side, resource) };
+}
+
+function bothNames(left: Resource, right: Resource): Pick<DifferenceRow, 'topics' | 'brokers'> {
+  return left.type === TOPIC ? { topics: [left.name, right.name] } : { brokers: [left.name, right.name] };
+}
+
+function hasOnlyDefaults({ type }: Resource, { left, right }: ValuePair): boolean {
+  return [left, right].every((value) => value === undefined || isDefaultConfig(type, value.entry));
+}
+
+function sideValue({ type }: Resource, value: SnapshotValue | undefined, { showSecrets }: DiffOptions): SideValue | null {
+  if (value === undefined) return null;
+
+  // `inEffect` differs from the listed `entry` if another key applies, such as `log.retention.hours` while `log.retention.ms` is null.
+  const isSensitive = isSecretEntry(value.inEffect);
+  return Object.assign(sourcedValue(type, value.inEffect, isSensitive && !showSecrets), { time: isoTime(value.at), isSensitive });
+}
+
+function byName(one: DifferenceRow, other: DifferenceRow): number {
+  return one.resourceType - other.resourceType || compareTexts(one.resourceName, other.resourceName) || compareTexts(one.key, other.key);
+}
+
+function compareTexts(one: string, other: string): number {
+  if (one === other) return 0;
+  return one < other ? -1 : 1;
+}

@@ -1,0 +1,112 @@
+import { groupBy, sumOf, unique } from '../../../../base/collections.ts';
+import { bytesText } from '../../../../base/text/quantities.ts';
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { literal, type Message, message } from '../../../../wording/message.ts';
+import { apiOutweighingRecords } from '../../../inference/main-api.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import type { ClientFacts } from './client-facts.ts';
+import { line, type ProfileSentence } from './line.ts';
+import { readLine } from './read-line.ts';
+import { batchClause, ifAny, topicsOf, volumeText } from './volume-clauses.ts';
+
+// The sentences of a profile on what a client produced, consumed and requested. A sentence may have traits, which mark it as unusual, and
+// a `brief` form for the client's page, whose tables already have the topics and totals. Without `brief`, the page shows the full text;
+// with an empty one, it omits the sentence. A `flow` has the counts of what one client wrote to one topic, or read from it.
+
+/** The number of consumer groups that get a sentence each. */
+const LISTED_GROUPS = 3;
+/** Every client sends these requests, whatever else it does. */
+const housekeepingApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'GetTelemetrySubscriptions', 'PushTelemetry');
+
+export function workLines(model: Model, facts: ClientFacts): ProfileSentence[] {
+  const { writes, reads, replicates } = facts;
+  const readsByGroup = groupBy(reads, ({ group }) => group);
+  const lines: ProfileSentence[] = [];
+
+  if (writes.length > 0) lines.push(writeLine(facts), ...recordFormatLines(facts));
+
+  for (const groupReads of [...readsByGroup.values()].slice(0, LISTED_GROUPS)) lines.push(readLine(facts, groupReads));
+  if (readsByGroup.size > LISTED_GROUPS)
+    lines.push(line(message`Read in ${say.pluralize(readsByGroup.size - LISTED_GROUPS, 'more group')}`));
+
+  if (replicates.length > 0) lines.push(line(message`Replicated ${topicsOf(replicates)}: ${volumeText(replicates)}`));
+
+  const groupsWithoutReads = unique(facts.members, ({ groupId }) => groupId).filter((id) => !readsByGroup.has(id));
+  if (groupsWithoutReads.length > 0)
+    lines.push(line(message`Was a member of ${say.list(groupsWithoutReads.map((id) => say.group({ id })))}`));
+
+  lines.push(...transactionLines(model, facts));
+
+  if (lines.length === 0) return [requestsLine(facts)];
+  return [...mainApiLines(model, facts), ...lines];
+}
+
+/** `Sent Metadata ×3 and DescribeConfigs`, for a client of which there is nothing else to say. */
+function requestsLine({ profile }: ClientFacts): ProfileSentence {
+  const requestCounts = [...profile.requests].sort(([, one], [, other]) => other - one);
+  const workCounts = requestCounts.filter(([apiKey]) => !housekeepingApis.has(apiKey));
+  const listedCounts = workCounts.length > 0 ? workCounts : requestCounts;
+
+  const texts = listedCounts.map(([apiKey, count]) => message`${say.api(apiKey)}${repeats(count)}`);
+  return { text: message`Sent ${say.list(texts)}`, traits: [], brief: [] };
+}
+
+/** A sentence for a client that caused more requests and bytes with one API, such as Metadata, than with all its writing and reading. */
+function mainApiLines({ requests }: Model, { profile }: ClientFacts): ProfileSentence[] {
+  const apis = requests.byClient.get(profile.client)?.apis ?? [];
+  const mainApi = apiOutweighingRecords(Array.from(apis, ([apiKey, counts]) => ({ apiKey, ...counts })));
+  if (mainApi === undefined) return [];
+
+  const requestsText = message`${say.number(mainApi.requests)} ${say.api(mainApi.apiKey)} requests`;
+  return [line(message`Mainly sent ${requestsText}, which returned ${literal(bytesText(mainApi.responseBytes))}`)];
+}
+
+function writeLine({ writes, profile }: ClientFacts): ProfileSentence {
+  const abortedCount = sumOf(writes, ({ flow }) => flow.recordsAborted ?? 0);
+  const refusedCount = sumOf(writes, ({ flow }) => flow.recordsRefused);
+  const duplicateCount = sumOf(writes, ({ flow }) => flow.recordsDeduplicated);
+  const acksValues = profile.settings.get('acks') ?? [];
+  const hasNoAcks = acksValues.includes('0') || writes.some(({ flow }) => flow.acks === 0);
+
+  const volume = message`Wrote ${topicsOf(writes)}: ${volumeText(writes)}`;
+  const caveats = say.joined(
+    '; ',
+    ifAny(abortedCount, 'of them were aborted'),
+    ifAny(refusedCount, 'more were refused'),
+    ifAny(duplicateCount, 'more repeated a sequence number, which the broker acknowledges without writing again'),
+    hasNoAcks && message`no response confirms ${acksValues.length > 1 ? 'some of ' : ''}them (acks=0)`,
+  );
+
+  if (caveats.length === 0) return { text: volume, traits: [], brief: batchClause('Wrote', writes) };
+  return line(message`${volume}; ${caveats}`, hasNoAcks && 'no-acks');
+}
+
+function recordFormatLines({ profile: { oldestMagic } }: ClientFacts): ProfileSentence[] {
+  if (oldestMagic === 0) return [line(message`Wrote the old record format v0, which has no timestamps or headers`, 'old-record-format')];
+  if (oldestMagic === 1) return [line(message`Wrote the old record format v1, which has no headers`, 'old-record-format')];
+  return [];
+}
+
+function transactionLines({ transactions }: Model, { profile }: ClientFacts): ProfileSentence[] {
+  const counts = transactions.countsOf(profile.client);
+  if (!counts) return [];
+
+  const { committed, aborted, timedOut, open } = counts;
+  if (committed + aborted + open === 0) return [];
+
+  const outcomes = say.joined(
+    ', ',
+    message`${say.number(committed)} committed`,
+    ifAny(aborted - timedOut, 'aborted'),
+    ifAny(timedOut, 'aborted by the timeout'),
+    ifAny(open, 'still open'),
+  );
+  const isUnusual = timedOut > 0 || aborted > committed;
+  return [line(message`Transactions: ${outcomes}`, isUnusual && 'aborts')];
+}
+
+/** ` ×3`; empty for a count of 1. */
+export function repeats(count: number): Message {
+  return count > 1 ? message` ×${say.number(count)}` : [];
+}

@@ -1,0 +1,101 @@
+import { describedValueText, SENSITIVE, valueSuffix, visibleText } from '../../../../base/text/config-values.ts';
+import { nonBreaking } from '../../../../base/text/no-break.ts';
+import type { Configured } from '../../../../configs/last-values.ts';
+import { settingMessage } from '../../../../configs/wording.ts';
+import type { PacketTime } from '../../../../pipeline/capture/packet.ts';
+import type { Resource } from '../../../../protocol/decode/resources.ts';
+import { configKey } from '../../../../protocol/schema/config-keys.ts';
+import { isSameValue, originOf } from '../../../../protocol/schema/config-verdicts.ts';
+import { BROKER, DEFAULT_CONFIG } from '../../../../protocol/schema/enums.ts';
+import { sourceText } from '../../../../wording/config-source.ts';
+import { literal, type Message, message, typed } from '../../../../wording/message.ts';
+import type { ScopeFacts } from '../scope-facts.ts';
+import type { LastValue } from './last-values.ts';
+
+const ANY_BROKER = null;
+
+/** Whether a value replaces Kafka's default. If its origin is unknown, any non-empty value that differs from that default counts. */
+export function isNonDefault(type: number, { origin, key, value }: LastValue): boolean {
+  if (origin !== 'unknown') return origin !== 'default';
+  return value !== null && value !== '' && !isBuiltIn(type, key, value);
+}
+
+/** Whether a value equals Kafka's own default for the key on this type of resource. */
+export function isBuiltIn(type: number, key: string, value: string | null): boolean {
+  return isSameValue(configKey(type, key)?.default ?? null, value);
+}
+
+/** Whether a config only repeats that the resource is a broker, and which one. */
+export function restatesBrokerIdentity({ type, name }: Resource, { key, value }: LastValue): boolean {
+  if (type !== BROKER) return false;
+  if (key === 'process.roles') return value === 'broker';
+  return (key === 'node.id' || key === 'broker.id') && value === name;
+}
+
+export function valueText({ options }: ScopeFacts, { key, value, isSecret }: Pick<LastValue, 'key' | 'value' | 'isSecret'>): Message {
+  if (value === null) return literal(describedValueText(null, isSecret));
+  if (isSecret && !options.showSecrets) return literal(SENSITIVE);
+  return typed('value', value, visibleText(value) + nonBreaking(valueSuffix(key, value)));
+}
+
+/** `retention.ms=2592000000 (30 days)`, `log.retention.hours=72 (3 days)` */
+export function settingText(
+  facts: ScopeFacts,
+  last: Pick<LastValue, 'key' | 'value' | 'isSecret' | 'isOutdated' | 'conflictsWith'>,
+): Message {
+  const { key, value, isSecret } = last;
+  const doubt = doubtOf(last);
+  if (value !== null && !isSecret) return settingMessage(key, value, facts.isFull, doubt ?? '');
+
+  const note = doubt === null ? '' : literal(` (${doubt})`);
+  return message`${literal(visibleText(key))}=${valueText(facts, last)}${note}`;
+}
+
+/** Why a value may not be the one in effect, as a note to follow it: `retention.ms=1000 (may have changed since)`. */
+export function doubtOf({ isOutdated, conflictsWith }: Pick<LastValue, 'isOutdated' | 'conflictsWith'>): string | null {
+  if (conflictsWith === 'change') return 'despite a write';
+  if (conflictsWith === 'response') return 'but a later response differs';
+  return isOutdated ? 'may have changed since' : null;
+}
+
+/**
+ * `overrides the broker's log.retention.hours=72`, for a value that is set on a topic or group. Null if the capture doesn't show which
+ * value would apply without it.
+ */
+export function overriddenText(facts: ScopeFacts, configured: Configured, last: LastValue): Message | null {
+  const { resource } = configured;
+  if (resource.type === BROKER || !last.isSet || last.isSecret || last.isDeleted) return null;
+
+  const fallback = fallbackOf(facts, configured, last);
+  if (fallback === null) return null;
+
+  const hasSameKey = fallback.key === last.key;
+  // A fallback with another key is a broker config, as `log.retention.hours` is for a topic's `retention.ms`.
+  const fallbackType = hasSameKey ? resource.type : BROKER;
+  const nameOfDefault = () => literal(sourceText({ ...fallback, origin: originOf(fallbackType, fallback) }));
+  const whose = fallback.source === DEFAULT_CONFIG ? nameOfDefault() : "the broker's";
+
+  const repeatsFallback = hasSameKey && fallback.value === last.value && !last.isOutdated;
+  if (repeatsFallback) return message`is the same as ${whose}`;
+
+  const fallbackSetting = settingText(facts, { ...fallback, isSecret: false, isOutdated: false });
+  return message`overrides ${whose} ${fallbackSetting}`;
+}
+
+/** The config that would apply without an override: its synonym of the highest precedence. Null if it is unknown or differs by broker. */
+function fallbackOf({ model, scope }: ScopeFacts, { resource, server }: Configured, last: LastValue) {
+  // The levels are the places at which the cluster can set a value: for one broker, for all brokers, in a broker's file, or by default.
+  const levels = model.configs.history.levelsAt(server);
+
+  // The fallback must be the same on all known brokers and on the one that described the value, if any.
+  const describingBroker = last.broker;
+  const allKnownBrokers = levels.brokersLike(resource, ANY_BROKER);
+  const brokers = new Set(describingBroker === null ? allKnownBrokers : [describingBroker, ...allKnownBrokers]);
+  const isBeforeWindowEnd = (at: PacketTime) => scope.isBeforeWindowEnd(at);
+  const firstSynonymAt = (broker: string) => levels.synonyms(resource, last.key, broker, isBeforeWindowEnd)[0];
+  const fallbacks = [...brokers].flatMap((broker) => firstSynonymAt(broker) ?? []);
+
+  const [first] = fallbacks;
+  if (first === undefined || first.value === null) return null;
+  return fallbacks.every(({ key, value }) => key === first.key && value === first.value) ? first : null;
+}

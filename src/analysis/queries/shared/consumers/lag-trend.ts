@@ -1,0 +1,103 @@
+// Even a healthy group's lag rises between commits and drops at each one, so a trend shows only in lags that were both taken at a commit.
+// A "cutoff" is a time after which the capture would not show a group's commits. All times are in seconds since 1970.
+
+import { groupBy, maxOf, sumOf } from '../../../../base/collections.ts';
+import type { MeasuredLag } from '../../../../contract/traffic-rows.ts';
+import { type CommittedOffset, commitTimes, lagAt } from '../../../entities/consumers/offsets.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import { isGone, memberships } from '../../../entities/groups/memberships.ts';
+import { isLogEndOld } from '../../../inference/consumers/lag/log-end-age.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import type { Member } from '../../../model/groups/members.ts';
+import type { Model } from '../../../model/model.ts';
+import { secondsOf } from '../../../model/statistics/series.ts';
+import { allKnownSince, firstLagOf, type LagTimeWindow, lagKnownUntil } from './lag-window.ts';
+import { hasLag, lagOf } from './offset-lag.ts';
+
+/** Measures a group's lag at its first and at its last commit in a time window. */
+export class LagTrend {
+  readonly #model: Model;
+  readonly #window: LagTimeWindow;
+  /** The time from the first to the last commit, by {@link groupAndTopic}. */
+  readonly #commitPeriods: ReadonlyMap<string, LagTimeWindow | null>;
+
+  constructor(model: Model, allOffsets: readonly CommittedOffset[], window: LagTimeWindow) {
+    this.#model = model;
+    this.#window = window;
+    this.#commitPeriods = findCommitPeriods(model, allOffsets, window);
+  }
+
+  measure(offsets: readonly CommittedOffset[]): MeasuredLag {
+    const measurements = offsets.map((offset) => this.#measurePartition(offset));
+    const latest = sumOf(measurements, (each) => each.latest);
+    const isAtCommits = measurements.some((each) => each.isAtCommits);
+    const isLowerBound = measurements.some((each) => each.isLowerBound);
+
+    // A lower bound shows no trend, so it gets no first value to be compared with.
+    if (isLowerBound) return { first: null, latest, isAtCommits, isLowerBound };
+
+    // Without commits to measure at, the first lag is taken as soon as it is known for all partitions, which may be after the window began.
+    const first = isAtCommits ? sumOf(measurements, (each) => each.first) : firstLagOf(offsets, this.#window.start);
+    return { first, latest, isAtCommits, isLowerBound };
+  }
+
+  /**
+   * The lag of one partition at the group's first and last commit. Without a commit period, it is measured at the start of the window, and
+   * at the cutoff or else the end of the window.
+   */
+  #measurePartition(offset: CommittedOffset): MeasuredLag & { readonly first: number } {
+    const window = this.#window;
+    const commitPeriod = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
+    const { start, end } = commitPeriod ?? window;
+    const measuredAt = lagKnownUntil(this.#model, offset, window) ?? end;
+    const isMeasuredAtWindowEnd = measuredAt === window.end;
+    // `lagOf` uses the last offsets seen, and is null if they are in doubt. `lagAt` looks a time up in their history, without that check.
+    const finalLag = lagOf(offset) ?? 0;
+
+    return {
+      first: lagAt(offset, start),
+      latest: isMeasuredAtWindowEnd ? finalLag : lagAt(offset, measuredAt),
+      isAtCommits: commitPeriod !== null,
+      // If the high watermark was last seen long before `measuredAt`, the log may have grown in between.
+      isLowerBound: offset.log ? isLogEndOld(this.#model, offset.log, measuredAt, offset.committed) : false,
+    };
+  }
+}
+
+/** All partitions of a topic are measured at the same times, so that they add up to a lag that the group really had. */
+function findCommitPeriods(model: Model, allOffsets: readonly CommittedOffset[], window: LagTimeWindow): Map<string, LagTimeWindow | null> {
+  const emptyGroups = emptyGroupsAt(model, window.end);
+  const isCommitting = (offset: CommittedOffset) => offset.commits > 0 && hasLag(offset) && !emptyGroups.has(offset.group);
+  const byTopic = groupBy(allOffsets.filter(isCommitting), groupAndTopic);
+  return new Map(Array.from(byTopic, ([key, offsets]) => [key, commitPeriodOf(model, offsets, window)]));
+}
+
+/**
+ * The time from a group's first to its last commit in a topic, counting only the commits at which the whole lag is known. Null unless the
+ * group is seen to commit up to the end of the window: the lag at an old commit would hide all that has piled up since.
+ */
+function commitPeriodOf(model: Model, offsets: readonly CommittedOffset[], window: LagTimeWindow): LagTimeWindow | null {
+  if (offsets.some((offset) => lagKnownUntil(model, offset, window) !== null)) return null;
+
+  const lastCommitTime = maxOf(offsets, ({ committed }) => committed.last?.time ?? 0);
+  const hasStoppedCommitting = window.end - lastCommitTime >= MIN_STALL_SECONDS;
+  if (hasStoppedCommitting) return null;
+
+  const since = allKnownSince(offsets, window.start);
+  const times = offsets.flatMap(commitTimes).filter((time) => time >= since);
+  times.sort((one, other) => one - other);
+  const first = times[0];
+  const last = times.at(-1);
+  return first === undefined || last === undefined ? null : { start: first, end: last };
+}
+
+function groupAndTopic({ group, topic }: CommittedOffset): string {
+  return `${group.serial} ${topic.serial}`;
+}
+
+/** The groups whose members are all gone by a time. They commit no more, however recent their last commit is. */
+function emptyGroupsAt(model: Model, time: number): Set<Group> {
+  const hasLeft = (member: Member) => isGone(model, member) && secondsOf(member.lastRequest.sentAt) <= time;
+  const emptyMemberships = [...memberships(model).values()].filter(({ members }) => members.every(hasLeft));
+  return new Set(emptyMemberships.map(({ group }) => group));
+}

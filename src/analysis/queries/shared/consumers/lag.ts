@@ -1,0 +1,215 @@
+// A partition's lag is its high watermark minus the group's committed offset. This file adds up the lags of partitions in three ways:
+//
+// - `firstLag` and `lag`: at the start and at the end of the time window.
+// - `lastKnown`: at the cutoff, if there is one. That is the time after which the capture would not show the group's commits, for example
+//   because its coordinator has moved to a broker that isn't captured.
+// - `measuredLag`: at the group's first and last commit, which shows the trend.
+//
+// The partitions without a commit are in none of these sums. `withoutCommit` has a lower bound for their lag.
+//
+// All times are in seconds since 1970.
+
+import { maxOf, sumOf } from '../../../../base/collections.ts';
+import { isoTime } from '../../../../contract/time.ts';
+import { type LagMembers, type LagWithoutCommit, type MeasuredLag, TIME_PARTS } from '../../../../contract/traffic-rows.ts';
+import { spanOf } from '../../../../request/instants.ts';
+import { isTrouble } from '../../../../wording/progress.ts';
+import { type CommittedOffset, firstUncommittedOffset, lagAt } from '../../../entities/consumers/offsets.ts';
+import { type ShareOffset, shareOffsetsIn } from '../../../entities/consumers/shares.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import type { Topic } from '../../../entities/topics/topics.ts';
+import { MAX_UNSEEN_MARKERS } from '../../../inference/consumers/consumers.ts';
+import {
+  GroupPartitions,
+  isWithoutCommit,
+  type PartitionWithoutCommit,
+  uncommittedCount,
+} from '../../../inference/consumers/group-partitions.ts';
+import { knownLagSums } from '../../../inference/consumers/lag/lag-coverage.ts';
+import { GroupProgress, type ProgressResult } from '../../../inference/consumers/progress/progress.ts';
+import type { Model } from '../../../model/model.ts';
+import { instantAt, secondsOf } from '../../../model/statistics/series.ts';
+import type { Scope } from '../../../scope/scope.ts';
+import { LagTrend } from './lag-trend.ts';
+import { firstLagOf, type LagTimeWindow, lagKnownUntil } from './lag-window.ts';
+import { hasLag, isCommittedOffset, isShareOffset, lagSum, type Offset } from './offset-lag.ts';
+
+const AFTER_ALL_EVENTS = Number.POSITIVE_INFINITY;
+
+const UNKNOWN_LAG: LagMembers = {
+  lag: null,
+  markers: null,
+  firstLag: null,
+  lagSeconds: null,
+  lagSecondsAtLeast: null,
+  lastKnown: null,
+  isShareGroup: false,
+  measuredLag: null,
+  withoutCommit: null,
+};
+
+/** The lag of groups in a time window, for all rows, tables and pages. */
+export class LagQuery {
+  /** The partitions of all groups, as they were at the end of the time window. */
+  readonly offsets: readonly Offset[];
+  readonly #model: Model;
+  /** Null if the capture has no timestamps. */
+  readonly #window: LagTimeWindow | null;
+  readonly #counts: Scope['filteredCounts']['offsets'];
+  #trend: LagTrend | null = null;
+  readonly #partitions: GroupPartitions;
+  readonly #progress: GroupProgress;
+
+  constructor({ model, span: { start, end }, filteredCounts }: Scope) {
+    this.#model = model;
+    this.#counts = filteredCounts.offsets;
+    this.#window = start === null || end === null ? null : { start: secondsOf(start), end: secondsOf(end) };
+
+    this.#partitions = new GroupPartitions(model, this.#counts, this.#window?.end ?? null);
+    this.offsets = [...this.#partitions.all(), ...shareOffsetsIn(model, this.#counts.shares)];
+    this.#progress = new GroupProgress(model, this.#partitions, this.#window && { from: this.#window.start, to: this.#window.end });
+  }
+
+  /** The lag as fields of a row: the sum over those of a group's offsets whose lag is known. */
+  rowMembers(offsets: readonly Offset[]): LagMembers {
+    const offsetsWithLag = offsets.filter(hasLag);
+    if (offsets.some(isShareOffset)) return shareGroupLag(offsetsWithLag.filter(isShareOffset));
+
+    const withoutCommit = this.#lagWithoutCommit(offsets.filter(isWithoutCommit));
+    return { ...this.#consumerGroupLag(offsetsWithLag.filter(isCommittedOffset)), withoutCommit };
+  }
+
+  /** Whether a group keeps up, in all its topics. */
+  progressOf(group: Group): ProgressResult {
+    return this.#progress.of(group);
+  }
+
+  /** Whether a group falls behind or makes no progress. With a `topic`, the group must also still subscribe to it. */
+  isInTrouble(group: Group, topic?: Topic): boolean {
+    if (!isTrouble(this.progressOf(group).state)) return false;
+    return topic === undefined || !this.#partitions.unsubscribedTopicsOf(group).has(topic);
+  }
+
+  /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */
+  overTime(offsets: readonly Offset[]): (number | null)[] | null {
+    const offsetsWithLag = offsets.filter(hasLag).filter(isCommittedOffset);
+    if (this.#window === null || offsetsWithLag.length === 0) return null;
+
+    const { start, end } = this.#window;
+    const partEnds = Array.from({ length: TIME_PARTS }, (_, part) => {
+      const laterParts = TIME_PARTS - 1 - part;
+      const secondsBeforeEnd = ((end - start) * laterParts) / TIME_PARTS;
+      return end - secondsBeforeEnd;
+    });
+    return knownLagSums(this.#model, offsetsWithLag, partEnds);
+  }
+
+  #consumerGroupLag(offsets: readonly CommittedOffset[]): LagMembers {
+    const lag = lagSum(offsets);
+    if (lag === null) return UNKNOWN_LAG;
+
+    const markers = sumOf(offsets, markersIn);
+    const window = this.#window;
+    if (window === null) return { ...UNKNOWN_LAG, lag, markers, measuredLag: measuredWithoutCommits({ first: null, latest: lag }) };
+
+    this.#trend ??= new LagTrend(this.#model, this.offsets.filter(isCommittedOffset), window);
+    return {
+      lag,
+      markers,
+      firstLag: firstLagOf(offsets, window.start),
+      ...this.#lagInSeconds(offsets, window),
+      lastKnown: this.#lagAtCutoff(offsets, window),
+      isShareGroup: false,
+      measuredLag: this.#trend.measure(offsets),
+      withoutCommit: null,
+    };
+  }
+
+  #lagWithoutCommit(partitions: readonly PartitionWithoutCommit[]): LagWithoutCommit | null {
+    const window = this.#window;
+    if (partitions.length === 0 || window === null) return null;
+
+    // The first offsets may be transaction markers, which no consumer waits for.
+    const firstRecordAt = ({ log, uncommittedFrom }: PartitionWithoutCommit) =>
+      log.highWatermark.roseAboveAt(uncommittedFrom.value + MAX_UNSEEN_MARKERS) ?? window.end;
+    return {
+      partitions: partitions.length,
+      lagAtLeast: sumOf(partitions, (partition) => uncommittedCount(partition)),
+      lagSecondsAtLeast: rounded(maxOf(partitions, (partition) => window.end - firstRecordAt(partition))),
+    };
+  }
+
+  /**
+   * How long the oldest uncommitted record has waited. Only a lower bound is known if the capture lacks the arrival of such a record, or if
+   * a cutoff hides whether it was committed later.
+   */
+  #lagInSeconds(offsets: readonly CommittedOffset[], window: LagTimeWindow): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
+    const waits = offsets.filter(hasUncommittedRecords).map((offset) => {
+      const cutoff = lagKnownUntil(this.#model, offset, window);
+      const isExact = cutoff === null && arrivalOfOldestRecord(offset) !== null;
+      return { seconds: secondsWaited(offset, cutoff ?? window.end), isExact };
+    });
+    const longest = rounded(maxOf(waits, ({ seconds }) => seconds));
+    return { lagSeconds: waits.every(({ isExact }) => isExact) ? longest : null, lagSecondsAtLeast: longest };
+  }
+
+  /** The sum of each partition's last known lag, dated at the earliest cutoff. Null if no partition has a cutoff. */
+  #lagAtCutoff(offsets: readonly CommittedOffset[], window: LagTimeWindow): LagMembers['lastKnown'] {
+    const cutoffTimes = offsets.flatMap((offset) => lagKnownUntil(this.#model, offset, window) ?? []);
+    if (cutoffTimes.length === 0) return null;
+
+    const earliestCutoff = cutoffTimes.reduce((one, other) => Math.min(one, other));
+    const time = isoTime(instantAt(earliestCutoff));
+    if (time === null) return null;
+
+    const lag = sumOf(offsets, (offset) => lagAt(offset, lagKnownUntil(this.#model, offset, window) ?? AFTER_ALL_EVENTS));
+    return { time, lag };
+  }
+}
+
+function hasUncommittedRecords(offset: CommittedOffset): boolean {
+  return firstUncommittedOffset(offset) < (offset.log?.highWatermark.value ?? 0);
+}
+
+/** When the high watermark passed the oldest uncommitted record; null if the capture doesn't show it. */
+function arrivalOfOldestRecord(offset: CommittedOffset): number | null {
+  return offset.log?.highWatermark.roseAboveAt(firstUncommittedOffset(offset)) ?? null;
+}
+
+/** If the arrival of the oldest uncommitted record wasn't seen, its wait counts from the first high watermark in the capture. */
+function secondsWaited(offset: CommittedOffset, until: number): number {
+  const since = arrivalOfOldestRecord(offset) ?? offset.log?.highWatermark.first?.time ?? until;
+  return Math.max(0, until - since);
+}
+
+function measuredWithoutCommits({ first, latest }: Pick<MeasuredLag, 'first' | 'latest'>): MeasuredLag {
+  return { first, latest, isAtCommits: false, isLowerBound: false };
+}
+
+/** How many offsets of the lag are transaction markers, and not records. */
+function markersIn({ committed, log }: CommittedOffset): number {
+  if (!log?.markers) return 0;
+
+  const committedOffset = committed.value ?? 0;
+  const highWatermark = log.highWatermark.value ?? 0;
+  return log.markers.filter((offset) => offset >= committedOffset && offset < highWatermark).length;
+}
+
+/** The broker reports a share group's lag for each partition. The sum gets the time of the least recent of these reports. */
+function shareGroupLag(offsets: readonly ShareOffset[]): LagMembers {
+  const lag = lagSum(offsets);
+  if (lag === null) return { ...UNKNOWN_LAG, isShareGroup: true };
+
+  const reportTimes = offsets.map(({ latest }) => latest.request.answeredAt);
+  const time = isoTime(spanOf(reportTimes).first);
+  const lastKnown = time === null ? null : { time, lag };
+
+  const firstLag = offsets.every(({ first }) => first.lag !== null) ? sumOf(offsets, ({ first }) => first.lag ?? 0) : null;
+  const measuredLag = measuredWithoutCommits({ first: firstLag, latest: lag });
+  return { ...UNKNOWN_LAG, lag, firstLag, lastKnown, isShareGroup: true, measuredLag };
+}
+
+/** Rounds to three decimals. */
+export function rounded(value: number): number {
+  return Math.round(value * 1000) / 1000;
+}

@@ -1,0 +1,119 @@
+import { unique } from '../../../../base/collections.ts';
+import { literal, type Message, message } from '../../../../wording/message.ts';
+import { stateText } from '../../../../wording/progress.ts';
+import { lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
+import type { Obstacle } from '../../../inference/consumers/progress/obstacles.ts';
+import type { PartitionProgress } from '../../../inference/consumers/progress/partitions.ts';
+import type { ProgressResult } from '../../../inference/consumers/progress/progress.ts';
+import { type Advance, areWriteBoundsClose } from '../../../inference/consumers/progress/rates.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
+import * as say from '../../../names/say.ts';
+import type { ScopeFacts } from '../scope-facts.ts';
+import { partitionsText, roughly } from '../tables/figures.ts';
+
+const MAX_NAMED_OFFSETS = 4;
+
+/** Why a group's progress is unknown, or what kind of capture would show it. */
+const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
+  incomplete: 'timestamps or commits are missing',
+  'share-group': 'a share group commits no offsets',
+  'never-commits': 'it may be hung, or store its offsets outside Kafka',
+  'no-members': 'no active consumer seen at the end',
+  'transactions-unseen': 'needs a capture of its transaction coordinator too',
+  'no-offset': 'none of its commits was seen to succeed',
+  interrupted: 'no commit seen since the break in the capture',
+  'coordinator-unseen': 'it lost its coordinator, and may commit at a broker outside the capture',
+  'no-coordinator': 'it lost its coordinator',
+  'committer-unseen': 'the capture may lack its latest commits',
+  'writers-unseen': 'needs a capture that has the writes to its partitions',
+  'leaders-unseen': 'needs a capture that includes the leaders of all its partitions',
+  'member-without-commit': 'a member committed nothing: it may be idle or hung',
+  'topic-unnamed': 'needs a capture that includes Metadata of its topic',
+  'may-be-long-batch': 'needs a capture longer than max.poll.interval.ms',
+  'steady-lag': 'it is behind, without a clear trend',
+  'too-short': 'needs a longer capture',
+};
+
+/** `keeps up`, `makes no progress at offset 7 of partition 1`, `progress unknown (needs a longer capture)` */
+export function progressText(progress: ProgressResult): Message {
+  const { isPartial, judgedCount, partitionCount, isPartitionCountKnown } = progress;
+  const state = literal(stateText(progress.state));
+  if (progress.state === 'unknown') return message`${state} (${literal(OBSTACLE_TEXTS[progress.obstacle])})`;
+  if (progress.state === 'no-progress') return message`${state} ${stallText(progress.stalled, progress.topicCount > 1)}`;
+
+  // A partial result may not cover all of the group's partitions, so the text says what the result rests on.
+  if (!isPartial) return state;
+  if (judgedCount === 0) return message`${state} (judged by the captured fetches)`;
+  if (judgedCount === partitionCount) return message`${state} (judged by the ${say.pluralize(judgedCount, 'partition')} seen)`;
+  if (!isPartitionCountKnown) return message`${state} (judged by only ${say.pluralize(judgedCount, 'partition')})`;
+  return message`${state} (judged by ${say.number(judgedCount)} of ${say.pluralize(partitionCount, 'partition')})`;
+}
+
+function stallText(stalled: readonly PartitionProgress[], namesTopics: boolean): Message {
+  const places = stalled
+    .toSorted((one, other) => one.partition.topic.serial - other.partition.topic.serial || one.partition.index - other.partition.index)
+    .map(({ partition: { index, topic }, committed, offset }) => {
+      const where = message`partition ${index}${namesTopics ? message` of ${say.topic(topic)}` : ''}`;
+      return committed === null ? message`in ${where} (no commit seen)` : message`at offset ${offset} of ${where}`;
+    });
+
+  if (places.length <= MAX_NAMED_OFFSETS) return say.list(places, MAX_NAMED_OFFSETS);
+  return message`${places[0] ?? ''}, and in ${say.pluralize(places.length - 1, 'more partition')}`;
+}
+
+/** `offsets in partition 1: 8/s committed, 12/s written`. Offsets are not records: transaction markers have offsets too. */
+export function ratesText(facts: ScopeFacts, progress: ProgressResult): Message | null {
+  const { advance } = progress;
+  if (advance === null) return null;
+
+  const subject = say.joined(' ', literal('offsets'), placeText(progress, advance));
+  const rates = say.joined(', ', message`${rateText(advance.committed, advance)} committed`, writesText(progress, advance));
+  return say.joined(' ', message`${subject}: ${rates}`, timeText(facts, advance));
+}
+
+/** An `Advance` says by how many offsets the commits and the log ends moved in a period. */
+function rateText(offsets: number, advance: Advance): Message {
+  const seconds = lengthOf(advance);
+  return offsets === 0 ? literal('nothing') : message`${roughly(offsets / seconds)}/s`;
+}
+
+/**
+ * The number of written offsets is known only between two bounds. If the bounds are close, the text gives their midpoint. Otherwise it
+ * gives the bound that supports the verdict: a group falls behind even at the lowest possible rate of writes, or catches up even at the
+ * highest.
+ */
+function writesText({ state }: ProgressResult, advance: Advance): Message | null {
+  const { writtenAtLeast, writtenAtMost } = advance;
+  if (areWriteBoundsClose(advance)) return message`${rateText((writtenAtLeast + writtenAtMost) / 2, advance)} written`;
+  if (state === 'falls-behind') return message`at least ${rateText(writtenAtLeast, advance)} written`;
+  if (state === 'catches-up') return message`at most ${rateText(writtenAtMost, advance)} written`;
+  return null;
+}
+
+/** Which partitions the rates cover. Null if the group reads one topic, and the rates cover all partitions that were judged. */
+function placeText(progress: ProgressResult, { partitions }: Advance): Message | null {
+  const judgedCount = progress.isPartial ? progress.judgedCount : progress.partitionCount;
+  const coversAllJudged = partitions.length === judgedCount;
+  if (progress.topicCount === 1)
+    return coversAllJudged ? null : message`in ${partitionsText(partitions.map(({ partition }) => partition.index))}`;
+
+  const topics = unique(partitions, ({ partition }) => partition.topic);
+  const topicsText = topics.length === 1 ? say.topics(topics) : say.pluralize(topics.length, 'topic');
+  return coversAllJudged ? message`in ${topicsText}` : message`in ${say.pluralize(partitions.length, 'partition')} of ${topicsText}`;
+}
+
+/** Which period the rates cover. Null if that is most of the time window, up to its end. */
+function timeText(facts: ScopeFacts, { from, to }: Advance): Message | null {
+  const start = secondsAt(facts.scope.span.start);
+  const end = secondsAt(facts.end);
+  // Heuristics for how much of the window the period may leave out without a mention.
+  const toleratedSecondsAtStart = Math.max(MIN_STALL_SECONDS, (end - start) / 3);
+  const toleratedSecondsAtEnd = MIN_STALL_SECONDS;
+  const beginsLate = from - start > toleratedSecondsAtStart;
+  const endsEarly = end - to > toleratedSecondsAtEnd;
+
+  if (beginsLate && endsEarly) return message`from ${facts.timeText(instantAt(from), instantAt(to))}`;
+  if (beginsLate) return message`since ${facts.timeText(instantAt(from))}`;
+  return endsEarly ? message`until ${facts.timeText(instantAt(to))}` : null;
+}

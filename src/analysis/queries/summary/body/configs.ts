@@ -1,0 +1,83 @@
+// The section on configs in `summary`. A `Configured` is a resource, such as a topic or a broker, with its configs in one cluster.
+
+import { groupBy, type NonEmpty, sumOf } from '../../../../base/collections.ts';
+import { visibleText } from '../../../../base/text/config-values.ts';
+import type { Configured } from '../../../../configs/last-values.ts';
+import type { Block, BlocksRow } from '../../../../contract/block-rows.ts';
+import { codeName, resourceTypes, TOPIC } from '../../../../protocol/schema/enums.ts';
+import { literal, type Message, message, messageText, withMessages } from '../../../../wording/message.ts';
+import { plainName } from '../../../../wording/resources.ts';
+import { topicOfConfig } from '../../../entities/resources.ts';
+import * as say from '../../../names/say.ts';
+import { describedResources, MAX_LISTED_RESOURCES } from '../../shared/configs/described-resources.ts';
+import type { ScopeFacts } from '../../shared/scope-facts.ts';
+import { clause, statement } from './clauses.ts';
+import { NO_FINDING, type Relevance } from './relevance.ts';
+import { type DependsOn, MAX_LISTED_KEYS, NO_OVERRIDE, type ResourceValues, resourceBlock, resourceValuesOf } from './resource-block.ts';
+
+/** The overrides that DescribeConfigs responses show, as they were at the end of the time window. */
+export function configBlocks(facts: ScopeFacts, relevance: Relevance, dependsOn: DependsOn): BlocksRow {
+  const resourcesByType = groupBy(describedResources(facts), ({ resource }) => resource.type);
+  const blocks = [...resourcesByType.values()].flatMap((resources) => blocksOfType(facts, resources, relevance, dependsOn));
+
+  const note = requestsNote(facts);
+  const row: BlocksRow = { type: 'blocks', kind: 'configs', note: messageText(note), blocks, omitted: 0, remarks: [] };
+  return withMessages(row, { note });
+}
+
+/** A few resources get a block each. Of many, only the relevant ones with overrides do, and a last block has the totals. */
+function blocksOfType(facts: ScopeFacts, resources: NonEmpty<Configured>, relevance: Relevance, dependsOn: DependsOn): Block[] {
+  const relevanceOf = (each: Configured) =>
+    each.resource.type === TOPIC ? relevance.ofTopic(topicOfConfig(facts.model, each)) : NO_FINDING;
+  const hasFinding = (each: Configured) => relevanceOf(each) > NO_FINDING;
+  const mostRelevantFirst = (one: Configured, other: Configured) => relevanceOf(other) - relevanceOf(one);
+  const blockOf = (values: ResourceValues) => resourceBlock(facts, values, hasFinding(values.configured), dependsOn);
+
+  if (resources.length <= MAX_LISTED_RESOURCES) {
+    return resources
+      .toSorted(mostRelevantFirst)
+      .map((configured) => resourceValuesOf(facts, configured))
+      .filter(({ overrides, inheritedValues }) => overrides.length > 0 || inheritedValues.length > 0)
+      .map(blockOf);
+  }
+
+  const relevantBlocks = resources
+    .filter(hasFinding)
+    .sort(mostRelevantFirst)
+    .map((configured) => resourceValuesOf(facts, configured))
+    .filter(({ overrides }) => overrides.length > 0)
+    .slice(0, MAX_LISTED_RESOURCES)
+    .map(blockOf);
+  return [...relevantBlocks, totalsBlock(facts, resources)];
+}
+
+/** `200 topics: 95 set retention.ms; 40 set cleanup.policy` */
+function totalsBlock(facts: ScopeFacts, resources: NonEmpty<Configured>): Block {
+  const countByKey = new Map<string, number>();
+  for (const configured of resources) {
+    for (const { key } of resourceValuesOf(facts, configured).overrides) countByKey.set(key, 1 + (countByKey.get(key) ?? 0));
+  }
+
+  const clauses = [...countByKey]
+    .sort(([, one], [, other]) => other - one)
+    .slice(0, MAX_LISTED_KEYS)
+    .map(([key, count]) => clause(message`${say.number(count)} ${count === 1 ? 'sets' : 'set'} ${literal(visibleText(key))}`));
+  const omittedCount = countByKey.size - clauses.length;
+  if (omittedCount > 0) clauses.push(clause(message`and ${say.number(omittedCount)} more ${say.plural(omittedCount, 'key')}`));
+  if (clauses.length === 0) clauses.push(NO_OVERRIDE);
+
+  const noun = plainName(codeName(resourceTypes, resources[0].resource.type));
+  return statement(say.pluralize(resources.length, noun), clauses, { isRelevant: false, users: [] });
+}
+
+/** `from 3 DescribeConfigs requests by "admin"`; empty if there were none. */
+function requestsNote({ scope }: ScopeFacts): Message {
+  const clients = [...scope.filteredCounts.requests.requests.configClients];
+  const clientIds = new Set(clients.map(([id]) => id));
+  const [firstId] = clientIds;
+  if (firstId === undefined) return [];
+
+  const requestCount = sumOf(clients, ([, { requests }]) => requests);
+  const senders = clientIds.size === 1 ? say.clientId(firstId) : say.pluralize(clientIds.size, 'client id');
+  return message`from ${say.pluralize(requestCount, 'DescribeConfigs request')} by ${senders}`;
+}

@@ -1,0 +1,62 @@
+// The clauses on what consumers fetched, for their lines in `summary`. A flow holds the counts of one client's reads of one topic.
+
+import { maxOf, sumOf } from '../../../../base/collections.ts';
+import type { Clause } from '../../../../contract/block-rows.ts';
+import { literal, message } from '../../../../wording/message.ts';
+import type { Flow } from '../../../entities/topics/topics.ts';
+import { type ActivitySubject, blindSpotOf } from '../../../inference/capture/blind-spots.ts';
+import { coverageOf, onlyClientHost } from '../../../inference/capture/capture-point.ts';
+import { OLD_RECORD_MILLIS } from '../../../model/details/record-times.ts';
+import { ageWhenSentMillis } from '../../../model/producers/producers.ts';
+import * as say from '../../../names/say.ts';
+import { offsetsByFlow } from '../../shared/lookups.ts';
+import type { ScopeFacts } from '../../shared/scope-facts.ts';
+import { rereadCounter, volumeOf } from '../../shared/traffic/flow-counts.ts';
+import { flowKey } from '../../shared/traffic/flow-totals.ts';
+import { type Clauses, clause, hidesRequests, recordsText, unusualClause } from './clauses.ts';
+import { hasReachedLogEnd } from './fetch-progress.ts';
+
+/** What some consumers fetched from one topic. Each flow has the reads of one client. */
+export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[], style: { readonly maySayUpToLogEnd: boolean }): Clauses {
+  const records = volumeOf(facts, flows, 'consumer', 'records');
+  if (records === null) return [clause(literal('fetched records not counted'))];
+
+  const isAtLogEnd = hasReachedLogEnd(facts, flows);
+  const isKnownToBeBehind = isAtLogEnd === false;
+  const rereadCount = sumOf(flows, (flow) => rereadCounter(facts)(flow) ?? 0);
+
+  const subject = hidesRequests(facts) ? 'the selected requests ' : '';
+  const extent = isAtLogEnd && style.maySayUpToLogEnd ? ' up to the log end' : '';
+  return [
+    clause(message`${subject}fetched ${recordsText(facts, records)}${extent}`),
+    records.value === 0 && errorClause(flows),
+    rereadCount > 0 && clause(message`${say.number(rereadCount)} of them were fetched again`),
+    isKnownToBeBehind && clause(literal('has not fetched up to the log end')),
+    oldRecordClause(facts, flows),
+  ];
+}
+
+function errorClause(flows: readonly Flow[]): Clause | null {
+  const errorCodes = flows.flatMap((flow) => [...(flow.errors?.keys() ?? [])]);
+  return errorCodes.length > 0 ? clause(message`a Fetch failed with ${say.list(errorCodes.map(say.error))}`) : null;
+}
+
+function oldRecordClause(facts: ScopeFacts, flows: readonly Flow[]): Clause | null {
+  const reads = flows.flatMap((flow) => offsetsByFlow(facts).get(flowKey(flow)) ?? []);
+  const ageMillis = maxOf(reads, ({ request, times }) => ageWhenSentMillis(request, times.oldest));
+  return ageMillis > OLD_RECORD_MILLIS ? unusualClause(message`its oldest record was ${say.duration(ageMillis)} old`) : null;
+}
+
+/**
+ * `no fetch seen`, for a group or a member without reads of a topic. Null if the filter or the capture may hide such reads. If the capture
+ * has only some brokers or one client host, the clause says so, because the other clauses of the line hold for the whole cluster.
+ */
+export function noFetchClause(facts: ScopeFacts, subject: ActivitySubject, isUnusual = false): Clause | null {
+  const { model } = facts;
+  if (hidesRequests(facts) || blindSpotOf(model, 'reads', subject) !== null) return null;
+
+  const brokers = coverageOf(model).partOfCluster;
+  const hasOnlySomeBrokers = brokers.length > 0;
+  if (hasOnlySomeBrokers) return clause(message`no fetch seen at ${brokers.length === 1 ? 'this broker' : 'these brokers'}`);
+  return clause(message`no fetch seen${onlyClientHost(model) === null ? '' : ' from this host'}`, isUnusual);
+}

@@ -1,0 +1,108 @@
+// The configs of one resource in `summary`: what it sets, what it inherits, and what that explains in the traffic.
+
+import type { Configured } from '../../../../configs/last-values.ts';
+import { ownSource } from '../../../../configs/values.ts';
+import type { Block, Clause } from '../../../../contract/block-rows.ts';
+import { topicKeyOf } from '../../../../protocol/schema/config-keys.ts';
+import { BROKER, TOPIC } from '../../../../protocol/schema/enums.ts';
+import { literal, message } from '../../../../wording/message.ts';
+import * as say from '../../../names/say.ts';
+import { symptomsOf } from '../../shared/configs/config-symptoms.ts';
+import { isNonDefault, overriddenText, restatesBrokerIdentity, settingText } from '../../shared/configs/config-text.ts';
+import { type LastValue, lastValuesOf } from '../../shared/configs/last-values.ts';
+import { resourceNames } from '../../shared/configs/resource-names.ts';
+import type { ScopeFacts } from '../../shared/scope-facts.ts';
+import { clause, statement, unusualClause } from './clauses.ts';
+
+export const MAX_LISTED_KEYS = 4;
+const MAX_RELATED_KEYS = 3;
+export const NO_OVERRIDE = clause(literal('no override among the latest values seen'));
+
+/** Returns the other topic configs on which the effect of `key` depends. */
+export type DependsOn = (key: string) => readonly string[];
+
+/** A resource, such as a topic or a broker, with the latest values of the keys that match the filter. */
+export interface ResourceValues {
+  readonly configured: Configured;
+  /** The values that are set on the resource itself. */
+  readonly overrides: readonly LastValue[];
+  readonly inheritedValues: readonly LastValue[];
+}
+
+export function resourceValuesOf({ options, scope }: ScopeFacts, configured: Configured): ResourceValues {
+  const values = lastValuesOf(configured, options).filter(({ key, isDeleted }) => !isDeleted && scope.selectsKey(key));
+  return {
+    configured,
+    overrides: values.filter((value) => isSetOn(configured, value)),
+    inheritedValues: values.filter((value) => !isSetOn(configured, value)),
+  };
+}
+
+/** Whether a value is set on the resource itself. DescribeConfigs v0 gives no source, so `isSet` decides there. */
+function isSetOn({ resource }: Configured, { source, isSet }: LastValue): boolean {
+  return source ? source === ownSource(resource) : isSet === true;
+}
+
+export function resourceBlock(facts: ScopeFacts, values: ResourceValues, isRelevant: boolean, dependsOn: DependsOn): Block {
+  const { configured } = values;
+  const clauses = overrideClauses(facts, values);
+
+  const inheritance = configured.resource.type === BROKER ? brokerValuesClause(facts, values) : inheritsClause(facts, values, dependsOn);
+  if (inheritance !== null) clauses.push(inheritance);
+
+  // A symptom is something in the traffic, such as an error, that a config of this resource explains.
+  const symptoms = symptomsOf(facts, configured).flatMap(({ sentences }) => sentences);
+  for (const symptom of symptoms) {
+    if (symptom) clauses.push(unusualClause(symptom));
+  }
+
+  if (clauses.length === 0) clauses.push(NO_OVERRIDE);
+  return statement(resourceNames(facts, [{ configured }]), clauses, { isRelevant, users: [] });
+}
+
+function maxListedKeys({ isFull }: ScopeFacts): number {
+  return isFull ? Number.POSITIVE_INFINITY : MAX_LISTED_KEYS;
+}
+
+function overrideClauses(facts: ScopeFacts, { configured, overrides }: ResourceValues): Clause[] {
+  const texts = overrides.map((value) => say.joined(', which ', settingText(facts, value), overriddenText(facts, configured, value)));
+  const clauses = texts.slice(0, maxListedKeys(facts)).map((text) => clause(message`sets ${text}`));
+
+  const omittedCount = overrides.length - clauses.length;
+  if (omittedCount > 0) clauses.push(clause(message`sets ${say.number(omittedCount)} more`));
+  return clauses;
+}
+
+/** The other values of a broker that differ from Kafka's defaults, except those that only identify it. */
+function brokerValuesClause(facts: ScopeFacts, { configured, inheritedValues }: ResourceValues): Clause | null {
+  const nonDefaults = inheritedValues.filter((value) => !restatesBrokerIdentity(configured.resource, value) && isNonDefault(BROKER, value));
+  if (nonDefaults.length === 0) return null;
+
+  // What topics inherit matters to more readers than a broker's listeners and paths.
+  const topicDefaults = nonDefaults.filter(({ key }) => topicKeyOf(key) !== null);
+  const preferredValues = topicDefaults.length > 0 && !facts.isFull ? topicDefaults : nonDefaults;
+  const listedValues = preferredValues.slice(0, maxListedKeys(facts));
+
+  const settings = say.joined(', ', ...listedValues.map((value) => settingText(facts, value)));
+  const omittedCount = nonDefaults.length - listedValues.length;
+  if (omittedCount === 0) return clause(message`has ${settings}`);
+  return clause(message`has ${settings} and ${say.number(omittedCount)} more non-default ${say.plural(omittedCount, 'value')}`);
+}
+
+/**
+ * Lists the inherited values that matter. First come those on which the effect of an override depends. Then come those that are not Kafka's
+ * default, or on which a change and a later response disagree.
+ */
+function inheritsClause(facts: ScopeFacts, values: ResourceValues, dependsOn: DependsOn): Clause | null {
+  const { resource } = values.configured;
+  const candidates = values.inheritedValues.filter((value) => !restatesBrokerIdentity(resource, value));
+
+  const relatedKeys = resource.type === TOPIC ? values.overrides.flatMap(({ key }) => dependsOn(key).slice(0, MAX_RELATED_KEYS)) : [];
+  const relatedValues = relatedKeys.flatMap((key) => candidates.filter((value) => value.key === key));
+  const notableValues = candidates.filter((value) => isNonDefault(resource.type, value) || value.conflictsWith);
+  const listedValues = new Set([...relatedValues, ...notableValues]);
+  if (listedValues.size === 0) return null;
+
+  const settings = Array.from(listedValues, (value) => settingText(facts, value));
+  return clause(message`inherits ${say.list(settings, maxListedKeys(facts))}`);
+}

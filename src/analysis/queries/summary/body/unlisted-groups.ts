@@ -1,0 +1,81 @@
+import { groupBy } from '../../../../base/collections.ts';
+import type { Clause } from '../../../../contract/block-rows.ts';
+import { FETCH, OFFSET_COMMIT, SHARE_FETCH } from '../../../../protocol/schema/api-keys.ts';
+import { GROUP } from '../../../../protocol/schema/enums.ts';
+import { literal, type Message, message } from '../../../../wording/message.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import { memberships } from '../../../entities/groups/memberships.ts';
+import { hasDroppedAtLimit } from '../../../inference/capture/blind-spots.ts';
+import { type Coverage, coverageOf } from '../../../inference/capture/capture-point.ts';
+import * as say from '../../../names/say.ts';
+import { flowsAbout, offsetsAbout } from '../../shared/lookups.ts';
+import type { ScopeFacts } from '../../shared/scope-facts.ts';
+import { clause } from './clauses.ts';
+
+// Remarks on the groups that appear under no topic, because the capture doesn't show what they read. Heartbeats name no topic, and neither
+// do the empty responses of a fetch session (KIP-227).
+
+const MAX_NAMED_GROUPS = 10;
+
+const REMEDIES: Readonly<Record<Coverage['brokers'], string>> = {
+  all: 'capture for longer than max.poll.interval.ms',
+  some: 'capture at all brokers, for longer than max.poll.interval.ms',
+  unknown: 'capture for longer than max.poll.interval.ms, and include any other brokers',
+};
+
+type Activity = 'only-heartbeats' | 'idle' | 'left' | 'other';
+
+export function unlistedGroupRemarks(facts: ScopeFacts): Clause[] {
+  const { model } = facts;
+  if (hasDroppedAtLimit(model, 'commits') || hasDroppedAtLimit(model, 'reads')) return [];
+
+  const groups = [...memberships(model).keys()].filter((group) => matchesFilter(facts, group) && isUnlisted(facts, group));
+  const groupsByActivity = groupBy(groups, (group) => activityOf(facts, group));
+  return Array.from(groupsByActivity, ([activity, similarGroups]) => clause(remark(facts, activity, similarGroups)));
+}
+
+function matchesFilter(facts: ScopeFacts, group: Group): boolean {
+  const { scope } = facts;
+  if (scope.filter?.choosesConfigs || !scope.selectsResource({ type: GROUP, name: group.id })) return false;
+  if (scope.exchangeFilter === null) return true;
+
+  // The filter selects individual requests, so one of the group's clients must have sent a selected request.
+  return facts.membersOf(group).some(({ lastRequest }) => scope.matches.clients.has(lastRequest.client));
+}
+
+/** Whether a group has consumers, but no offsets and no reads in any topic. */
+function isUnlisted(facts: ScopeFacts, group: Group): boolean {
+  // The workers of Kafka Connect use a group too, but read no topic in it. Only their JoinGroup tells them from consumers.
+  const hasConsumer = facts.membersOf(group).some(({ kind }) => kind === 'consumer');
+  return hasConsumer && offsetsAbout(facts, [group]).length === 0 && flowsAbout(facts, [group]).length === 0;
+}
+
+function activityOf(facts: ScopeFacts, group: Group): Activity {
+  const { model } = facts;
+  if (facts.lag.progressOf(group).state === 'idle') return 'idle';
+  if (facts.membersOf(group).every((member) => facts.isGone(member))) return 'left';
+
+  const sendsMoreThanHeartbeats = facts.membersOf(group).some(({ lastRequest: { client }, hasStatedTimeouts }) => {
+    const requests = model.profiles.of(client)?.requests;
+    // A member states its timeouts only when it joins.
+    return hasStatedTimeouts || [FETCH, SHARE_FETCH, OFFSET_COMMIT].some((apiKey) => requests?.has(apiKey));
+  });
+  return sendsMoreThanHeartbeats ? 'other' : 'only-heartbeats';
+}
+
+function remark({ model, isFull }: ScopeFacts, activity: Activity, groups: readonly Group[]): Message {
+  const names = say.list(groups.map(say.group), isFull ? groups.length : MAX_NAMED_GROUPS);
+  const { brokers } = coverageOf(model);
+  const remedy = literal(REMEDIES[brokers]);
+
+  switch (activity) {
+    case 'idle':
+      return message`Idle${brokers === 'all' ? '' : ' at the captured brokers'}, in topics that the capture doesn't name: ${names}.`;
+    case 'only-heartbeats':
+      return message`Progress unknown: only heartbeats were seen from ${names}. A hung consumer, a long batch and a healthy Connect worker all look like that. To tell, ${remedy}.`;
+    case 'left':
+      return message`Progress unknown: the captured members of ${names} have left, and no committed offset was seen.`;
+    case 'other':
+      return message`Progress unknown: no committed offset was seen for ${names}. To tell, ${remedy}.`;
+  }
+}

@@ -1,0 +1,109 @@
+// The lines of a topic's writers in `summary`. A service is the set of clients that are instances of one application. A flow holds the
+// counts of one client's writes to one topic. A record is unconfirmed if no response shows whether it was written.
+
+import { groupBy } from '../../../../base/collections.ts';
+import { millisText } from '../../../../base/text/quantities.ts';
+import type { Clause, TopicUser } from '../../../../contract/block-rows.ts';
+import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
+import { codeName } from '../../../../protocol/schema/enums.ts';
+import { errorNames } from '../../../../protocol/schema/error-codes.ts';
+import { literal, message } from '../../../../wording/message.ts';
+import { type Flow, topicAt } from '../../../entities/topics/topics.ts';
+import { sumOfFlows } from '../../../entities/traffic.ts';
+import { TopicWriter } from '../../../model/details/writers.ts';
+import { isOffScale } from '../../../model/statistics/histogram-steps.ts';
+import { ACKS_ALL } from '../../../model/traffic/traffic.ts';
+import * as say from '../../../names/say.ts';
+import { type ClientService, serviceCell } from '../../../names/services.ts';
+import { oncePerCapture } from '../../shared/lookups.ts';
+import type { ScopeFacts } from '../../shared/scope-facts.ts';
+import { volumeOf } from '../../shared/traffic/flow-counts.ts';
+import { flowKey } from '../../shared/traffic/flow-totals.ts';
+import { batchingClauses } from './batching.ts';
+import { type Clauses, clause, recordsText, statement, unusualClause } from './clauses.ts';
+import { keyClause } from './keys.ts';
+
+/** A lower median age of the sent records is not printed: such records only waited for their batch to fill (`linger.ms`). */
+const NOTABLE_AGE_MILLIS = 100;
+/** From this age on, the clause is highlighted. No client's default `linger.ms` explains it, since those are at most about a second. */
+const UNUSUAL_AGE_MILLIS = 5000;
+/** Unconfirmed records up to this share are not mentioned: a few are always in flight when the capture of a busy producer ends. */
+const IN_FLIGHT_SHARE = 0.005;
+
+const writersByFlow = oncePerCapture(({ model, details }) =>
+  groupBy(details.writers.all(), ({ request, topic }) => flowKey({ request, topic: topicAt(model, topic, request.server) })),
+);
+
+/** What one service wrote to a topic, and how. */
+export function writerOf(facts: ScopeFacts, service: ClientService<Flow>): TopicUser {
+  // Each instance of the service has a flow. The `TopicWriter`s of a flow add the details: keys, intervals and record ages.
+  const flows = service.items;
+  const writers = flows.flatMap((flow) => writersByFlow(facts).get(flowKey(flow)) ?? []);
+  const total = sumOfFlows(flows);
+
+  const clauses = [
+    ...volumeClauses(facts, flows, total),
+    refusalClause(total),
+    keyClause(writers, total.records),
+    ...batchingClauses(writers, total, flows.length),
+    acksClause(total),
+    ...ageClauses(facts, writers),
+  ];
+  return statement(serviceCell(facts.model, service, total.topic.name), clauses, { kind: 'writer', members: [] } as const);
+}
+
+function volumeClauses(facts: ScopeFacts, flows: readonly Flow[], total: Flow): Clauses {
+  // If all records were refused, `refusalClause` gives their number.
+  if (total.records === 0 && total.recordsRefused > 0) return [];
+
+  const records = volumeOf(facts, flows, 'producer', 'records');
+  if (records === null) return [clause(literal('records not counted'))];
+
+  // With acks=0, a producer expects no confirmation, and sends nothing twice.
+  const hasNotableUnconfirmed = total.acks !== 0 && total.recordsUnconfirmed > IN_FLIGHT_SHARE * total.records;
+  if (!hasNotableUnconfirmed) return [clause(recordsText(facts, records, total.bytes))];
+
+  // Unconfirmed records may be lost or sent again, so the count is an upper bound.
+  return [
+    clause(recordsText(facts, { ...records, bound: records.bound ?? 'upper' }, total.bytes)),
+    clause(message`${say.number(total.recordsUnconfirmed)} of them unconfirmed`),
+  ];
+}
+
+function refusalClause({ recordsRefused, recordsInRefusedAttempts, errors }: Flow): Clause | null {
+  if (recordsRefused === 0) return null;
+
+  const errorsByFrequency = [...(errors ?? [])].sort(([, one], [, other]) => other - one);
+  const names = errorsByFrequency.map(([code]) => literal(codeName(errorNames, code)));
+  const maxListedErrors = 1;
+  const reasons = names.length > 0 ? message` (${say.list(names, maxListedErrors)})` : [];
+  // A record that was refused three times counts once in `recordsRefused`, and three times in `recordsInRefusedAttempts`.
+  const retries = recordsInRefusedAttempts > recordsRefused ? ' despite retries' : '';
+  return unusualClause(message`${say.pluralize(recordsRefused, 'record')} refused${retries}${reasons}`);
+}
+
+/** `acks=all, median 4 ms` */
+function acksClause({ acks, latency }: Flow): Clause | null {
+  if (acks === null) return null;
+
+  const setting = message`acks=${acks === ACKS_ALL ? 'all' : acks}`;
+  const medianMillis = latency.percentiles()?.p50;
+  if (medianMillis === undefined) return clause(setting);
+  return clause(message`${setting}, median ${literal(millisText(medianMillis))}`);
+}
+
+/**
+ * How old records are when they are sent. A high age alone proves no backlog, since an application may set its own timestamps. So a second
+ * clause gives further evidence, if the producer mostly sends requests without waiting for the previous response.
+ */
+function ageClauses({ model }: ScopeFacts, writers: readonly TopicWriter[]): Clauses {
+  const ageMillis = TopicWriter.recordAgesOf(writers)?.p50 ?? 0;
+  if (ageMillis < NOTABLE_AGE_MILLIS) return [];
+
+  const isUnusual = ageMillis >= UNUSUAL_AGE_MILLIS;
+  const isPipelining = ({ request }: TopicWriter) => model.profiles.of(request.client)?.timeBreakdowns.get(PRODUCE)?.isMostlyPipelined;
+  return [
+    clause(message`records are ${say.atLeastIf(isOffScale(ageMillis), say.duration(ageMillis))} old when sent`, isUnusual),
+    isUnusual && writers.every(isPipelining) && clause(literal('most requests are sent before the previous response')),
+  ];
+}

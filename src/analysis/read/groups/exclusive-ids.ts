@@ -1,0 +1,89 @@
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import type { ExclusiveId } from '../../model/groups/exclusive-ids.ts';
+import type { Model } from '../../model/model.ts';
+import type { Api, Handler, ReadExchange } from '../handler.ts';
+import { firstErrorCode } from '../requests/first-error-code.ts';
+
+const producerFencingErrors = errorCodesOf('INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED');
+const memberFencingErrors = errorCodesOf('FENCED_INSTANCE_ID', 'UNRELEASED_INSTANCE_ID');
+const fencesProducer = (errorCode: number) => producerFencingErrors.has(errorCode);
+const fencesMember = (errorCode: number) => memberFencingErrors.has(errorCode);
+
+type TransactionApi = 'InitProducerId' | 'AddOffsetsToTxn' | 'TxnOffsetCommit' | 'EndTxn' | 'Produce';
+type ClassicGroupApi = 'JoinGroup' | 'SyncGroup' | 'Heartbeat' | 'OffsetCommit';
+
+/** Reads which client uses each `transactional.id` or `group.instance.id`, and which clients are fenced because another one took it. */
+export const exclusiveIds: Handler = {
+  InitProducerId: readTransactionalId,
+  AddPartitionsToTxn(exchange, model) {
+    const id = exchange.requestBody?.v3AndBelowTransactionalId;
+    if (id) recordUse(exchange, model, { id, group: null });
+  },
+  AddOffsetsToTxn: readTransactionalId,
+  TxnOffsetCommit: readTransactionalId,
+  EndTxn: readEndTxn,
+  Produce(exchange, model) {
+    // The outline is cheaper to read than the body.
+    if (exchange.requestOutline?.transactionalId) readTransactionalId(exchange, model);
+  },
+
+  JoinGroup: readInstanceId,
+  SyncGroup: readInstanceId,
+  Heartbeat: readInstanceId,
+  OffsetCommit: readInstanceId,
+  ConsumerGroupHeartbeat(exchange, model) {
+    const { requestBody } = exchange;
+    if (requestBody?.instanceId) recordUse(exchange, model, { id: requestBody.instanceId, group: requestBody.groupId });
+  },
+};
+
+function readTransactionalId(exchange: ReadExchange<TransactionApi>, model: Model): void {
+  const id = exchange.requestBody?.transactionalId;
+  if (id) recordUse(exchange, model, { id, group: null });
+}
+
+/**
+ * Like {@link readTransactionalId}, except for two cases in which a fencing error doesn't mean that two clients compete for the id:
+ * - The request commits a transaction that is already committed.
+ * - The request ends a transaction of another client.
+ *
+ * Both occur when a stream processing job is restored from a checkpoint. The new process then commits the transactions of the previous
+ * process, with the old producer id and epoch.
+ */
+function readEndTxn(exchange: ReadExchange<'EndTxn'>, model: Model): void {
+  const { request, requestBody, responseBody } = exchange;
+  if (requestBody === null || responseBody === null) return;
+
+  const { errorCode } = responseBody;
+  const refusedTransaction = fencesProducer(errorCode) ? model.transactions.namedBy(request, requestBody) : undefined;
+  if (requestBody.committed && refusedTransaction?.outcome === 'committed') {
+    model.exclusiveIds.repeatedCommits.set(request, { request, errorCode, transaction: refusedTransaction });
+    return;
+  }
+
+  const isOfOtherClient = refusedTransaction !== undefined && refusedTransaction.client !== request.client;
+  if (!isOfOtherClient) readTransactionalId(exchange, model);
+}
+
+function readInstanceId(exchange: ReadExchange<ClassicGroupApi>, model: Model): void {
+  const { requestBody } = exchange;
+  if (requestBody?.groupInstanceId) recordUse(exchange, model, { id: requestBody.groupInstanceId, group: requestBody.groupId });
+}
+
+/** Records the sender of a request as the holder of an id, or as fenced, depending on the response. */
+function recordUse<Name extends Api>({ request, responseBody, decoded }: ReadExchange<Name>, model: Model, exclusiveId: ExclusiveId): void {
+  if (responseBody === null || decoded.response === null) return;
+
+  const isProducer = exclusiveId.group === null;
+  const fencingError = firstErrorCode(decoded.response, isProducer ? fencesProducer : fencesMember);
+  if (fencingError === null) {
+    // Only a response with a top-level error code can confirm the holder. Produce and OffsetCommit, for example, have none.
+    const isAccepted = 'errorCode' in responseBody && responseBody.errorCode === 0;
+    if (isAccepted) model.exclusiveIds.recordHolder(request, exclusiveId);
+    return;
+  }
+
+  // A producer gets the same errors after its transaction has timed out.
+  if (isProducer && model.transactions.isRefusedAfterTimeout(request, exclusiveId.id)) return;
+  model.exclusiveIds.recordFencing(request, exclusiveId, fencingError);
+}

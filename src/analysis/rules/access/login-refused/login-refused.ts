@@ -1,0 +1,79 @@
+import { unique } from '../../../../base/collections.ts';
+import { literal, type Message, message, typed } from '../../../../wording/message.ts';
+import type { Failure } from '../../../entities/failures.ts';
+import type { Finding, Rule } from '../../../findings/rule.ts';
+import { errorGroups } from '../../../inference/requests/triage.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { errorFinding } from '../../../wording/requests/error-findings.ts';
+import { frequencyMessage } from '../../../wording/requests/error-impact.ts';
+import { peerSentences } from '../../../wording/requests/error-peers.ts';
+import { reasonsOf } from '../../../wording/requests/error-reasons.ts';
+import { type ErrorSummary, summarize } from '../../../wording/requests/error-summary.ts';
+import { joinSentences } from '../../../wording/sentences.ts';
+import { loginAdvice, upgradeAdvice } from './login-advice.ts';
+
+export const loginRefused: Rule = {
+  code: 'login-refused',
+  docs: {
+    title: 'SASL authentication failed',
+    what: 'A broker refused a SASL login.',
+    routineWhen: 'The client is a security scanner, or somebody mistyped a password once.',
+    action: "Check the client's credentials, and that its sasl.mechanism is enabled on that listener.",
+  },
+  causedBy: ['change-broke-requests'],
+  *find(model) {
+    for (const errors of errorGroups(model, 'login', ({ code, details }) => [code, details.login]))
+      yield describe(model, summarize(errors));
+  },
+};
+
+function describe(model: Model, summary: ErrorSummary): Finding {
+  const { failures, failure, clients, codes, count } = summary;
+  const servers = unique(failures, ({ request }) => request.server);
+  const brokers = unique(failures, ({ broker }) => broker);
+  const refuser = servers.length === 1 ? say.listener(model, failure.request.server) : say.brokers(brokers);
+
+  const { cause, action, reasons } = explain(model, summary);
+  const credentials = credentialsClause(failures);
+  const who = clients.length > 1 ? say.clients(clients) : message`the client`;
+  // The title names only the first client. The sentence about the credentials names all clients, so without it another sentence must.
+  const hasUnnamedClients = credentials === null && clients.length > 1;
+
+  return errorFinding(summary, {
+    title: message`the SASL login of ${say.clientsInBrief(clients)} failed ${say.times(count)}`,
+    cause,
+    seen: [credentials && message`${who} tried to log in ${credentials}`, joinSentences(...peerSentences(model, summary))],
+    impact: message`${refuser} refused the login ${frequencyMessage(summary)} with ${say.list(codes.map(say.error))}`,
+    more: [hasUnnamedClients && message`this affected ${who}`, ...reasons],
+    action,
+    about: { brokers, servers },
+  });
+}
+
+/** The cause and its remedy. `reasons` are further sentences about the error. */
+function explain(model: Model, summary: ErrorSummary) {
+  const { brokerMessage, codeMeaning, requestFields } = reasonsOf(summary.failure);
+  if (summary.failures.every(({ details }) => details.hasOtherNonce)) {
+    return {
+      cause: message`the client's final SCRAM message does not repeat the broker's nonce exactly, as RFC 5802 requires`,
+      action: upgradeAdvice(model, summary),
+      reasons: [brokerMessage, requestFields],
+    };
+  }
+  return { cause: brokerMessage ?? codeMeaning, action: loginAdvice(model, summary), reasons: [requestFields] };
+}
+
+/** `as user "alice" with mechanism PLAIN`; null if neither is known. */
+function credentialsClause(failures: readonly Failure[]): Message | null {
+  const logins = failures.flatMap(({ details }) => details.login ?? []);
+  const users = unique(logins, ({ user }) => user).filter((user) => user !== null);
+  const mechanisms = logins.flatMap(({ mechanism }) => (mechanism ? [literal(mechanism)] : []));
+  if (users.length === 0 && mechanisms.length === 0) return null;
+
+  return say.joined(
+    ' ',
+    users.length > 0 && message`as ${say.plural(users.length, 'user')} ${say.list(users.map((user) => typed('user', user)))}`,
+    mechanisms.length > 0 && message`with mechanism ${say.list(mechanisms)}`,
+  );
+}

@@ -1,0 +1,111 @@
+import { unique } from '../../../../base/collections.ts';
+import { ANONYMOUS } from '../../../../pipeline/kafka/exchange.ts';
+import { aclResourceMessage } from '../../../../wording/access.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import type { Slots } from '../../../findings/rule.ts';
+import type { MissingAcl } from '../../../inference/access/acl-decisions.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { aclMessage, furtherAclSentence } from '../../../wording/access/needed-acls.ts';
+import { peerSentences } from '../../../wording/requests/error-peers.ts';
+import { joinSentences } from '../../../wording/sentences.ts';
+import type { AclDiagnosis } from './acl-diagnosis.ts';
+
+// The title and text of a finding about authorization errors. `isGrantUseless` means that another ALLOW would not help, because a DENY may
+// match or an ALLOW already exists. The finding then says "was denied", and doesn't present a missing ACL as the cause.
+
+/** For example, `client "a" is not allowed WRITE on topic "b" (ACL)`. */
+export function aclTitle(diagnosis: AclDiagnosis): Message {
+  const { summary, neededAcls, isGrantUseless } = diagnosis;
+  const clientIdCount = unique(summary.clients, ({ id }) => id).length;
+  const clientsAndVerb = message`${say.clientsInBrief(summary.clients)} ${verbOf(diagnosis, clientIdCount)}`;
+  if (isGrantUseless) return message`${clientsAndVerb} ${briefAccess(neededAcls)}`;
+  return message`${clientsAndVerb} ${accessToGrant(diagnosis)} (ACL)`;
+}
+
+/** `WRITE on topic "b"`, or just `access to topic "b"` if granting that one operation may not be enough. */
+function accessToGrant(diagnosis: AclDiagnosis): Message {
+  const [acl] = diagnosis.neededAcls;
+  const hasResourceName = acl !== undefined && acl.name !== null;
+  if (hasResourceName && mayNeedFurtherAcls(diagnosis)) return message`access to ${aclResourceMessage(acl)}`;
+  return briefAccess(diagnosis.neededAcls);
+}
+
+/**
+ * `was denied` or `is not allowed`, in the plural for several subjects. The second wording is the cautious one: it is true both if an ALLOW
+ * is missing and if there is a DENY that the capture doesn't show.
+ */
+function verbOf({ isGrantUseless, summary }: AclDiagnosis, subjectCount: number): Message {
+  if (isGrantUseless) return message`${say.be(subjectCount, 'past')} denied`;
+  return message`${say.be(subjectCount, summary.hasRecovered ? 'past' : 'present')} not allowed`;
+}
+
+function briefAccess(acls: readonly MissingAcl[]): Message {
+  const [first] = acls;
+  if (first === undefined) return message`access`;
+  if (acls.length === 1) return aclMessage(first);
+  return message`${say.pluralize(acls.length, 'operation')}, including ${aclMessage(first)}`;
+}
+
+function mayNeedFurtherAcls(diagnosis: AclDiagnosis): boolean {
+  return furtherNeedSentence(diagnosis) !== null;
+}
+
+/** If only one ACL was missing so far: which others the client will need once it has that one. */
+function furtherNeedSentence({ summary, neededAcls }: AclDiagnosis): Message | null {
+  const [acl, ...otherAcls] = neededAcls;
+  return acl !== undefined && otherAcls.length === 0 ? furtherAclSentence(summary.failure.request.apiKey, acl) : null;
+}
+
+/** Divides the sentences among the finding's cause, its observations (`seen`) and its details (`more`). */
+export function causeAndObservations(model: Model, diagnosis: AclDiagnosis): Slots {
+  // A captured ACL that almost matches is the better lead, so the hint about CREATE then moves to the details.
+  const hint = autoCreationHintOf(diagnosis);
+  const isHintInDetails = Boolean(diagnosis.explanation?.acl);
+
+  const whoWasRefused = joinSentences(refusalSentence(diagnosis), isHintInDetails ? null : hint);
+  const whyRefused = explanationMessage(diagnosis);
+  const peers = joinSentences(...peerSentences(model, diagnosis.summary));
+
+  if (diagnosis.isGrantUseless) {
+    if (diagnosis.isDenyProven) return { cause: whyRefused, seen: [whoWasRefused, peers] };
+    return { seen: [joinSentences(whoWasRefused, whyRefused), peers] };
+  }
+  return { cause: whoWasRefused, seen: [whyRefused, peers], more: [furtherNeedSentence(diagnosis), isHintInDetails && hint] };
+}
+
+/** The explanation covers only one refusal. If the finding has several, it begins by naming the access: `for WRITE on topic "b", ...`. */
+function explanationMessage({ example, explanation, neededAcls, principals }: AclDiagnosis): Message | null {
+  if (example === null || explanation === null) return null;
+
+  const isOneOfSeveral = neededAcls.length > 1 || principals.length > 1;
+  if (!isOneOfSeveral) return joinSentences(...explanation.sentences);
+
+  const [first, ...others] = explanation.sentences.filter(Boolean);
+  return first ? joinSentences(message`for ${aclMessage(example.access)}, ${first}`, ...others) : null;
+}
+
+/** A Metadata request that allows auto-creation (`mayCreate`) gets the same error whether DESCRIBE or CREATE is missing. */
+function autoCreationHintOf({ summary, neededAcls }: AclDiagnosis): Message | null {
+  const mayNeedCreate = summary.failures.every(({ details }) => details.mayCreate) && neededAcls[0]?.operation === 'DESCRIBE';
+  return mayNeedCreate ? message`if the topic does not exist, the missing operation may be CREATE instead` : null;
+}
+
+/** Who was refused what; null if that would only repeat the title. */
+function refusalSentence(diagnosis: AclDiagnosis): Message | null {
+  const { summary, principals, neededAcls } = diagnosis;
+  const access = neededAcls.length > 0 ? say.list(neededAcls.map(aclMessage)) : 'these requests';
+  if (principals.length > 0) return message`${principalsMessage(principals)} ${verbOf(diagnosis, principals.length)} ${access}`;
+
+  const isAclInTitle = neededAcls.length === 1 && !mayNeedFurtherAcls(diagnosis);
+  const clientCount = summary.clients.length;
+  return isAclInTitle ? null : message`the ${say.plural(clientCount, 'client')} ${verbOf(diagnosis, clientCount)} ${access}`;
+}
+
+export function principalsMessage(names: readonly string[]): Message {
+  return message`${say.plural(names.length, 'principal')} ${say.list(names.map(principalName))}`;
+}
+
+function principalName(name: string): Message {
+  return message`${say.principal(name)}${name === ANONYMOUS ? ' (no login)' : ''}`;
+}

@@ -1,0 +1,77 @@
+import { groupByFields, unique } from '../../../base/collections.ts';
+import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
+import { quotaKeysOf } from '../../../protocol/schema/quotas.ts';
+import { literal, type Message, message, typed } from '../../../wording/message.ts';
+import type { Failure } from '../../entities/failures.ts';
+import type { Finding, Rule } from '../../findings/rule.ts';
+import { quotaClientOf } from '../../inference/access/quota-decisions.ts';
+import { errorGroups } from '../../inference/requests/triage.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../names/say.ts';
+import { explainThrottle, namesInQuotas } from '../../wording/access/quota-sentences.ts';
+import { errorFinding } from '../../wording/requests/error-findings.ts';
+import { effectSentence } from '../../wording/requests/error-impact.ts';
+import { type ErrorSummary, summarize } from '../../wording/requests/error-summary.ts';
+import { joinSentences } from '../../wording/sentences.ts';
+
+/** All hosts with the same client id and principal share a quota (`ClientQuotaManager`). */
+const senderOf = ({ request }: Failure) => [request.client.id, request.principal];
+
+export const throttled: Rule = {
+  code: 'throttled',
+  docs: {
+    title: 'Quota exceeded',
+    what:
+      'A client exceeded its quota. The broker then stops reading from its connection for a while (KIP-219). To the client, that looks like a slow broker. ' +
+      'Where the capture shows quotas, the finding names the one that applies, or else the most similar one.',
+    causes: [
+      'The client sends or fetches more than its quota allows.',
+      'Other clients with the same user or client id share the quota.',
+      'A more specific quota that the capture does not show takes precedence.',
+      'A quota plugin or a managed service sets a limit that Kafka does not list.',
+    ],
+    routineWhen: 'The quota is meant to limit this client.',
+    action:
+      'If the client needs this rate and the brokers can take it, raise its quota. Otherwise slow down the client. To list the ' +
+      `quotas, run ${KAFKA_COMMANDS.describeUserClientQuotas}. Repeat that with each of the two types alone.`,
+  },
+  causedBy: ['change-broke-requests'],
+  find: (model) => errorGroups(model, 'throttle', senderOf).map((errors) => describe(model, summarize(errors))),
+};
+
+function describe(model: Model, summary: ErrorSummary): Finding {
+  const { errors, failures, failure, clients, apis, longestThrottleMillis } = summary;
+  const isOneSender = groupByFields(failures, senderOf).length === 1;
+  // A change that caused the throttling has a finding of its own, which names the quota.
+  const isExplainedElsewhere = errors[0].cause !== undefined;
+  const explanation = isOneSender && !isExplainedElsewhere ? explainThrottle(model, failure) : null;
+
+  return errorFinding(summary, {
+    about: { clientIds: namesInQuotas(explanation?.quotas ?? [], 'client-id') },
+    title: message`brokers throttled ${say.clientsInBrief(clients)} for up to ${say.duration(longestThrottleMillis)}`,
+    text: [
+      effectSentence(summary),
+      message`brokers reported the throttling in their responses to ${say.list(apis.map(say.api))}`,
+      ...(explanation?.sentences ?? []),
+    ],
+    probableCause: explanation?.probableCause,
+    action: explanation?.action ?? generalAdvice(model, summary),
+  });
+}
+
+/**
+ * Without knowing which quota applies, only one for the user and the client id together is sure to help. It takes precedence over all
+ * others, whereas one for the id alone loses even to the default for users (`ClientQuotaManager`).
+ */
+function generalAdvice(model: Model, { clients, apis, failures }: ErrorSummary): Message {
+  const keys = literal([...new Set(apis.flatMap(quotaKeysOf))].join(' or '));
+  const [user, ...otherUsers] = unique(failures, ({ request }) => quotaClientOf(model, request).user);
+  const isUserKnown = typeof user === 'string' && otherUsers.length === 0;
+  const userName = isUserKnown ? message`user ${typed('user', user)}` : message`the user`;
+
+  return joinSentences(
+    message`if this rate is intended and the brokers can take it, set a higher quota (${keys}) for ${userName} together with the id of ${say.clientsInBrief(clients)}`,
+    message`such a quota takes precedence over all others`,
+    message`if the rate is not intended, slow down the client`,
+  );
+}

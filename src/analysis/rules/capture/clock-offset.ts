@@ -1,0 +1,107 @@
+import type { ClockOffset, OffsetChange } from '../../../pipeline/tcp/connection-facts.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import type { PartialFinding, Rule } from '../../findings/rule.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../names/say.ts';
+
+/** NTP keeps hosts closer than this. */
+const MIN_OFFSET_MILLIS = 100;
+
+const NOT_CORRECTED = message`the times are used as they are, so events in different captures may be in the wrong order`;
+const CORRECTED = message`durations and the order of events are corrected for it, but printed times are not`;
+
+const CLOCKS_NOT_COMPARED: PartialFinding = {
+  title: message`the captures' clocks could not be compared, so events may be out of order`,
+  text: [message`some captures overlap in time, but have too few packets in common to show whether their clocks agree`, NOT_CORRECTED],
+};
+
+export const clockOffset: Rule = {
+  code: 'clock-offset',
+  docs: {
+    title: 'Clock offset between captures',
+    what:
+      'Two captures hold the same packets, at times that differ by more than the travel between them explains. ' +
+      'Files are then analysed on one clock, but each time is printed as its file has it. ' +
+      'Also reported if the offset changes, or if captures overlap in time and their clocks could not be compared.',
+    routineWhen: 'The offset was corrected, or NTP keeps the clocks of the hosts in step.',
+    action: 'Check NTP on the hosts. Correct a known offset with editcap -t SECONDS.',
+  },
+  *find(model) {
+    const { connections, capture } = model;
+    // There is no evidence to suggest, because no command prints both copies of a packet.
+    const commonFields = { about: {}, count: 1, first: capture.start, last: capture.end, evidence: null };
+
+    for (const change of capture.clockOffsetChanges) yield { ...commonFields, ...describeChange(change) };
+
+    const offsets = connections.watched.clockOffsets();
+    for (const offset of offsets) {
+      const isSignificant = offset.millis - offset.errorMillis >= MIN_OFFSET_MILLIS;
+      if (isSignificant && !isReportedAsChanging(model, offset)) yield { ...commonFields, ...describeOffset(model, offset) };
+    }
+
+    // The times of pipes and archives are not corrected, so their clocks are unaligned even if they could be compared.
+    const isComparedButUncorrected = offsets.length > 0 && capture.shiftsNanos.length === 0;
+    if (capture.hasUnalignedClocks && !isComparedButUncorrected) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
+  },
+};
+
+/** Whether the offset between the same two clocks changed, which has a finding of its own. */
+function isReportedAsChanging({ capture }: Model, { aheadCapture, behindCapture }: ClockOffset): boolean {
+  const hasEitherCapture = (captures: readonly number[]) => captures.includes(aheadCapture) || captures.includes(behindCapture);
+  return capture.clockOffsetChanges.some(({ capturesByClock }) => {
+    const [referenceCaptures, otherCaptures] = capturesByClock;
+    return hasEitherCapture(referenceCaptures) && hasEitherCapture(otherCaptures);
+  });
+}
+
+function describeOffset({ capture }: Model, { aheadCapture, behindCapture, millis, errorMillis }: ClockOffset): PartialFinding {
+  // A shift is subtracted from the times of its capture, so a correction gives the larger shift to the clock that is ahead.
+  const isCorrected = (capture.shiftsNanos[aheadCapture] ?? 0) > (capture.shiftsNanos[behindCapture] ?? 0);
+  const consequence = isCorrected ? CORRECTED : NOT_CORRECTED;
+  const offset = say.duration(millis);
+  const offsetWithError = errorMillis >= 1 ? message`${offset} (± ${say.duration(errorMillis)})` : offset;
+  const aheadNumber = aheadCapture + 1;
+  const behindNumber = behindCapture + 1;
+
+  // The files of an archive count as one capture, so two different clocks can have the same index.
+  if (aheadCapture === behindCapture) {
+    return {
+      title: message`the clocks of two capture points in capture ${aheadNumber} are ${offset} apart`,
+      text: [
+        message`one clock is ${offsetWithError} ahead of the other`,
+        message`packets that both points recorded show this`,
+        consequence,
+      ],
+    };
+  }
+  return {
+    title: message`the clocks of captures ${Math.min(aheadNumber, behindNumber)} and ${Math.max(aheadNumber, behindNumber)} are ${offset} apart`,
+    text: [
+      message`the clock of capture ${aheadNumber} is ${offsetWithError} ahead of the clock of capture ${behindNumber}`,
+      message`packets that are in both captures show this`,
+      consequence,
+    ],
+  };
+}
+
+function describeChange({ capturesByClock, lowMillis, highMillis }: OffsetChange): PartialFinding {
+  // Several captures may share a clock. The text names the first.
+  const [referenceCaptures, otherCaptures] = capturesByClock;
+  const referenceIndex = referenceCaptures[0] ?? 0;
+  const otherIndex = otherCaptures[0] ?? 0;
+  const change = say.duration(highMillis - lowMillis);
+
+  return {
+    title: message`the offset between two clocks changed by ${change}, so events may be out of order`,
+    text: [
+      message`compared with capture ${referenceIndex + 1}, the clock of capture ${otherIndex + 1} was ${leadText(lowMillis)} at one time, and ${leadText(highMillis)} at another`,
+      message`durations may be wrong by ${change}, and events less than ${change} apart may be in the wrong order`,
+    ],
+    action: 'Check NTP on both hosts: a clock was set or is drifting. Confirm other findings by reading each capture alone.',
+  };
+}
+
+function leadText(millis: number): Message {
+  if (Math.abs(millis) < 1) return message`the same`;
+  return message`${say.duration(Math.abs(millis))} ${millis > 0 ? 'ahead' : 'behind'}`;
+}

@@ -1,0 +1,74 @@
+// Each side of a disagreement is a "run": a period in which one broker kept reporting one value for the config.
+
+import { groupByFields, type NonEmpty } from '../../../../base/collections.ts';
+import { DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../../protocol/schema/enums.ts';
+import { spanOf } from '../../../../request/instants.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import { type Finding, type Rule, resourceFields } from '../../../findings/rule.ts';
+import * as say from '../../../names/say.ts';
+import { mayDeleteRecords } from '../../../wording/configs/config-advice.ts';
+import { valueWithSourceMessage } from '../../../wording/configs/config-at-incident.ts';
+import { resourcesInShort } from '../../../wording/configs/config-names.ts';
+import { joinSentences } from '../../../wording/sentences.ts';
+import type { BrokerRun } from './broker-runs.ts';
+import { type Disagreement, disagreementsOn } from './disagreements.ts';
+
+export const brokersDisagree: Rule = {
+  code: 'brokers-disagree',
+  docs: {
+    title: 'Brokers disagree on a config',
+    what: 'Brokers of one cluster report different values for a config of a topic, and no change that is still spreading explains that.',
+    causes: [
+      "The topic has no override, and the brokers' properties files differ.",
+      'The topic has no override, and the default was set on only some of the brokers.',
+      'A broker no longer receives metadata from the controller.',
+    ],
+    routineWhen: 'A new default is being rolled out, broker by broker.',
+    action:
+      'Compare the brokers with kafka-dissect diff --left broker:1 --right broker:2. Choose the value with care, because a shorter ' +
+      'retention or another cleanup.policy deletes records. Then align their defaults, or set the config on the topic.',
+  },
+  find(model) {
+    const disagreements = [...model.configs.inEachCluster(TOPIC)].flatMap(({ resource }) => [...disagreementsOn(model, resource)]);
+    const byKeyAndValues = groupByFields(disagreements, ({ key, sides }) => [
+      sides[0].broker.clusterId,
+      key,
+      sides.map(({ entry }) => entry.value).sort(),
+    ]);
+    return byKeyAndValues.map(describe);
+  },
+};
+
+/** One finding for topics with the same disagreement. The first topic serves as the example. */
+function describe(disagreements: NonEmpty<Disagreement>): Finding {
+  const [{ resource, topic, key, sides }] = disagreements;
+  const topics = disagreements.map((each) => each.topic);
+  const changedBrokers = sides.filter(({ isLastValue }) => !isLastValue).map(({ broker }) => broker);
+
+  const forExampleTopic = disagreements.length > 1 ? message`for ${say.topic(topic)}, ` : '';
+  const reportOf = ({ broker, entry, isLastValue }: BrokerRun) =>
+    message`${say.broker(broker)} ${isLastValue ? 'reports' : 'reported'} ${valueWithSourceMessage(resource, key, entry)}`;
+
+  return {
+    title: message`brokers report different values for ${say.configKey(key)} of ${resourcesInShort(disagreements)}`,
+    text: [
+      message`brokers disagree on ${say.configKey(key)} of ${say.topics(topics)}`,
+      message`${forExampleTopic}${reportOf(sides[0])}, and ${reportOf(sides[1])}`,
+      changedBrokers.length > 0 && message`${say.brokers(changedBrokers)} later reported another value`,
+    ],
+    action: adviceFor(disagreements[0]),
+    about: { topics, brokers: sides.map(({ broker }) => broker), configKeys: [key] },
+    count: disagreements.length,
+    ...spanOf(sides.map(({ first }) => first)),
+    ...resourceFields(topic),
+    evidence: { view: 'timeline', resource: topic, configKey: key },
+  };
+}
+
+function adviceFor({ key, sides }: Disagreement): Message {
+  const hasTopicOverride = sides.some(({ entry }) => entry.source === DYNAMIC_TOPIC_CONFIG);
+  const advice = hasTopicOverride
+    ? message`check whether ${say.brokers(sides.map(({ broker }) => broker))} both still receive metadata from the controller`
+    : message`decide which value is right, and set it on the topic or as the default of all brokers`;
+  return joinSentences(advice, mayDeleteRecords(key) && message`a shorter retention or another cleanup.policy deletes records`);
+}

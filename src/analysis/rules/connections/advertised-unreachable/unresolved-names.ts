@@ -1,0 +1,64 @@
+// A `Bootstrap` is a client's Metadata request to its bootstrap server, with the broker addresses that the response advertised.
+
+import { type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { METADATA } from '../../../../protocol/schema/api-keys.ts';
+import { decidingConfigs } from '../../../../protocol/schema/deciding-configs.ts';
+import { elapsed, spanOf } from '../../../../request/instants.ts';
+import type { Client, RequestInfo } from '../../../../request/request-info.ts';
+import { REQUEST_TIMEOUT_MILLIS } from '../../../../request/timings.ts';
+import { literal, message } from '../../../../wording/message.ts';
+import { type Finding, senderFields } from '../../../findings/rule.ts';
+import type { Bootstrap } from '../../../model/connections/bootstraps.ts';
+import type { FailedLookup } from '../../../model/connections/lookups.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { otherListenerAdvice, theClient } from '../../../wording/connections/connection-advice.ts';
+import { serversUsedBy } from './stuck-bootstraps.ts';
+
+/** Describes advertised names that DNS did not resolve. `bootstraps` are those of the clients that were waiting for the names. */
+export function describeUnresolved(model: Model, lookups: NonEmpty<FailedLookup>, bootstraps: readonly Bootstrap[]): Finding {
+  // Both a bootstrap and a lookup refer to the Metadata exchange that advertised a name.
+  const { request } = bootstraps[0] ?? lookups[0];
+  const { first, last } = spanOf(lookups);
+  const count = sumOf(lookups, (each) => each.count);
+  const names = unique(lookups, ({ name }) => name);
+  const hosts = unique(lookups, ({ host }) => host);
+
+  const bootstrappingClients = bootstraps.map((each) => each.request.client);
+  // A consumer can also get stuck after bootstrapping, if it reaches its coordinator but no partition leader.
+  const stuckClients = [...new Set([...bootstrappingClients, ...clientsWithoutTraffic(model, hosts, request)])];
+  // On Kubernetes a broker's DNS name disappears while its pod restarts, so a short failure is harmless.
+  const isHarmful = stuckClients.length > 0 || elapsed(first, last) >= REQUEST_TIMEOUT_MILLIS;
+
+  const errors = say.list(lookups.map(({ error }) => literal(error)));
+  const briefNames =
+    names.length === 1 ? message`the advertised name ${say.host(lookups[0].name)}` : say.pluralize(names.length, 'advertised name');
+  const listener = say.listener(model, request.server);
+  const allNames = say.list(names.map(say.host));
+  const spanWithMetadata = spanOf([request.answeredAt, first, last]);
+  const endpointFields = bootstraps.length > 0 ? senderFields(request) : { server: request.server };
+
+  return {
+    title: message`${say.hostsInBrief(hosts)} cannot resolve ${briefNames}`,
+    cause: message`${listener} advertises ${allNames} (advertised.listeners), for which DNS responded with ${errors} ${say.times(count)} (packet ${first.number})`,
+    impact: stuckClients.length > 0 && message`the capture has no Produce or Fetch from ${say.clients(stuckClients)}`,
+    action: isHarmful
+      ? message`make the ${say.plural(names.length, 'name')} resolve on ${say.hostsInBrief(hosts)}, or ${otherListenerAdvice(theClient(stuckClients))}`
+      : message`unless the broker was restarting at that time, check its DNS record`,
+    about: { servers: [request.server], clients: stuckClients, hosts },
+    showValuesOf: decidingConfigs.addressUnreachable,
+    count,
+    ...spanWithMetadata,
+    ...endpointFields,
+    evidence: { view: 'lines', apis: [METADATA], clients: [request.client] },
+    harm: isHarmful ? { kind: 'blocked', clients: stuckClients.length, millis: elapsed(first, model.capture.end) } : null,
+  };
+}
+
+/** The bootstrap server's clients on those `lookupHosts` that sent no Produce or Fetch to its cluster. */
+function clientsWithoutTraffic(model: Model, lookupHosts: readonly string[], { server, client }: RequestInfo): Client[] {
+  // A client of a loopback server may send its DNS queries from another address than its requests.
+  const hosts = server.isLoopback ? [...lookupHosts, client.host] : lookupHosts;
+  const hostsWithoutTraffic = hosts.filter((host) => serversUsedBy(model, host, server).length === 0);
+  return hostsWithoutTraffic.flatMap((host) => model.network.useOf(host, server)?.clients ?? []);
+}

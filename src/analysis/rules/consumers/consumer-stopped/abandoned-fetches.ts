@@ -1,0 +1,50 @@
+import { groupBy } from '../../../../base/collections.ts';
+import { FETCH } from '../../../../protocol/schema/api-keys.ts';
+import { elapsed } from '../../../../request/instants.ts';
+import type { Client, RequestInfo } from '../../../../request/request-info.ts';
+import { connectionOf } from '../../../entities/connections/connections.ts';
+import { wouldShowResponse } from '../../../inference/capture/coverage.ts';
+import type { CommitStall } from '../../../inference/consumers/stalls/combined-stalls.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import { secondsAt } from '../../../model/statistics/series.ts';
+
+/** Client libraries let the broker hold a Fetch for at most this long by default. */
+const USUAL_WAIT_MILLIS = 5000;
+
+/** A Fetch that the client gave up by closing the connection, although it had allowed the broker to wait longer. */
+export interface AbandonedFetch {
+  readonly request: RequestInfo;
+  readonly waitedMillis: number;
+  readonly allowedMillis: number;
+}
+
+/** A Fetch that the consumer gave up during a stall in which it was still there (`present`), but got no records. */
+export function abandonedFetchOf(model: Model, stall: CommitStall): AbandonedFetch | null {
+  const client = clientOfStall(stall);
+  if (client === undefined || stall.state !== 'present' || stall.isFetching) return null;
+
+  const overlapsStall = ({ request, waitedMillis }: AbandonedFetch) => {
+    const sentAt = secondsAt(request.sentAt);
+    return sentAt < stall.to && sentAt + waitedMillis / 1000 > stall.from;
+  };
+  return abandonedFetchesByClient(model).get(client)?.find(overlapsStall) ?? null;
+}
+
+export function clientOfStall({ owner, committedOffset }: CommitStall): Client | undefined {
+  return owner?.lastRequest.client ?? committedOffset.lastCommit?.client;
+}
+
+const abandonedFetchesByClient = memoized((model) => {
+  const fetches: AbandonedFetch[] = [];
+  for (const { request, allowedWait } of model.connections.unanswered.all()) {
+    const { allowedMillis } = allowedWait;
+    if (request.apiKey !== FETCH || !Number.isFinite(allowedMillis)) continue;
+
+    const connection = connectionOf(model, request);
+    if (connection?.outcome !== 'closed-by-client' || !wouldShowResponse(model, request, connection.ended)) continue;
+
+    const waitedMillis = elapsed(request.sentAt, connection.ended);
+    if (waitedMillis > USUAL_WAIT_MILLIS && waitedMillis < allowedMillis) fetches.push({ request, waitedMillis, allowedMillis });
+  }
+  return groupBy(fetches, ({ request }) => request.client);
+});

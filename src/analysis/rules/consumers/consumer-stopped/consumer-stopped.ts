@@ -1,0 +1,52 @@
+import { groupByFields } from '../../../../base/collections.ts';
+import type { Rule } from '../../../findings/rule.ts';
+import { lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
+import { fetchObstacles } from '../../../inference/consumers/fetch-obstacles.ts';
+import type { CommitStall } from '../../../inference/consumers/stalls/combined-stalls.ts';
+import { stallsOf } from '../../../inference/consumers/stalls/commit-stalls.ts';
+import { doubtOf, isCommitIntervalKnown } from './stall-doubts.ts';
+import { describeStalls } from './stall-finding.ts';
+
+/** A consumer that keeps fetching may just commit rarely: Connect every 60 s, Streams every 30 s. */
+const RARE_COMMIT_SECONDS = 150;
+
+export const consumerStopped: Rule = {
+  code: 'consumer-stopped',
+  docs: {
+    title: 'Committed offset not advancing',
+    what:
+      "A group's committed offset in a partition did not advance for much longer than usual, although records were waiting. " +
+      'The finding is only a notice if the capture is too short to tell a hang from a slow poll, a deployment or a scheduled job.',
+    causes: [
+      'The application hangs, or was stopped.',
+      'The application paused the partition, and did not resume it.',
+      "The client's request timeout is shorter than its maximum fetch wait, so it gives up each Fetch.",
+    ],
+    routineWhen: 'The application was stopped or paused on purpose.',
+    action:
+      'If the group has no members, start the application. If the member still sends heartbeats, take a thread dump. ' +
+      "If the member's other partitions advance, look for a pause() without a resume().",
+  },
+  causedBy: [
+    'consumer-stuck',
+    'transaction-open',
+    'group-unsettled',
+    'assignment-mismatch',
+    'rebalance-slow',
+    'clients-fenced',
+    ...fetchObstacles,
+  ],
+  *find(model) {
+    const stalls = [...stallsOf(model)]
+      .filter((stall) => !mayBeCommitInterval(stall))
+      .sort((one, other) => lengthOf(other) - lengthOf(one));
+
+    const keyOf = (stall: CommitStall) => [stall.group, stall.state, doubtOf(model, stall)?.doubt];
+    for (const similarStalls of groupByFields(stalls, keyOf)) yield describeStalls(model, similarStalls);
+  },
+};
+
+/** Whether the stall may be the normal time between two commits. */
+function mayBeCommitInterval(stall: CommitStall): boolean {
+  return !isCommitIntervalKnown(stall) && stall.isFetching && lengthOf(stall) < RARE_COMMIT_SECONDS;
+}

@@ -1,0 +1,117 @@
+import { type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import type { Instant } from '../../../../contract/time.ts';
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import type { Harm } from '../../../findings/harm.ts';
+import { type Finding, lastRequestAt, resourceFields } from '../../../findings/rule.ts';
+import { lengthOf, movedAt } from '../../../inference/consumers/commit-rhythm.ts';
+import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
+import { positionsOfGroup } from '../../../inference/consumers/partition-consumers.ts';
+import type { CommitStall } from '../../../inference/consumers/stalls/combined-stalls.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import type { StableOffsetWait } from '../../../model/consumers/stable-offset-waits.ts';
+import type { Model } from '../../../model/model.ts';
+import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
+import * as say from '../../../names/say.ts';
+import { abandonedFetchOf } from './abandoned-fetches.ts';
+import { stallAdvice } from './stall-advice.ts';
+import { doubtOf } from './stall-doubts.ts';
+import { possibleOwners } from './stall-owners.ts';
+import {
+  abandonedFetchSentence,
+  partitionsOfStalls,
+  stallSentence,
+  stallTitle,
+  usualIntervalSentence,
+  whatConsumerDid,
+} from './stall-sentences.ts';
+
+// The finding of `consumer-stopped` about stalls: periods in which a committed offset did not advance although records were waiting.
+
+/** A heuristic for how long after records began to wait the consumer may really have stopped. A stall's cause must have begun by then. */
+const START_TOLERANCE_SECONDS = MIN_STALL_SECONDS / 2;
+
+const evidenceApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit', 'OffsetFetch', 'LeaveGroup');
+
+/** `stalls` belong to one group and have the same state and doubt. The longest is first. Their times are seconds since 1970. */
+export function describeStalls(model: Model, stalls: NonEmpty<CommitStall>): Finding {
+  const [stall] = stalls;
+  const { group, from, to, committedOffset } = stall;
+  const partitions = partitionsOfStalls(stalls);
+  const topics = unique(partitions, ({ topic }) => topic);
+  const members = possibleOwners(model, stalls);
+  const records = sumOf(stalls, (each) => each.records);
+  const abandonedFetch = abandonedFetchOf(model, stall);
+  const effect = stallSentence(stalls);
+
+  const requests = stalls.flatMap((each) => each.committedOffset.lastCommit ?? each.owner?.lastRequest ?? []);
+  const commitsResumedAt = stall.pause?.endedBy.sentAt;
+  const proof = commitsResumedAt ?? lastRequestAt(requests) ?? committedOffset.committed.lastSeenAt;
+
+  return {
+    title: stallTitle(model, stalls),
+    text: [
+      effect,
+      usualIntervalSentence(stall),
+      message`its lag there reached ${say.atLeastIf(stalls.some(hasInexactLogEnd), say.pluralize(records, 'record'))}`,
+      whatConsumerDid(model, stall, members),
+      stall.otherStalls > 0 && message`this was the longest of at least ${say.pluralize(stall.otherStalls + 1, 'such stall')}`,
+      abandonedFetch && abandonedFetchSentence(abandonedFetch),
+    ],
+    probableCause: abandonedFetch && message`the consumer's request timeout is shorter than its maximum fetch wait`,
+    ...doubtOf(model, stall),
+    action: stallAdvice(model, stall),
+    about: {
+      groups: [group],
+      topics,
+      clients: [...requests, ...members.map(({ lastRequest }) => lastRequest)].map(({ client }) => client),
+    },
+    count: records,
+    first: instantAt(from),
+    beganBy: instantAt(from + START_TOLERANCE_SECONDS),
+    last: instantAt(to),
+    proof,
+    ...resourceFields(group),
+    evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },
+    stalled: partitions,
+    harm: harmOf(model, stalls, effect),
+    subjects: [group, ...requests.map(({ client }) => client)],
+    affectedThrough: topics,
+  };
+}
+
+function hasInexactLogEnd({ committedOffsets, to }: CommitStall): boolean {
+  return committedOffsets.some(({ log }) => log !== undefined && log.highWatermark.maxInterpolationError(to) > 0);
+}
+
+/** The evidence begins at the last commit that moved the offset, unless that was long before the stall. It always includes `proof`. */
+function evidenceStart(stall: CommitStall, proof: Instant | null): Instant {
+  const lastMovedAt = stall.pause?.from ?? movedAt(stall.committedOffset);
+  const earliestUsefulStart = stall.from - MIN_STALL_SECONDS;
+  const preferredStart = Math.max(lastMovedAt, earliestUsefulStart);
+
+  const latestAllowedStart = proof === null ? stall.from : secondsAt(proof);
+  return instantAt(Math.min(preferredStart, latestAllowedStart));
+}
+
+function harmOf(model: Model, stalls: NonEmpty<CommitStall>, effect: Message): Harm | null {
+  const [longest] = stalls;
+  if (lengthOf(longest) < RESTART_SECONDS || doubtOf(model, longest) !== null) return null;
+
+  // The rule `transaction-open` judges whether such a wait is a problem.
+  if (waitedForTransaction(model, longest)) return null;
+  return { kind: 'blocked', clients: unique(stalls, ({ owner }) => owner).length, millis: lengthOf(longest) * 1000, effect };
+}
+
+/** Whether the group waited at the last stable offset for most of the stall. */
+function waitedForTransaction(model: Model, stall: CommitStall): boolean {
+  return positionsOfGroup(model, stall.committedOffset)
+    .flatMap(({ transactionWait, longestPastWait }) => [transactionWait, longestPastWait])
+    .some((wait) => wait !== null && overlapSeconds(stall, wait) > lengthOf(stall) / 2);
+}
+
+function overlapSeconds(stall: CommitStall, wait: StableOffsetWait): number {
+  const waitStart = secondsAt(wait.first);
+  const waitEnd = secondsAt(wait.until.last);
+  return Math.min(stall.to, waitEnd) - Math.max(stall.from, waitStart);
+}

@@ -1,0 +1,58 @@
+import { groupByFields } from '../../../../base/collections.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import type { Partition } from '../../../entities/topics/topics.ts';
+import type { Finding, Rule } from '../../../findings/rule.ts';
+import { commitBlocksOf } from '../../../inference/consumers/stalls/commit-blocks.ts';
+import type { RereadLoop } from '../../../inference/consumers/stalls/loop-criteria.ts';
+import type { CommitBlock } from '../../../inference/consumers/stalls/partition-block.ts';
+import { rereadLoopsOf } from '../../../inference/consumers/stalls/reread-loops.ts';
+import type { Model } from '../../../model/model.ts';
+import { describeCommitBlocks } from './commit-block-finding.ts';
+import { describeRereadLoops } from './reread-finding.ts';
+import { isStillRestarting, restartSuspectsByGroup } from './restart-suspects.ts';
+
+// A consumer can be stuck in two ways:
+// - In a loop (`RereadLoop`), it fetches the same offset again and again, because it seeks back or restarts.
+// - In a block (`CommitBlock`), it has fetched the records of a partition, but commits only its other partitions.
+
+export const consumerStuck: Rule = {
+  code: 'consumer-stuck',
+  docs: {
+    title: 'Consumer stuck at one offset',
+    what: 'A consumer fetches the same offset again and again, or it has fetched the records of a partition but commits only its other partitions.',
+    causes: [
+      'The application fails on one record, for example because it cannot deserialize it. It then seeks back, restarts or stops committing.',
+      'A system that the application writes to is unavailable, and the application retries.',
+      'Each rebalance sends the consumer back to its committed offset.',
+    ],
+    routineWhen: 'The consumer retries a few times and then moves on.',
+    action:
+      "Look for that offset in the consumer's log. Fix the handler, or send the record to a dead letter topic. " +
+      'To skip the record, first save a copy of it and stop the group. Then move the offset of that partition alone.',
+  },
+  causedBy: ['group-unsettled'],
+  *find(model) {
+    const loops = rereadLoopsOf(model);
+    yield* loopFindings(model, loops);
+
+    const blocks = blocksOutsideLoops(model, loops);
+    yield* groupByFields(blocks, ({ committedOffset: { group, topic } }) => [group, topic]).map(describeCommitBlocks);
+  },
+};
+
+/** The partitions that are fetched but not committed, except those that an ongoing loop already reports. */
+function blocksOutsideLoops(model: Model, loops: readonly RereadLoop[]): CommitBlock[] {
+  const keyOf = (group: Group | null, { topic, index }: Partition) => `${group?.serial} ${topic.serial} ${index}`;
+  const reportedKeys = new Set(loops.filter(({ isOver }) => !isOver).map(({ group, position }) => keyOf(group, position.partition)));
+  return [...commitBlocksOf(model)].filter(({ committedOffset: { group, partition } }) => !reportedKeys.has(keyOf(group, partition)));
+}
+
+function* loopFindings(model: Model, loops: readonly RereadLoop[]): Generator<Finding> {
+  const suspectsByGroup = restartSuspectsByGroup(model, loops);
+
+  const keyOf = ({ group, position, isOver }: RereadLoop) => [group ?? position.request.client.serial, position.topic, isOver];
+  for (const topicLoops of groupByFields(loops, keyOf)) {
+    const [loop] = topicLoops;
+    yield describeRereadLoops(model, topicLoops, isStillRestarting(loop) ? suspectsByGroup.get(loop.group) : undefined);
+  }
+}

@@ -1,0 +1,33 @@
+import type { Client } from '../../../../request/request-info.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import * as say from '../../../names/say.ts';
+import { countedPartitions } from '../../../wording/consumers/consumer-names.ts';
+import { offsetsInPartitions, type PartitionOffset } from '../../../wording/consumers/partition-offsets.ts';
+
+// What the findings of `consumer-stuck` have in common.
+
+/** Retries that get past a record within this time are harmless. */
+export const HARMLESS_RETRY_MILLIS = 30_000;
+
+/** For titles: `at offset 9 in partition 1 of topic "a"`, `in 3 partitions of topic "a"` */
+export function whereStuck(offsets: readonly PartitionOffset[]): Message {
+  if (offsets.length === 1) return message`at ${offsetsInPartitions(offsets)}`;
+  return message`in ${countedPartitions(offsets.map(({ partition }) => partition))}`;
+}
+
+/** `record` is left out if only the application's log shows which record fails. */
+export function failingRecordAdvice(client: Client, group: Group | null, record?: PartitionOffset): Message {
+  const fixHandler = message`find the error in the log of ${say.client(client)}, and fix the handler`;
+  return message`${fixHandler}. Only if the failing record may stay unprocessed, skip it: ${howToSkip(group, record)}`;
+}
+
+function howToSkip(group: Group | null, record: PartitionOffset | undefined): Message {
+  if (group === null) return message`save a copy and make the consumer seek past it`;
+
+  const target = record
+    ? message`partition ${record.partition.index} of ${say.topic(record.partition.topic)} to offset ${record.offset + 1}`
+    : message`its topic and partition to the offset after it`;
+  // Kafka resets the offsets of a group only while it is empty.
+  return message`save a copy, stop the group, and reset only ${target}`;
+}

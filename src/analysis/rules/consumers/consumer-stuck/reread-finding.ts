@@ -1,0 +1,145 @@
+import { type NonEmpty, sumOf } from '../../../../base/collections.ts';
+import { FETCH } from '../../../../protocol/schema/api-keys.ts';
+import { elapsed, spanOf } from '../../../../request/instants.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import { memberships } from '../../../entities/groups/memberships.ts';
+import type { Evidence } from '../../../findings/evidence.ts';
+import type { Harm } from '../../../findings/harm.ts';
+import { type Finding, findingFromRequests } from '../../../findings/rule.ts';
+import type { RereadLoop } from '../../../inference/consumers/stalls/loop-criteria.ts';
+import { isExplainedByRebalances, maxRetryGapMillis } from '../../../inference/consumers/stalls/seek-loops.ts';
+import { pollTimeoutsOf } from '../../../inference/groups/poll-timeouts.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { aboutConsumers, countedPartitions, shortName } from '../../../wording/consumers/consumer-names.ts';
+import { offsetsInPartitions, type PartitionOffset } from '../../../wording/consumers/partition-offsets.ts';
+import { joinSentences } from '../../../wording/sentences.ts';
+import { failingRecordAdvice, HARMLESS_RETRY_MILLIS, whereStuck } from './failing-records.ts';
+import { otherSuspectsSentence, type Suspects } from './restart-suspects.ts';
+
+// The finding of `consumer-stuck` about a `RereadLoop`: a consumer fetches the same offset again and again, because it seeks back or
+// restarts.
+
+/** A consumer that reads the same offsets of one topic again and again. */
+interface StuckConsumer {
+  /** The loop of the first partition, which serves as the example. */
+  readonly loop: RereadLoop;
+  readonly stuckOffsets: readonly PartitionOffset[];
+  readonly cause: 'record' | 'rebalances';
+  /** The consumer got past the offset (`loop.isOver`), or just gave up. */
+  readonly haveRereadsStopped: boolean;
+}
+
+export function describeRereadLoops(model: Model, loops: NonEmpty<RereadLoop>, suspects: Suspects | undefined): Finding {
+  const stuck = diagnose(model, loops);
+  const { loop, stuckOffsets, cause, haveRereadsStopped } = stuck;
+  const { request, topic } = loop.position;
+  const consumer = { request, group: loop.group };
+  const about = { ...aboutConsumers([consumer]), topics: [topic] };
+
+  const isPartitionUnknown = cause === 'record' && stuckOffsets.length > 1;
+  const otherSuspects = suspects ? otherSuspectsSentence(stuckOffsets, suspects) : null;
+
+  return findingFromRequests([request], {
+    title: message`${shortName(consumer)} ${haveRereadsStopped ? 'was' : 'is'} stuck ${whereStuck(stuckOffsets)}`,
+    seen: [
+      rereadSentence(stuck),
+      joinSentences(isPartitionUnknown && message`the capture cannot tell which of these partitions caused it`, otherSuspects),
+    ],
+    ...consequencesOf(stuck),
+    action: adviceFor(stuck),
+    probableCause: probableCauseOf(stuck, otherSuspects !== null),
+    isProbableCauseDeeper: explainsRebalances(model, loop),
+    about,
+    count: loop.count,
+    ...spanOf(loops),
+    resource: topic,
+    evidence: evidenceOf(stuck),
+    harm: harmOf(loop),
+    subjects: [request.client, ...about.groups],
+  });
+}
+
+function diagnose(model: Model, loops: NonEmpty<RereadLoop>): StuckConsumer {
+  const [loop] = loops;
+  const offsetByPartition = new Map(loops.map(({ position, offset }) => [position.partition, offset]));
+  const isDueToRebalances = !loop.isRestart && isExplainedByRebalances(model, loop.group, loop.count);
+  const millisSinceLastReread = elapsed(loop.last, model.capture.end);
+  return {
+    loop,
+    stuckOffsets: Array.from(offsetByPartition, ([partition, offset]) => ({ partition, offset })),
+    cause: isDueToRebalances ? 'rebalances' : 'record',
+    haveRereadsStopped: loop.isOver || millisSinceLastReread > maxRetryGapMillis(loop),
+  };
+}
+
+function rereadSentence({ loop, stuckOffsets }: StuckConsumer): Message {
+  const client = say.client(loop.position.request.client);
+  const offsets = stuckOffsets.length === 1 ? 'that offset' : offsetsInPartitions(stuckOffsets);
+  const frequency = message`${say.times(loop.count)} in ${say.duration(elapsed(loop.first, loop.last))}`;
+
+  if (loop.isRestart) return message`the consumer, last seen as ${client}, went back to ${offsets} ${frequency}`;
+  return message`${client} fetched ${offsets} ${frequency}`;
+}
+
+function consequencesOf({ loop, stuckOffsets }: StuckConsumer): Pick<Finding, 'impact' | 'outcome' | 'stalled'> {
+  if (loop.isOver) return { outcome: message`the consumer then moved on`, stalled: [] };
+
+  const waitingRecords = sumOf(stuckOffsets, ({ partition, offset }) => {
+    const logEnd = partition.log?.highWatermark.value ?? null;
+    return logEnd === null ? 0 : logEnd - offset;
+  });
+  return {
+    impact: waitingRecords > 1 && message`${say.pluralize(waitingRecords, 'record')} are waiting`,
+    stalled: stuckOffsets.map(({ partition }) => partition),
+  };
+}
+
+function adviceFor({ loop, cause }: StuckConsumer): Message {
+  const { client } = loop.position.request;
+  if (cause === 'rebalances') return message`look in the log of ${say.client(client)} for why its group rebalances before it commits`;
+  if (!loop.isOver) return failingRecordAdvice(client, loop.group);
+
+  const fixHandler = message`find the error in the log of ${say.client(client)}, and make the handler cope with such records`;
+  return message`${fixHandler}. Check whether the record was processed or dropped in the end`;
+}
+
+function probableCauseOf({ loop, stuckOffsets, cause, haveRereadsStopped }: StuckConsumer, hasOtherSuspects: boolean): Message | null {
+  if (cause === 'rebalances') return null;
+
+  const failure = message`the application ${haveRereadsStopped ? 'failed' : 'fails'} on a record`;
+  if (!loop.isRestart) return failure;
+
+  // This sentence may also be printed in a finding about rebalances, so it must say where the record is.
+  const orElsewhere = hasOtherSuspects ? ' or in another partition' : '';
+  if (stuckOffsets.length === 1) {
+    // A consumer restarts at its committed offset, which may lie before the failing record.
+    return message`${failure} at or soon after ${offsetsInPartitions(stuckOffsets)}${orElsewhere}`;
+  }
+  return message`${failure} in one of ${countedPartitions(stuckOffsets.map(({ partition }) => partition))}${orElsewhere}`;
+}
+
+/** Restarts make the group rebalance, so the failing record is the root cause of that too, unless late polls already explain it. */
+function explainsRebalances(model: Model, loop: RereadLoop): boolean {
+  return loop.isRestart && !pollsTooLate(model, loop.group);
+}
+
+function pollsTooLate(model: Model, group: Group | null): boolean {
+  const membership = group === null ? undefined : memberships(model).get(group);
+  return membership !== undefined && pollTimeoutsOf(model, membership).some(({ isCertain }) => isCertain);
+}
+
+function evidenceOf({ loop, stuckOffsets, cause }: StuckConsumer): Evidence {
+  const { request, topic, partition } = loop.position;
+  // Each restart may have another client id.
+  const selection = loop.isRestart ? { resource: topic } : { clients: [request.client] };
+
+  if (cause === 'record' && stuckOffsets.length === 1) return { view: 'record', partition, offset: loop.offset, ...selection };
+  return { view: 'lines', apis: [FETCH], ...selection };
+}
+
+function harmOf({ first, last, isOver }: RereadLoop): Harm | null {
+  const millis = elapsed(first, last);
+  return isOver && millis < HARMLESS_RETRY_MILLIS ? null : { kind: 'blocked', clients: 1, millis };
+}

@@ -1,0 +1,90 @@
+import { groupByFields, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { sizeOf } from '../../../../protocol/decode/shares.ts';
+import { compareTimes } from '../../../../request/instants.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import { sharePartitionsOf } from '../../../entities/consumers/shares.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../../findings/rule.ts';
+import * as say from '../../../names/say.ts';
+import { offsetsIn, shareApis } from '../../../wording/consumers/share-groups.ts';
+import { type Discard, discardOf, LIMIT_KEY } from './share-discards.ts';
+
+export const deliveryLimitReached: Rule = {
+  code: 'delivery-limit-reached',
+  docs: {
+    title: 'Records of a share group reached the delivery limit',
+    what:
+      'Records were delivered to a share group as often as share.delivery.count.limit allows, and were not accepted. ' +
+      'The broker does not deliver them to that group again, and no request fails.',
+    causes: [
+      'The application fails on the record, and releases it.',
+      'The record crashes each member that gets it. The broker releases the records of a member whose connection closes.',
+      'Processing takes longer than share.record.lock.duration.ms.',
+    ],
+    routineWhen: 'The application relies on the limit to discard records that it cannot process.',
+    action:
+      'Read the records at these offsets with an ordinary consumer, as long as the topic retains them. ' +
+      "Look in the application's log for why it could not process them.",
+  },
+  causedBy: ['lock-expired'],
+  *find(model) {
+    const discards = sharePartitionsOf(model)
+      .flatMap((share) => share.acquisitions.flatMap((acquisition) => discardOf(model, share, acquisition) ?? []))
+      .sort((one, other) => compareTimes(one.acquisition.request.sentAt, other.acquisition.request.sentAt));
+
+    const keyOf = ({ share, limitKnownFrom }: Discard) => [share.group.serial, share.topic.serial, limitKnownFrom === 'default'];
+    yield* groupByFields(discards, keyOf).map(describe);
+  },
+};
+
+function describe(discards: NonEmpty<Discard>): Finding {
+  const [first] = discards;
+  const { group, topic } = first.share;
+  const records = sumOf(discards, ({ acquisition }) => sizeOf(acquisition));
+  const isCertain = first.limitKnownFrom !== 'default';
+  const haveAllLocksExpired = discards.every(({ outcome }) => outcome === 'expired');
+  const requests = discards.flatMap(({ acquisition }) => [acquisition.request, acquisition.lastRequest]);
+
+  return findingFromRequests(requests, {
+    title: message`${say.pluralize(records, 'record')} of ${say.topic(topic)} reached the ${isCertain ? '' : 'default '}delivery limit of share ${say.group(group)}`,
+    text: [
+      deliverySentence(discards, records),
+      message`on the last delivery, ${say.list(discards.map((each) => outcomeText(each, records)))}`,
+      ...limitSentences(first, records),
+    ],
+    about: { groups: [group], topics: [topic], configKeys: [LIMIT_KEY] },
+    count: records,
+    resource: group,
+    evidence: { view: 'lines', apis: shareApis, resource: group },
+    harm: { kind: 'records-lost', count: records },
+    explainedBy: haveAllLocksExpired ? discards.map(({ share }) => share) : [],
+  });
+}
+
+function deliverySentence(discards: NonEmpty<Discard>, recordCount: number): Message {
+  const { group, topic } = discards[0].share;
+  const offsets = say.list(discards.map(({ share, acquisition }) => offsetsIn(share, acquisition)));
+  const deliveryCounts = unique(discards, ({ acquisition }) => acquisition.deliveryCount);
+  const times = message`${deliveryCounts.length > 1 ? 'up to ' : ''}${say.times(Math.max(...deliveryCounts))}`;
+  return message`in ${say.topic(topic)}, ${offsets} ${say.be(recordCount, 'past')} delivered ${times} to share ${say.group(group)}`;
+}
+
+function outcomeText({ acquisition, outcome }: Discard, recordCount: number): Message {
+  const client = say.client(acquisition.request.client);
+  const them = recordCount === 1 ? 'it' : 'them';
+
+  if (outcome === 'released') return message`${client} released ${them}`;
+  if (outcome === 'session-closed') return message`${client} ended its share session without acknowledging ${them}`;
+  if (outcome === 'expired') return message`the lock of ${client} expired`;
+  return message`the capture shows no acknowledgement by ${client}`;
+}
+
+function limitSentences({ limitKnownFrom }: Discard, recordCount: number): Message[] {
+  const key = say.configKey(LIMIT_KEY);
+  if (limitKnownFrom === 'default') {
+    return [
+      message`that is the default delivery limit, and the capture shows no further delivery`,
+      message`the capture does not show whether the group overrides ${key}`,
+    ];
+  }
+  return [message`that is the delivery limit (${key}), so the group will not get the ${say.plural(recordCount, 'record')} again`];
+}

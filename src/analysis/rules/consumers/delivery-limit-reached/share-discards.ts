@@ -1,0 +1,85 @@
+import { groupBy, maxOf } from '../../../../base/collections.ts';
+import { type SharePartition, shareDeliveriesIn } from '../../../entities/consumers/shares.ts';
+import { type Acquisition, hasExpired } from '../../../model/consumers/share-groups/share-locks.ts';
+import { MIN_DELIVERY_LIMIT } from '../../../model/consumers/share-groups/share-partitions.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { groupConfigAt } from '../../../wording/consumers/share-groups.ts';
+
+// An acquisition is one delivery of a range of records to a member of a share group. The broker archives records that it will not deliver
+// again, either because a member rejected them or because they reached the delivery limit.
+
+export const LIMIT_KEY = 'share.delivery.count.limit';
+
+/** `ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_DEFAULT` */
+const DEFAULT_LIMIT = 5;
+
+/** A member that keeps fetching would have got a released record again within this time. */
+const REDELIVERY_SECONDS = 2;
+
+/** Records that the broker will not deliver to the group again. */
+export interface Discard {
+  readonly share: SharePartition;
+  readonly acquisition: Acquisition;
+  /** How the last delivery ended. */
+  readonly outcome: Exclude<Acquisition['state'], 'acquired'> | 'session-closed' | 'unknown';
+  /** What shows the limit: the group's config, the broker's request that archives the records, or only the broker's default. */
+  readonly limitKnownFrom: 'config' | 'archived' | 'default';
+}
+
+type Delivery = Omit<Discard, 'limitKnownFrom'>;
+
+/** Null unless the acquired records reached the delivery limit. */
+export function discardOf(model: Model, share: SharePartition, acquisition: Acquisition): Discard | null {
+  const { deliveryCount, isArchived, lastRequest } = acquisition;
+  const outcome = outcomeOf(acquisition);
+  const mayStillBeAccepted = outcome === 'unknown' && !isArchived;
+  if (deliveryCount < MIN_DELIVERY_LIMIT || mayStillBeAccepted) return null;
+
+  const delivery = { share, acquisition, outcome };
+  const groupLimit = groupConfigAt(model, share, LIMIT_KEY, lastRequest.sentAt);
+  if (groupLimit !== null) return deliveryCount >= Number(groupLimit) ? { ...delivery, limitKnownFrom: 'config' } : null;
+  if (isArchived) return wasArchivedAtLimit(model, delivery) ? { ...delivery, limitKnownFrom: 'archived' } : null;
+  return stoppedAtBrokerLimit(model, delivery) ? { ...delivery, limitKnownFrom: 'default' } : null;
+}
+
+function wasArchivedAtLimit(model: Model, { acquisition, outcome }: Delivery): boolean {
+  if (outcome !== 'unknown') return true;
+  // A request that the capture lacks may have rejected the records, so the archiving alone proves nothing.
+  return acquisition.deliveryCount === brokerLimit(model, acquisition);
+}
+
+function stoppedAtBrokerLimit(model: Model, delivery: Delivery): boolean {
+  const { share, acquisition } = delivery;
+  if (acquisition.deliveryCount !== brokerLimit(model, acquisition)) return false;
+  if (!wouldHaveBeenRedelivered(delivery)) return false;
+
+  // A record that was delivered more often shows that the group has a higher limit.
+  const highestCount = maxOf(deliveriesByGroup(model).get(share.group) ?? [], (each) => each.highestDeliveryCount);
+  return highestCount === acquisition.deliveryCount;
+}
+
+/** The broker releases the records of a session that ends (`SharePartition.releaseAcquiredRecords`). */
+function outcomeOf(acquisition: Acquisition): Discard['outcome'] {
+  const { state, session } = acquisition;
+  if (state !== 'acquired') return state;
+  if (hasExpired(acquisition, session.lastRequest)) return 'expired';
+  return session.isClosed ? 'session-closed' : 'unknown';
+}
+
+/** The limit for groups that have none of their own. */
+function brokerLimit({ configs }: Model, { request: { server, sentAt } }: Acquisition): number {
+  const broker = configs.ofBrokerAt(server);
+  const brokerConfig = broker ? configs.undisputedValueAt(broker, `group.${LIMIT_KEY}`, sentAt, server) : null;
+  return Number(brokerConfig?.value ?? DEFAULT_LIMIT);
+}
+
+/** Whether a member went on fetching for long enough after the records were released. */
+function wouldHaveBeenRedelivered({ share, acquisition, outcome }: Delivery): boolean {
+  const { session, lastRequest } = acquisition;
+  const releasedAtSeconds = outcome === 'session-closed' ? session.knownUntil : secondsOf(lastRequest.answeredAt);
+  const lastFetchAtSeconds = maxOf([session, share.latestSession], (each) => secondsAt(each?.lastRequest.sentAt));
+  return lastFetchAtSeconds - releasedAtSeconds >= REDELIVERY_SECONDS;
+}
+
+const deliveriesByGroup = memoized((model) => groupBy(shareDeliveriesIn(model), ({ group }) => group));

@@ -1,0 +1,147 @@
+import { groupByFields, type NonEmpty, sumOf } from '../../../../base/collections.ts';
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { OFFSET_OUT_OF_RANGE } from '../../../../protocol/schema/error-codes.ts';
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
+import { spanOf } from '../../../../request/instants.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import { positionsOf } from '../../../entities/consumers/positions.ts';
+import { type Finding, findingFromRequests, type Rule, type Slots } from '../../../findings/rule.ts';
+import { consumerKey } from '../../../inference/consumers/consumers.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { clientSetting } from '../../../wording/client-settings.ts';
+import { aboutConsumers, fullNames, shortName } from '../../../wording/consumers/consumer-names.ts';
+import { joinSentences } from '../../../wording/sentences.ts';
+import { countDeletedOffsets, isJumpToLogEnd, isKnownOffset, type Jump, jumpOf, wasOffsetDeleted } from './offset-jumps.ts';
+
+// In a `Jump`, a consumer got OFFSET_OUT_OF_RANGE at the offset `from`, and went on at the offset `to`.
+
+export const recordsPassedOver: Rule = {
+  code: 'records-passed-over',
+  docs: {
+    title: 'Offset out of range',
+    what: 'A consumer fetched an offset that the broker does not have, and got OFFSET_OUT_OF_RANGE.',
+    causes: [
+      'Retention deleted the records before the consumer read them.',
+      'The topic was recreated, or a new leader truncated the log.',
+      'The application stored an offset of another cluster.',
+    ],
+    routineWhen: 'The records were purged on purpose, or the topic was recreated on purpose.',
+    action:
+      'If retention deleted unread records, speed up the consumer, or raise the retention if the disks have room. ' +
+      'With auto.offset.reset=latest, the consumer also skipped the records that are left. ' +
+      "If it can process records twice, stop the group and reset that partition's offset to the earliest. " +
+      'Correct an offset beyond the log end where the application stores it.',
+  },
+  causedBy: ['topic-replaced', 'records-deleted', 'retention-cut'],
+  *find(model) {
+    const allJumps = positionsOf(model).flatMap((position) => jumpOf(model, position) ?? []);
+    // A consumer may try the same offset on several connections.
+    const distinctJumps = groupByFields(allJumps, (jump) => [consumerKey(jump), jump.from]).map((attempts) => ({
+      ...attempts[0],
+      last: spanOf(attempts.map(({ last }) => last)).last,
+    }));
+
+    const keyOf = ({ request: { client }, group, topic, kind }: Jump) => [client.id, group ?? client.serial, topic, kind];
+    for (const jumps of groupByFields(distinctJumps, keyOf)) yield describe(model, jumps);
+  },
+};
+
+function describe(model: Model, jumps: NonEmpty<Jump>): Finding {
+  const [jump] = jumps;
+  const { request, topic } = jump;
+  const partitions = say.partitions(jumps.map((each) => each.partition));
+  const skippedCount =
+    jump.kind === 'forward' ? sumOf(jumps, ({ from, to, skippedInEarlierResets }) => to - from + skippedInEarlierResets) : 0;
+
+  // Offsets also count transaction markers and compacted records, so the sentence says "up to".
+  const whatHappened =
+    skippedCount > 0 ? message`skipped up to ${say.pluralize(skippedCount, 'record')}` : message`fetched an out-of-range offset`;
+  const effect = message`${fullNames(jumps)} ${whatHappened} in ${partitions}`;
+  const requests = jumps.map((each) => each.request);
+
+  return findingFromRequests(requests, {
+    title: message`${shortName(jump)} ${whatHappened} of ${say.topic(topic)}`,
+    seen: [message`${say.clients(requests.map(({ client }) => client))} got ${say.error(OFFSET_OUT_OF_RANGE)} in ${partitions}`],
+    ...causeAndEffect(jumps),
+    probableCause: jumps.every(isJumpToLogEnd) && message`the consumer jumped to the end because it has auto.offset.reset=latest`,
+    action: adviceFor(model, jumps),
+    about: { ...aboutConsumers(jumps), topics: [topic], errors: [OFFSET_OUT_OF_RANGE] },
+    ...spanOf(jumps.flatMap((each) => [each.request.answeredAt, each.last])),
+    resource: topic,
+    evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [request.client] },
+    harm: { kind: skippedCount > 0 ? 'records-lost' : 'failed', count: skippedCount, effect },
+    subjects: [topic],
+  });
+}
+
+function adviceFor(model: Model, jumps: NonEmpty<Jump>): Message {
+  const [{ kind, from, topic, request, group }] = jumps;
+  const prevent = message`to prevent this, keep the consumer running and caught up, or raise the retention of ${say.topic(topic)} if the disks have room`;
+  const findOrigin = message`check whether ${say.topic(topic)} was created again or truncated, or whether offset ${from} comes from another cluster`;
+
+  switch (kind) {
+    case 'forward': {
+      if (!jumps.some(isJumpToLogEnd)) return prevent;
+
+      const rewind = group ? message`stop the group and reset only these partitions of ${say.topic(topic)}` : 'make it seek';
+      return joinSentences(message`if the consumer can process records twice, ${rewind} to the earliest offset`, prevent);
+    }
+    case 'back':
+      return message`${findOrigin}. The consumer may have repeated or missed records`;
+    case 'beyond-log-end':
+      return message`${findOrigin}. Then correct the stored offset: the earliest one may repeat records, and the latest may skip some`;
+    case 'unknown':
+      if (wasOffsetDeleted(jumps[0])) {
+        const setting = clientSetting(model, [request.client], 'auto.offset.reset=earliest');
+        return joinSentences(message`if the consumer may go on without the deleted records, set ${setting}`, prevent);
+      }
+      return joinSentences(
+        message`compare ${offsetName(from)} with the log start and the log end before you reset it, since a reset skips or repeats records`,
+        message`to get them, run ${KAFKA_COMMANDS.getLogStart} and ${KAFKA_COMMANDS.getLogEnd}`,
+      );
+  }
+}
+
+function offsetName(offset: number): Message {
+  return isKnownOffset(offset) ? message`offset ${offset}` : message`the consumer's offset`;
+}
+
+function causeAndEffect(jumps: NonEmpty<Jump>): Slots {
+  const [{ kind, from, to, logStart, logEnd }] = jumps;
+  switch (kind) {
+    case 'forward':
+      return causeAndEffectOfSkipping(jumps);
+    case 'back':
+      return { cause: message`offset ${from} was beyond the log end`, outcome: message`the client went back to offset ${to}` };
+    case 'beyond-log-end':
+      return {
+        cause: message`offset ${from} is beyond the log end, which is at ${logEnd}`,
+        outcome: message`the capture shows no reset`,
+      };
+    case 'unknown':
+      if (wasOffsetDeleted(jumps[0])) return { cause: message`the log starts at ${logStart}, so offset ${from} has been deleted` };
+      return {
+        cause: message`the broker does not have ${offsetName(from)}. The capture does not show whether it was deleted or lies beyond the log end`,
+      };
+  }
+}
+
+function causeAndEffectOfSkipping(jumps: NonEmpty<Jump>): Slots {
+  if (jumps.some(({ skippedInEarlierResets }) => skippedInEarlierResets > 0))
+    return { cause: message`the client's offset fell out of range more than once` };
+  if (jumps.some(({ logStart }) => !isKnownOffset(logStart)))
+    return { cause: message`the client's offset was out of range, and was reset to a later one` };
+
+  const deletedCount = sumOf(jumps, countDeletedOffsets);
+  const retainedCount = sumOf(jumps, ({ from, to }) => to - from) - deletedCount;
+  if (retainedCount === 0)
+    return {
+      cause: message`the records were deleted before the client read them`,
+      outcome: message`the client continued at the log start offset`,
+    };
+  return {
+    cause: message`${say.number(deletedCount)} of the records had been deleted before the client read them`,
+    impact: message`the client also skipped ${say.pluralize(retainedCount, 'record')} that ${say.be(retainedCount, 'past')} still in the log`,
+  };
+}

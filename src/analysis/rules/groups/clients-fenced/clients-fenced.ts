@@ -1,0 +1,123 @@
+import { groupBy, groupByFields, isNonEmpty, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { spanOf } from '../../../../request/instants.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import { clusterIdOf, mayBeOneCluster } from '../../../entities/brokers/brokers.ts';
+import { failuresOf } from '../../../entities/failures.ts';
+import { fencingsOf } from '../../../entities/groups/groups.ts';
+import { type Finding, type Rule, senderFields } from '../../../findings/rule.ts';
+import { millisCapturedBefore } from '../../../inference/capture/captured-spans.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { describeRepeatedCommits } from './repeated-commit-finding.ts';
+
+/** With this error the coordinator refuses the newcomer, and the first client keeps the id (KIP-848). */
+const UNRELEASED_INSTANCE_ID = 111;
+/** A heuristic: a conflict that shows this soon after the start of the capture may have begun before it. */
+const EARLY_RIVAL_MILLIS = 60_000;
+const MAX_NAMED_CLIENTS = 3;
+
+/**
+ * The requests of one client that a broker refused because the client no longer held its id. The rival is the client that took the id:
+ * `rival` is one of its requests, and `takenAt` is when it first used the id. `rival` is null if the capture had shown no such client.
+ */
+type Fencing = ReturnType<typeof fencingsOf>[number];
+
+export const clientsFenced: Rule = {
+  code: 'clients-fenced',
+  docs: {
+    title: 'Fenced producer or static member',
+    what:
+      'Only one client may use a transactional.id or group.instance.id at a time, so the broker fences the others. ' +
+      'The finding is only a notice if the refused request repeated a commit that had succeeded.',
+    causes: [
+      'Several instances of an application are configured with the same id.',
+      'A job that is restored from a checkpoint or savepoint, as in Flink, commits the transactions of its previous run again.',
+    ],
+    routineWhen: 'It happens once, when a new instance replaces one that is still shutting down.',
+    action:
+      'If all instances should run, give each its own id, which stays the same across restarts. If they do the same work, stop all ' +
+      'but one: with separate transactional ids, they would write duplicates.',
+  },
+  *find(model) {
+    for (const fencings of fencingsPerId(model)) {
+      const conflicts = causedByRivals(model, fencings);
+      if (isNonEmpty(conflicts)) yield describeSharedId(model, conflicts);
+    }
+
+    const repeatedCommits = model.exclusiveIds.repeatedCommits.values();
+    const perHostAndCluster = groupByFields(repeatedCommits, ({ request }) => [request.client.host, clusterIdOf(model, request.server)]);
+    yield* perHostAndCluster.map(describeRepeatedCommits);
+  },
+};
+
+/** Groups the fencings by id and cluster. An id is exclusive only within a cluster, so a client of another cluster is no rival. */
+function fencingsPerId(model: Model): Fencing[][] {
+  const fencings = fencingsOf(model).filter(({ request, rival }) => rival === null || mayBeOneCluster(model, request.server, rival.server));
+  return groupByFields(fencings, ({ group, id, request }) => [group, id, clusterIdOf(model, request.server)]);
+}
+
+/** Those fencings of one id that another client caused. A producer is also fenced when its transaction times out. */
+function causedByRivals(model: Model, fencings: Fencing[]): Fencing[] {
+  const fencingsWithRival = fencings.filter(({ rival }) => rival !== null);
+  if (!isNonEmpty(fencingsWithRival)) return [];
+
+  // Rivals fence each other in turn. If that began before the capture, the first fencings had a rival too, although it was not captured.
+  const firstConflict = fencingsWithRival[0].request;
+  const mayConflictPredateCapture = millisCapturedBefore(model, firstConflict.server, firstConflict.sentAt) < EARLY_RIVAL_MILLIS;
+  return mayConflictPredateCapture ? fencings : fencingsWithRival;
+}
+
+/** The id is a `group.instance.id` if the fencings have a group, and otherwise a `transactional.id`. */
+function describeSharedId(model: Model, fencings: NonEmpty<Fencing>): Finding {
+  const [{ group, id, request, takenAt, errorCode }] = fencings;
+  const requests = fencings.flatMap((each) => [each.request, each.rival]).filter((each) => each !== null);
+  const clients = unique(requests, ({ client }) => client);
+  const fencedClients = unique(fencings, (each) => each.request.client);
+  const errors = unique(fencings, (each) => each.errorCode);
+  const count = sumOf(fencings, (each) => each.count);
+
+  const sharedId = group
+    ? message`group.instance.id ${say.quoted(id)} in ${say.group(group)}`
+    : message`transactional.id ${say.quoted(id)}`;
+  const refusals = message`${say.pluralize(count, 'request')} with ${say.list(errors.map(say.error))}`;
+  const wasTakenOver = errorCode !== UNRELEASED_INSTANCE_ID;
+
+  return {
+    title: message`${rivalsInBrief(clients)} use the same ${sharedId}`,
+    seen: [message`the id is used by ${clients.length === 1 ? 'several instances of ' : ''}${say.list(clients.map(say.clientOnHost))}`],
+    impact: message`the broker fenced ${whoWasFenced(fencedClients, clients)}, and refused ${refusals}`,
+    action: group
+      ? 'If all instances should run, give each its own stable group.instance.id. Otherwise stop all but one.'
+      : 'If the instances do different work, give each its own stable transactional.id. Otherwise stop all but one, since separate ids would let them write duplicates.',
+    about: { groups: group ? [group] : [], clients, errors },
+    count,
+    ...spanOf(fencings.flatMap((each) => [each.request.answeredAt, each.last])),
+    ...senderFields(request),
+    evidence: { view: 'trace', clients, resource: group ?? undefined, since: wasTakenOver ? takenAt : null },
+    harm: { kind: 'failed', count },
+    subjects: group ? fencedClients : [...fencedClients, ...brokersRefusedFor(model, id)],
+  };
+}
+
+function whoWasFenced(fencedClients: readonly Client[], clients: readonly Client[]): Message {
+  if (fencedClients.length < clients.length) return say.list(fencedClients.map(say.clientOnHost));
+  return clients.length === 1 ? message`at least one instance` : message`each of the clients`;
+}
+
+function rivalsInBrief(clients: readonly Client[]): Message {
+  const ids = unique(clients, ({ id }) => id).filter(Boolean);
+  const canNameAll = ids.length > 1 && ids.length <= MAX_NAMED_CLIENTS;
+  return canNameAll ? message`clients ${say.list(ids.map(say.clientId))}` : message`several clients`;
+}
+
+const failuresByTransactionalId = memoized((model) => groupBy(failuresOf(model), ({ details }) => details.transactionalId));
+
+/**
+ * The brokers whose own requests about this transactional id failed; a client with a `nodeId` is a broker. A partition leader asks the
+ * coordinator about a producer's transaction before it appends (KIP-890), and so gets the same error as the fenced producer.
+ */
+function brokersRefusedFor(model: Model, transactionalId: string): Client[] {
+  const failures = failuresByTransactionalId(model).get(transactionalId) ?? [];
+  return failures.map(({ request }) => request.client).filter(({ nodeId }) => nodeId !== null);
+}

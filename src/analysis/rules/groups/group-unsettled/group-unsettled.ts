@@ -1,0 +1,108 @@
+import { isNonEmpty } from '../../../../base/collections.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter, isBefore, spanOf } from '../../../../request/instants.ts';
+import { message } from '../../../../wording/message.ts';
+import { type CountedSpan, countedSpan, isGone, type Membership, memberships } from '../../../entities/groups/memberships.ts';
+import type { Finding, Rule } from '../../../findings/rule.ts';
+import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
+import { pollTimeoutsOf } from '../../../inference/groups/poll-timeouts.ts';
+import { finalRequestOf, type Rejoin } from '../../../inference/groups/rejoin-chains.ts';
+import { mostly, type RejoinLoop, rejoinLoops } from '../../../inference/groups/rejoins.ts';
+import { removalOf } from '../../../inference/groups/removals.ts';
+import { networkFindingCodes } from '../../../inference/network/path-faults.ts';
+import type { Member } from '../../../model/groups/members.ts';
+import { PENDING_GENERATION } from '../../../model/groups/participants.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { describePollTimeouts } from './poll-timeout-finding.ts';
+import { describeLoops } from './rejoin-loop-finding.ts';
+import { describeRemovals } from './session-timeout-finding.ts';
+import type { LoopRebalances } from './timeout-findings.ts';
+
+export const groupUnsettled: Rule = {
+  code: 'group-unsettled',
+  docs: {
+    title: 'Rebalance loop or removed members',
+    what:
+      "A member's session expired, a consumer exceeded max.poll.interval.ms, or a consumer drops out of its group and rejoins again and again. " +
+      'Each time the group rebalances, and uncommitted records are read again.',
+    causes: [
+      'The application takes longer than max.poll.interval.ms to process the records of one poll.',
+      'The process keeps crashing and restarting.',
+      'The process was paused, for example by garbage collection, or could not reach its coordinator.',
+      'The client library sends no heartbeats while a handler runs, as in KafkaJS, or a handler blocks the event loop.',
+      'A member did not rejoin within the rebalance timeout.',
+    ],
+    routineWhen: 'The consumer is meant to start and stop. A job that reads all available records and then stays away is not reported.',
+    action:
+      'If the consumer exceeds max.poll.interval.ms, process fewer records for each poll, or raise that limit. If it restarts or its ' +
+      'session expires, read its log.',
+  },
+  causedBy: ['clients-fenced', 'broker-unresponsive', ...networkFindingCodes],
+  *find(model) {
+    for (const membership of memberships(model).values()) yield* findingsOfGroup(model, membership);
+  },
+};
+
+/**
+ * Up to three findings: about removals (expired sessions), about poll timeouts, and about the loops that neither explains. A loop is one
+ * consumer that rejoined repeatedly. Each time, it becomes a new member.
+ */
+function* findingsOfGroup(model: Model, membership: Membership): Generator<Finding> {
+  // A scheduled job leaves and rejoins by design.
+  const loops = (rejoinLoops(model).get(membership) ?? []).filter(({ isJob }) => !isJob);
+
+  const removals = membership.members.flatMap((member) => removalOf(model, member) ?? []);
+  const removalLoops = loopsCausedBy(removals, loops);
+  if (isNonEmpty(removals)) yield describeRemovals(model, membership, removals, rebalancesIn(model, membership, removalLoops));
+
+  const pollTimeouts = pollTimeoutsOf(model, membership);
+  const pollLoops = loopsCausedBy(pollTimeouts, loops);
+  if (isNonEmpty(pollTimeouts)) yield describePollTimeouts(model, membership, pollTimeouts, rebalancesIn(model, membership, pollLoops));
+
+  const explainedLoops = new Set([...removalLoops, ...pollLoops]);
+  const otherLoops = loops.filter((loop) => !explainedLoops.has(loop));
+  const rebalances = rebalancesIn(model, membership, otherLoops);
+  if (isNonEmpty(otherLoops) && rebalances !== null) yield describeLoops(membership, otherLoops, rebalances);
+}
+
+/** The loops in which at least half of the old members ended with one of these timeouts. */
+function loopsCausedBy(timeouts: readonly { readonly member: Member }[], loops: readonly RejoinLoop[]): RejoinLoop[] {
+  const members = new Set(timeouts.map(({ member }) => member));
+  return loops.filter(({ rejoins }) => mostly(rejoins, ({ oldMember }) => members.has(oldMember)));
+}
+
+/** The rebalances of some loops; null if there were none. */
+function rebalancesIn(model: Model, membership: Membership, loops: readonly RejoinLoop[]): LoopRebalances | null {
+  const rejoins = loops.flatMap((loop) => loop.rejoins);
+  const span = rejoins.length > 0 ? rebalancesDuring(membership, rejoins) : null;
+  if (span === null) return null;
+
+  // The group has settled once it has been stable for twice as long as the loops lasted.
+  const stableMillis = stableMillisAfter(model, membership, span.last);
+  const hasSettled = stableMillis > 2 * elapsed(span.first, span.last);
+  return { span, outcome: hasSettled ? message`the group was then stable for ${say.duration(stableMillis)}` : null };
+}
+
+/** The rebalances from the first request of the earliest member, up to and including the one that admitted the latest member. */
+function rebalancesDuring({ rebalancedAt }: Membership, rejoins: readonly Rejoin[]): CountedSpan | null {
+  const firstSeenAt = spanOf(rejoins.map(({ oldMember }) => oldMember.request.sentAt)).first;
+  const lastJoinAt = spanOf(rejoins.map(({ newMember }) => newMember.request.sentAt)).last;
+  const lastAdmittedAt = rebalancedAt.find((at) => !isBefore(at, lastJoinAt)) ?? lastJoinAt;
+  const isDuringRejoins = (at: PacketPosition) => !isBefore(at, firstSeenAt) && !isAfter(at, lastAdmittedAt);
+  return countedSpan(rebalancedAt.filter(isDuringRejoins));
+}
+
+/**
+ * For how long the group is known to have been stable after `at`. That period ends with the next rebalance, unanswered JoinGroup or
+ * departure of a member, or else with the group's last request. The result is 0 if the coordinator was not captured throughout.
+ */
+function stableMillisAfter(model: Model, { members, participants, rebalancedAt, lastRequest }: Membership, at: PacketPosition): number {
+  const pendingJoins = participants.filter(({ generation }) => generation === PENDING_GENERATION).map(({ request }) => request.sentAt);
+  const departures = members.filter((member) => isGone(model, member)).map((member) => finalRequestOf(member).sentAt);
+  const laterChanges = [...rebalancedAt, ...pendingJoins, ...departures].filter((change) => isAfter(change, at));
+
+  const possibleEnds = [...laterChanges, lastRequest.answeredAt];
+  const stableUntil = spanOf(possibleEnds).first;
+  return wouldShowTraffic(model, { server: lastRequest.server }, at, stableUntil) ? elapsed(at, stableUntil) : 0;
+}

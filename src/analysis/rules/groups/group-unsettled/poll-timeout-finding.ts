@@ -1,0 +1,105 @@
+import { groupByFields, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { elapsed, spanOf } from '../../../../request/instants.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import { literal, type Message, message } from '../../../../wording/message.ts';
+import type { Membership } from '../../../entities/groups/memberships.ts';
+import type { Finding } from '../../../findings/rule.ts';
+import { POLL_KEY } from '../../../inference/groups/member-libraries.ts';
+import type { PollGap } from '../../../inference/groups/poll-intervals.ts';
+import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
+import { kindOfMember, WORKER_POLL_KEY } from '../../../inference/groups/timeouts.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { joinSentences } from '../../../wording/sentences.ts';
+import { howOften, type LoopRebalances, latePollAdvice, timeoutFields } from './timeout-findings.ts';
+
+// The finding of `group-unsettled` about members that left their group because the application did not poll in time.
+
+const WORKER_ADVICE =
+  "Find in the worker's log what blocked its herder thread, such as a connector that is slow to start or stop. Otherwise raise rebalance.timeout.ms.";
+
+/** Durations within this factor of each other are given as one value instead of a range. */
+const SAME_DURATION_FACTOR = 1.05;
+
+/**
+ * A capture doesn't show polls. A gap is the time from the last event that suggests a poll until the member left its group. These words
+ * name that event, and complete the sentence `the consumer left 15 s after ...`.
+ */
+const LAST_POLL_SIGNS: Record<PollGap['since'], string> = {
+  fetch: 'its last Fetch that returned records',
+  commit: 'its last commit that advanced an offset',
+  assignment: 'it got its partitions',
+};
+
+/**
+ * The finding is a problem, unless there was only one timeout and the capture doesn't prove it. `loopRebalances` are those of the consumers
+ * that timed out and rejoined repeatedly, if there were any.
+ */
+export function describePollTimeouts(
+  model: Model,
+  membership: Membership,
+  timeouts: NonEmpty<PollTimeout>,
+  loopRebalances: LoopRebalances | null,
+): Finding {
+  // The time of a member's last poll is unknown, so the span starts at `steadySince`: the member's latest rebalance or reconnection.
+  const span = spanOf(timeouts.map(({ member, request }) => ({ first: member.steadySince, last: request.answeredAt })));
+  const fields = timeoutFields(model, membership, timeouts, span, loopRebalances);
+  const { clients } = fields.about;
+
+  const isCertain = timeouts.some((timeout) => timeout.isCertain);
+  const isProblem = isCertain || timeouts.length > 1;
+  const isWorker = kindOfMember(model, timeouts[0].member) === 'connect';
+  const knownIntervals = unique(timeouts, ({ intervalMillis }) => intervalMillis).filter((millis) => millis !== null);
+
+  const who = oneOrCount(clients.length, isWorker ? 'Connect worker' : 'consumer');
+  const verb = isCertain ? 'exceeded' : 'may have exceeded';
+  const key = literal(isWorker ? WORKER_POLL_KEY : POLL_KEY);
+  const keyAndValue = knownIntervals.length > 0 ? message`${key} (${say.list(knownIntervals.map(say.duration))})` : key;
+  const title = message`${who} of ${say.group(membership.group)} ${verb} ${keyAndValue}${howOften(timeouts.length)}`;
+
+  return {
+    title,
+    seen: [
+      leaveSentence(timeouts, clients),
+      joinSentences(gapSentence(timeouts), knownIntervals.length === 0 && message`the capture does not show the value of ${key}`),
+    ],
+    probableCause: !isCertain && message`the application exceeded ${key}`,
+    action: isWorker ? WORKER_ADVICE : latePollAdvice(model, clients),
+    ...fields,
+    proof: timeouts[0].request.sentAt,
+    harm: isProblem ? { kind: 'blocked', clients: clients.length, millis: elapsed(span.first, span.last), effect: title } : null,
+  };
+}
+
+/** `a consumer`, `3 consumers` */
+function oneOrCount(count: number, noun: string): Message {
+  return count === 1 ? literal(`a ${noun}`) : say.pluralize(count, noun);
+}
+
+function leaveSentence(timeouts: readonly PollTimeout[], clients: readonly Client[]): Message {
+  const reason = timeouts.map(({ member }) => member.end?.reason).find(Boolean);
+  if (reason) return message`${say.clients(clients)} left the group with the reason ${say.quoted(reason)}`;
+  return message`${say.clients(clients)} left the group, but kept running`;
+}
+
+/** `the consumer left 15.1 s after its last Fetch that returned records`. It describes the kind of gap that most of the timeouts have. */
+function gapSentence(timeouts: readonly PollTimeout[]): Message | null {
+  const knownGaps = timeouts.flatMap(({ gap }) => gap ?? []);
+  const [typicalGaps] = groupByFields(knownGaps, ({ since }) => since).sort((one, other) => other.length - one.length);
+  if (typicalGaps === undefined) return null;
+
+  // The sentence must say so if it covers only some timeouts: the others have a gap of another kind, or no known gap.
+  const count = typicalGaps.length;
+  const clause = message`the consumer left ${durationRange(typicalGaps)} after ${literal(LAST_POLL_SIGNS[typicalGaps[0].since])}`;
+  if (count < knownGaps.length) return message`on ${say.number(count)} of those occasions, ${clause}`;
+  if (count < timeouts.length) return message`in the ${say.pluralize(count, 'case')} that the capture shows in full, ${clause}`;
+  return count > 1 ? message`each time ${clause}` : clause;
+}
+
+function durationRange(gaps: readonly PollGap[]): Message {
+  const minMillis = gaps.reduce((least, { millis }) => Math.min(least, millis), Number.POSITIVE_INFINITY);
+  const maxMillis = maxOf(gaps, ({ millis }) => millis);
+
+  if (maxMillis > SAME_DURATION_FACTOR * minMillis) return message`${say.duration(minMillis)} to ${say.duration(maxMillis)}`;
+  return say.duration(maxMillis);
+}

@@ -1,0 +1,39 @@
+import type { Client } from '../../../../request/request-info.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import type { Removal } from '../../../inference/groups/removals.ts';
+import { timeoutSourceOf } from '../../../inference/groups/timeouts.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { clientSetting, commonLibrary } from '../../../wording/client-settings.ts';
+
+// What to do about members that were removed because a gap between their heartbeats exceeded the session timeout.
+
+/** KafkaJS sends no heartbeats while a handler runs, and aiokafka sends them from the event loop. Others send them in the background. */
+export function sessionAdvice(model: Model, clients: readonly Client[], longestRemoval: Removal): Message {
+  const who = say.clientsInBrief(clients);
+  const raiseTimeout = longerSessionAdvice(model, clients, longestRemoval);
+
+  switch (commonLibrary(model, clients)) {
+    case 'KafkaJS':
+      return message`call heartbeat() during slow work in the handler of ${who}, since KafkaJS sends none meanwhile. Otherwise ${raiseTimeout}`;
+    case 'aiokafka':
+      return message`look for a call that blocks the event loop of ${who}, and move it to a thread. Otherwise ${raiseTimeout}`;
+    case null:
+      return message`look in ${who} for a slow handler or a pause that keeps it from sending heartbeats. If that is unavoidable, ${raiseTimeout}`;
+    default:
+      return message`look for a pause of ${who} at that time, such as a garbage collection or a frozen container. If that is unavoidable, ${raiseTimeout}`;
+  }
+}
+
+/**
+ * Only members of the classic protocol choose their own session timeout. With newer protocols it is a group config, and a client with
+ * group.protocol=consumer refuses to start if session.timeout.ms is set (`ConsumerConfig`).
+ */
+function longerSessionAdvice(model: Model, clients: readonly Client[], { member, millis }: Removal): Message {
+  // If the member's own protocol is unknown, assume that of another member of its group whose join was captured.
+  const protocol = member.protocol ?? timeoutSourceOf(model, member)?.protocol ?? 'classic';
+  const gap = message`the longest gap (${say.duration(millis)})`;
+  if (protocol === 'classic') return message`raise ${clientSetting(model, clients, 'session.timeout.ms')} above ${gap}`;
+
+  return message`raise the group config ${protocol}.session.timeout.ms above ${gap} with kafka-configs. Brokers limit it to group.${protocol}.max.session.timeout.ms (60 s by default)`;
+}

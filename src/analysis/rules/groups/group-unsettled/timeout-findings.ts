@@ -1,0 +1,107 @@
+import { groupBy, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
+import { isAfter, type Span, spanOf } from '../../../../request/instants.ts';
+import type { Client } from '../../../../request/request-info.ts';
+import { literal, type Message, message } from '../../../../wording/message.ts';
+import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
+import { countResponses, type Failure, failuresOf } from '../../../entities/failures.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import type { CountedSpan, Membership } from '../../../entities/groups/memberships.ts';
+import { POLL_KEY } from '../../../inference/groups/member-libraries.ts';
+import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
+import { formerMemberErrors, type Removal } from '../../../inference/groups/removals.ts';
+import { kindOfMember } from '../../../inference/groups/timeouts.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { clientSetting, commonLibrary } from '../../../wording/client-settings.ts';
+import { offsetsInPartitions } from '../../../wording/consumers/partition-offsets.ts';
+import { groupFields, pollSoonerAdvice, rebalanced } from '../../../wording/groups/group-findings.ts';
+import { joinSentences } from '../../../wording/sentences.ts';
+import { hasCommittedBeyond, repeatedRecordsSentence, rewindsAfter } from './rewinds.ts';
+
+// What the findings of `group-unsettled` about session timeouts and about poll timeouts have in common.
+
+/** The rebalances of consumers that kept rejoining. */
+export interface LoopRebalances {
+  readonly span: CountedSpan;
+  /** A sentence if the group was stable for long afterwards. */
+  readonly outcome: Message | null;
+}
+
+const failuresByGroup = memoized((model) => groupBy(failuresOf(model), ({ group }) => group));
+
+/** The fields that both kinds of timeout have. `impact` and `more` describe the consequences. */
+export function timeoutFields(
+  model: Model,
+  membership: Membership,
+  timeouts: NonEmpty<Removal | PollTimeout>,
+  span: Span,
+  rejoinLoop: LoopRebalances | null,
+) {
+  const { group } = membership;
+  const clients = unique(timeouts, ({ request }) => request.client);
+  const refusals = refusalsOf(model, group, new Set(clients));
+  const refusedCommits = refusals.filter(({ request, last }) => request.apiKey === OFFSET_COMMIT && isAfter(last, span.first));
+
+  const isConsumerWithoutCommits = !mayHaveCommitted(model, group) && kindOfMember(model, timeouts[0].member) === 'consumer';
+
+  // A rewind is a partition in which a client went back and fetched records again.
+  const rewinds = rewindsAfter(model, group, clients, timeouts[0].request);
+  const mayOnlyHavePrefetched = refusedCommits.length === 0 && hasCommittedBeyond(model, group, rewinds);
+
+  return {
+    impact: joinSentences(
+      refusedCommitsSentence(refusedCommits),
+      isConsumerWithoutCommits && message`the capture shows no successful commit by the group`,
+      repeatedRecordsSentence(rewinds),
+      mayOnlyHavePrefetched && message`that does not prove that they were processed twice, because consumers prefetch records`,
+    ),
+    outcome: rejoinLoop?.outcome,
+    more: [
+      rewinds.length > 0 && message`the group went back to ${offsetsInPartitions(rewinds)}`,
+      rejoinLoop && rebalanced(group, rejoinLoop.span),
+    ],
+    about: {
+      groups: [group],
+      topics: unique(rewinds, ({ partition }) => partition.topic),
+      clients,
+      errors: unique(refusals, ({ code }) => code),
+    },
+    count: timeouts.length,
+    ...spanOf(rejoinLoop ? [span, rejoinLoop.span.last] : [span]),
+    // Without a commit, the group's lag goes on growing. So this finding can cause others until the capture ends.
+    ...(isConsumerWithoutCommits && { until: model.capture.end }),
+    ...groupFields(membership),
+    subjects: [group, ...clients],
+  };
+}
+
+/** The errors that these clients got because they were no longer members. */
+function refusalsOf(model: Model, group: Group, clients: ReadonlySet<Client>): Failure[] {
+  const failures = failuresByGroup(model).get(group) ?? [];
+  return failures.filter(({ code, request }) => formerMemberErrors.has(code) && clients.has(request.client));
+}
+
+function mayHaveCommitted(model: Model, group: Group): boolean {
+  const offsets = offsetsByGroup(model).get(group) ?? [];
+  // An unsettled commit belongs to a transaction whose outcome the capture may not show, so it may have succeeded.
+  return offsets.some(({ commits, unsettledCommits }) => commits + unsettledCommits > 0);
+}
+
+function refusedCommitsSentence(refusedCommits: readonly Failure[]): Message | null {
+  if (refusedCommits.length === 0) return null;
+
+  const errors = unique(refusedCommits, ({ code }) => code).map(say.error);
+  return message`${say.pluralize(countResponses(refusedCommits), 'commit')} failed with ${say.list(errors)}`;
+}
+
+export function latePollAdvice(model: Model, clients: readonly Client[]): Message {
+  // For an unknown library, name the Java key as the title does. `clientSetting` would add "(or your library's equivalent)".
+  const limit = commonLibrary(model, clients) ? clientSetting(model, clients, POLL_KEY) : literal(POLL_KEY);
+  return message`${pollSoonerAdvice(model, clients)}. Otherwise raise ${limit} above the time that the records of one poll take`;
+}
+
+/** ` twice`, or nothing for a single time. */
+export function howOften(count: number): Message | '' {
+  return count > 1 ? message` ${say.times(count)}` : '';
+}

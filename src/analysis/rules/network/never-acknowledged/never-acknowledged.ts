@@ -1,0 +1,123 @@
+import { sumOf, unique } from '../../../../base/collections.ts';
+import { unacknowledgedKinds } from '../../../../contract/path-row.ts';
+import { REQUEST_TIMEOUT_MILLIS } from '../../../../request/timings.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import type { TcpStall } from '../../../entities/connections/connections.ts';
+import type { Harm } from '../../../findings/harm.ts';
+import { aboutServers, type PartialFinding, type Rule } from '../../../findings/rule.ts';
+import { isDuring, type Outage } from '../../../inference/brokers/outages/outage.ts';
+import { outages } from '../../../inference/brokers/outages/outages.ts';
+import { isUnconfirmed, type PathFault } from '../../../inference/network/path-faults.ts';
+import { clientsOf } from '../../../inference/network/paths.ts';
+import { longestOf } from '../../../inference/network/stall-cases.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { perFault } from '../../../wording/network/fault-finding.ts';
+import { fromAndTo, type Parties } from '../../../wording/network/fault-parties.ts';
+import { diagnoseStalls } from './stall-diagnosis.ts';
+
+// A stall is a period in which the data that one side of a connection sent was not acknowledged. A fault is a set of stalls with one cause,
+// and its `parties` are the clients and servers at the two ends. A stall is "unconfirmed" if the receiver reported missing data, but the
+// capture has no later packet of that connection.
+
+/** Replaces an outage's null node id, which would otherwise match every client or broker whose node id is null too. */
+const UNMATCHED_ID = -1;
+
+export const neverAcknowledged: Rule = {
+  code: 'never-acknowledged',
+  docs: {
+    title: 'Unacknowledged TCP data',
+    what: 'TCP data was not acknowledged for seconds. A slow or frozen broker is not the cause, since its kernel would still acknowledge the data.',
+    causes: [
+      'The network path was cut, or the whole host was down. One capture point cannot tell these apart.',
+      'A firewall or NAT had forgotten an idle connection.',
+      'The path drops full-size segments (an MTU black hole).',
+      "The server's accept queue was full.",
+      'The network lost a segment and its retransmissions.',
+    ],
+    routineWhen: 'A host or pod was removed without closing its connections.',
+    action:
+      'For an idle timeout, make the client close idle connections before the firewall, NAT or load balancer does ' +
+      "(connections.max.idle.ms in Java). TCP keepalive helps only if its interval is below that timeout; Java uses the kernel's " +
+      '(net.ipv4.tcp_keepalive_time). For an MTU black hole, lower the MTU or clamp the MSS, and let ' +
+      'ICMP pass. For a full accept queue, find out why the broker accepts connections slowly, and check socket.listen.backlog.size ' +
+      'and net.core.somaxconn. Otherwise check routes, firewalls and the silent host.',
+  },
+  causedBy: ['broker-stopped', 'broker-unresponsive'],
+  find: (model) =>
+    perFault(model, unacknowledgedKinds, (fault, parties) => {
+      const description = fault.stalls.every(isUnconfirmed) ? describeUnconfirmed(fault, parties) : describeStalls(fault, parties);
+      const transmissions = sumOf(fault.stalls, ({ retransmissions }) => 1 + retransmissions);
+      return {
+        ...description,
+        ...diagnoseStalls(model, fault, parties),
+        count: transmissions,
+        harm: harmOf(fault, parties),
+        explainedBy: explainingOutages(model, fault),
+      };
+    }),
+};
+
+function harmOf({ kind, stalls, millis }: PathFault, { clientCount }: Parties): Harm | null {
+  // A single unconfirmed stall is only a notice.
+  if (stalls.length === 1 && stalls.every(isUnconfirmed)) return null;
+  // Drops of idle connections may be far apart in time, so the fault's whole span would overstate the harm. Use the stalled time per client
+  // instead: four stalls of 10 s among two clients give 20 s.
+  const blockedMillis = kind === 'idle-drop' ? sumOf(stalls, (each) => each.millis) / clientCount : millis;
+  return { kind: 'blocked', clients: clientCount, millis: blockedMillis };
+}
+
+/** The outages that explain a fault: of the server, or of a broker that is the client on this path, such as a follower. */
+function explainingOutages(model: Model, { stalls, first }: PathFault): Outage[] {
+  const { server } = longestOf(stalls);
+  const nodeIds = [...aboutServers(model, [server]).brokers, ...clientsOf(model, stalls)].map(({ nodeId }) => nodeId);
+  const outagesAtEitherEnd = outages(model).filter(({ nodeId }) => nodeIds.includes(nodeId ?? UNMATCHED_ID));
+  return outagesAtEitherEnd.filter((outage) => isDuring(model, outage, server, first));
+}
+
+/** Unconfirmed stalls are reported only if they point to an MTU problem, so the words assume one. */
+function describeUnconfirmed({ stalls }: PathFault, parties: Parties): PartialFinding {
+  const direction = directionPhrase(stalls, parties, 'short');
+  return {
+    title: message`full-size segments ${direction} did not arrive`,
+    impact: message`data ${directionPhrase(stalls, parties, 'full')} did not arrive on ${say.pluralize(connectionCountOf(stalls), 'connection')}`,
+    doubt: message`the capture has no later packet of that connection, so it cannot tell whether the fault lasted`,
+    actionInDoubt: message`check the MTU of the path ${direction}, for example with tracepath. Or capture until ${say.duration(REQUEST_TIMEOUT_MILLIS)} after a large request or response`,
+  };
+}
+
+function describeStalls({ stalls, signs }: PathFault, parties: Parties): PartialFinding {
+  const retransmissions = sumOf(stalls, (stall) => stall.retransmissions);
+  // A capture taken beyond the point of loss sees only the retransmission that got through, so it can't count the failed ones.
+  const hasFailures = stalls.some(({ evidence }) => (evidence?.failedRetransmissions ?? 0) > 0);
+  const despiteRetransmissions = hasFailures ? message`, despite ${say.pluralize(retransmissions, 'retransmission')}` : '';
+
+  // A sender that fell back to smaller segments only works around the fault.
+  const hasRecovered = stalls.every(({ outcome }) => outcome === 'recovered') && !signs.includes('fallback');
+  return {
+    title: message`traffic ${directionPhrase(stalls, parties, 'short')} stalled for ${durationPhrase(stalls)}`,
+    impact: message`TCP data ${directionPhrase(stalls, parties, 'full')} was not acknowledged${despiteRetransmissions}`,
+    outcome: hasRecovered && message`the ${say.plural(connectionCountOf(stalls), 'connection')} recovered`,
+  };
+}
+
+/** `from A to B`; `between A and B` if both directions stalled. */
+function directionPhrase(stalls: readonly TcpStall[], parties: Parties, form: 'short' | 'full'): Message {
+  const senders = unique(stalls, ({ sender }) => sender);
+  if (senders.length > 1) return message`between ${parties.names.client[form]} and ${parties.names.server[form]}`;
+
+  const [from, to] = fromAndTo(parties, senders[0]);
+  return message`from ${from[form]} to ${to[form]}`;
+}
+
+/** Completes `traffic stalled for ...`. A stall that did not recover may have lasted longer than its packets show. */
+function durationPhrase(stalls: readonly TcpStall[]): Message {
+  const longest = longestOf(stalls);
+  const duration = say.duration(longest.millis);
+  if (longest.outcome !== 'recovered') return message`at least ${duration}`;
+  return stalls.length > 1 ? message`up to ${duration}` : duration;
+}
+
+function connectionCountOf(stalls: readonly TcpStall[]): number {
+  return unique(stalls, ({ stream }) => stream).length;
+}

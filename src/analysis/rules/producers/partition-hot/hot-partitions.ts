@@ -1,0 +1,139 @@
+import { groupBy, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { elapsed, type Span, spanOf } from '../../../../request/instants.ts';
+import type { RequestInfo } from '../../../../request/request-info.ts';
+import type { Broker } from '../../../entities/brokers/brokers.ts';
+import { type Flow, logsOf, type PartitionLog, type Topic } from '../../../entities/topics/topics.ts';
+import { aboutServers } from '../../../findings/rule.ts';
+import type { Model } from '../../../model/model.ts';
+
+/** A partition that never gets this many records within a minute is no load for a broker or a consumer. */
+const MIN_RECORDS = 200;
+const WINDOW_SECONDS = 60;
+/** A hot partition receives at least this multiple of the records of the second busiest. */
+const HOT_FACTOR = 3;
+/**
+ * The sticky partitioner sends records without a key to one partition for `batch.size` bytes (KIP-794). It is assumed to explain an
+ * imbalance of up to this size, which is 16 times the Java producer's default `batch.size`.
+ */
+const STICKY_BYTES = 256 * 1024;
+/** Writes over a shorter time say nothing about how records are spread. */
+const MIN_SECONDS = 5;
+/** Two partitions were written at the same time if both got records in at least this many of the same seconds. */
+const MIN_SHARED_SECONDS = 5;
+
+export interface HotPartition {
+  readonly log: PartitionLog;
+  readonly lastProduce: RequestInfo;
+  /** The traffic of each producer of the topic. */
+  readonly flows: readonly Flow[];
+  readonly span: Span;
+  readonly topicRecords: number;
+  /** The number of the topic's partitions whose writes the capture would show. */
+  readonly visiblePartitions: number;
+  /** The sticky partitioner may explain the imbalance. */
+  readonly mayBeSticky: boolean;
+}
+
+export function* hotPartitions(model: Model): Generator<HotPartition> {
+  const logs = [...logsOf(model).values()];
+  const busyTopics = new Set(logs.filter((log) => recordsWritten(log) >= MIN_RECORDS).map(({ topic }) => topic));
+  if (busyTopics.size === 0) return;
+
+  const servers = unique(logs, ({ server }) => server);
+  const capturedBrokers = new Set(aboutServers(model, servers).brokers);
+  const candidates = logs.filter(({ topic }) => busyTopics.has(topic));
+  for (const logsOfTopic of groupBy(candidates, ({ topic }) => topic).values()) {
+    const hotPartition = hotPartitionAmong(logsOfTopic, capturedBrokers);
+    if (hotPartition !== null) yield hotPartition;
+  }
+}
+
+/** `logs` has the captured traffic of each partition of one topic, and is sorted in place. */
+function hotPartitionAmong(logs: NonEmpty<PartitionLog>, capturedBrokers: ReadonlySet<Broker>): HotPartition | null {
+  const [busiest, ...others] = logs.sort((one, other) => recordsWritten(other) - recordsWritten(one));
+  const { lastProduce, topic } = busiest;
+  const flows = topic.flows.filter(({ role, records }) => role === 'producer' && records > 0);
+  if (lastProduce === null || flows.length === 0 || !isHot(busiest, others)) return null;
+
+  // With the sticky partitioner, each producer writes to one partition at a time.
+  const isWrittenAlone = !isWrittenAlongside(busiest, others);
+  const hasSeveralProducers = flows.length > 1;
+  const mayBeSticky = isWrittenAlone || hasSeveralProducers;
+  const isOneStickyRun = isWrittenAlone && estimatedBytesOf(busiest, flows) <= STICKY_BYTES;
+  if (isOneStickyRun) return null;
+
+  const visiblePartitions = countVisiblePartitions(topic, logs, capturedBrokers);
+  if (visiblePartitions < 2) return null;
+
+  const span = spanOf(flows.flatMap(({ first, request }) => [first, request.answeredAt]));
+  const seconds = elapsed(span.first, span.last) / 1000;
+  const isRealLoad = seconds >= MIN_SECONDS && hasBusyMinute(busiest, seconds);
+  if (!isRealLoad) return null;
+
+  return { log: busiest, lastProduce, flows, span, topicRecords: sumOf(logs, recordsWritten), visiblePartitions, mayBeSticky };
+}
+
+/** Includes the records whose outcome the capture doesn't show, as with acks=0. */
+export function recordsWritten({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
+  return (recordsProduced ?? 0) + (recordsUnconfirmed ?? 0);
+}
+
+function isHot(hot: PartitionLog, others: readonly PartitionLog[]): boolean {
+  return recordsWritten(hot) >= Math.max(MIN_RECORDS, HOT_FACTOR * maxOf(others, growthOf));
+}
+
+/** How many records a partition received. Its high watermark also shows writes through a broker that isn't in the capture. */
+function growthOf(log: PartitionLog): number {
+  const firstOffset = log.highWatermark.first?.value ?? 0;
+  const lastOffset = log.highWatermark.value ?? 0;
+  return Math.max(recordsWritten(log), lastOffset - firstOffset);
+}
+
+/** Whether another partition was written at the same time as the hot one. */
+function isWrittenAlongside(hot: PartitionLog, others: readonly PartitionLog[]): boolean {
+  const hotSeconds = secondsWithWrites(hot);
+  return others.some((log) => {
+    const sharedSeconds = [...secondsWithWrites(log)].filter((second) => hotSeconds.has(second));
+    return sharedSeconds.length >= MIN_SHARED_SECONDS;
+  });
+}
+
+function secondsWithWrites({ highWatermark }: PartitionLog): Set<number> {
+  // The first point is only the initial value.
+  const changes = highWatermark.points().slice(1);
+  return new Set(changes.map(({ time }) => Math.floor(time)));
+}
+
+/** The partition's records times the average size of the topic's records. */
+function estimatedBytesOf(log: PartitionLog, flows: readonly Flow[]): number {
+  return (recordsWritten(log) * sumOf(flows, (flow) => flow.bytes)) / sumOf(flows, (flow) => flow.records);
+}
+
+/** A lower bound. The capture would show the writes to a partition if it has other traffic of that partition, or of its leader. */
+function countVisiblePartitions(topic: Topic, logs: readonly PartitionLog[], capturedBrokers: ReadonlySet<Broker>): number {
+  const logsWithTraffic = logs.filter((log) => log.recordsProduced !== null || log.bytesConsumed !== null);
+  return Math.max(logsWithTraffic.length, countLedBy(topic, capturedBrokers));
+}
+
+/** How many partitions of a topic these brokers lead. Counting stops at the first partition whose state is unknown. */
+function countLedBy(topic: Topic, brokers: ReadonlySet<Broker | null>): number {
+  let count = 0;
+  for (let index = 0; topic.stateOf(index) !== undefined; index++) {
+    if (brokers.has(topic.partition(index).leader)) count++;
+  }
+  return count;
+}
+
+/**
+ * Whether the partition got `MIN_RECORDS` within some minute. The average rate over `seconds` can prove that even with acks=0, where no
+ * response has offsets. Otherwise the history of the high watermark may show a busy minute among quiet hours.
+ */
+function hasBusyMinute(log: PartitionLog, seconds: number): boolean {
+  if (recordsWritten(log) / seconds >= MIN_RECORDS / WINDOW_SECONDS) return true;
+
+  const { highWatermark } = log;
+  return highWatermark.points().some(({ time, value: offset }) => {
+    const offsetAfterWindow = highWatermark.at(time + WINDOW_SECONDS) ?? offset;
+    return offsetAfterWindow - offset >= MIN_RECORDS;
+  });
+}

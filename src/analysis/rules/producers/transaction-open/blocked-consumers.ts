@@ -1,0 +1,100 @@
+import { groupBy } from '../../../../base/collections.ts';
+import { elapsed } from '../../../../request/instants.ts';
+import { type FetchPosition, positionsOf } from '../../../entities/consumers/positions.ts';
+import { type PartitionWriter, writersOf } from '../../../entities/producers/producers.ts';
+import { guessByTopic } from '../../../entities/topics/topics.ts';
+import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
+import { STALL_FACTOR } from '../../../inference/consumers/commit-rhythm.ts';
+import { type StableOffsetWait, waitMillis } from '../../../model/consumers/stable-offset-waits.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+
+// In a wait, a read_committed consumer stands at the last stable offset of a partition that has further records. That offset is where the
+// oldest open transaction began, which identifies the transaction's producer: its owner.
+
+/**
+ * From this length on, a wait or a client's silence counts as long. It is the `transaction.timeout.ms` of Kafka Streams, and ordinary
+ * transactions are far shorter.
+ */
+export const LONG_MILLIS = 10_000;
+
+/** A read_committed consumer that waited at the last stable offset of one partition. */
+export interface BlockedConsumer {
+  readonly position: FetchPosition;
+  readonly wait: StableOffsetWait;
+  /** The producer that began a transaction at the last stable offset. */
+  readonly owner: PartitionWriter | undefined;
+  readonly ownerActivity: WriterActivity;
+}
+
+type WriterActivity = 'writing' | 'stopped' | 'unknown';
+
+const writersByIndexAndServer = memoized((model) =>
+  groupBy(writersOf(model), ({ partition, request }) => `${partition.index} ${request.server}`),
+);
+
+const writersByPartition = memoized((model) => groupBy(writersOf(model), ({ partition }) => partition));
+
+const writersByTransactionalId = memoized((model) => groupBy(writersOf(model), ({ transactionalId }) => transactionalId));
+
+export function* blockedConsumers(model: Model): Generator<BlockedConsumer> {
+  for (const position of positionsOf(model)) {
+    for (const wait of longWaitsOf(position)) {
+      const owner = writerAt(model, position, wait.offset);
+      const ownerActivity = activityOf(model, possibleWritersOfOwner(model, owner, position), wait);
+
+      // The end of the transaction may be visible only on another connection.
+      const lastStableOffset = position.partition.log?.lastStableOffset ?? 0;
+      const isOver = wait.isOver || lastStableOffset > wait.offset;
+      yield { position, wait: { ...wait, isOver }, owner, ownerActivity };
+    }
+  }
+}
+
+/** A known owner has a writer for each partition that it writes to. An unknown owner may be any writer of the consumer's partition. */
+function possibleWritersOfOwner(model: Model, owner: PartitionWriter | undefined, position: FetchPosition): readonly PartitionWriter[] {
+  if (owner) return writersByTransactionalId(model).get(owner.transactionalId) ?? [];
+  return writersByPartition(model).get(position.partition) ?? [];
+}
+
+function longWaitsOf({ transactionWait, longestPastWait }: FetchPosition): StableOffsetWait[] {
+  const isLong = (each: StableOffsetWait | null): each is StableOffsetWait => waitMillis(each) >= LONG_MILLIS;
+  if (!isLong(transactionWait)) return isLong(longestPastWait) ? [longestPastWait] : [];
+
+  // Beside a long current wait, a past one is worth reporting only if it was much longer.
+  const wasPastWaitMuchLonger = longestPastWait !== null && waitMillis(longestPastWait) > STALL_FACTOR * waitMillis(transactionWait);
+  return wasPastWaitMuchLonger ? [transactionWait, longestPastWait] : [transactionWait];
+}
+
+/** The producer that began a transaction at an offset of a consumer's partition. */
+function writerAt(model: Model, { partition, request }: FetchPosition, offset: number): PartitionWriter | undefined {
+  // The list of start offsets is limited, so the start of the longest transaction is kept separately.
+  const beganThere = ({ startOffsets, longestStart }: PartitionWriter) => longestStart === offset || startOffsets.includes(offset);
+  const writer = writersByPartition(model).get(partition)?.find(beganThere);
+  if (writer !== undefined) return writer;
+
+  // Produce may give the topic by name and Fetch by id, or the reverse, so that one topic appears as two. So guess among the writers of
+  // this partition number at this broker.
+  const candidates = writersByIndexAndServer(model).get(`${partition.index} ${request.server}`) ?? [];
+  return guessByTopic(partition.topic, candidates.filter(beganThere));
+}
+
+/** Null if the owner is unknown, or if {@link writerAt} only guessed it. */
+export function certainOwnerOf({ owner, position }: BlockedConsumer): PartitionWriter | null {
+  if (owner === undefined) return null;
+
+  const isGuessed = owner.topic !== position.topic;
+  return isGuessed ? null : owner;
+}
+
+/** Whether any writer was still writing near the end of the wait so far. */
+function activityOf(model: Model, writers: readonly PartitionWriter[], { until }: StableOffsetWait): WriterActivity {
+  if (writers.length === 0) return 'unknown';
+
+  const waitEnd = until.last;
+  const lastWrites = writers.map(({ request }) => request);
+  const areAllSilent = lastWrites.every((write) => elapsed(write.answeredAt, waitEnd) >= LONG_MILLIS);
+  if (!areAllSilent) return 'writing';
+
+  const wouldShowWrites = lastWrites.every((write) => wouldShowTraffic(model, write, write.answeredAt, waitEnd));
+  return wouldShowWrites ? 'stopped' : 'unknown';
+}

@@ -1,0 +1,134 @@
+import { groupBy, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { apiKeysOf, FETCH } from '../../../../protocol/schema/api-keys.ts';
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
+import { elapsed, isAfter } from '../../../../request/instants.ts';
+import { type Message, message } from '../../../../wording/message.ts';
+import type { PartitionWriter } from '../../../entities/producers/producers.ts';
+import { countClients, type Harm } from '../../../findings/harm.ts';
+import { type Finding, resourceFields, type Sentences, senderFields } from '../../../findings/rule.ts';
+import { waitMillis } from '../../../model/consumers/stable-offset-waits.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { aboutConsumers, fullNames } from '../../../wording/consumers/consumer-names.ts';
+import { tooShortToTell } from '../../../wording/doubts.ts';
+import { type BlockedConsumer, certainOwnerOf, LONG_MILLIS } from './blocked-consumers.ts';
+import { CHECKPOINT_MILLIS, hasComparableWait, isHarmfulWait, isUsualWait } from './transaction-waits.ts';
+
+// The finding about read_committed consumers that waited for an open transaction. The owner is the producer of that transaction.
+
+const MAY_COMMIT_RARELY = tooShortToTell(
+  message`whether the producer just commits that rarely`,
+  say.duration(CHECKPOINT_MILLIS),
+  message`check with ${KAFKA_COMMANDS.describeProducers} whether the transaction is still open`,
+);
+
+const PRESENT_VERBS = { is: 'is', hasBeen: 'has been', hasBlocked: 'has blocked', withholds: 'withholds' } as const;
+
+const PAST_VERBS = { is: 'was', hasBeen: 'was', hasBlocked: 'blocked', withholds: 'withheld' } as const;
+
+type Verbs = typeof PRESENT_VERBS | typeof PAST_VERBS;
+
+/** `consumers` are those that one transaction blocks in one topic, with the longest wait first. */
+export function describeOpenTransaction(model: Model, consumers: NonEmpty<BlockedConsumer>): Finding {
+  const [longest] = consumers;
+  const { position, wait, owner } = longest;
+  const { topic } = position;
+  const { clients: consumerClients, groups } = aboutConsumers(consumers.map((each) => each.position));
+  const clients = owner ? [owner.request.client, ...consumerClients] : consumerClients;
+
+  // A consumer that stops fetching the partition doesn't learn when the transaction ends.
+  const hasStoppedFetching = elapsed(wait.until.last, model.capture.end) >= LONG_MILLIS;
+  const isPast = wait.isOver || hasStoppedFetching;
+  const verbs = isPast ? PAST_VERBS : PRESENT_VERBS;
+  const isTooEarlyToTell = !isPast && !hasComparableWait(wait);
+  const isOwnerGuessed = owner !== undefined && certainOwnerOf(longest) === null;
+
+  return {
+    title: message`an open transaction ${verbs.hasBlocked} consumers of ${say.topic(topic)} for ${say.duration(waitMillis(wait))}`,
+    text: [
+      ...blockingSentences(consumers, verbs),
+      hasStoppedFetching && !wait.isOver && message`the capture does not show when the transaction ended`,
+      repetitionSentence(longest),
+    ],
+    probableCause: isOwnerGuessed && message`it ${verbs.is} ${transactionName(owner)}`,
+    ...(isTooEarlyToTell && MAY_COMMIT_RARELY),
+    action: adviceFor(longest),
+    about: { topics: [topic], clients, groups },
+    count: countWithheldOffsets(consumers),
+    first: wait.first,
+    last: wait.until.last,
+    ...senderAndEvidence(longest),
+    ...resourceFields(topic),
+    harm: harmOf(consumers),
+    subjects: [...clients, ...groups],
+  };
+}
+
+function transactionName({ transactionalId, request }: PartitionWriter): Message {
+  return message`transaction ${say.quoted(transactionalId)} of ${say.client(request.client)}`;
+}
+
+function blockingSentences(consumers: NonEmpty<BlockedConsumer>, verbs: Verbs): Sentences {
+  const [{ wait }] = consumers;
+  const positions = consumers.map(({ position }) => position);
+  const partitions = unique(positions, ({ partition }) => partition);
+  const owner = certainOwnerOf(consumers[0]);
+
+  const transaction = owner ? transactionName(owner) : 'a transaction';
+  // Offsets also count transaction markers.
+  const records = message`up to ${say.pluralize(countWithheldOffsets(consumers), 'record')}`;
+  const untilEnd = wait.isOver ? ' until the transaction ended' : '';
+  return [
+    message`${transaction} ${verbs.hasBeen} open for at least ${say.duration(waitMillis(wait))} in ${say.partitions(partitions)}`,
+    partitions.length === 1 &&
+      message`the last stable offset ${verbs.is} ${wait.offset}, and the log end ${verbs.is} ${wait.highWatermark}`,
+    message`with read_committed, the broker ${verbs.withholds} ${records} from ${fullNames(positions)}${untilEnd}`,
+  ];
+}
+
+/** Each partition counts once, with its longest wait. */
+function countWithheldOffsets(consumers: readonly BlockedConsumer[]): number {
+  const byPartition = groupBy(consumers, ({ position }) => position.partition);
+  const longestWaits = Array.from(byPartition.values(), ([longest]) => longest.wait);
+  return sumOf(longestWaits, ({ highWatermark, offset }) => highWatermark - offset);
+}
+
+function repetitionSentence(consumer: BlockedConsumer): Message | null {
+  if (!hasComparableWait(consumer.wait)) return null;
+
+  const otherTransaction = message`another transaction there was open for at least ${say.duration(consumer.wait.longestOtherMillis)}`;
+  return isUsualWait(consumer) ? message`this may be normal, because ${otherTransaction}` : otherTransaction;
+}
+
+/** Points to the producer's requests if it is known, and otherwise to the consumer's. */
+function senderAndEvidence({ position, wait, owner }: BlockedConsumer): Pick<Finding, 'server' | 'proof' | 'evidence'> {
+  if (owner === undefined) {
+    const { server, client } = position.request;
+    return { server, proof: null, evidence: { view: 'lines', apis: [FETCH], clients: [client] } };
+  }
+
+  const { request } = owner;
+  // The evidence must include a write of the producer. If none came during the wait, `proof` points to the last one before the wait.
+  const wroteSinceWaitBegan = isAfter(request.sentAt, wait.first);
+  const proof = wroteSinceWaitBegan ? null : request.sentAt;
+  return { ...senderFields(request), proof, evidence: { view: 'lines', apis: apiKeysOf('Produce', 'EndTxn'), clients: [request.client] } };
+}
+
+function harmOf(consumers: NonEmpty<BlockedConsumer>): Harm | null {
+  const [longest] = consumers;
+  if (!isHarmfulWait(longest)) return null;
+  return { kind: 'blocked', clients: countClients(consumers.map(({ position }) => position.request)), millis: waitMillis(longest.wait) };
+}
+
+function adviceFor(consumer: BlockedConsumer): Message {
+  const owner = certainOwnerOf(consumer);
+  const producer = owner ? say.client(owner.request.client) : null;
+  const isOwnerStillWriting = owner !== null && consumer.ownerActivity === 'writing';
+  if (consumer.wait.isOver || isOwnerStillWriting)
+    return message`make ${producer ?? 'the producer'} end its transactions sooner. A lower transaction timeout limits the wait after a crash, but aborts any transaction that takes longer`;
+
+  const restart = message`If it hangs or has crashed, restart it with the same transactional.id; that aborts the transaction, whose records must be sent again`;
+  return producer
+    ? message`check why ${producer} does not commit. ${restart}`
+    : message`find the producer with ${KAFKA_COMMANDS.describeProducers}. ${restart}`;
+}

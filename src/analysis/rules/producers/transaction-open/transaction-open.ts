@@ -1,0 +1,33 @@
+import { groupByFields } from '../../../../base/collections.ts';
+import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
+import type { Rule } from '../../../findings/rule.ts';
+import { waitMillis } from '../../../model/consumers/stable-offset-waits.ts';
+import { type BlockedConsumer, blockedConsumers } from './blocked-consumers.ts';
+import { describeOpenTransaction } from './open-transaction-finding.ts';
+
+export const transactionOpen: Rule = {
+  code: 'transaction-open',
+  docs: {
+    title: 'Long open transaction',
+    what:
+      'An open transaction holds back the last stable offset of a partition. ' +
+      'Consumers with isolation.level=read_committed get no records beyond that offset, whichever producer wrote them.',
+    causes: [
+      'The producer hangs or has crashed, and transaction.timeout.ms has not expired yet.',
+      'The producer commits rarely.',
+      'The transaction is hanging: the partition has records of a transaction that the coordinator does not know (KIP-664).',
+    ],
+    routineWhen: 'The producer commits at long intervals by design, such as at the checkpoints of a stream processor.',
+    action:
+      "First check that the application can send the transaction's records again. " +
+      'They are aborted when transaction.timeout.ms expires or the producer restarts. ' +
+      `If the transaction outlasts transaction.max.timeout.ms, run ${KAFKA_COMMANDS.findHangingTransactions}. ` +
+      'Abort only the transactions that this command lists.',
+  },
+  causedBy: ['broker-stopped', 'broker-unresponsive'],
+  *find(model) {
+    const consumers = [...blockedConsumers(model)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
+    const keyOf = ({ position, owner, wait }: BlockedConsumer) => [position.topic, owner?.transactionalId, wait.isOver];
+    for (const consumersOfTransaction of groupByFields(consumers, keyOf)) yield describeOpenTransaction(model, consumersOfTransaction);
+  },
+};

@@ -1,0 +1,84 @@
+import type { ConfigChange } from '../../../configs/facts.ts';
+import { actionMessage, listEditMessage, valuesMessage } from '../../../configs/wording.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import { type Batch, type Changes, isBlindDelete } from '../../inference/configs/batches.ts';
+import * as say from '../../names/say.ts';
+import { authorMessage, changedOrSet, unconfirmedSentence } from './config-changes.ts';
+import { configsMessage, keysInShort, keysMessage, resourcesMessage } from './config-names.ts';
+
+/** `cut` is for a retention that was lowered. For the other verbs, see {@link changedOrSet}. */
+type Verb = 'changed' | 'set' | 'cut';
+
+/**
+ * Who did what to which configs, with the old and the new values. A batch has all `changes` that one client made to the same keys of one or
+ * more resources. If its requests had the same values, `changesOfOneRequest` stands for them all; otherwise that is null.
+ */
+export function batchSentences({ changes, changesOfOneRequest }: Batch, verb: Verb = changedOrSet(changes)): Sentences {
+  const caveat = unconfirmedSentence(changes[0]);
+  const doRequestsDiffer = changesOfOneRequest === null;
+  if (doRequestsDiffer) return [...mixedBatchSentences(changes, verb), caveat];
+  if (changesOfOneRequest.length === 1) return [...oneKeySentences(changes, changesOfOneRequest, verb), caveat];
+  return [...severalKeysSentences(changes, changesOfOneRequest, verb), caveat];
+}
+
+function mixedBatchSentences(changes: Changes, verb: Verb): Sentences {
+  const [first] = changes;
+  const count = say.pluralize(changes.length, verb === 'set' ? 'write' : 'change');
+  return [
+    message`${openingClause(changes, verb, keysMessage(changes))}, in ${count}`,
+    !first.isSecret && message`the first one ${valuesClause([first], verb)}`,
+    listEditSentence([first]),
+  ];
+}
+
+function oneKeySentences(changes: Changes, changesOfOneRequest: readonly ConfigChange[], verb: Verb): Sentences {
+  const [first] = changes;
+  if (verb === 'cut') return [message`${openingClause(changes, verb, keysMessage(changesOfOneRequest))}${valuesMessage(first)}`];
+  return [message`${authorMessage(first)} ${actionMessage(first, configsMessage(changes))}`, listEditSentence(changesOfOneRequest)];
+}
+
+/** This many keys with their old and new values fill a sentence. */
+const KEYS_PER_SENTENCE = 2;
+
+function severalKeysSentences(changes: Changes, changesOfOneRequest: readonly ConfigChange[], verb: Verb): Sentences {
+  // A blind delete removes a key that may never have been set, so there are no values to show.
+  const blindDeletes = changesOfOneRequest.filter(isBlindDelete);
+  const editsWithValues = changesOfOneRequest.filter((change) => !isBlindDelete(change));
+  const firstEdits = editsWithValues.slice(0, KEYS_PER_SENTENCE);
+  const furtherEdits = editsWithValues.slice(KEYS_PER_SENTENCE);
+
+  const sentences = [openingClause(changes, verb, keysInShort(changesOfOneRequest))];
+  if (firstEdits.length > 0) sentences.push(message`it ${valuesClause(firstEdits, verb)}`);
+
+  // If the remaining keys don't fit into one more sentence, only one of them is shown with its values, and the others are just named.
+  if (furtherEdits.length > KEYS_PER_SENTENCE) {
+    sentences.push(message`it also ${valuesClause(furtherEdits.slice(0, 1), verb)}`);
+    sentences.push(message`the others were ${keysMessage(furtherEdits.slice(1))}`);
+  } else if (furtherEdits.length > 0) {
+    sentences.push(message`it also ${valuesClause(furtherEdits, verb)}`);
+  }
+
+  if (blindDeletes.length > 0) sentences.push(message`it deleted ${keysMessage(blindDeletes)}`);
+  return [...sentences, listEditSentence(changesOfOneRequest)];
+}
+
+/** `client "ops" changed 3 configs of topic "orders"` */
+function openingClause(changes: Changes, verb: Verb, keys: Message): Message {
+  return message`${authorMessage(changes[0])} ${verb} ${keys} of ${resourcesMessage(changes)}`;
+}
+
+/** `changed retention.ms from 7 days to 1 hour` */
+function valuesClause(changes: readonly ConfigChange[], verbOfBatch: Verb): Message {
+  const keysWithValues = changes.map((change) => {
+    // `isSet` is false if the key was deleted, and null if that is unknown.
+    const setsSecret = change.isSecret && change.to.isSet !== false;
+    return message`${say.configKey(change.key)}${setsSecret ? ' to a secret value' : valuesMessage(change)}`;
+  });
+  return message`${verbOfBatch === 'cut' ? 'cut' : changedOrSet(changes)} ${say.list(keysWithValues)}`;
+}
+
+/** Describes the first change that edits the items of a list value, if there is one. */
+function listEditSentence(changes: readonly ConfigChange[]) {
+  return changes.map(listEditMessage).find(Boolean);
+}

@@ -1,0 +1,106 @@
+import { isNonEmpty, unique } from '../../../base/collections.ts';
+import type { ConfigChange } from '../../../configs/facts.ts';
+import { valueMessage } from '../../../configs/wording.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import type { Sentences } from '../../findings/rule.ts';
+import { isKeyMissing } from '../../inference/configs/missing-keys.ts';
+import { type ConfigOutcome, isLevelInDoubt, mayBeOfOldTopic, outcomesOf } from '../../inference/configs/outcomes.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../names/say.ts';
+import { conflictSentence } from './config-changes.ts';
+import { valuesAtEnd } from './config-end-values.ts';
+import { configsMessage, resourcesMessage } from './config-names.ts';
+
+// An outcome is what became of one config. Its `change` is the earliest of the given changes to that config, and its `lastChange` is the
+// last one in the capture, which may be the same.
+
+/** How long changes held, and the values at the end of the capture. With `shouldNameAuthor`, also who replaced the new values. */
+export function outcomeSentences(model: Model, changes: readonly ConfigChange[], shouldNameAuthor = true): Sentences {
+  return [replacementSentence(changes, shouldNameAuthor), ...finalValueSentences(model, changes)];
+}
+
+/** The clients that {@link outcomeSentences} names. */
+export function laterAuthors(changes: readonly ConfigChange[]) {
+  const author = changes.find(isReplaced)?.next?.madeBy?.client;
+  return author ? [author] : [];
+}
+
+/** Whether a later change replaced the value. The creation of a new topic with the same name doesn't count. */
+function isReplaced({ next }: ConfigChange): boolean {
+  return next !== null && next.op !== 'CREATE';
+}
+
+/** `client "oncall" undid the change 12 s later`, for the first change that another one replaced. */
+function replacementSentence(changes: readonly ConfigChange[], shouldNameAuthor: boolean): Message | null {
+  const change = changes.find(isReplaced);
+  if (!change?.next) return null;
+
+  const { next } = change;
+  const areMadeTogether = changes.every(({ at }) => at === change.at);
+  const areReplacedAlike = changes.every((other) => other.next?.at === next.at && other.next.isUndo === next.isUndo);
+  const theChange = areMadeTogether && areReplacedAlike ? 'the change' : 'one of these changes';
+  const valueClause = changes.length === 1 ? intermediateValueClause(next) : [];
+  const ending = message`${delayMessage(change, next)}${valueClause}`;
+  if (shouldNameAuthor && next.madeBy !== null)
+    return message`${say.actor(next.madeBy)} ${next.isUndo ? 'undid' : 'overwrote'} ${theChange} ${ending}`;
+
+  const brokerClause = next.broker === null ? '' : ' on one broker';
+  return message`${theChange} was ${next.isUndo ? 'undone' : 'overwritten'}${brokerClause} ${ending}`;
+}
+
+/** The end of `client "oncall" overwrote the change 12 s later, with 2 hours`. A final value has a sentence of its own. */
+function intermediateValueClause(overwrite: ConfigChange): Message {
+  const isFinalValue = overwrite.next === null;
+  if (isFinalValue || overwrite.isUndo || overwrite.isSecret || overwrite.to.value === null) return [];
+  return message`, with ${valueMessage(overwrite.key, overwrite.to.value)}`;
+}
+
+function delayMessage(change: ConfigChange, next: ConfigChange): Message {
+  // If its request was not captured, a change is known only to lie between `notBefore` and `notAfter`. So state the longest possible delay.
+  if (!change.madeBy || !next.madeBy) return message`within ${say.duration(elapsed(change.notBefore, next.notAfter))}`;
+
+  const millis = elapsed(change.at, next.at);
+  // Of two concurrent requests, the one that was sent first may take effect last.
+  return millis < 0 ? literal('at about the same time') : message`${say.duration(millis)} later`;
+}
+
+/** The values at the end of the capture, as far as they are known. */
+export function finalValueSentences(model: Model, changes: readonly ConfigChange[]): Sentences {
+  // The final value is unknown if a later DescribeConfigs lacks the key, or if a log level may since have been set via an ancestor logger.
+  const isEndKnown = ({ lastChange }: ConfigOutcome) => !isKeyMissing(lastChange, model) && !isLevelInDoubt(lastChange, model);
+  const outcomes = outcomesOf(model, changes).filter(isEndKnown);
+  const deletion = deletionSentence(outcomes.filter(({ deletedAt }) => deletedAt !== null));
+
+  // If a later response contradicts any written value, report that conflict instead of final values that could be false.
+  if (outcomes.some(({ lastChange }) => lastChange.conflictingRead)) return [...conflictSentences(outcomes), deletion];
+
+  // A change has no final value if its topic was deleted, even if the topic was then created again.
+  const ofExistingResources = outcomes.filter(({ deletedAt, lastChange }) => deletedAt === null && !mayBeOfOldTopic(lastChange, model));
+  return [isNonEmpty(ofExistingResources) && valuesAtEnd(model, ofExistingResources), deletion];
+}
+
+/** Says what the last responses had instead of the values that were written last. */
+function conflictSentences(outcomes: readonly ConfigOutcome[]): Sentences {
+  const [first, ...others] = outcomes.filter(({ lastChange }) => lastChange.conflictingRead);
+  if (first === undefined) return [];
+
+  const { change, lastChange } = first;
+  const isOneResource = outcomes.every((each) => each.lastChange.resource.name === lastChange.resource.name);
+  const configName = isOneResource ? say.configKey(lastChange.key) : configsMessage([lastChange]);
+  const theChange = lastChange === change ? 'the change' : 'the last change';
+  return [
+    conflictSentence(lastChange, theChange, configName),
+    others.length > 0 && message`the responses for ${say.pluralize(others.length, 'more config')} also differ from what was written`,
+    message`no response confirms that ${others.length > 0 ? 'these changes' : theChange} took effect`,
+  ];
+}
+
+function deletionSentence(outcomes: readonly ConfigOutcome[]): Message | null {
+  const [first] = outcomes;
+  if (first === undefined) return null;
+
+  const topics = unique(outcomes, ({ change }) => change.resource.name).length;
+  if (topics > 1) return message`${topics} of the topics were deleted later`;
+  return message`${resourcesMessage([first.change])} was deleted ${say.duration(elapsed(first.change.at, first.deletedAt))} after the change`;
+}

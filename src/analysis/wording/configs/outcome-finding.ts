@@ -1,0 +1,100 @@
+import type { ConfigChange } from '../../../configs/facts.ts';
+import { describeConfigsCommand } from '../../../protocol/schema/kafka-commands.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import type { Finding } from '../../findings/rule.ts';
+import { areRestored } from '../../inference/configs/outcomes.ts';
+import type { Model } from '../../model/model.ts';
+import { joinSentences } from '../sentences.ts';
+import { changeFinding } from './change-finding.ts';
+import { CHANGED_AGAIN } from './config-advice.ts';
+import { conflictSuffix, unconfirmedSentence } from './config-changes.ts';
+import { laterAuthors, outcomeSentences } from './config-outcomes.ts';
+
+/** What a rule says about its changes. */
+interface ChangeWords extends Pick<Finding, 'title' | 'cause' | 'seen' | 'impact' | 'action'> {
+  /** Keys that the text names besides the changed ones. */
+  readonly keys?: readonly string[];
+  /** Present if the changes are harmful. `adviceAfterUndo` replaces `action` if the old values are back. */
+  readonly harmful?: { readonly adviceAfterUndo: string };
+}
+
+const ORDER_UNKNOWN = message`the changes may have happened in the opposite order, since the offset between the captures' clocks changed`;
+
+/**
+ * A finding about changes, with how long they held and the values at the end of the capture. For harmful changes, the finding also names
+ * the clients that changed the configs again.
+ */
+export function findingWithOutcome(model: Model, changes: readonly ConfigChange[], words: ChangeWords): Finding {
+  const isHarmful = words.harmful !== undefined;
+  const isOrderUnknown = changes.some((change) => mayBeSwapped(model, change.previous, change) || mayBeSwapped(model, change, change.next));
+
+  const { title, action } = isOrderUnknown
+    ? { title: message`${words.title} (order uncertain)`, action: message`${readAgain(changes)} to see which value is in effect` }
+    : titleAndAdvice(model, changes, words);
+
+  return {
+    ...changeFinding(model, changes, { keys: words.keys ?? [], clients: isHarmful ? laterAuthors(changes) : [] }),
+    configChanges: changes,
+    title,
+    action,
+    ...causeAndObservations(changes, words),
+    impact: words.impact,
+    outcome: joinSentences(...outcomeSentences(model, changes, isHarmful), isOrderUnknown && ORDER_UNKNOWN),
+  };
+}
+
+/**
+ * Whether two changes may have happened in the opposite order, because they were captured at two points whose clocks drifted apart. If the
+ * offset between the clocks varied from 100 to 400 ms, the order of changes that are less than 300 ms apart is unknown.
+ */
+function mayBeSwapped({ capture }: Model, earlier: ConfigChange | null, later: ConfigChange | null): boolean {
+  if (earlier === null || later === null) return false;
+
+  const gapMillis = elapsed(earlier.notAfter, later.notAfter);
+  const earlierFile = earlier.notAfter.capture;
+  const laterFile = later.notAfter.capture;
+  const hasEitherChange = (files: readonly number[]) => files.includes(earlierFile) || files.includes(laterFile);
+
+  return capture.clockOffsetChanges.some((drift) => {
+    const [filesOfOneClock, filesOfOtherClock] = drift.capturesByClock;
+    const eachClockTimedOneChange = hasEitherChange(filesOfOneClock) && hasEitherChange(filesOfOtherClock);
+    const driftMillis = drift.highMillis - drift.lowMillis;
+    return eachClockTimedOneChange && gapMillis < driftMillis;
+  });
+}
+
+/** Adapts the rule's title and advice to what became of the changes. */
+function titleAndAdvice(model: Model, changes: readonly ConfigChange[], words: ChangeWords): Pick<Finding, 'title' | 'action'> {
+  const { harmful } = words;
+  if (harmful && areRestored(model, changes)) return { title: message`${words.title} (later undone)`, action: harmful.adviceAfterUndo };
+
+  const lastingChanges = changes.filter(({ next }) => next === null);
+  return {
+    title: message`${words.title}${conflictSuffix(lastingChanges)}`,
+    action: harmful ? adviceOnLasting(lastingChanges, words.action) : words.action,
+  };
+}
+
+/**
+ * Undoing a change is advised only while it seems to be in effect. `lastingChanges` are those that no later change replaced. A
+ * `conflictingRead` is a later response that did not have the new value.
+ */
+function adviceOnLasting(lastingChanges: readonly ConfigChange[], undoAdvice: Finding['action']): Finding['action'] {
+  if (lastingChanges.length === 0) return CHANGED_AGAIN;
+  if (lastingChanges.every(({ conflictingRead }) => conflictingRead))
+    return message`${readAgain(lastingChanges)}, since a broker may apply a change late. If it did take effect and was a mistake, undo it at once`;
+  return undoAdvice;
+}
+
+function readAgain([change]: readonly ConfigChange[]): Message {
+  const command = change ? describeConfigsCommand(change.resource) : null;
+  return command === null ? message`read the config again` : message`read the config again (${literal(command)})`;
+}
+
+/** A request that no response confirms is not a proven cause, so its sentence is shown under "Seen", in place of the rule's `seen`. */
+function causeAndObservations(changes: readonly ConfigChange[], { cause, seen }: ChangeWords): Pick<Finding, 'cause' | 'seen'> {
+  const isUnconfirmed = changes.some((change) => unconfirmedSentence(change) !== null);
+  if (cause && isUnconfirmed) return { cause: null, seen: [cause] };
+  return seen ? { cause, seen } : { cause };
+}

@@ -1,0 +1,115 @@
+import { groupBy, type NonEmpty, unique } from '../../../base/collections.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import type { Client, RequestInfo } from '../../../request/request-info.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import { connectionOf, mayLackCloses } from '../../entities/connections/connections.ts';
+import { blockedDuring } from '../../findings/harm.ts';
+import { aboutServers, type Finding, findingFromRequests, type Sentences } from '../../findings/rule.ts';
+import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/capture/tcp-coverage.ts';
+import { type CloseReason, NOT_CAUSED_BY_REQUEST } from '../../inference/connections/close-reasons.ts';
+import { closings, type UnansweredClose } from '../../inference/connections/closings.ts';
+import { isFrequent } from '../../inference/statistics/episodes.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../names/say.ts';
+import { comparedUnanswered } from './connection-peers.ts';
+
+/** The time from the request to the close is mentioned only if it is at least this long. */
+const NOTABLE_WAIT_MILLIS = 1000;
+
+/** This many requests cut off within a short time no longer look like a single shutdown. */
+const MIN_REPEATED_CLOSES = 2;
+
+/** The reasons for which a comparison with a working client may help. */
+const COMPARED_WITH_PEER: readonly CloseReason[] = ['unknown', 'login-missing'];
+
+export interface Explanation extends Pick<Finding, 'showValuesOf' | 'probableCause' | 'action' | 'routine'> {
+  /** The end of the title `broker 1 closed 2 connections …`. */
+  readonly occasion: Message;
+  readonly cause: Sentences;
+}
+
+/**
+ * The `text` of a finding from {@link closedFor} begins with this many entries about the server: the missing response, the close, and the
+ * delay (which may be null). A caller can skip them to get the sentences about the cause.
+ */
+export const SENTENCES_ABOUT_SERVER = 3;
+
+type Explain = (group: NonEmpty<UnansweredClose>, clients: readonly Client[]) => Explanation;
+
+/** One finding for each server that closed connections for this reason, instead of responding to a request. */
+export function closedFor(model: Model, why: CloseReason, explain: Explain): Finding[] {
+  const matchingClosings = closings(model).filter((closing) => closing.why === why);
+  const byServer = groupBy(matchingClosings, ({ request }) => request.server);
+  return [...byServer.values()].map((group) => describe(model, group, explain));
+}
+
+function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Explain): Finding {
+  const [{ why, request, lastResponseAt, closedAfterMillis }] = group;
+  const { server } = request;
+  const requests = group.map((each) => each.request);
+  const clients = unique(requests, ({ client }) => client);
+  const connectionCount = unique(requests, (each) => connectionOf(model, each)).length;
+
+  const commonFields: Partial<Finding> = {
+    about: aboutServers(model, [server]),
+    variant: why,
+    count: connectionCount,
+    evidence: { view: 'trace', server, clients, since: why === 'idle' ? lastResponseAt : null },
+    harm: isHarmless(group) ? null : blockedDuring(requests),
+  };
+
+  const listener = say.listener(model, server);
+  const briefListener = say.listener(model, server, 'short');
+  const connections = say.atLeastIf(mayLackCloses(model, requests), say.pluralize(connectionCount, 'connection'));
+  const noResponse = message`${say.clients(clients)} got no response to ${requestsPhrase(requests, connectionCount)}`;
+  const delay = delaySentence(closedAfterMillis, connectionCount);
+
+  if (mayBeResetByNetwork(model, group)) {
+    return findingFromRequests(requests, {
+      ...commonFields,
+      title: message`requests to ${briefListener} ended in a reset on ${connections}`,
+      text: [noResponse, message`a reset ended ${connections} to ${listener}`, delay, NO_TCP_EVIDENCE],
+    });
+  }
+
+  const { occasion, cause, ...diagnosis } = explain(group, clients);
+  const comparison = COMPARED_WITH_PEER.includes(why) ? comparedUnanswered(model, group) : [];
+  return findingFromRequests(requests, {
+    ...commonFields,
+    ...diagnosis,
+    title: message`${briefListener} closed ${connections} ${occasion}`,
+    text: [noResponse, message`${listener} closed ${connections} instead of responding`, delay, ...cause, ...comparison],
+  });
+}
+
+function isHarmless(group: NonEmpty<UnansweredClose>): boolean {
+  const [{ why }] = group;
+  // A stale connection is one from before the capture that was never seen to work.
+  if (why === 'stale') return true;
+  if (why !== 'unknown') return false;
+
+  // A consumer or follower nearly always has a Fetch pending, so any broker shutdown cuts one off. That may be all that the capture shows
+  // of the shutdown.
+  const areFetchesOnWorkingConnections = group.every(({ request, lastResponseAt }) => request.apiKey === FETCH && lastResponseAt !== null);
+  const requests = group.map(({ request }) => request);
+  const isRepeated = isFrequent(requests, MIN_REPEATED_CLOSES);
+  return areFetchesOnWorkingConnections && !isRepeated;
+}
+
+/** `Metadata`; `5 requests (Metadata and Produce)` if a connection had more than one. */
+function requestsPhrase(requests: readonly RequestInfo[], connectionCount: number): Message {
+  const apis = say.list(requests.map(({ apiKey }) => say.api(apiKey)));
+  return requests.length > connectionCount ? message`${say.pluralize(requests.length, 'request')} (${apis})` : apis;
+}
+
+function delaySentence(delayMillis: number, connectionCount: number): Message | null {
+  const connection = connectionCount === 1 ? 'connection' : 'first connection';
+  return delayMillis >= NOTABLE_WAIT_MILLIS ? message`the ${connection} ended ${say.duration(delayMillis)} after the request` : null;
+}
+
+/** A capture without TCP headers or ACKs doesn't show whether the server or the network sent a reset. */
+function mayBeResetByNetwork(model: Model, group: NonEmpty<UnansweredClose>): boolean {
+  const [{ why, request }] = group;
+  if (!NOT_CAUSED_BY_REQUEST.includes(why)) return false;
+  return group.some((each) => connectionOf(model, each.request)?.isReset) && lacksTcpEvidence(model, request.server);
+}

@@ -1,0 +1,75 @@
+import { groupBy, type NonEmpty, unique } from '../../../base/collections.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import { connectionCount } from '../../entities/connections/connection-counts.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
+import { aboutServers, type Finding, type PartialFinding } from '../../findings/rule.ts';
+import { clientsOf } from '../../inference/network/paths.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../names/say.ts';
+
+/** The phrases for some connections to one server. */
+export interface ConnectionWords {
+  /** `broker 1 (10.0.0.1:9092)`, `server 10.0.0.1:9093` */
+  readonly server: Message;
+  /** For titles: `broker 1`, `server 10.0.0.1:9093` */
+  readonly briefServer: Message;
+  /** `client "a" on 10.0.0.9`; `host 10.0.0.9` where no request could be read. */
+  readonly clients: Message;
+  /** For titles: `host 10.0.0.9`, `3 hosts` */
+  readonly briefHosts: Message;
+  /** `3 connections` */
+  readonly connections: Message;
+}
+
+/**
+ * Groups connections by server, and returns one finding for each. Unless `describe` overrides them, the harm is that the clients were
+ * blocked, and the evidence is their trace.
+ */
+export function perServer(
+  model: Model,
+  connections: readonly CapturedConnection[],
+  describe: (words: ConnectionWords, group: NonEmpty<CapturedConnection>) => PartialFinding,
+): Finding[] {
+  return [...groupBy(connections, ({ server }) => server)].map(([server, group]) => {
+    const [{ client, host }] = group;
+    const hosts = unique(group, (each) => each.host);
+    const clients = clientsOf(model, group);
+    const span = spanOf(group.map(({ first }) => first));
+
+    const words = {
+      server: say.listener(model, server),
+      briefServer: say.listener(model, server, 'short'),
+      clients: clientsAndHosts(clients, hosts),
+      briefHosts: say.hostsInBrief(hosts),
+      connections: say.connections(group),
+    };
+
+    return {
+      count: connectionCount(group),
+      ...span,
+      client,
+      server,
+      about: { ...aboutServers(model, [server]), clients, hosts },
+      evidence: { view: 'trace', server, host },
+      harm: { kind: 'blocked', clients: hosts.length, millis: elapsed(span.first, span.last) },
+      ...describe(words, group),
+    };
+  });
+}
+
+/** `clients "a" and "b" on 10.0.0.9`; only the hosts if some of them have no known client. */
+export function clientsAndHosts(clients: readonly Client[], hosts: readonly string[]): Message {
+  // The snapshot length may have truncated a client id, which is then null.
+  const namedClients = clients.filter(({ id }) => id !== null);
+  if (unique(namedClients, ({ host }) => host).length < hosts.length) return say.hosts(hosts);
+  return message`${say.clientIds(namedClients)} on ${say.list(hosts.map(say.host))}`;
+}
+
+/** `client "a"`, `3 clients` */
+export function clientIdOrCount(clients: readonly Client[]): Message {
+  const [client, ...others] = new Set(clients);
+  if (client === undefined || others.length > 0) return say.pluralize(others.length + 1, 'client');
+  return client.id ? message`client ${say.clientId(client.id)}` : say.hosts([client.host]);
+}

@@ -1,0 +1,74 @@
+import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import type { Harm } from '../../findings/harm.ts';
+import { type Finding, findingFromRequests } from '../../findings/rule.ts';
+import { dataPathApis } from '../../inference/requests/error-verdicts.ts';
+import { THROTTLED } from '../../model/requests/errors.ts';
+import { effectSentence } from './error-impact.ts';
+import type { ErrorSummary } from './error-summary.ts';
+
+// In an `ErrorSummary`, each of the `errors` adds a judgement, such as its cause, to one of the `failures`. `failure` is the earliest one.
+
+/** Errors that the rules about groups and about fencing may explain. */
+export const membershipErrors = errorCodesOf(
+  'UNKNOWN_MEMBER_ID',
+  'ILLEGAL_GENERATION',
+  'FENCED_MEMBER_EPOCH',
+  'REBALANCE_IN_PROGRESS',
+  'PRODUCER_FENCED',
+  'INVALID_PRODUCER_EPOCH',
+  'FENCED_INSTANCE_ID',
+  'UNRELEASED_INSTANCE_ID',
+);
+/** With more APIs than this, the suggested command doesn't filter by API, so that it stays readable. */
+const MAX_LISTED_APIS = 6;
+
+/** A finding about errors. `fields.about` adds to their resources, clients and codes. */
+export function errorFinding(summary: ErrorSummary, { about, ...fields }: Parameters<typeof findingFromRequests>[1]): Finding {
+  const { failure, clients, codes, resources, count, first, last } = summary;
+  return findingFromRequests([failure.request], {
+    about: { ...resources.about, clients, errors: codes, ...about },
+    count,
+    first,
+    last,
+    evidence: evidenceOf(summary),
+    harm: harmOf(summary),
+    subjects: clients,
+    ...linkToCause(summary),
+    ...fields,
+  });
+}
+
+function evidenceOf({ failures, clients, apis, codes }: ErrorSummary): Finding['evidence'] {
+  // No filter selects throttled responses, so the suggested command can't list exactly those that the finding counts.
+  const isListable = failures.every(({ code }) => code !== THROTTLED);
+  // The command covers the time span of the `counted` requests, so the first and the last request of each failure are enough.
+  const counted = isListable ? failures.flatMap(({ request, lastRequest }) => [request, lastRequest]) : undefined;
+  return { view: 'lines', ...(apis.length <= MAX_LISTED_APIS && { apis }), errors: codes, clients, counted };
+}
+
+/**
+ * Limits which other finding can be shown as the cause of this one. With `explainedBy: [outage]`, for example, only a finding with that
+ * outage among its `subjects` can.
+ */
+function linkToCause({ errors, failures, codes }: ErrorSummary): Pick<Finding, 'explainedBy'> {
+  const [{ cause }] = errors;
+  if (cause !== undefined) return { explainedBy: [cause] };
+
+  // Membership errors get no such limit, so any simultaneous finding about the same clients can be their cause.
+  if (codes.some((code) => membershipErrors.has(code))) return {};
+  // Any other error is explained only by a finding that lists one of these very failures among its subjects.
+  return { explainedBy: failures };
+}
+
+export function harmOf(summary: ErrorSummary): Harm | null {
+  const { errors, apis, clients, count, millis } = summary;
+  if (!errors.some(({ isHarmful }) => isHarmful)) return null;
+
+  const effect = effectSentence(summary);
+  // Only errors of the APIs that are needed to produce and consume block a client. Others, as of admin requests, are just counted.
+  if (!apis.some((apiKey) => dataPathApis.has(apiKey))) return { kind: 'failed', count, effect };
+
+  const hasRefusedRecords = errors.some(({ family, failure }) => family !== 'throttle' && failure.request.apiKey === PRODUCE);
+  return { kind: hasRefusedRecords ? 'records-refused' : 'blocked', clients: clients.length, millis, effect };
+}

@@ -1,0 +1,82 @@
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import { DESCRIBE_CONFIGS, FIND_COORDINATOR, OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
+import { NOT_ENOUGH_REPLICAS } from '../../../../protocol/schema/effective-error.ts';
+import { errorCodesOf, INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC } from '../../../../protocol/schema/error-codes.ts';
+import { message } from '../../../../wording/message.ts';
+import { type Failure, sameErrorsOfNamedTopics } from '../../../entities/failures.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import { missingCoordinator } from '../../../inference/brokers/coordinators.ts';
+import { assignorOf } from '../../../inference/groups/assignors.ts';
+import type { Model } from '../../../model/model.ts';
+import * as say from '../../../names/say.ts';
+import { missingCoordinatorSentence } from '../../brokers/coordinators.ts';
+import { invalidDescribeConfigsHint, unknownKeyHint } from './config-hints.ts';
+import { coordinatorHint } from './coordinator-hint.ts';
+import { type Hint, hintWithSameRowText } from './hint.ts';
+import { timestampHint, transactionHint } from './produce-hints.ts';
+import { unknownTopicHint } from './unknown-topic-hint.ts';
+
+const [COORDINATOR_NOT_AVAILABLE, INVALID_CONFIG] = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'INVALID_CONFIG');
+const [INCONSISTENT_GROUP_PROTOCOL, UNKNOWN_MEMBER_ID] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL', 'UNKNOWN_MEMBER_ID');
+const [INVALID_TIMESTAMP] = errorCodesOf('INVALID_TIMESTAMP');
+
+/** A hint from the rest of the capture about an error that last occurred at `last`; null if there is none. */
+export function hintOf(model: Model, failure: Failure, last: PacketPosition): Hint | null {
+  const { code, request, resource, details, topic, group } = failure;
+  const missing = missingCoordinator(model, failure);
+  if (missing !== null) {
+    const brokers = missing.replicas.length > 0 ? say.brokers(missing.replicas) : message`the brokers that hold its replicas`;
+    return { sentence: missingCoordinatorSentence(missing), action: message`to give that partition a leader, bring back ${brokers}` };
+  }
+
+  if (code === COORDINATOR_NOT_AVAILABLE && request.apiKey === FIND_COORDINATOR) return coordinatorHint(model, failure);
+  if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(model, group, last);
+  if (code === UNKNOWN_MEMBER_ID && request.apiKey === OFFSET_COMMIT) return nonMemberHint(details);
+  if (code === INVALID_TIMESTAMP) return timestampHint(details.message, failure.first);
+  // This code may stand for an error of the transaction coordinator.
+  if (code === NOT_ENOUGH_REPLICAS) return transactionHint(failure);
+
+  if (resource === null) return null;
+  if (code === INVALID_TOPIC) return invalidNameHint(resource.name, request.apiKey);
+  if (code === UNKNOWN_TOPIC && topic !== null) {
+    // If the request had only a topic id, use the topic that the client requested by name, with the same error, at about the same time.
+    const namedTopic = failure.isForUnnamedTopic ? sameErrorsOfNamedTopics(model, failure)[0]?.topic : null;
+    return unknownTopicHint(model, namedTopic ?? topic, failure, last);
+  }
+  if (code === INVALID_CONFIG && resource.typeName === 'TOPIC') return unknownKeyHint(details.message);
+  if (code === INVALID_REQUEST && request.apiKey === DESCRIBE_CONFIGS) return invalidDescribeConfigsHint(failure);
+  return null;
+}
+
+/** Tools, and consumers that assign their own partitions, commit with generation -1 (`ClassicGroup.validateOffsetCommit`). */
+function nonMemberHint({ fields }: Failure['details']): Hint | null {
+  if (!fields.some(([name, value]) => name === 'generationIdOrMemberEpoch' && value === -1)) return null;
+  return {
+    sentence: message`the commit came from outside the group, and Kafka accepts such commits only while the group has no members`,
+    action: message`to move the group's offsets, stop its members first. If this is a consumer that assigns its own partitions, give it another group id, and copy its offsets there`,
+  };
+}
+
+/**
+ * Points out a space at either end of a name, which is easy to miss. Without such a space, the name is blamed only for DescribeConfigs,
+ * because other APIs also return INVALID_TOPIC_EXCEPTION for valid names.
+ */
+function invalidNameHint(name: string, apiKey: number): Hint | null {
+  // The wording for the output row of a refused DescribeConfigs.
+  const ofRefusalRow = message`no topic can have this name`;
+  const action = message`remove the space from the topic's name in the client`;
+  if (name.endsWith(' ')) return { sentence: message`the topic's name ends with a space`, action, ofRefusalRow };
+  if (name.startsWith(' ')) return { sentence: message`the topic's name begins with a space`, action, ofRefusalRow };
+  return apiKey === DESCRIBE_CONFIGS ? hintWithSameRowText(ofRefusalRow) : null;
+}
+
+function assignorHint(model: Model, group: Group, at: PacketPosition): Hint | null {
+  const assignor = assignorOf(model, group, at);
+  if (assignor === null) return null;
+
+  const uses = message`${assignor.isLater ? 'later used' : 'uses'} the assignor ${say.quoted(assignor.name)}`;
+  return {
+    sentence: message`the member has no assignor or protocol type in common with the group, which ${uses}`,
+    action: message`if this is another application than the running members, give it a group id of its own, which starts without committed offsets. Otherwise add ${say.quoted(assignor.name)} to its assignors; if its library lacks that one, give all members a common assignor`,
+  };
+}

@@ -1,0 +1,95 @@
+import test from 'ava';
+import { summary, traffic } from '../../../../../src/index.ts';
+import { range } from '../../../../helpers/group-lab.ts';
+import { captureOf, type ScriptedConnection } from '../../../../helpers/lab.ts';
+import { runCli } from '../../../../helpers/run-cli.ts';
+import { scratchFile } from '../../../../helpers/scratch.ts';
+import { fc } from '../../../../helpers/seeded.ts';
+import { commit, fetchExchange } from '../../../../helpers/traffic-lab.ts';
+import { simulate, WRITTEN_PER_SECOND } from './simulated-group.ts';
+
+const HUNG = { backlog: 5000, handled: () => 0 };
+const withHungMember = simulate({ partitions: [{}, { ...HUNG, member: 1 }], commitsOnlyChanges: true });
+
+/** Twelve groups that committed once, with a larger known lag than any other. Nothing shows whether they go on. */
+const largeLags: ScriptedConnection = {
+  client: '10.0.0.50:40000',
+  script: [
+    fetchExchange(58, { 'archive-0': {} }, { 'archive-0': { highWatermark: 1_000_000 } }),
+    ...range(12).map((index) => commit(59, `old-${index}`, { 'archive-0': { committedOffset: index } })),
+  ],
+};
+/** A problem that has nothing to do with the group. */
+const refused: ScriptedConnection[] = range(5).map((index) => ({
+  client: `10.0.0.60:${40_000 + index}`,
+  server: '10.0.0.7:9092',
+  syn: 'refused',
+  closedAt: 10 * index + 1,
+  script: [],
+}));
+const crowded = captureOf(...withHungMember, largeLags, ...refused);
+
+test('the row of a group with a hung member keeps its lag, and adds a lower bound', async (t) => {
+  const rows = await traffic(captureOf(...withHungMember));
+  const withoutCommit = { partitions: 1, lagAtLeast: 600 };
+
+  t.like(
+    rows.filter(({ type }) => type === 'group' || type === 'lag'),
+    [
+      { type: 'group', partitions: 2, partitionsKnown: 1, lag: 50, withoutCommit },
+      { type: 'lag', partition: 0, lag: 50, withoutCommit: null },
+      { type: 'lag', partition: 1, lag: null, committed: null, withoutCommit },
+    ],
+  );
+});
+
+test('the lower bound is what was written to the partitions of the hung members', async (t) => {
+  const areHung = fc.array(fc.boolean(), { minLength: 1, maxLength: 3 });
+  const property = fc.asyncProperty(areHung, fc.integer({ min: 10, max: 90 }), async (hung, seconds) => {
+    const partitions = [{}, ...hung.map((isHung, index) => ({ member: index + 1, ...(isHung && HUNG) }))];
+    const rows = await traffic(captureOf(...simulate({ partitions, seconds: seconds + 10, commitsOnlyChanges: true })));
+
+    const written = hung.filter(Boolean).length * (seconds + 10) * WRITTEN_PER_SECOND;
+    return (rows.find((row) => row.type === 'group')?.withoutCommit?.lagAtLeast ?? 0) === written;
+  });
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 20 }));
+});
+
+test('a group in trouble has a row in addition to the ten largest', async (t) => {
+  const groups = (await summary(crowded)).filter((row) => row.type === 'group').map(({ group }) => group);
+  t.deepEqual(groups, [...range(10).map((index) => `old-${index}`), 'billing']);
+});
+
+const views: Record<string, [words: string[], expected: RegExp]> = {
+  'the summary, beside a problem': [['summary'], /✖.*\nWorth a look\n +\? +group billing of topic orders: falls behind;[^\n]* lag ≥ 600/s],
+  'the table of traffic': [['traffic', '--rows', 'group'], /\n +group +state.*\n +billing +falls behind .* ≥ 600 /],
+  "the summary's table of groups": [['summary', '--rows', 'group'], /\n +group +state.*\n +billing +falls behind /],
+  'its page': [['describe', 'group', 'billing'], /\nConsumption +falls behind;.* lag ≥ 600\nFindings +none/],
+  "its topic's page": [['describe', 'topic', 'orders'], /\nGroups that are behind\n +billing +falls behind.*\nFindings +none/s],
+  "a member's page": [['describe', 'client', 'app-1'], /\nGroups that are behind\n +billing +falls behind.*\nFindings +none/s],
+  'the overview': [['describe'], /\nGroups that are behind\n.*\nGroups[^\n]*\n +group [^\n]*\n +billing /s],
+};
+
+for (const [view, [words, expected]] of Object.entries(views))
+  test(`a group with a hung member stands out in ${view}`, async (t) => {
+    t.regex((await runCli([...words, '-f', 'table', scratchFile(t, 'a.pcap', crowded)])).stdout, expected);
+  });
+
+const exitCodes: Record<string, [capture: Uint8Array, words: string[], code: number]> = {
+  'a hung member': [crowded, ['lag'], 4],
+  'a hung member in the selected group': [crowded, ['lag', '--group', 'billing'], 4],
+  'a hung member in another group': [crowded, ['lag', '--group', 'old-1'], 0],
+  'a group that keeps up': [captureOf(...simulate({ partitions: [{}, { member: 1 }] })), ['lag'], 0],
+  'a hung member, which is no problem': [captureOf(...withHungMember), ['problem'], 0],
+};
+
+for (const [title, [capture, words, code]] of Object.entries(exitCodes))
+  test(`summary --fail-on ${words[0]} exits with ${code} for ${title}`, async (t) => {
+    t.like(await runCli(['summary', '-q', '--fail-on', ...words, scratchFile(t, 'a.pcap', capture)]), { code });
+  });
+
+test('--fail-on lag names the group, or its pseudonym', async (t) => {
+  const words = ['summary', '-q', '--fail-on', 'lag', scratchFile(t, 'a.pcap', crowded)];
+  t.regex((await runCli(words)).stderr, /--fail-on lag: Group "billing" falls behind/);
+  t.regex((await runCli([...words, '--redact'])).stderr, /--fail-on lag: Group "group-\w+" falls behind/);
+});

@@ -1,0 +1,66 @@
+import { createHistogram } from 'node:perf_hooks';
+import test from 'ava';
+import { SparseTimeHistogram, TimeHistogram } from '../../../../src/analysis/model/statistics/percentiles.ts';
+import { Random } from '../../../bench/random.ts';
+import { fc } from '../../../helpers/seeded.ts';
+
+test('an empty histogram has no percentiles', (t) => {
+  const histogram = new TimeHistogram();
+  histogram.record(Number.NaN);
+  histogram.record(-5);
+  t.is(histogram.percentiles(), null);
+});
+
+test('with a single measurement, every percentile is that value, rounded to microseconds', (t) => {
+  const histogram = new TimeHistogram();
+  histogram.record(1_234_567);
+  t.deepEqual(histogram.percentiles(), { p50: 1.235, p95: 1.235, p99: 1.235, max: 1.235 });
+});
+
+test('percentiles are accurate to 0.1 %, and the maximum is exact', (t) => {
+  const histogram = new TimeHistogram();
+  for (let millis = 1; millis <= 1000; millis++) histogram.record(millis * 1e6);
+  const { p50, p95, p99, max } = histogram.percentiles() ?? { p50: 0, p95: 0, p99: 0, max: 0 };
+  for (const [got, wanted] of [
+    [p50, 500],
+    [p95, 950],
+    [p99, 990],
+  ] as const)
+    t.true(got >= wanted && got <= wanted * 1.001, `${got}, not ${wanted}`);
+  t.is(max, 1000);
+});
+
+test('the maximum is exact even for a time of more than a day', (t) => {
+  const histogram = new TimeHistogram();
+  histogram.record(2 * 24 * 3600 * 1e9);
+  t.is(histogram.percentiles()?.max, 2 * 24 * 3600 * 1e3);
+});
+
+test("percentiles are those of Node's HdrHistogram", (t) => {
+  const time = fc.integer({ min: 0, max: 46_000 }).map((exponent) => Math.round(2 ** (exponent / 1000)));
+  for (const times of fc.sample(fc.array(time, { minLength: 1, maxLength: 300, size: 'max' }), { numRuns: 100 })) {
+    const [ours, theirs] = [new TimeHistogram(), createHistogram({ lowest: 1000, highest: 86_400e9, figures: 3 })];
+    for (const nanos of times) for (const histogram of [ours, theirs]) histogram.record(nanos);
+    const [p50, p95, p99, max] = [50, 95, 99, 100].map(
+      (percent) => Math.round(Math.min(theirs.percentile(percent), Math.max(...times)) / 1e3) / 1e3,
+    );
+    t.deepEqual<unknown, unknown>(ours.percentiles(), { p50, p95, p99, max });
+  }
+});
+
+test('sparse histograms, small or large, add up to the percentiles of one histogram', (t) => {
+  const lengths = fc.array(fc.constantFrom(0, 1, 50, 4096, 4097, 9000), { minLength: 1, maxLength: 4 });
+  const property = fc.property(lengths, fc.integer(), (counts, seed) => {
+    const [random, whole, merged] = [new Random(seed), new TimeHistogram(), new SparseTimeHistogram()];
+    const parts = counts.map((count) => {
+      const part = new SparseTimeHistogram();
+      for (const nanos of Array.from({ length: count }, () => Math.round(random.logarithmic(1, 1e11))))
+        for (const histogram of [part, whole]) histogram.record(nanos);
+      merged.include(part);
+      return part;
+    });
+    t.deepEqual(SparseTimeHistogram.percentilesOf(parts), whole.percentiles());
+    t.deepEqual(SparseTimeHistogram.percentilesOf([merged]), whole.percentiles());
+  });
+  fc.assert(property, { numRuns: 30 });
+});
