@@ -7,8 +7,7 @@ import { TlsStage } from '../../src/pipeline/tls/tls-stage.ts';
 
 /** A part of one direction of a TCP stream: either data, or a gap of `missing` bytes. */
 export type Piece =
-  | { readonly direction: Direction; readonly bytes: Uint8Array }
-  | { readonly direction: Direction; readonly missing: number };
+  { readonly direction: Direction; readonly bytes: Uint8Array } | { readonly direction: Direction; readonly missing: number };
 
 /** The output of the TLS stage for one connection. */
 export interface Decrypted {

@@ -15,8 +15,7 @@ type Label = TopicUser['kind'] | 'member' | 'in' | null;
 
 /** A statement about the block's subject (depth 0, without a label), a user or a member. Or else the count of lines without room. */
 export type BlockLine<Text = string> =
-  | (Statement<Text> & { readonly depth: number; readonly label: Label })
-  | { readonly depth: number; readonly more: string };
+  (Statement<Text> & { readonly depth: number; readonly label: Label }) | { readonly depth: number; readonly more: string };
 
 /** The lines of a block in the body of `summary`, for the terminal and for the HTML report. */
 export function blockLines<Text>(block: Block<Text>, room: BlockRoom): BlockLine<Text>[] {

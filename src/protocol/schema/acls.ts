@@ -26,8 +26,7 @@ export interface Access {
 
 /** `unmatched`: the resource has ACLs, but none for this access, which is refused. With `no-acls`, `allow.everyone.if.no.acl.found` decides. */
 export type AclDecision =
-  | { readonly outcome: 'denied' | 'allowed'; readonly acl: Acl }
-  | { readonly outcome: 'unmatched' | 'no-acls'; readonly acl?: undefined };
+  { readonly outcome: 'denied' | 'allowed'; readonly acl: Acl } | { readonly outcome: 'unmatched' | 'no-acls'; readonly acl?: undefined };
 
 export type AclPart = 'resource' | 'principal' | 'operation' | 'host';
 
