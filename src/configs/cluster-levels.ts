@@ -13,8 +13,8 @@ import {
 import { compareTimes } from '../request/instants.ts';
 import type { Server } from '../request/server.ts';
 import { type Cause, type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from './facts.ts';
-import { type IsBeforeMoment, justAfter, type Level, NO_VALUE, valueIn } from './level.ts';
-import { LevelHistory, type LevelReport } from './level-history.ts';
+import { type IsBeforeMoment, justAfter, type Level, type LevelReport, NO_VALUE, valueIn } from './level.ts';
+import { LevelHistory } from './level-history.ts';
 import { BROKER_SOURCES, hasUnits, rankOf } from './levels.ts';
 import { changingKeys, type ReplayedKey, replay } from './replay.ts';
 import type { ConfigServers } from './servers.ts';

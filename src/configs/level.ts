@@ -2,6 +2,7 @@ import { countWhile, lastWhere } from '../base/collections.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { DEFAULT_CONFIG } from '../protocol/schema/enums.ts';
 import { compareTimes, isAfter } from '../request/instants.ts';
+import type { Server } from '../request/server.ts';
 import { type ConfigChange, type ConfigRead, MAX_SEARCHED_ITEMS, mayHaveEffect } from './facts.ts';
 import { type ConfigValue, UNKNOWN, UNSET } from './values.ts';
 
@@ -17,6 +18,19 @@ export function justBefore(packet: PacketPosition): IsBeforeMoment {
 
 export function justAfter(packet: PacketPosition): IsBeforeMoment {
   return (at) => !isAfter(at, packet);
+}
+
+/** The state of a level, as one response shows it. */
+export interface LevelReport {
+  readonly state: ConfigValue;
+  readonly server: Server;
+  readonly at: PacketPosition;
+  /** The response describes another resource, which inherits from this level. */
+  readonly isInferred?: boolean;
+  /** The response only lacks the key. */
+  readonly isAbsent?: boolean;
+  /** It is a CreateTopics response, which has the controller's values and not those of the broker that sends it. */
+  readonly isOfController?: boolean;
 }
 
 /** A change of one level. */

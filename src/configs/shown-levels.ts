@@ -5,7 +5,7 @@ import { BROKER, BROKER_LOGGER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../
 import { compareTimes } from '../request/instants.ts';
 import type { ConfigEntry, ConfigSet } from './config-set.ts';
 import type { ConfigResource, ResourceDescription } from './facts.ts';
-import type { LevelReport } from './level-history.ts';
+import type { LevelReport } from './level.ts';
 import { BROKER_SOURCES, levelsShownBy, type ShownLevel } from './levels.ts';
 import { observationsOf } from './series.ts';
 import { fallbackKeys } from './synonyms.ts';

@@ -3,8 +3,8 @@ import type { Resource } from '../protocol/decode/resources.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
 import { elapsed, isAfter } from '../request/instants.ts';
 import { MAX_LAG_MILLIS } from './facts.ts';
+import type { LevelReport } from './level.ts';
 import { effectiveFrom, eventsBetween, type IsBeforeMoment, justAfter, justBefore, type Level, type LevelEvent, valueIn } from './level.ts';
-import type { LevelReport } from './level-history.ts';
 import { rankOf } from './levels.ts';
 import { type ConfigValue, completed, isStaticOrDefault, reported } from './values.ts';
 

@@ -1,9 +1,9 @@
 import test from 'ava';
 import type { Cause, ConfigWrite, LogRecord } from '../../src/configs/facts.ts';
-import { justAfter, type LevelChange } from '../../src/configs/level.ts';
-import { LevelHistory, type LevelReport } from '../../src/configs/level-history.ts';
+import { justAfter, type LevelChange, type LevelReport } from '../../src/configs/level.ts';
+import { LevelHistory } from '../../src/configs/level-history.ts';
 import { ConfigServers } from '../../src/configs/servers.ts';
-import { type ConfigEdit, type ConfigValue, stored, UNSET } from '../../src/configs/values.ts';
+import { type ConfigEdit, type ConfigValue, stored, UNKNOWN, UNSET } from '../../src/configs/values.ts';
 import type { PacketPosition } from '../../src/pipeline/capture/packet.ts';
 import { ALTER_CONFIGS, CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../src/protocol/schema/api-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../src/protocol/schema/enums.ts';
@@ -80,6 +80,12 @@ const cases: readonly (readonly [title: string, facts: readonly Fact[], changes:
   ['another state at the same broker is a change', [read(0, 'a'), read(20, 'b')], ['a → b: changed; described'], 'b'],
   ['another state at a broker of the same cluster is a change', [read(0, 'a'), read(20, 'b', broker2)], ['a → b: changed; described'], 'b'],
   ['another state at a server of unknown cluster is no change', [read(0, 'a'), read(20, 'b', stranger)], [], 'unknown'],
+  [
+    'a value without a source at another broker may be of any level',
+    [read(0, 'a', broker1, { state: { ...UNKNOWN, value: 'a' } }), read(20, 'b', broker2, { state: { ...UNKNOWN, value: 'b' } })],
+    [],
+    'a',
+  ],
   [
     'a broker that lags does not undo a change',
     [read(0, 'a'), read(20, 'b'), read(21, 'a', broker2), read(22, 'b', broker2)],

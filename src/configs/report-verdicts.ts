@@ -1,0 +1,240 @@
+// Decides what one response means for the history of a level. Nothing here changes that history: level-history.ts acts on the verdicts.
+//
+// 1. `ambiguityOf`: can the report be used at all?
+// 2. `matchOf`: if its broker isn't known to have applied all changes, does it show one of them, the state before them, or a new state?
+// 3. `oldStateVerdict`: why does the broker still show an old state?
+// 4. `comparisonOf`: is a state that no known change explains a change of its own?
+//
+// test/configs/level-history.test.ts has an example of each verdict.
+
+import type { PacketPosition } from '../pipeline/capture/packet.ts';
+import type { Resource } from '../protocol/decode/resources.ts';
+import { configKey } from '../protocol/schema/config-keys.ts';
+import { isSameValue } from '../protocol/schema/config-verdicts.ts';
+import { elapsed, isAfter } from '../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../request/timings.ts';
+import { type Cause, type ConfigChange, isOnlyDescribed, MAX_LAG_MILLIS, MAX_SEARCHED_ITEMS } from './facts.ts';
+import type { LevelChange, LevelReport } from './level.ts';
+import type { ConfigServers } from './servers.ts';
+import { isPlaceholder } from './synonyms.ts';
+import { afterEdit, agree, type ConfigValue, mayResultFrom, UNKNOWN } from './values.ts';
+
+/** Requests to two brokers may have been captured on two hosts, whose clocks NTP keeps within a few tens of milliseconds (RFC 5905). */
+const CLOCK_ERROR_MILLIS = 100;
+
+/** What the facts so far say about a level. */
+export interface KnownLevel {
+  readonly resource: Resource;
+  readonly key: string;
+  readonly servers: ConfigServers;
+  readonly changes: LevelChange[];
+  /** The state now, and where it was last seen. */
+  current: LevelReport | null;
+  /** The last request whose outcome is unknown, and which may therefore have changed this level. */
+  unconfirmed: Cause | null;
+  /** The last report that may be of a lagging broker, or show an unseen change. */
+  undecided: LevelReport | null;
+}
+
+/** What is known of one broker. */
+export interface BrokerView {
+  readonly lastReport: LevelReport | null;
+  /** How many of the level's changes it is known to have applied. */
+  readonly applied: number;
+}
+
+export function stateOf({ current }: KnownLevel): ConfigValue {
+  return current?.state ?? UNKNOWN;
+}
+
+/** Like {@link agree}, but a placeholder may be whatever a broker resolved it to. */
+export function mayBeSameState(one: ConfigValue, other: ConfigValue): boolean {
+  return agree(one, other) || (isPlaceholder(one.value) !== isPlaceholder(other.value) && agree(one, { ...other, value: null }));
+}
+
+/** Whether all brokers have had the time to apply a change. */
+function hasPropagated({ notAfter }: ConfigChange, at: PacketPosition): boolean {
+  return elapsed(notAfter, at) >= PROPAGATION_MILLIS;
+}
+
+/** The request without a response, if it would have led to a state that was not yet seen at `notBefore`. */
+export function unconfirmedCauseOf(level: KnownLevel, state: ConfigValue, notBefore: PacketPosition): Cause | null {
+  const cause = level.unconfirmed;
+  if (cause === null || elapsed(cause.write.answeredAt, notBefore) > MAX_LAG_MILLIS) return null;
+
+  const before = stateOf(level);
+  const result = { ...afterEdit(level.resource, cause.edit, before), source: null };
+  return mayBeSameState(result, state) && (state.isSet || before.isSet !== false) ? cause : null;
+}
+
+/** Whether a report has an override that was replaced a moment ago, as a lagging broker shows it. */
+export function showsJustReplacedOverride(changes: readonly LevelChange[], { state, at }: LevelReport): boolean {
+  const recent = changes.slice(-MAX_SEARCHED_ITEMS);
+  const isJustReplaced = (index: number) => elapsed(recent[index + 1]?.notAfter ?? at, at) < PROPAGATION_MILLIS;
+  return state.isSet === true && recent.slice(0, -1).some(({ to }, index) => isJustReplaced(index) && mayBeSameState(to, state));
+}
+
+/** Why a report can neither confirm nor contradict the latest change. */
+type Ambiguity = 'key-may-be-hidden' | 'key-should-be-listed' | 'lagging-or-changed-again' | 'unknown-order';
+
+export function ambiguityOf(level: KnownLevel, report: LevelReport, { applied }: BrokerView): Ambiguity | null {
+  const latest = level.changes.at(-1);
+  if (latest === undefined) return null;
+
+  // If no broker has ever listed an accepted value, they may be hiding it. But Apache Kafka always lists a replication throttle that is set.
+  if (report.isAbsent && latest.to.isSet && latest.firstShownAt === null) {
+    const isAlwaysListed = configKey(level.resource.type, level.key)?.update === 'dynamic-only';
+    return isAlwaysListed && hasPropagated(latest, report.at) ? 'key-should-be-listed' : 'key-may-be-hidden';
+  }
+
+  const mayLag = applied < level.changes.length && !isCorroborated(level, report, latest);
+  if (mayLag && mayBeUnknownOldState(report, latest)) return 'lagging-or-changed-again';
+
+  return isOfUnknownOrder(level, report, latest) ? 'unknown-order' : null;
+}
+
+/** Whether a report is late for the state before a request, but not too late, and that state isn't known. */
+function mayBeUnknownOldState({ state, at }: LevelReport, change: ConfigChange): boolean {
+  if (change.madeBy === null || change.op === 'CREATE' || change.from.isSet !== null) return false;
+  return hasPropagated(change, at) && elapsed(change.notAfter, at) <= MAX_LAG_MILLIS && !mayBeSameState(change.to, state);
+}
+
+/** Whether another broker has reported the same state since a change. Two brokers hardly lag that far behind at once. */
+function isCorroborated({ undecided, servers }: KnownLevel, { state, server }: LevelReport, { notAfter }: ConfigChange): boolean {
+  if (undecided === null || !isAfter(undecided.at, notAfter)) return false;
+  return mayBeSameState(undecided.state, state) && servers.of(undecided.server).id !== servers.of(server).id;
+}
+
+/** A state that no known change explains may precede the latest write, if the clocks of two captures put it only just after that. */
+function isOfUnknownOrder({ changes }: KnownLevel, { state, at, server }: LevelReport, latest: ConfigChange): boolean {
+  const hasTwoClocks = latest.madeBy !== null && latest.server !== server && latest.notAfter.capture !== at.capture;
+  if (!hasTwoClocks || !(elapsed(latest.notAfter, at) <= CLOCK_ERROR_MILLIS)) return false;
+  return !changes.slice(-MAX_SEARCHED_ITEMS).some(({ from, to }) => mayBeSameState(from, state) || mayBeSameState(to, state));
+}
+
+/** Whether the last two requests were in flight together, and the earlier one took effect last. The order of the metadata log stands. */
+export function showsReversedOrder({ changes }: KnownLevel, { state, at }: LevelReport): boolean {
+  const earlier = changes.at(-2);
+  const later = changes.at(-1);
+  if (!earlier?.madeBy || !later?.madeBy || !hasPropagated(later, at) || !mayOverlap(earlier, later)) return false;
+  if (earlier.evidence.includes('metadata-log') && later.evidence.includes('metadata-log')) return false;
+  return mayBeSameState(earlier.to, state) && !mayBeSameState(later.to, state);
+}
+
+/** Whether the later of two writes may have been sent before the response to the earlier one. */
+function mayOverlap(earlier: ConfigChange, later: ConfigChange): boolean {
+  if (!isAfter(later.notBefore, earlier.notAfter)) return true;
+  const hasTwoClocks = earlier.server !== later.server && earlier.notAfter.capture !== later.notBefore.capture;
+  return hasTwoClocks && elapsed(earlier.notAfter, later.notBefore) <= CLOCK_ERROR_MILLIS;
+}
+
+type Match =
+  /** The result of the change at `index`. The broker is now known to have applied `applied` changes. */
+  | { readonly kind: 'result'; readonly index: number; readonly applied: number }
+  /** A state that has been replaced: by the change `replacedBy`, if that is certain. */
+  | { readonly kind: 'old-state'; readonly replacedBy: LevelChange | null }
+  /** Not the value of a CreateTopics request. Some servers create the topic and ignore its configs. */
+  | { readonly kind: 'ignored-at-creation' }
+  | { readonly kind: 'new-state' };
+
+/** What a report shows of the changes that its broker isn't known to have applied. */
+export function matchOf({ changes }: KnownLevel, report: LevelReport, view: BrokerView, latest: LevelChange): Match {
+  const isSettled = hasPropagated(latest, report.at);
+  const index = indexOfResult(changes, report, view.applied, isSettled);
+  if (index !== null) {
+    // After changes from A to B to A in quick succession, a broker that reports A may not have applied B yet.
+    const pending = changes.slice(Math.max(view.applied, index - MAX_SEARCHED_ITEMS), index + 1);
+    const mayBeBefore = !isSettled && pending.some(({ from }) => from.isSet !== null && agree(from, report.state));
+    return { kind: 'result', index, applied: mayBeBefore ? view.applied : index + 1 };
+  }
+
+  if (repeatsLastReport(report, view)) return { kind: 'old-state', replacedBy: null };
+
+  const firstPending = changes.slice(-MAX_SEARCHED_ITEMS).find((change) => !hasPropagated(change, report.at)) ?? latest;
+  if (mayLagBehind(latest, report) && firstPending.op !== 'CREATE' && mayBeSameState(firstPending.from, report.state)) {
+    const isOldStateKnown = firstPending.from.value !== null || firstPending.from.isSet === false;
+    if (isOldStateKnown) return { kind: 'old-state', replacedBy: firstPending };
+
+    // After several writes, an unknown override may as well be another client's, written between them at another broker.
+    const mayBeInBetween = firstPending !== latest && report.state.isSet;
+    if (!isSettled) return { kind: 'old-state', replacedBy: mayBeInBetween ? null : firstPending };
+  }
+
+  return { kind: isOnlyRequestedAtCreation(latest) ? 'ignored-at-creation' : 'new-state' };
+}
+
+/** The index of the newest change that may have produced the reported state, among those from `applied` on. */
+function indexOfResult(changes: readonly LevelChange[], { state, at }: LevelReport, applied: number, isSettled: boolean): number | null {
+  for (let index = changes.length - 1; index >= Math.max(applied, changes.length - MAX_SEARCHED_ITEMS); index--) {
+    const { from, to, notAfter, edit } = changes[index] as LevelChange;
+    const isOldValue = !isSettled && isPlaceholder(to.value) && isSameValue(from.value, state.value);
+    if (mayBeSameState(to, state) && !isOldValue && (edit === null || mayResultFrom(edit, state.value))) return index;
+    if (elapsed(notAfter, at) > MAX_LAG_MILLIS) break;
+  }
+  return null;
+}
+
+export function repeatsLastReport({ state }: LevelReport, { lastReport }: BrokerView): boolean {
+  return lastReport !== null && mayBeSameState(lastReport.state, state);
+}
+
+function mayLagBehind({ firstShownAt, madeBy, notAfter }: ConfigChange, { at, isInferred }: LevelReport): boolean {
+  if (firstShownAt === null) return true;
+
+  // The first confirmation may itself come from a delayed broker, so lag behind an inherited value counts from its request.
+  const lagStart = isInferred && madeBy !== null ? notAfter : firstShownAt;
+  return !(elapsed(lagStart, at) > MAX_LAG_MILLIS);
+}
+
+function isOnlyRequestedAtCreation({ op, key, to, madeBy, evidence }: ConfigChange): boolean {
+  if (op !== 'CREATE' || !to.isSet || evidence.length > 1) return false;
+  return !isSameValue(madeBy?.createdConfigs?.get(key)?.value ?? null, to.value);
+}
+
+/** Why a broker reports a state that the latest change replaced. */
+type OldStateVerdict = 'lagging' | 'restored' | 'not-applied' | 'stuck-or-restored';
+
+export function oldStateVerdict(level: KnownLevel, { state, at, isInferred }: LevelReport, latest: LevelChange): OldStateVerdict {
+  const isSettled = hasPropagated(latest, at);
+  const awaitsReadBack = latest.madeBy !== null && !latest.evidence.includes('described');
+  const differs = !mayBeSameState(stateOf(level), state);
+
+  // No broker lags this long. Another resource's response proves the level's state, but not that the request had no effect.
+  if (differs && awaitsReadBack && isInferred && elapsed(latest.notAfter, at) > MAX_LAG_MILLIS) return 'restored';
+  // A request without a response explains the old state better than a stuck broker does.
+  if (differs && isSettled && unconfirmedCauseOf(level, state, latest.notAfter) !== null) return 'restored';
+  if (awaitsReadBack && isSettled && !isInferred) return 'not-applied';
+
+  // What a broker showed just after a request may have been the state before it, and not a change after it.
+  const previous = level.changes.at(-2);
+  const mayBeSwapped = previous?.madeBy && isOnlyDescribed(latest) && elapsed(previous.notAfter, latest.notAfter) < PROPAGATION_MILLIS;
+  return differs && (isSettled || mayBeSwapped) ? 'stuck-or-restored' : 'lagging';
+}
+
+/** Whether a report has just contradicted a request, so soon that its broker may yet apply it. */
+export function isEarlyContradiction(level: KnownLevel, report: LevelReport, change: ConfigChange): boolean {
+  if (change.contradictedAt !== report.at || isCorroborated(level, report, change)) return false;
+  return elapsed(change.notAfter, report.at) <= MAX_LAG_MILLIS;
+}
+
+type Comparison =
+  | { readonly kind: 'same' | 'not-comparable' | 'changed-or-other-cluster' }
+  | { readonly kind: 'changed'; readonly baseline: LevelReport; readonly isInferred: boolean };
+
+/** Compares a report that no known change explains with the last state: that of its own broker, if that is up to date. */
+export function comparisonOf(level: KnownLevel, report: LevelReport, view: BrokerView): Comparison {
+  const isFirstReport = view.lastReport === null;
+  const baseline = !isFirstReport && view.applied === level.changes.length ? view.lastReport : level.current;
+  if (baseline === null || repeatsLastReport(report, view) || mayBeSameState(baseline.state, report.state)) return { kind: 'same' };
+
+  // A server's first report shows a change only if it should have the earlier state too, or if a request without a response explains it.
+  if (isFirstReport && unconfirmedCauseOf(level, report.state, baseline.at) === null) {
+    // A value without a source may be a broker's own, unless an override of this level should have taken precedence over it.
+    if (report.state.isSet === null && !baseline.state.isSet) return { kind: 'not-comparable' };
+    if (!level.servers.isOneCluster(baseline.server, report.server)) return { kind: 'changed-or-other-cluster' };
+  }
+
+  // A value without a source may be that of any level.
+  const lacksSource = report.state.isSet === null || baseline.state.isSet === null;
+  return { kind: 'changed', baseline, isInferred: report.isInferred === true || (!isFirstReport && lacksSource) };
+}
