@@ -92,14 +92,10 @@ import { topicByAsking } from './topics/topic-by-asking.ts';
 import { topicReplaced } from './topics/topic-replaced.ts';
 
 // The list of rules. This folder has a subfolder for each subject, and in it one file or folder for each finding code, with the
-// documentation of that code. No rule imports another. What several rules need is in `wording/` or `inference/`, for example:
-//
-// - inference/requests/triage.ts: which errors are routine
-// - inference/requests/blame.ts: which change caused an error
-// - inference/brokers/outages/outages.ts: when a broker was down
+// documentation of that code. No rule imports another. What several rules need is in ../wording/ or ../inference/.
 //
 // A rule's own thresholds are in its file, and shared ones in request/timings.ts. Where many facts decide a verdict, the file has a
-// table of them, with a test for each row: see outages.ts and inference/network/causes.ts.
+// table of them, with a test for each row: see inference/network/causes.ts.
 
 /** All rules. Findings of equal harm are shown in this order. */
 export const rules: readonly Rule[] = [
