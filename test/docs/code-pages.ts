@@ -47,9 +47,22 @@ function findingsBySubject(): string {
   return Object.entries(SUBJECTS)
     .map(([folder, heading]) => {
       const own = rules.filter(({ code }) => folderOf(code) === folder);
-      return `## ${heading}\n\n${table(own.map(({ code, docs }) => [`\`${code}\`<br>${docs.title}`, docs]))}`;
+      return [`## ${heading}\n`, ...own.map(({ code, docs }) => findingSection(code, docs))].join('\n');
     })
     .join('\n');
+}
+
+/** The heading is the code alone, so that a link to it can be built from a `finding` row. */
+function findingSection(code: string, { title, what, causes = [], routineWhen, action }: CodeDocs & { readonly title: string }): string {
+  const causeList = causes.map((cause) => `- ${escaped(cause)}`).join('\n');
+  const paragraphs = [
+    `### \`${code}\``,
+    `**${escaped(title)}.** ${escaped(what)}`,
+    ...(causes.length === 0 ? [] : ['Possible causes:', causeList]),
+    `*When it is routine:* ${escaped(routineWhen ?? 'Never.')}`,
+    `*What to do:* ${escaped(action)}`,
+  ];
+  return `${paragraphs.join('\n\n')}\n`;
 }
 
 /** Throws for a rule without a subject, which would otherwise be missing from the page. */
@@ -75,7 +88,12 @@ function table(entries: readonly Entry[]): string {
   const rows = entries.map(([code, { what, causes = [], routineWhen, action, more = {} }]) => {
     const listed = causes.length === 0 ? [] : ['Possible causes:', ...causes.map((cause) => `• ${cause}`)];
     const cells = [[what, ...listed, ...Object.values(more).flat()].join('<br>'), routineWhen ?? 'Never.', action];
-    return `| ${code} | ${cells.map((cell) => cell.replaceAll(/[|*]|(?<=\b_*)_/g, '\\$&')).join(' | ')} |\n`;
+    return `| ${code} | ${cells.map(escaped).join(' | ')} |\n`;
   });
   return `| code | what it means | when it is routine | what to do |\n| --- | --- | --- | --- |\n${rows.join('')}`;
+}
+
+/** Escapes what Markdown would take for emphasis or for the end of a table cell. */
+function escaped(text: string): string {
+  return text.replaceAll(/[|*]|(?<=\b_*)_/g, '\\$&');
 }

@@ -39,7 +39,11 @@ const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] 
   ],
   [count(limits.MAX_API_USAGES), 'Combinations of client, broker and API on pages', 'The least busy ones are dropped. Totals stay exact.'],
   [count(limits.MAX_CLIENTS), 'Clients', 'Ids are folded, or ended clients are dropped: see [long captures](#long-captures).'],
-  [count(limits.MAX_WATCHED_CONNECTIONS), 'Ended connections in an analysis', 'The most repeated are only counted.'],
+  [
+    count(limits.MAX_WATCHED_CONNECTIONS),
+    'Ended connections in an analysis',
+    'Of similar ones, the first and the latest are kept, and the others are only counted: see [long captures](#long-captures).',
+  ],
   [count(limits.MAX_PARTITION_STATES), 'Partitions with a known leader and ISR', 'Those of unused topics are dropped first.'],
   [
     `${count(limits.MAX_INSPECTED_RECORDS)}, or ${mebibytes(limits.MAX_INSPECTED_BYTES)}`,

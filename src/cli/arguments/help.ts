@@ -110,7 +110,7 @@ const SHORT_HELP = `Usage: kafka-dissect [options] CAPTURE..    print the Descri
   decode HEX                  a frame from a log or a bug report
   explain NAME                what an API, config, error or finding means
 
-  -f line                     one line per exchange; also table, tree, ndjson
+  -f line                     a compact list; also table, tree, ndjson
   -i eth0 --filter "port 9092"    capture live instead of reading files
   --topic orders              only this topic; also --group, --resource broker:1
   --key retention.ms          only this config; also "*.ms"

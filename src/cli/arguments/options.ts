@@ -156,7 +156,8 @@ export const dissectOptions = {
   ...formatOptions(
     ['table', 'tree', 'ndjson', 'line', 'configs', 'csv'],
     'Output format (default: table on a terminal, ndjson otherwise). table prints results, writes and trees, with repeats merged; ' +
-      'tree every field of every exchange, line one line per exchange, configs one per config, csv the rows of --rows',
+      'tree every field of every exchange; line a compact list (in a pipe, one line per exchange); configs one line per config; ' +
+      'csv the rows of --rows',
   ),
   rows: {
     ...outputChoice(
