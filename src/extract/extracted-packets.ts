@@ -4,9 +4,9 @@ import { isLater, isSamePacket, type PacketPosition } from '../pipeline/capture/
 import type { Closing, Exchange, Frame, KafkaConnection } from '../pipeline/kafka/exchange.ts';
 import { hostPort } from '../pipeline/net/address.ts';
 import { type Segment, TcpFlag } from '../pipeline/net/segment.ts';
+import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
 import { ExtractedDirection } from './extracted-direction.ts';
 
-const SIZE_BYTES = 4;
 const FIN_OR_RST = TcpFlag.fin | TcpFlag.rst;
 
 interface ExtractedConnection {
@@ -152,7 +152,7 @@ function ownerOf(segment: Segment, source: string, connections: readonly Extract
 }
 
 function addFrame(direction: ExtractedDirection, { streamOffset, size, seq }: Frame): void {
-  if (seq !== null) direction.add(streamOffset, SIZE_BYTES + size, seq);
+  if (seq !== null) direction.add(streamOffset, SIZE_PREFIX_BYTES + size, seq);
 }
 
 function selectParts(connection: ExtractedConnection, segment: Segment, isFromClient: boolean): SelectedSegment | null {

@@ -8,6 +8,7 @@ import type { Closing, Exchange, Frame, KafkaConnection, Reason } from '../pipel
 import { ipv6Text } from '../pipeline/net/address.ts';
 import { TcpFlag } from '../pipeline/net/segment.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
+import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
 import type { PcapngWriter, WrittenPacket } from './pcapng-writer.ts';
 
 /** Packets begin with the IP header, so they contain no hardware addresses. */
@@ -17,7 +18,6 @@ const IP_BYTES = 40;
 const TCP_BYTES = 20;
 const HOP_LIMIT = 64;
 const WINDOW = 0xffff;
-const SIZE_BYTES = 4;
 /** Largest payload of one packet, in bytes. */
 const MAX_PAYLOAD_BYTES = 16_384;
 
@@ -65,7 +65,7 @@ export class RedactedPackets {
     const written = this.#connections.get(connection) ?? this.#open(exchange);
     this.#connections.set(connection, written);
     const { client, server, requestsEnd } = written;
-    written.requestsEnd = captured.streamOffset + SIZE_BYTES + captured.size;
+    written.requestsEnd = captured.streamOffset + SIZE_PREFIX_BYTES + captured.size;
     const comments = [`Exchange ${exchangeId(exchange)}`, ...(captured.streamOffset > requestsEnd ? [OMISSION_COMMENT] : [])];
     const requestBytes = request === null ? withHead(exchange.request, requestHead(exchange)) : decodedBytes(exchange.request, request);
     this.#frame(client, server, exchange.request, requestBytes, comments);
@@ -119,7 +119,7 @@ export class RedactedPackets {
     }
     if (last !== null && split < bytes.length) this.#packet(from, to, TcpFlag.ack, last, bytes.subarray(split));
     // Bytes that the capture lost become a gap in the sequence numbers here, too.
-    if (!NEVER_SENT.includes(damage)) from.next = (begin + SIZE_BYTES + size) | 0;
+    if (!NEVER_SENT.includes(damage)) from.next = (begin + SIZE_PREFIX_BYTES + size) | 0;
   }
 
   #packet(

@@ -1,6 +1,7 @@
 import { plural, pluralizeRaw } from '../base/text/quantities.ts';
-import { isWhole, matchesSizePrefix, type PastedFrame, SIZE_BYTES } from '../paste/pasted-frame.ts';
+import { isWhole, matchesSizePrefix, type PastedFrame } from '../paste/pasted-frame.ts';
 import { apiNames } from '../protocol/schema/api-keys.ts';
+import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
 
 /** `Metadata v12 request` */
 export function frameTitle({ apiKey, apiVersion, side }: PastedFrame): string {
@@ -17,7 +18,7 @@ export function frameNotes(frame: PastedFrame): string {
   if (size === null && !isWhole(frame)) notes.push('read as having no size prefix');
   if (decoded === null) notes.push('no schema for this version');
   if (size !== null && !matchesSizePrefix(frame)) {
-    notes.push(`the size prefix says ${size}, but is followed by ${pluralizeRaw(bytes.length - SIZE_BYTES, 'byte')}`);
+    notes.push(`the size prefix says ${size}, but is followed by ${pluralizeRaw(bytes.length - SIZE_PREFIX_BYTES, 'byte')}`);
   }
 
   if (decoded?.error) {

@@ -1,8 +1,7 @@
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { Forwarded } from '../protocol/decode/forwarded.ts';
+import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
 import type { MessageSide } from '../protocol/schema/schemas.ts';
-
-export const SIZE_BYTES = 4;
 
 /** A Kafka frame that was given directly, not in a capture. */
 export interface PastedFrame {
@@ -33,5 +32,5 @@ export function isWhole(frame: PastedFrame): boolean {
 }
 
 export function matchesSizePrefix({ size, bytes }: Pick<PastedFrame, 'size' | 'bytes'>): boolean {
-  return size === bytes.length - SIZE_BYTES;
+  return size === bytes.length - SIZE_PREFIX_BYTES;
 }

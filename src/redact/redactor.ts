@@ -13,14 +13,13 @@ import { brokerDefaultsIn } from '../protocol/decode/configs.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { Forwarded } from '../protocol/decode/forwarded.ts';
 import { DESCRIBE_CONFIGS } from '../protocol/schema/api-keys.ts';
+import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
 import type { Message } from '../wording/message.ts';
 import { pseudonymAt } from './frame-pseudonyms.ts';
 import { linkedPseudonymAt } from './linked-names.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 import { redactDecoded } from './redact-frame.ts';
 import { pseudonymOf, redactedText, redactMessage, redactRow } from './redact-record.ts';
-
-const SIZE_BYTES = 4;
 
 /**
  * Replaces client ids, addresses, names and values with pseudonyms, just before anything is printed. The output can then be shared, and
@@ -120,6 +119,6 @@ export class Redactor {
 /** The frame of a redacted message. A frame that wasn't decoded is zeroed. */
 function redactFrame(frame: Frame, decoded: Decoded | null): Frame {
   if (decoded === null) return { ...frame, bytes: new Uint8Array(frame.bytes.length) };
-  const missing = SIZE_BYTES + frame.size - frame.bytes.length;
-  return { ...frame, bytes: decoded.bytes, size: decoded.length + missing - SIZE_BYTES };
+  const missing = SIZE_PREFIX_BYTES + frame.size - frame.bytes.length;
+  return { ...frame, bytes: decoded.bytes, size: decoded.length + missing - SIZE_PREFIX_BYTES };
 }

@@ -1,9 +1,9 @@
 import { sumOf } from '../base/collections.ts';
+import { DAY_MILLIS } from '../contract/time.ts';
 import type { TimeSpan, Values } from '../wording/report.ts';
 
 /** Round distances between ticks, in seconds. */
 const TICK_SECONDS = [0.001, 0.005, 0.02, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200];
-const DAY_MILLIS = 86_400_000;
 const MAX_TICKS = 9;
 
 /** The time that a report covers, in intervals. */

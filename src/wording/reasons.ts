@@ -72,3 +72,6 @@ export function withoutResponseCounts({ exchanges, withoutFault }: SummaryRecord
 export function absenceText({ damage }: Frame): string {
   return damage === null || damage === 'frame-too-large' || damage === 'malformed' ? 'not decoded' : 'not captured';
 }
+
+/** Stands in for the fields of a message. */
+export const NO_SCHEMA = 'not decoded: no schema for this version';

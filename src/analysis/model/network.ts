@@ -17,7 +17,7 @@ import { secondsOf } from './statistics/series.ts';
  */
 const SLOWEST_KEPT = 8;
 /** A "stream" is a TCP connection, identified by its number. The TCP analysis keeps at most this many. */
-const MAX_STREAMS = MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS;
+export const MAX_STREAMS = MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS;
 const BYTES_PER_CHARACTER = 1;
 
 /** The bytes over time in one direction of a network path, which is a pair of a client host and a server. */

@@ -2,7 +2,7 @@ import type { Filter } from '../../filters/filter.ts';
 import { namedResources } from '../../filters/named-resources.ts';
 import type { Call, Exchange } from '../../pipeline/kafka/exchange.ts';
 import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
-import { SIZE_PREFIX_BYTES } from '../model/requests/request-counts.ts';
+import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { ConnectionState } from './connection-state.ts';
 import type { Handler, ReadExchange } from './handler.ts';

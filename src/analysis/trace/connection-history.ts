@@ -1,11 +1,9 @@
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Exchange } from '../../pipeline/kafka/exchange.ts';
 import { isClosed } from '../../pipeline/kafka/exchange.ts';
-import { API_VERSIONS, apiKeysOf, FIND_COORDINATOR } from '../../protocol/schema/api-keys.ts';
+import { API_VERSIONS, FIND_COORDINATOR, rebalanceApis } from '../../protocol/schema/api-keys.ts';
 import { heartbeatApis } from './api-classes.ts';
 import { mergeRules, type TraceEntry } from './step.ts';
-
-const joinApis = apiKeysOf('JoinGroup', 'SyncGroup');
 
 export interface TracedRequest extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
   readonly sentAt: PacketPosition;
@@ -83,13 +81,13 @@ function isWork({ mergeRule }: TraceEntry, apiKey: number): boolean {
 /** Commits, joins and heartbeats. `transfer` is set for the APIs that carry records or offsets, such as Produce, Fetch and OffsetCommit. */
 function isMemberRequest({ transfer }: TraceEntry, apiKey: number): boolean {
   if (transfer !== null) return transfer.kind === 'commit';
-  return joinApis.has(apiKey) || heartbeatApis.has(apiKey);
+  return rebalanceApis.has(apiKey) || heartbeatApis.has(apiKey);
 }
 
 /** Any request counts as an admin request unless it is typical of a producer or a consumer. */
 function isSuccessfulAdminRequest({ transfer, mergeRule }: TraceEntry, apiKey: number): boolean {
   // Steady work is writes, fetches, commits and heartbeats.
   const isSteadyWork = mergeRule === mergeRules.run;
-  const isOfProducerOrConsumer = transfer !== null || joinApis.has(apiKey) || isSteadyWork;
+  const isOfProducerOrConsumer = transfer !== null || rebalanceApis.has(apiKey) || isSteadyWork;
   return !isOfProducerOrConsumer && mergeRule.kind !== 'error';
 }

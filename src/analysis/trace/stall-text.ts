@@ -1,14 +1,11 @@
 import { pluralize } from '../../base/text/quantities.ts';
-import { FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
+import { FIN_BYTES, FULL_SIZE_BYTES, type StallEvidence } from '../../pipeline/tcp/connection-facts.ts';
 import { clauses } from '../../wording/exchanges/words.ts';
 import type { TcpStall } from '../entities/connections/connections.ts';
 import { otherSide } from '../entities/connections/connections.ts';
 import { isUnconfirmed } from '../inference/network/path-faults.ts';
 
 // The words of `trace` for a stall: a time in which a TCP connection made no progress. Stalls with the same key share a step (one line).
-
-/** A FIN takes one sequence number, so in a SACK it looks like a segment of one byte. */
-const FIN_BYTES = 1;
 
 /** Stalls are merged into one step if they lasted the same number of whole seconds, and have the same evidence. */
 export function stallMergeKey({ kind, sender, outcome, millis, retransmissions, ttls, evidence }: TcpStall): unknown[] {

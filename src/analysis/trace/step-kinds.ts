@@ -1,6 +1,6 @@
 import { LATE_MILLIS } from '../../contract/exchange-timing.ts';
 import type { StepRow } from '../../contract/step-row.ts';
-import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
+import { topicMetadataApis } from '../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../request/instants.ts';
 import { phraseText } from '../../wording/exchanges/description.ts';
 import { lacksPackets } from '../inference/capture/coverage.ts';
@@ -11,7 +11,6 @@ import type { TraceStep } from './step.ts';
 // `change` or `error`. The first exchange gives it a provisional kind, in `mergeRule`, which the complete step may raise or lower.
 
 const MIN_STORM_REQUESTS = 100;
-const topologyApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 
 /** Decides the final kinds of the steps of a trace, which it reads in order of time. */
 export class StepClassifier {
@@ -34,7 +33,7 @@ export class StepClassifier {
 
     // A `routine` step is lowered to `setup` if it only closes a fetch session, or only repeats known topic metadata.
     if (kind === 'routine' && onlyClosesFetchSession(step)) return 'setup';
-    if (!isOfApi(step, topologyApis)) return kind;
+    if (!isOfApi(step, topicMetadataApis)) return kind;
 
     const hasChanged = this.#updateTopology(step);
     return kind === 'routine' && !hasChanged ? 'setup' : kind;

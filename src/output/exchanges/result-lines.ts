@@ -6,7 +6,7 @@ import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { Describer } from '../../wording/exchanges/describer.ts';
 import { phraseText } from '../../wording/exchanges/description.ts';
 import { joined } from '../../wording/exchanges/words.ts';
-import { absenceText, missingResponseText } from '../../wording/reasons.ts';
+import { absenceText, missingResponseText, NO_SCHEMA } from '../../wording/reasons.ts';
 import { askedKeys, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
 import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import type { News } from './repeats.ts';
@@ -14,7 +14,6 @@ import { type Listing, type ResourceFacts, resourceLines } from './resource-line
 import { isPlainTopic, TopicTable } from './topic-table.ts';
 import { type ExchangeView, INDENT, labelledLines, STEP, textLines } from './view.ts';
 
-const NO_SCHEMA = 'not decoded: no schema for this version';
 const NO_KEYS: ReadonlySet<string> = new Set();
 
 /** The result of an exchange. For DescribeConfigs, the resources with their configs or errors. For other APIs, a short description. */

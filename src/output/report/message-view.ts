@@ -5,6 +5,7 @@ import { ForwardedDecoder } from '../../protocol/decode/forwarded.ts';
 import { MessageContext } from '../../protocol/decode/message-context.ts';
 import { auxAt, nodeAt } from '../../protocol/decode/walk.ts';
 import { DESCRIBE_CONFIGS, ENVELOPE } from '../../protocol/schema/api-keys.ts';
+import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
 import { Kind } from '../../protocol/schema/plan.ts';
 import type { Schemas } from '../../protocol/schema/schemas.ts';
 import { schemaJson } from '../explain/schema-json.ts';
@@ -38,7 +39,6 @@ export interface MessageView {
   readonly schema: string | null;
 }
 
-const SIZE_BYTES = 4;
 /** A longer value is truncated. The byte view beside the tree shows all of it. */
 const TEXT_COLUMNS = 4000;
 
@@ -66,7 +66,7 @@ export function messageView(schemas: Schemas, choice: MessageChoice): MessageVie
       { row: (row) => rows.push({ ...row, value: valueText(row) }) },
     );
 
-  addRows(decoded, facts.size + SIZE_BYTES);
+  addRows(decoded, facts.size + SIZE_PREFIX_BYTES);
   if (apiKey === ENVELOPE && hiddenEntries(decoded, hidden).size === 0) {
     const forwarded = forwardedMessage(schemas, choice, decoded);
     if (forwarded !== null) addRows(forwarded, forwarded.length);

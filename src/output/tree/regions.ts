@@ -4,6 +4,7 @@ import { secretTagsOffset } from '../../protocol/decode/secrets.ts';
 import { tagContent } from '../../protocol/decode/unknown-tags.ts';
 import { auxAt, childEntries, nodeAt } from '../../protocol/decode/walk.ts';
 import { BATCH_HEADER_BYTES, MAGIC_OFFSET } from '../../protocol/schema/batch-layout.ts';
+import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
 import { Kind, type PlanNode } from '../../protocol/schema/plan.ts';
 import type { Region } from '../theme.ts';
 
@@ -30,13 +31,11 @@ export const regionOrder = Object.keys(regionNames) as readonly Region[];
 
 /** Bytes before the records of a batch, or before the key of a message, by magic. */
 const headerBytes: readonly number[] = [18, 26, BATCH_HEADER_BYTES];
-/** Bytes of the size prefix. */
-const SIZE_BYTES = 4;
 
 /** The regions of a frame of `length` bytes that has no schema: its size prefix is all that is understood. */
 export function undecodedRegions(length: number): Generator<RegionRun, void> {
   return joined([
-    { end: Math.min(SIZE_BYTES, length), region: 'frame' },
+    { end: Math.min(SIZE_PREFIX_BYTES, length), region: 'frame' },
     { end: length, region: 'undecoded' },
   ]);
 }

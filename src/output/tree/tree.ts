@@ -11,8 +11,9 @@ import type { MessageContext } from '../../protocol/decode/message-context.ts';
 import { mayHoldSecrets, mayLeaveTokenUndecoded, secretEntries } from '../../protocol/decode/secrets.ts';
 import { apiNames, recordApis } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
+import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
 import { findToken } from '../../protocol/schema/sasl-tokens.ts';
-import { missingResponseText, reasonText } from '../../wording/reasons.ts';
+import { missingResponseText, NO_SCHEMA, reasonText } from '../../wording/reasons.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { paint, type Theme } from '../theme.ts';
 import type { TimeStyle } from '../time.ts';
@@ -20,11 +21,6 @@ import { forwardedHeadlines, headlines } from './headline.ts';
 import { byteLayout } from './hex.ts';
 import type { MessageFacts } from './message-rows.ts';
 import { MessageTree } from './message-tree.ts';
-
-/** Bytes of the size prefix. */
-const SIZE_BYTES = 4;
-
-const notDecoded = 'not decoded: no schema for this version';
 
 type Kind = 'Request' | 'Response';
 type Api = Pick<Exchange, 'apiKey' | 'apiVersion'>;
@@ -116,7 +112,7 @@ export class TreePrinter {
     this.isFirst = false;
     const { side, bytes, size, decoded, forwarded } = frame;
     const kind = side === 'request' ? 'Request' : 'Response';
-    this.message(frame, kind, { bytes, size: Math.max(size ?? 0, bytes.length - SIZE_BYTES), damage: null }, decoded, {
+    this.message(frame, kind, { bytes, size: Math.max(size ?? 0, bytes.length - SIZE_PREFIX_BYTES), damage: null }, decoded, {
       leftOut: null,
       context,
     });
@@ -127,7 +123,7 @@ export class TreePrinter {
     const { context } = facts;
     const { theme, showSecrets, showRecords = false } = this.options;
     const redacted = decoded && secretEntries(decoded, showSecrets);
-    const endOffset = frame.size + SIZE_BYTES;
+    const endOffset = frame.size + SIZE_PREFIX_BYTES;
     if (decoded === null) this.line(undecoded(exchange, kind, frame, theme));
     else this.tree.print(decoded, { ...facts, endOffset, redacted, missing: frame.damage && reasonText(frame.damage) });
     if (!this.options.hex) return;
@@ -143,7 +139,7 @@ export class TreePrinter {
   /** Prints the message inside an Envelope. Its bytes are already part of the Envelope's hex dump. */
   private embedded(forwarded: Forwarded, kind: Kind, decoded: Decoded | null, context: MessageContext | null): void {
     if (decoded === null) {
-      this.line(`${messageName(forwarded, kind)}  ${paint(this.options.theme.bad, notDecoded)}`);
+      this.line(`${messageName(forwarded, kind)}  ${paint(this.options.theme.bad, NO_SCHEMA)}`);
       return;
     }
     const redacted = secretEntries(decoded, this.options.showSecrets);
@@ -166,10 +162,10 @@ function missingResponseLine(decoded: DecodedExchange, theme: Theme): string {
 
 /** The one line of a frame that has no schema. */
 function undecoded(exchange: Api, kind: Kind, frame: FrameBytes, theme: Theme): string {
-  const whole = frame.size + SIZE_BYTES;
+  const whole = frame.size + SIZE_PREFIX_BYTES;
   const there = frame.bytes.length === whole ? `${whole}B` : `${frame.bytes.length} of ${whole}B`;
   const name = messageName(exchange, kind);
-  return `${paint(theme.name, name)} ${paint(theme.span, `[0x0000, ${there}]`)} ${paint(theme.bad, notDecoded)}`;
+  return `${paint(theme.name, name)} ${paint(theme.span, `[0x0000, ${there}]`)} ${paint(theme.bad, NO_SCHEMA)}`;
 }
 
 function messageName({ apiKey, apiVersion }: Api, kind: Kind): string {

@@ -5,7 +5,7 @@ export const FILE_HEADER_BYTES = 24;
 
 const PCAP_MAGICS: readonly number[] = [0xa1b2c3d4, 0xa1b23c4d, 0xa1b2cd34];
 const SECTION_HEADER = 0x0a0d0d0a;
-const BYTE_ORDER_MAGIC = 0x1a2b3c4d;
+export const BYTE_ORDER_MAGIC = 0x1a2b3c4d;
 
 /** The capture format whose magic number is at `offset`; null if there is none. */
 export function formatOfMagic(view: DataView, offset: number): CaptureFormat | null {

@@ -1,6 +1,7 @@
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import { MAX_INTERFACES, MAX_RECORD_BYTES, MAX_SEARCHED_RECORD_BYTES } from '../../limits.ts';
 import { EXTRACT_MARK, NOTHING_LEFT_OUT, parseExtractComment } from './extract-note.ts';
+import { BYTE_ORDER_MAGIC } from './file-header.ts';
 import { type Packet, Step } from './packet.ts';
 import { type PcapngInterface, parseInterface } from './pcapng-interface.ts';
 import { commentsIn, droppedPackets, PACKET_DROPS, STATISTICS_DROPS } from './pcapng-option.ts';
@@ -25,7 +26,6 @@ const Block = {
 /** Types 1 to 10 are registered. The search after damage accepts only these, section headers and custom blocks. */
 const LAST_REGISTERED_TYPE = 10;
 
-const BYTE_ORDER_MAGIC = 0x1a2b3c4d;
 const SECTION_HEADER_BYTES = 28;
 const SECTION_OPTIONS_OFFSET = 24;
 const INTERFACE_BYTES = 20;

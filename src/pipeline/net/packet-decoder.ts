@@ -28,12 +28,12 @@ import type { IcmpSink, SegmentSink } from './segment.ts';
 import * as tag from './tags.ts';
 import { tcp } from './tcp-header.ts';
 import * as tunnel from './tunnels.ts';
+import { UDP_HEADER_BYTES } from './tunnels.ts';
 import { UnsupportedLinkTypes } from './unsupported-link-types.ts';
 import { radiotap, wifi } from './wifi.ts';
 
 const LINKTYPE_ETHERNET = 1;
 const DNS_PORT = 53;
-const UDP_HEADER_BYTES = 8;
 
 export interface DnsSink {
   /** Receives the payload of a UDP datagram from port 53, and its destination address. `message` and `at` are borrowed. */

@@ -28,7 +28,7 @@ function layerOfUdpPort(destinationPort: number): Layer {
   }
 }
 
-const UDP_HEADER_BYTES = 8;
+export const UDP_HEADER_BYTES = 8;
 /** The headers of UDP, VXLAN and Ethernet: all that {@link layerOfUdp} reads. */
 export const TUNNEL_SIGNATURE_BYTES = 30;
 

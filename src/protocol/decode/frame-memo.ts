@@ -1,6 +1,7 @@
 import { int32 } from '../../base/wire/bytes.ts';
 import { MAX_MEMO_BYTES } from '../../limits.ts';
 import { recordApis } from '../schema/api-keys.ts';
+import { SIZE_PREFIX_BYTES } from '../schema/headers.ts';
 import type { MessagePlan } from '../schema/plan.ts';
 import { FrameDecoder } from './decode-frame.ts';
 import { copyOf, type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
@@ -16,7 +17,6 @@ const MIN_RECORD_FRAME_BYTES = 4096;
 const MAX_CACHED_BYTES = 2 << 20;
 /** A frame with more bytes per field than this, typically records, is decoded as fast as it is compared. */
 const MAX_BYTES_PER_FIELD = 64;
-const SIZE_BYTES = 4;
 const ID_BYTES = 4;
 
 /** A cached frame, and the tape index of its correlation id. */
@@ -37,7 +37,7 @@ export class FrameMemo {
   decode(plan: MessagePlan, bytes: Uint8Array): Decoded {
     const { length } = bytes;
     const isSmall = length < MIN_FRAME_BYTES || (length < MIN_RECORD_FRAME_BYTES && recordApis.has(plan.apiKey));
-    if (isSmall || int32(bytes, 0) !== length - SIZE_BYTES) return this.#decoder.decode(plan, bytes, 0, length);
+    if (isSmall || int32(bytes, 0) !== length - SIZE_PREFIX_BYTES) return this.#decoder.decode(plan, bytes, 0, length);
     // The bytes before the correlation id need no comparison: the plan and the length determine them.
     const id = plan.side === 'request' ? 8 : 4;
     const cached = this.#memo.get(plan.root, plan.version, bytes, id + ID_BYTES, length);

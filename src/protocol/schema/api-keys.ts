@@ -206,5 +206,10 @@ export const preLoginApis = apiKeysOf('SaslHandshake', 'ApiVersions', 'SaslAuthe
 /** The responses of these APIs wait for the other members of the group. */
 export const rebalanceApis = apiKeysOf('JoinGroup', 'SyncGroup');
 
+export const commitApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit');
+
+/** The responses of these APIs list the partitions of topics, with their leaders. Both producers and consumers use them. */
+export const topicMetadataApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
+
 /** The schemas of these APIs name the controller as their only listener. */
 export const controllerApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerRegistration', 'BrokerHeartbeat');

@@ -163,3 +163,8 @@ export const errorNames: ReadonlyMap<number, string> = new Map(names.map((name, 
 export function errorCodesOf(...wanted: readonly string[]): ReadonlySet<number> {
   return codesOf(errorNames, wanted);
 }
+
+/** The broker doesn't coordinate the group or transactional id, so the client has to look for the coordinator again. */
+export const notCoordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
+
+export const producerFencingErrors = errorCodesOf('INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED');

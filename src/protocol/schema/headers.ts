@@ -1,6 +1,9 @@
 import { API_VERSIONS, isFlexible } from './api-keys.ts';
 import type { MessageDefinition } from './definition.ts';
 
+/** The int32 before each request and response, which counts the bytes that follow it. */
+export const SIZE_PREFIX_BYTES = 4;
+
 const CONTROLLED_SHUTDOWN = 7;
 
 /** The request header (`RequestHeader.json`). Field names and descriptions are those that `explain` prints. */

@@ -11,3 +11,6 @@ export const EARLIEST_TIMESTAMP = -2;
 export const UNKNOWN_SOURCE = 0;
 /** The name of the broker resource that has the defaults for all brokers. */
 export const ALL_BROKERS = '';
+
+/** `DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED`: any name, or the default. */
+export const MATCH_ANY = 2;

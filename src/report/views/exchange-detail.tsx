@@ -3,13 +3,13 @@ import { exactMillisText, pluralize } from '../../base/text/quantities.ts';
 import { endpointsFilter } from '../../contract/wireshark-filter.ts';
 import type { MessageView } from '../../output/report/message-view.ts';
 import type { ListedExchange, Report } from '../../output/report/report.ts';
+import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
 import { useReport } from '../context.ts';
 import { clock, commandOf } from '../format.ts';
 import { Configs } from './config-table.tsx';
 import { Checkbox, Linked } from './controls.tsx';
 import { Message } from './message.tsx';
 
-const SIZE_BYTES = 4;
 /** APIs whose request is shown first, because their response only confirms the write. */
 const WRITES = /^(Produce|Envelope|OffsetCommit|Create|Delete|Alter|IncrementalAlter)/;
 
@@ -84,7 +84,7 @@ function SideTab({ exchange, side, shownSide }: ExchangeProps & { readonly side:
   const frame = frameIndex === null ? undefined : report.frames[frameIndex];
   return (
     <button type="button" disabled={!frame} aria-pressed={side === shownSide} onClick={() => browser?.setView({ side })}>
-      {frame ? `${side}, ${pluralize(frame.size + SIZE_BYTES, 'byte')}` : `no ${side}`}
+      {frame ? `${side}, ${pluralize(frame.size + SIZE_PREFIX_BYTES, 'byte')}` : `no ${side}`}
     </button>
   );
 }

@@ -1,6 +1,7 @@
 import type { TargetedPointerEvent } from 'preact';
 import { useState } from 'preact/hooks';
 import { durationText } from '../../base/text/quantities.ts';
+import { DAY_MILLIS } from '../../contract/time.ts';
 import type { Report } from '../../output/report/report.ts';
 import type { Lane, TimeSpan } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
@@ -13,7 +14,6 @@ import { LaneTrack, MarkTrack } from './tracks.tsx';
 
 /** A shorter drag is a click, which zooms out. */
 const DRAG_PIXELS = 4;
-const DAY_MILLIS = 86_400_000;
 
 interface Pointer {
   readonly x: number;

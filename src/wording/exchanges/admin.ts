@@ -3,6 +3,7 @@ import { pluralize, sizeText } from '../../base/text/quantities.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import { ANY_PRINCIPAL, WILDCARD } from '../../protocol/schema/acls.ts';
 import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, patternTypes, TOPIC } from '../../protocol/schema/enums.ts';
+import { MATCH_ANY } from '../../protocol/schema/special-values.ts';
 import { accessMessage, quotaEntityMessage } from '../access.ts';
 import { messageText } from '../message.ts';
 import { writtenText } from './configs.ts';
@@ -14,9 +15,6 @@ type Grant = Pick<Bodies['CreateAclsRequest']['creations'][number], 'operation' 
   principal: string | null;
   host: string | null;
 };
-
-/** `DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED` */
-const MATCH_ANY = 2;
 
 /** Phrases for the APIs that manage topics, ACLs and quotas. */
 export const adminPhrases: Phrases = {

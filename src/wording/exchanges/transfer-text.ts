@@ -1,11 +1,10 @@
 import { type NonEmpty, sumOf } from '../../base/collections.ts';
 import { bytesText, countText, durationText, pluralize } from '../../base/text/quantities.ts';
+import { DAY_MILLIS } from '../../contract/time.ts';
 import type { Phrase } from './description.ts';
 import { rangeText } from './shares.ts';
 import type { PartitionTransfer, Transfer } from './transfer.ts';
 import { clauses, dateText, joined, LISTED, partitionsText, shortList } from './words.ts';
-
-const DAY_MILLIS = 86_400_000;
 
 /** `orders-0: 5 records`, `group billing orders-0 @125`. For a run of fetches that got records, only the result shows the offsets. */
 export function transferRequest(

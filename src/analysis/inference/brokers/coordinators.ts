@@ -1,6 +1,6 @@
 import { groupBy } from '../../../base/collections.ts';
 import { isPseudonym } from '../../../contract/pseudonym.ts';
-import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { notCoordinatorErrors } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isKnownBefore } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Broker, brokerWithId } from '../../entities/brokers/brokers.ts';
@@ -10,7 +10,6 @@ import { type Model, memoized } from '../../model/model.ts';
 import type { ReplicationState } from '../../model/replication/partition-states.ts';
 import { leaderMoves, offlineFromTheStart } from '../replication/leader-moves.ts';
 
-const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
 const MIN_INT32 = -(2 ** 31);
 
 /** The offline partition whose leader would have been the coordinator that a request needed. */
@@ -49,7 +48,7 @@ const offlinePeriods = memoized((model) => {
 
 /** Null unless the capture shows the partition count of the internal topic, and the partition without a leader during the errors. */
 export function missingCoordinator(model: Model, failure: Failure): MissingCoordinator | null {
-  if (!coordinatorErrors.has(failure.code)) return null;
+  if (!notCoordinatorErrors.has(failure.code)) return null;
 
   const partition = coordinatorPartitionOf(model, failure);
   if (partition === null) return null;

@@ -1,7 +1,7 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { rebalanceApis } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Participant, PENDING_GENERATION } from '../../model/groups/participants.ts';
@@ -13,7 +13,6 @@ import { interruptionAfter } from '../capture/uncaptured-periods.ts';
 
 /** Requests within this time of each other count as simultaneous. */
 export const SIMULTANEOUS_MILLIS = 1000;
-const classicApis = apiKeysOf('JoinGroup', 'SyncGroup');
 
 /** A classic group has no members before this generation. */
 export const FIRST_GENERATION = 1;
@@ -56,7 +55,7 @@ export function joinPhaseOf(model: Model, participants: NonEmpty<Participant>): 
 
 function isInClassicGroup({ request, leaderId }: Participant): boolean {
   // A classic member of a consumer group also sends JoinGroup, but gets an empty leader id (KIP-848).
-  return classicApis.has(request.apiKey) && leaderId !== '';
+  return rebalanceApis.has(request.apiKey) && leaderId !== '';
 }
 
 function joinsAndSyncsOf(participants: readonly Participant[]): RequestInfo[] {

@@ -1,4 +1,4 @@
-import { FULL_SIZE_BYTES } from '../../../pipeline/tcp/connection-facts.ts';
+import { FIN_BYTES, FULL_SIZE_BYTES } from '../../../pipeline/tcp/connection-facts.ts';
 import type { Sign } from './sign.ts';
 import type { StallCase } from './stall-cases.ts';
 
@@ -7,8 +7,6 @@ import type { StallCase } from './stall-cases.ts';
 
 /** One or two losses in a row happen on any lossy path. */
 const MIN_FAILED_RETRANSMISSIONS = 2;
-/** A segment without data, such as a FIN, is recorded as one SACKed byte. */
-const FIN_BYTES = 1;
 /** IP and TCP headers, with the timestamps option (RFC 7323). */
 const HEADER_BYTES = { ipv4: 52, ipv6: 72 };
 

@@ -1,9 +1,8 @@
-import { MAX_BROKER_ADDRESSES, MAX_CONNECTIONS, MAX_WATCHED_CONNECTIONS } from '../../../limits.ts';
+import { MAX_BROKER_ADDRESSES } from '../../../limits.ts';
 import { Server } from '../../../request/server.ts';
 import { Store, UNREPORTED } from '../memory/bounded.ts';
 import { BoundedMap } from '../memory/bounded-map.ts';
-
-const MAX_STREAMS = MAX_CONNECTIONS + MAX_WATCHED_CONNECTIONS;
+import { MAX_STREAMS } from '../network.ts';
 
 /**
  * Creates exactly one object for each server. A proxy may serve several brokers at one address, and tell them apart by the TLS server name

@@ -1,6 +1,5 @@
 import type { Call } from '../../../pipeline/kafka/exchange.ts';
-
-export const SIZE_PREFIX_BYTES = 4;
+import { SIZE_PREFIX_BYTES } from '../../../protocol/schema/headers.ts';
 
 /** The byte counts exclude size prefixes. */
 export class RequestCounts {

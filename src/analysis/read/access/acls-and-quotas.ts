@@ -1,11 +1,9 @@
 import type { Bodies } from '../../../protocol/decode/views.ts';
 import type { Acl } from '../../../protocol/schema/acls.ts';
 import { aclOperations, aclPermissionTypes, aclResourceTypes, codeName, patternTypes } from '../../../protocol/schema/enums.ts';
+import { MATCH_ANY } from '../../../protocol/schema/special-values.ts';
 import { recordActions, succeeded } from '../admin/admin-actions.ts';
 import { forwardedTo, type Handler } from '../handler.ts';
-
-/** `DescribeClientQuotasRequest.MATCH_TYPE_SPECIFIED`: any name, or the default. */
-const MATCH_ANY = 2;
 
 export const aclAndQuotaHooks: Handler = {
   CreateAcls: recordActions(({ creations }, { results }) =>

@@ -1,8 +1,7 @@
-import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { errorCodesOf, notCoordinatorErrors } from '../../../protocol/schema/error-codes.ts';
 import type { Groups } from '../../model/groups/groups.ts';
 import type { Member } from '../../model/groups/members.ts';
 
-const coordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
 export const [UNKNOWN_MEMBER_ID] = errorCodesOf('UNKNOWN_MEMBER_ID');
 /**
  * The coordinator sends this error only to a member that is still in the group, so it differs from a removal
@@ -22,7 +21,7 @@ export function recordMemberResponse(groups: Groups, member: Member, errorCode: 
   if (errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.lastRequest.answeredAt;
   else if (instanceId) groups.recordInstanceId(member, instanceId);
 
-  if (coordinatorErrors.has(errorCode)) member.hasLostCoordinator = true;
+  if (notCoordinatorErrors.has(errorCode)) member.hasLostCoordinator = true;
   if (errorCode === UNKNOWN_MEMBER_ID) groups.endMembership(member, 'removed');
   if (errorCode === FENCED_MEMBER_EPOCH) groups.endMembership(member, 'fenced');
 }

@@ -1,6 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
 import { int16, int32 } from '../../../base/wire/bytes.ts';
 import { API_VERSIONS, apiNames } from '../../../protocol/schema/api-keys.ts';
+import { SIZE_PREFIX_BYTES } from '../../../protocol/schema/headers.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
@@ -22,7 +23,6 @@ const GREETINGS = [
   { protocol: 'SSH', greeting: 'SSH-' },
 ] as const;
 /** A Kafka request has its size, and then at least an API key, a version and a correlation id. */
-const SIZE_BYTES = 4;
 const MIN_HEADER_BYTES = 8;
 const IMPLAUSIBLE_REQUEST_BYTES = 16 * 1024 * 1024;
 
@@ -73,10 +73,10 @@ function addressAdvice(model: Model, server: Server): Message {
 
 /** Whether the bytes begin like a Kafka request: a plausible size, followed by a known API key. */
 function isKafkaRequest(bytes: Uint8Array): boolean {
-  if (bytes.length < SIZE_BYTES + MIN_HEADER_BYTES) return false;
+  if (bytes.length < SIZE_PREFIX_BYTES + MIN_HEADER_BYTES) return false;
   const size = int32(bytes, 0);
   const hasPlausibleSize = size >= MIN_HEADER_BYTES && size < IMPLAUSIBLE_REQUEST_BYTES;
-  return hasPlausibleSize && apiNames.has(int16(bytes, SIZE_BYTES));
+  return hasPlausibleSize && apiNames.has(int16(bytes, SIZE_PREFIX_BYTES));
 }
 
 /** Finds clients that bootstrap from a KRaft controller, which is recognized by having no Metadata API. */

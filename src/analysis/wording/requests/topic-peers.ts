@@ -1,5 +1,5 @@
 import { groupBy, type NonEmpty } from '../../../base/collections.ts';
-import { apiKeysOf, PRODUCE } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf, PRODUCE, topicMetadataApis } from '../../../protocol/schema/api-keys.ts';
 import { message } from '../../../wording/message.ts';
 import { type Flow, flowsOf, type Topic } from '../../entities/topics/topics.ts';
 import { attemptOf, comparedWithPeer, lastSuccessfulApiVersion } from '../../findings/peers.ts';
@@ -11,13 +11,10 @@ import type { ErrorSummary } from './error-summary.ts';
 
 // Compares clients that failed to read or write a topic with a peer: a client that did so without an error.
 
-/** Both consumers and producers use these APIs. */
-const topicLookups = apiKeysOf('Metadata', 'DescribeTopicPartitions');
-
 const readApis = apiKeysOf('Fetch', 'ShareFetch', 'ListOffsets');
 
 export function isForReadingOrWriting(apiKey: number): boolean {
-  return apiKey === PRODUCE || readApis.has(apiKey) || topicLookups.has(apiKey);
+  return apiKey === PRODUCE || readApis.has(apiKey) || topicMetadataApis.has(apiKey);
 }
 
 /** The flows that carried records without an error, by role and topic. A flow is one client's writes to, or reads from, one topic. */
@@ -40,7 +37,7 @@ export function comparedInTopic(
 ): Sentences {
   const { producer: writesByTopic, consumer: readsByTopic } = errorFreeFlows(model);
   // A lookup doesn't show whether its client wants to write or to read. It is compared with a producer if there is one.
-  const isWrite = apiKey === PRODUCE || (topicLookups.has(apiKey) && writesByTopic.has(topic));
+  const isWrite = apiKey === PRODUCE || (topicMetadataApis.has(apiKey) && writesByTopic.has(topic));
   const candidates = isWrite ? writesByTopic.get(topic) : readsByTopic.get(topic);
 
   const failingClients = new Set(clients);

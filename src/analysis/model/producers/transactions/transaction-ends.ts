@@ -1,14 +1,13 @@
-import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
+import { errorCodesOf, producerFencingErrors } from '../../../../protocol/schema/error-codes.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import type { Transaction, TransactionOutcome } from './transaction.ts';
 import { type TransactionalIdState, wouldShowEndTxn } from './transactional-id.ts';
 
-const fencingErrors = errorCodesOf('INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED');
 /**
  * The errors that a producer gets once its transaction has timed out, depending on the API and the version. The last two also have other
  * causes.
  */
-export const abortedErrors = new Set([...fencingErrors, ...errorCodesOf('INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE')]);
+export const abortedErrors = new Set([...producerFencingErrors, ...errorCodesOf('INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE')]);
 
 /**
  * Ends transactions by the requests of their producers. That a transaction has ended (`endedAt`), who ended it (`endedBy`) and how
@@ -60,7 +59,7 @@ export class TransactionEnds {
     if (transaction.endedBy === 'client') return;
 
     // The non-fencing errors, such as INVALID_TXN_STATE, have other causes too. They count only for a commit, or after the timeout.
-    const provesEnd = fencingErrors.has(errorCode) || isCommit || transaction.isOverdueAt(request.answeredAt);
+    const provesEnd = producerFencingErrors.has(errorCode) || isCommit || transaction.isOverdueAt(request.answeredAt);
     if (!provesEnd) return;
 
     const isFirstRefusal = transaction.refusals === null;

@@ -1,5 +1,5 @@
 import { type NonEmpty, sumOf } from '../../../../base/collections.ts';
-import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { commitApis } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import * as say from '../../../names/say.ts';
@@ -10,7 +10,6 @@ import { ifAny } from './volume-clauses.ts';
 
 /** Longer than the default commit interval of any library; that of Kafka Streams, 30 s, is the longest. */
 const COMMIT_DUE_MILLIS = 45_000;
-const commitApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit');
 
 /** How often a client committed what it read in one group. There is one read per topic. The tag `no-commit` marks a client as unusual. */
 export function commitClause(facts: ClientFacts, reads: NonEmpty<TopicRead>): ProfileSentence | null {

@@ -1,5 +1,5 @@
 import { type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
-import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { commitApis } from '../../../../protocol/schema/api-keys.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type DoubtFields, type Finding, findingFromRequests } from '../../../findings/rule.ts';
@@ -14,8 +14,6 @@ import { failingRecordAdvice, HARMLESS_RETRY_MILLIS, whereStuck } from './failin
 
 // The finding of `consumer-stuck` about a `CommitBlock`: a partition that a consumer has fetched but does not commit, while it commits its
 // other partitions.
-
-const commitApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit');
 
 /** `blocks` are of one group and topic. The first that is certainly a problem serves as the example. */
 export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {

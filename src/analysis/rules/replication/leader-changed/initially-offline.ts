@@ -1,4 +1,5 @@
 import { type NonEmpty, unique } from '../../../../base/collections.ts';
+import { topicMetadataApis } from '../../../../protocol/schema/api-keys.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type Broker, isNeverListed } from '../../../entities/brokers/brokers.ts';
@@ -8,7 +9,7 @@ import { lastSeenOffline, type offlineFromTheStart } from '../../../inference/re
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { withMissingCoordinators } from './offline-coordinators.ts';
-import { describeOffline, listingApis, tenseOf } from './offline-partitions.ts';
+import { describeOffline, tenseOf } from './offline-partitions.ts';
 
 type InitiallyOffline = ReturnType<typeof offlineFromTheStart>[number];
 
@@ -27,7 +28,7 @@ export function findingOfInitiallyOffline(model: Model, periods: NonEmpty<Initia
     count: periods.length,
     ...spanOf(periods.map((period) => ({ first: period.first, last: period.recoveredAt ?? lastSeenOffline(period) }))),
     ...resourceFields(periods[0].partition.topic),
-    evidence: { view: 'lines', apis: listingApis },
+    evidence: { view: 'lines', apis: topicMetadataApis },
     explainedBy: [...replicaOutages, ...states],
   };
   return withMissingCoordinators(model, finding, states, tense);

@@ -1,6 +1,7 @@
 // A "move" is one partition's change of leader, or the loss of its leader. `move.to` is the state of the partition afterwards.
 
 import { groupBy, groupByFields, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { topicMetadataApis } from '../../../../protocol/schema/api-keys.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import { message } from '../../../../wording/message.ts';
 import { type Finding, type PartialFinding, type Rule, resourceFields } from '../../../findings/rule.ts';
@@ -12,7 +13,7 @@ import * as say from '../../../names/say.ts';
 import { findingOfInitiallyOffline } from './initially-offline.ts';
 import { describeNewLeaders, partitionNames } from './new-leaders.ts';
 import { withMissingCoordinators } from './offline-coordinators.ts';
-import { describeOffline, listingApis, tenseOf } from './offline-partitions.ts';
+import { describeOffline, tenseOf } from './offline-partitions.ts';
 
 /** `returned`: the leadership went back to a broker after its outage. */
 type Variant = 'moved' | 'returned' | 'offline';
@@ -67,7 +68,7 @@ function findingOfMoves(model: Model, moves: NonEmpty<LeaderMove>, cause: MoveCa
     count: moves.length,
     ...spanOf(newStates.map(({ since }) => since)),
     ...resourceFields(moves[0].partition.topic),
-    evidence: { view: 'lines', apis: [...new Set([...listingApis, ...revealingApis])] },
+    evidence: { view: 'lines', apis: [...new Set([...topicMetadataApis, ...revealingApis])] },
     explainedBy: cause === undefined ? newStates : [cause],
   };
   return withMissingCoordinators(model, finding, newStates, tenseOf(model, moves));

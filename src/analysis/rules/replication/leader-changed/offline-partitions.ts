@@ -1,7 +1,6 @@
 // An `OfflinePeriod` is a time in which one partition had no leader.
 
 import { groupBy, maxOf, unique } from '../../../../base/collections.ts';
-import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
 import { elapsed, isBefore, spanOf } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
@@ -18,9 +17,6 @@ import * as say from '../../../names/say.ts';
  * its leader far more often. So after this time nobody is asking, and the partition may have got a leader unseen.
  */
 const ASSUMED_OFFLINE_MILLIS = 60_000;
-
-/** The APIs whose responses list the leaders of partitions. */
-export const listingApis = apiKeysOf('Metadata', 'DescribeTopicPartitions');
 
 const [LEADER_NOT_AVAILABLE] = errorCodesOf('LEADER_NOT_AVAILABLE');
 
