@@ -195,3 +195,6 @@ export interface Diagnostic {
 export interface DiagnosticSink {
   report(diagnostic: Diagnostic): void;
 }
+
+/** For an additional pass over the same bytes. The main pass reports what is wrong with them. */
+export const ignoreDiagnostics: DiagnosticSink = { report() {} };

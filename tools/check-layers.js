@@ -53,7 +53,7 @@ const LAYERS = {
   'contract/': [...CONTRACT, ...FACTS, ADDRESS, 'paste/pasted-frame.ts'],
   'wording/exchanges/': [...DECODING, ...EXCHANGE, 'contract/', 'wording/'],
   'wording/*.ts': [...RECORDS, ...FACTS],
-  'request/': [...EXCHANGE, 'contract/'],
+  'request/': [...EXCHANGE, 'contract/', 'base/text/endpoint.ts'],
   'configs/': [...RECORDS, ...NO_FIELDS, 'request/'],
   'dissection/': [...RECORDS, 'pipeline/', 'request/timings.ts'],
   'extract/': [...CONTRACT, 'pipeline/capture/', 'pipeline/net/'],

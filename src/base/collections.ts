@@ -58,6 +58,11 @@ export function maxOf<Item>(items: readonly Item[], amount: (item: Item) => numb
   return items.reduce((max, item) => Math.max(max, amount(item) || 0), 0);
 }
 
+/** The item with the largest amount, or the first of several. There must be at least one item. */
+export function maxBy<Item>(items: readonly Item[], amount: (item: Item) => number): Item {
+  return items.reduce((largest, item) => (amount(item) > amount(largest) ? item : largest));
+}
+
 /** How many items at the start of a list pass a test. A binary search: no item may pass it after one that doesn't. */
 export function countWhile<Item>(items: readonly Item[], test: (item: Item) => boolean): number {
   let low = 0;

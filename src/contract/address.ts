@@ -1,4 +1,4 @@
-import { splitEndpoint } from '../base/text/endpoint.ts';
+import { hostOf, portOf } from '../base/text/endpoint.ts';
 import { int32 } from '../base/wire/bytes.ts';
 import { addressText, ipv4Text, isKafkaPort } from '../pipeline/net/address.ts';
 
@@ -6,16 +6,6 @@ import { addressText, ipv4Text, isKafkaPort } from '../pipeline/net/address.ts';
 export function addressOf(bytes: Uint8Array): string {
   if (bytes.length === 4) return ipv4Text(int32(bytes, 0));
   return addressText(6, int32(bytes, 0), int32(bytes, 4), int32(bytes, 8), int32(bytes, 12));
-}
-
-/** The address of `192.0.2.1:51234` or `[2001:db8::1]:9092`, without port and brackets. A bare address is returned unchanged. */
-export function hostOf(endpoint: string): string {
-  return splitEndpoint(endpoint)[0];
-}
-
-/** The port of `192.0.2.1:51234` or `[2001:db8::1]:9092`; empty for a bare address. */
-export function portOf(endpoint: string): string {
-  return splitEndpoint(endpoint)[1];
 }
 
 /** Whether an address, with or without a port, leads to the host that uses it. */

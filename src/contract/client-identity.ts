@@ -1,5 +1,5 @@
+import { hostOf } from '../base/text/endpoint.ts';
 import type { KafkaConnection } from '../pipeline/kafka/exchange.ts';
-import { hostOf } from './address.ts';
 
 // A client is a client id on a host, across all its connections.
 

@@ -1,5 +1,5 @@
+import { portOf } from '../base/text/endpoint.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { portOf } from './address.ts';
 import { captureName } from './capture-name.ts';
 import type { ExchangeDetail, ExchangeDetailRecord, FramePacket, FramePacketRecord } from './exchange-detail.ts';
 import { isoTime } from './time.ts';

@@ -1,5 +1,5 @@
 import { isIP } from '../base/platform/node.ts';
-import { hostOf, portOf } from './address.ts';
+import { hostOf, portOf } from '../base/text/endpoint.ts';
 
 /** A Wireshark display filter for an exchange, if only one capture was read. */
 export function streamFilter(stream: number, correlationId: number): string {

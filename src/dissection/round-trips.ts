@@ -1,4 +1,4 @@
-import { hostOf } from '../contract/address.ts';
+import { hostOf } from '../base/text/endpoint.ts';
 import type { RoundTrip } from '../contract/exchange-detail.ts';
 import type { KafkaConnection } from '../pipeline/kafka/exchange.ts';
 import type { WatchedConnections } from '../pipeline/tcp/connection-facts.ts';

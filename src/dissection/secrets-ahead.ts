@@ -1,12 +1,9 @@
 import type { CaptureInput } from '../base/platform/open-source.ts';
-import type { DiagnosticSink } from '../diagnostics.ts';
+import { ignoreDiagnostics } from '../diagnostics.ts';
 import { openCaptures } from '../pipeline/capture/open-captures.ts';
 import { Step } from '../pipeline/capture/packet.ts';
 import type { SecretsSink } from '../pipeline/capture/pcapng-reader.ts';
 import type { CaptureReader } from '../pipeline/capture/record-reader.ts';
-
-/** The main reading reports what is wrong with a file. */
-const silent: DiagnosticSink = { report() {} };
 
 /**
  * Reads files ahead for TLS secrets that are stored after the packets they decrypt. It decodes no packets, and reads each file at most
@@ -35,7 +32,7 @@ export class SecretsAhead {
   async read(): Promise<void> {
     const reader = this.#reader;
     if (reader === null) {
-      this.#reader = await openCaptures(this.#files.splice(0, 1), silent, undefined, this.#secrets);
+      this.#reader = await openCaptures(this.#files.splice(0, 1), ignoreDiagnostics, undefined, this.#secrets);
       return;
     }
     let step = reader.next();

@@ -1,4 +1,4 @@
-import { portOf } from '../contract/address.ts';
+import { portOf } from '../base/text/endpoint.ts';
 import type { ExtractNote } from '../pipeline/capture/extract-note.ts';
 import { isLater, isSamePacket, type PacketPosition } from '../pipeline/capture/packet.ts';
 import type { Closing, Exchange, Frame, KafkaConnection } from '../pipeline/kafka/exchange.ts';

@@ -1,5 +1,5 @@
+import { hostOf, portOf } from '../base/text/endpoint.ts';
 import { foldInternetSum, internetSum } from '../base/wire/checksum.ts';
-import { hostOf, portOf } from '../contract/address.ts';
 import { exchangeId } from '../contract/exchange-id.ts';
 import { OMISSION_COMMENT } from '../pipeline/capture/extract-note.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';

@@ -5,7 +5,7 @@
 // - `redacted-packets.ts` synthesizes packets with pseudonyms instead of copying them.
 // - `pcapng-writer.ts` writes the file. The comments that mark omitted bytes are defined in `pipeline/capture/extract-note.ts`.
 
-import type { DiagnosticSink } from '../diagnostics.ts';
+import { ignoreDiagnostics } from '../diagnostics.ts';
 import { MAX_FRAGMENT_BYTES } from '../limits.ts';
 import { extractComment } from '../pipeline/capture/extract-note.ts';
 import { openCaptures } from '../pipeline/capture/open-captures.ts';
@@ -14,9 +14,6 @@ import { PacketDecoder } from '../pipeline/net/packet-decoder.ts';
 import type { Segment } from '../pipeline/net/segment.ts';
 import type { ExtractedPackets } from './extracted-packets.ts';
 import type { PcapngWriter } from './pcapng-writer.ts';
-
-/** The first pass has already reported all diagnostics. */
-const silent: DiagnosticSink = { report() {} };
 
 /** Reads the captures again, and writes the selected packets unchanged and in time order. Returns how many it wrote. */
 export async function writeExtract(
@@ -37,8 +34,8 @@ export async function writeExtract(
     for (const packet of fragments.take(found.fragments, found.packet)) write(packet, null);
     write(found.packet, taken.note && extractComment(taken.note));
   };
-  const packets = new PacketDecoder({ segment }, silent);
-  const reader = await openCaptures(captures, silent);
+  const packets = new PacketDecoder({ segment }, ignoreDiagnostics);
+  const reader = await openCaptures(captures, ignoreDiagnostics);
   try {
     for (;;) {
       const step = reader.next();

@@ -1,4 +1,4 @@
-import { hostOf } from '../contract/address.ts';
+import { hostOf } from '../base/text/endpoint.ts';
 import type { ListedExchange, Report } from '../output/report/report.ts';
 import type { SubjectKey, SubjectPage } from '../wording/report.ts';
 import { type ReportState, useReport } from './context.ts';

@@ -1,4 +1,5 @@
-import { hostOf, isLoopback, portOf } from '../contract/address.ts';
+import { hostOf, portOf } from '../base/text/endpoint.ts';
+import { isLoopback } from '../contract/address.ts';
 
 /**
  * What a client connects to: an address, a port and, under TLS, a server name. Confluent Cloud and Kubernetes ingresses put all brokers

@@ -1,6 +1,6 @@
 import { groupBy, unique } from '../base/collections.ts';
+import { hostOf } from '../base/text/endpoint.ts';
 import { durationText, plural } from '../base/text/quantities.ts';
-import { hostOf } from '../contract/address.ts';
 import { clientIdentity } from '../contract/client-identity.ts';
 import type { StepRow } from '../contract/step-row.ts';
 

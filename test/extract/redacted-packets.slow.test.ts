@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { hostOf } from '../../src/contract/address.ts';
+import { hostOf } from '../../src/base/text/endpoint.ts';
 import { exchangeRecord } from '../../src/contract/exchange-record.ts';
 import type { ExchangeRecord } from '../../src/contract/records.ts';
 import { Dissection } from '../../src/dissection/dissection.ts';

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { hostOf } from '../../src/contract/address.ts';
+import { hostOf } from '../../src/base/text/endpoint.ts';
 import type { FindingRow } from '../../src/contract/rows.ts';
 import { dissect } from '../../src/index.ts';
 import type { Segment } from '../../src/pipeline/net/segment.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { hostOf, portOf } from '../../src/contract/address.ts';
+import { hostOf, portOf } from '../../src/base/text/endpoint.ts';
 import { METADATA } from '../../src/protocol/schema/api-keys.ts';
 import { type Captures, findingsIn } from '../analysis/rules/scene.ts';
 import { scenes } from '../analysis/rules/scenes.ts';

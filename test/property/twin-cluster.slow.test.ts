@@ -1,5 +1,5 @@
 import test from 'ava';
-import { hostOf, portOf } from '../../src/contract/address.ts';
+import { hostOf, portOf } from '../../src/base/text/endpoint.ts';
 import { traffic } from '../../src/index.ts';
 import { scenes } from '../analysis/rules/scenes.ts';
 import { captureOf, metadata, type Raw, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';

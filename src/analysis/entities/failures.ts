@@ -25,6 +25,8 @@ export interface Failure extends Readonly<Omit<StoredFailure, 'recordError' | 'r
 /** The errors and throttles of all APIs. */
 export const failuresOf = memoized((model): readonly Failure[] => model.errors.all().map((failure) => resolvedFailure(model, failure)));
 
+export const failuresByClient = memoized((model) => groupBy(failuresOf(model), ({ request }) => request.client));
+
 /** The part of an episode that the user's filter selects, such as 5 of its 100 errors. `episode` is the whole, unfiltered episode. */
 export interface FailurePart extends Failure {
   readonly episode: Failure;

@@ -1,4 +1,4 @@
-import { hostOf } from '../../contract/address.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import { MAX_CONNECTIONS, MAX_LISTED_PER_CLIENT, MAX_PATHS, MAX_STORE_TEXT, MAX_WATCHED_CONNECTIONS } from '../../limits.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import type { ByteMeter } from '../../pipeline/tcp/connection-facts.ts';

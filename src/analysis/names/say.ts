@@ -1,6 +1,6 @@
 import { groupBy, type NonEmpty, unique } from '../../base/collections.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import * as quantities from '../../base/text/quantities.ts';
-import { hostOf } from '../../contract/address.ts';
 import type { ValueKind } from '../../contract/value-kind.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';

@@ -1,4 +1,4 @@
-import { hostOf } from '../../contract/address.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { isKnownBefore } from '../../request/instants.ts';

@@ -1,4 +1,4 @@
-import { hostOf } from '../../contract/address.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { type Broker, brokerAt } from '../entities/brokers/brokers.ts';

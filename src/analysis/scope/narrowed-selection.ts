@@ -3,13 +3,13 @@
 
 import { countWhile, unique } from '../../base/collections.ts';
 import { filterWords, type OptionWords } from '../../base/text/filter-words.ts';
-import { asCaptured } from '../../pipeline/capture/packet.ts';
+import { asCaptured, epochMillis } from '../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { exactPattern } from '../../wording/exact-pattern.ts';
 import type { Evidence } from '../findings/evidence.ts';
 import { type ResponseWait, requestsByOutcome } from '../inference/brokers/waits.ts';
 import { type Model, maxShiftMillis } from '../model/model.ts';
-import { epochMillis, rangeOfRequests } from './suggested-times.ts';
+import { rangeOfRequests } from './suggested-times.ts';
 
 /** A longer list of client ids, APIs or addresses would make a command hard to read. */
 export const MAX_OPTION_VALUES = 6;

@@ -1,6 +1,6 @@
 import type { OptionWords } from '../../base/text/filter-words.ts';
 import { isoTime } from '../../contract/time.ts';
-import { asCaptured, type PacketTime } from '../../pipeline/capture/packet.ts';
+import { asCaptured, epochMillis, type PacketTime } from '../../pipeline/capture/packet.ts';
 import { elapsed, isKnownBefore, spanOf } from '../../request/instants.ts';
 import type { RequestInfo } from '../../request/request-info.ts';
 import { RECOVERY_MILLIS } from '../../request/timings.ts';
@@ -91,8 +91,4 @@ export function timeText(millis: number, { model, filter }: Scope): string {
   // With `--local`, a time without its `Z` would be read as local time.
   const utcTime = iso.slice(iso.indexOf('T') + 1);
   return filter?.options.localTime ? utcTime : utcTime.replace('Z', '');
-}
-
-export function epochMillis({ seconds, nanos }: PacketTime): number {
-  return seconds * 1000 + nanos / 1e6;
 }

@@ -1,5 +1,5 @@
 import { getOrCreate } from '../../base/collections.ts';
-import { hostOf } from '../../contract/address.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import { isAfter, type PacketNames } from '../../request/instants.ts';
 import type { Client } from '../../request/request-info.ts';
 import { withServerAndHost } from '../entities/connections/connections.ts';

@@ -1,6 +1,6 @@
 import { unique } from '../../base/collections.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import { durationText } from '../../base/text/quantities.ts';
-import { hostOf } from '../../contract/address.ts';
 import type { StepRow } from '../../contract/step-row.ts';
 import { isoEndTime, isoTime, millisBetween } from '../../contract/time.ts';
 import { apiKeysOf, apiNames } from '../../protocol/schema/api-keys.ts';

@@ -9,3 +9,13 @@ export function splitEndpoint(endpoint: string): [host: string, port: string] {
   const match = ENDPOINT.exec(endpoint);
   return match === null ? [endpoint, ''] : [match[1] ?? match[2] ?? '', match[3] ?? ''];
 }
+
+/** The address of `192.0.2.1:51234` or `[2001:db8::1]:9092`, without port and brackets. A bare address is returned unchanged. */
+export function hostOf(endpoint: string): string {
+  return splitEndpoint(endpoint)[0];
+}
+
+/** The port of `192.0.2.1:51234` or `[2001:db8::1]:9092`; empty for a bare address. */
+export function portOf(endpoint: string): string {
+  return splitEndpoint(endpoint)[1];
+}

@@ -1,6 +1,7 @@
 import { sumOf } from '../../base/collections.ts';
+import { portOf } from '../../base/text/endpoint.ts';
 import { countText, pluralize } from '../../base/text/quantities.ts';
-import { hasKafkaPort, portOf } from '../../contract/address.ts';
+import { hasKafkaPort } from '../../contract/address.ts';
 import type { Totals } from '../../dissection/interfaces.ts';
 import type { Run } from '../run/run.ts';
 

@@ -1,7 +1,7 @@
+import { hostOf } from '../../base/text/endpoint.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import { utf8Text } from '../../base/wire/text.ts';
-import { hostOf } from '../../contract/address.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { ANONYMOUS } from '../../pipeline/kafka/exchange.ts';
 import { isGenericId } from '../../wording/service-name.ts';

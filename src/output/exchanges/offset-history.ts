@@ -1,6 +1,6 @@
 import { getOrCreate } from '../../base/collections.ts';
 import { sha256 } from '../../base/platform/digest.ts';
-import { splitEndpoint } from '../../base/text/endpoint.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import type { BatchMembers, RecordMembers, RecordRow } from '../../contract/record-row.ts';
 import { type CarriedPartition, type RecordSink, recordRow } from '../../contract/record-sink.ts';
 import { MAX_REMEMBERED_BYTES } from '../../limits.ts';
@@ -83,7 +83,7 @@ export class OffsetHistory implements RecordSink {
   #add(digests: Digests, controlType: string | null, row: RecordRow): void {
     this.wasFetched ||= row.role !== 'producer';
     const occupant = this.find(digests) ?? { ...digests, controlType, transfers: new Map<string, RecordTransfer>() };
-    const key = JSON.stringify([row.role, row.clientId, splitEndpoint(row.client)[0], row.server, row.skipReason]);
+    const key = JSON.stringify([row.role, row.clientId, hostOf(row.client), row.server, row.skipReason]);
     const known = occupant.transfers.get(key);
     if (known !== undefined) known.count++;
     else if (this.#bytes >= MAX_REMEMBERED_BYTES) this.leftOut++;

@@ -1,11 +1,11 @@
 import { sha256 } from '../../base/platform/digest.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import type { ConfigDifference } from '../../configs/recent/differences.ts';
 import { KnownConfigs, type ResourceResult } from '../../configs/recent/known-configs.ts';
 import { KnownWrites } from '../../configs/recent/known-writes.ts';
 import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
 import { ownSource } from '../../configs/values.ts';
-import { hostOf } from '../../contract/address.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';

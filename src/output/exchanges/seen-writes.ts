@@ -1,9 +1,9 @@
 import { getOrCreate } from '../../base/collections.ts';
 import { sha256 } from '../../base/platform/digest.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import type { ConfigDifference } from '../../configs/recent/differences.ts';
 import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
-import { hostOf } from '../../contract/address.ts';
 import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';

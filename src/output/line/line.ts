@@ -1,4 +1,4 @@
-import { splitEndpoint } from '../../base/text/endpoint.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import { exactMillisText, millisText } from '../../base/text/quantities.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import { latencyMillis } from '../../contract/exchange-members.ts';
@@ -158,7 +158,7 @@ export class LinePrinter {
     const client = this.#endpoint(connection.client);
     const server = this.#endpoint(connection.server);
     // The stream number tells connections apart too, so the client's port can be dropped.
-    const fittingClient = isLimited && client.length > columns.client ? splitEndpoint(client)[0] : client;
+    const fittingClient = isLimited && client.length > columns.client ? hostOf(client) : client;
 
     // The end of an address is its most informative part.
     const cell = (text: string, width: number, style: Style) =>

@@ -1,4 +1,4 @@
-import { splitEndpoint } from '../../base/text/endpoint.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import { bytesText } from '../../base/text/quantities.ts';
 import type { BatchMembers, KeyAndValue, RecordMembers, RecordRow } from '../../contract/record-row.ts';
 import { type RecordSink, recordRow } from '../../contract/record-sink.ts';
@@ -58,7 +58,7 @@ export class RecordLines implements RecordSink {
     const cells = [
       [theme.span, this.#timeText(row, width)],
       [theme.value, clientId + ' '.repeat(Math.max(0, CLIENT_ID_COLUMNS - columnsOf(clientId)))],
-      [theme.span, width < FROM_WIDTH.host ? '' : splitEndpoint(row.client)[0].padEnd(HOST_COLUMNS)],
+      [theme.span, width < FROM_WIDTH.host ? '' : hostOf(row.client).padEnd(HOST_COLUMNS)],
       [hasError ? theme.bad : theme.name, verb.padEnd(VERB_COLUMNS)],
       [theme.type, address],
       [hasError ? theme.bad : theme.code, remark === null ? '' : `(${remark})`],

@@ -1,3 +1,4 @@
+import { maxBy } from '../../base/collections.ts';
 import { latencyMillis } from '../../contract/exchange-members.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
@@ -56,7 +57,7 @@ export class Strata<Item> {
 
   #halveLargest(sizeOf: (stratum: Stratum<Item>) => number): void {
     const sizes = Array.from(this.#strata.values(), (stratum) => ({ stratum, size: sizeOf(stratum) }));
-    const { stratum } = sizes.reduce((one, other) => (other.size > one.size ? other : one));
+    const { stratum } = maxBy(sizes, ({ size }) => size);
     stratum.share = stratum.kept.length > 1 ? stratum.share / 2 : 0;
     for (const { rank, item } of stratum.kept) {
       if (rank < stratum.share) continue;

@@ -1,7 +1,7 @@
 import { groupBy, groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
 import { loggersText } from '../../configs/loggers.ts';
 import { type Change, isReload } from '../../configs/wording.ts';
-import { hostOf } from '../../contract/address.ts';
 import type { HistoryRow, PacketRef } from '../../contract/rows.ts';
 import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';

@@ -6,6 +6,7 @@
 
 import { durationText } from '../../base/text/quantities.ts';
 import type { Diagnostic, DiagnosticSink } from '../../diagnostics.ts';
+import { epochMillis } from '../capture/packet.ts';
 import { MAX_WINDOW_BYTES, type Segment, TcpFlag } from './segment.ts';
 
 /** Packets of different CPUs and queues are written slightly out of order, which reassembly tolerates. */
@@ -49,7 +50,7 @@ class FileOrder {
 
   segment(segment: Segment): void {
     if (this.#isReported) return;
-    const millis = millisOf(segment);
+    const millis = epochMillis(segment.packet);
     if (this.#previousMillis - millis >= MIN_STEP_MILLIS) this.#firstStep ??= stepDiagnostic(segment, this.#previousMillis - millis);
     this.#previousMillis = millis;
     // The sequence number of a reset may be 0 (RFC 9293, section 3.10.7.1).
@@ -66,7 +67,7 @@ class FileOrder {
   }
 
   #check(segment: Segment, sent: SentRange): void {
-    const lateMillis = sent.lastMillis - millisOf(segment);
+    const lateMillis = sent.lastMillis - epochMillis(segment.packet);
     this.#isReported = lateMillis >= MIN_MISPLACED_MILLIS && sent.lacks(segment);
     if (this.#isReported) this.#diagnostics.report(misplacedDiagnostic(segment, lateMillis));
     else sent.add(segment);
@@ -92,7 +93,7 @@ class SentRange {
 
   constructor(hash: number, first: Segment) {
     this.hash = hash;
-    this.lastMillis = millisOf(first);
+    this.lastMillis = epochMillis(first.packet);
     this.#nextSeq = (first.seq + lengthOf(first)) | 0;
     if ((first.flags & TcpFlag.syn) !== 0) return;
     this.#beginning = { seq: first.seq - MAX_WINDOW_BYTES, bytes: MAX_WINDOW_BYTES, fromMillis: 0, untilMillis: this.lastMillis };
@@ -101,7 +102,7 @@ class SentRange {
   add(segment: Segment): void {
     const skipped = (segment.seq - this.#nextSeq) | 0;
     if (skipped < 0) return;
-    const millis = millisOf(segment);
+    const millis = epochMillis(segment.packet);
     if (skipped > (this.#largestHole?.bytes ?? 0))
       this.#largestHole = { seq: this.#nextSeq, bytes: skipped, fromMillis: this.lastMillis, untilMillis: millis };
     this.#nextSeq = (segment.seq + lengthOf(segment)) | 0;
@@ -117,16 +118,12 @@ class SentRange {
 
 /** A retransmission doesn't fit, because it is later than the segment after the hole. */
 function fits(segment: Segment, hole: Hole | null): boolean {
-  const millis = millisOf(segment);
+  const millis = epochMillis(segment.packet);
   return hole !== null && (segment.seq - hole.seq) >>> 0 < hole.bytes && millis >= hole.fromMillis && millis <= hole.untilMillis;
 }
 
 function lengthOf({ payloadLength, flags }: Segment): number {
   return (flags & (TcpFlag.syn | TcpFlag.fin)) === 0 ? payloadLength : payloadLength + 1;
-}
-
-function millisOf({ packet }: Segment): number {
-  return packet.seconds * 1e3 + packet.nanos / 1e6;
 }
 
 /** Fibonacci hashing, whose high bits are the best mixed. */

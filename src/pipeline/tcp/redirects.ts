@@ -1,3 +1,4 @@
+import { epochMillis } from '../capture/packet.ts';
 import { HeaderDetails } from '../net/header-details.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
 import type { FlowEntry } from './flow-entry.ts';
@@ -36,7 +37,7 @@ export class Redirects {
     const at = this.#count++ % REMEMBERED;
     this.#recent[at] = entry;
     this.#numbers[at] = first.seq;
-    this.#millis[at] = millisOf(first);
+    this.#millis[at] = epochMillis(first.packet);
     this.#ttls[at] = this.#ttlOf(first);
   }
 
@@ -51,7 +52,7 @@ export class Redirects {
 
   /** Traffic that is replayed from many addresses repeats its sequence numbers too, but later, and with the same TTL. */
   #isReplay(segment: Segment, at: number): boolean {
-    const isLater = millisOf(segment) - (this.#millis[at] as number) > MAX_UNROUTED_MILLIS;
+    const isLater = epochMillis(segment.packet) - (this.#millis[at] as number) > MAX_UNROUTED_MILLIS;
     return isLater && !segment.packet.hasOtherTap && this.#ttlOf(segment) === this.#ttls[at];
   }
 
@@ -64,10 +65,6 @@ export class Redirects {
   otherHalfOf(segment: Segment): FlowEntry | null {
     return this.#recent.find((entry) => entry !== null && isOtherHalf(segment, entry)) ?? null;
   }
-}
-
-function millisOf({ packet }: Segment): number {
-  return packet.seconds * 1e3 + packet.nanos / 1e6;
 }
 
 /** Whether a segment with other addresses begins a connection's second direction: that has no packets yet, and `seq` and `ack` match. */

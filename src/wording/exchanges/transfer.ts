@@ -1,6 +1,6 @@
 import { sumOf } from '../../base/collections.ts';
 import { durationText } from '../../base/text/quantities.ts';
-import { asCaptured } from '../../pipeline/capture/packet.ts';
+import { asCaptured, epochMillis } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { type Outline, outlineOf, type PartitionOutline, type TopicOutline } from '../../protocol/decode/outline.ts';
 import { batchesAt } from '../../protocol/decode/records/batch-headers.ts';
@@ -207,8 +207,7 @@ function produced(
   const batching = new Batching();
   let mode: keyof typeof ACKS_ALL_SETTINGS = '';
   let age: Transfer['age'] = null;
-  const sentAt = asCaptured(exchange.request.first);
-  const now = sentAt.seconds * 1e3 + sentAt.nanos / 1e6;
+  const now = epochMillis(asCaptured(exchange.request.first));
   eachPartition(asked, partitions, say, (entry, { records }) => {
     const batches = batchesAt(request, records, Boolean(exchange.request.omittedBytes));
     const { maxTimestamp } = batches;

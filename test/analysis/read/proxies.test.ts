@@ -1,6 +1,6 @@
 import test from 'ava';
 import { groupBy, sumOf } from '../../../src/base/collections.ts';
-import { hostOf } from '../../../src/contract/address.ts';
+import { hostOf } from '../../../src/base/text/endpoint.ts';
 import { summary, trace, traffic } from '../../../src/index.ts';
 import { alter, captureOf, type Raw, type ScriptedConnection, type ScriptedExchange } from '../../helpers/lab.ts';
 import { batch, produce } from '../../helpers/traffic-lab.ts';

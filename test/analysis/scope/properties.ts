@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { hostOf } from '../../../src/contract/address.ts';
+import { hostOf } from '../../../src/base/text/endpoint.ts';
 import type { FindingRow } from '../../../src/contract/rows.ts';
 import { type FilterOptions, summary, timeline, traffic } from '../../../src/index.ts';
 import { exactPattern } from '../../../src/wording/exact-pattern.ts';

@@ -1,5 +1,5 @@
 import { sumOf } from '../../../src/base/collections.ts';
-import { hostOf } from '../../../src/contract/address.ts';
+import { hostOf } from '../../../src/base/text/endpoint.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import type { FindingRow, HistoryRow } from '../../../src/contract/rows.ts';
 import { between, checkRow, inAnyOrder, type Row, rowsOf, select, unknownOr } from './rows.ts';

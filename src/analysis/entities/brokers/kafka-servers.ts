@@ -1,6 +1,7 @@
 // Tells the servers that may be Kafka listeners from the other servers in a capture.
 
-import { hasKafkaPort, hostOf, isLoopback, portOf } from '../../../contract/address.ts';
+import { hostOf, portOf } from '../../../base/text/endpoint.ts';
+import { hasKafkaPort, isLoopback } from '../../../contract/address.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { hasSshOrHttpPort, pathFacts, SSH_PORT, withCorrectSides } from '../connections/connection-sides.ts';

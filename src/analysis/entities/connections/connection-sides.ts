@@ -2,7 +2,8 @@
 // guess with what the whole capture shows. An endpoint is an address with a port.
 
 import { groupBy } from '../../../base/collections.ts';
-import { hasKafkaPort, portOf } from '../../../contract/address.ts';
+import { portOf } from '../../../base/text/endpoint.ts';
+import { hasKafkaPort } from '../../../contract/address.ts';
 import type { ConnectionFacts } from '../../../pipeline/tcp/connection-facts.ts';
 import { type Model, memoized } from '../../model/model.ts';
 

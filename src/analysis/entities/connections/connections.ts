@@ -1,5 +1,6 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
-import { hostOf, isLoopback } from '../../../contract/address.ts';
+import { hostOf } from '../../../base/text/endpoint.ts';
+import { isLoopback } from '../../../contract/address.ts';
 import type { Unread } from '../../../contract/unread.ts';
 import type { ConnectionFacts, Stall as StallFacts, TcpSide } from '../../../pipeline/tcp/connection-facts.ts';
 import { isAfter, isBefore } from '../../../request/instants.ts';

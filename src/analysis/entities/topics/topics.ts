@@ -214,6 +214,11 @@ function keyOfFlow({ request, role, topic }: Flow): string {
 /** What went into a partition and out of it, at all brokers of its cluster. */
 export type PartitionLog = InPartition<StoredLog>;
 
+/** Includes the records whose outcome the capture doesn't show, as with acks=0. */
+export function recordsWritten({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
+  return (recordsProduced ?? 0) + (recordsUnconfirmed ?? 0);
+}
+
 /** The partitions that had traffic. `traffic` may be the counts of only those exchanges that match a filter. */
 export function logsOf(model: Model, traffic = model.traffic): ReadonlyMap<Partition, PartitionLog> {
   return getOrCreate(cachedLogs(model), traffic, () => {

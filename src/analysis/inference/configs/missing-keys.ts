@@ -45,7 +45,7 @@ function lastFullDescription({ resource, key, op, madeBy, server }: ConfigChange
 }
 
 /** `isComplete` is null if only some keys were requested. It is false if all were, but the server may not list them all. */
-function wereAllKeysRequested({ isComplete }: ResourceDescription): boolean {
+export function wereAllKeysRequested({ isComplete }: ResourceDescription): boolean {
   return isComplete !== null;
 }
 

@@ -1,4 +1,4 @@
-import { isNonEmpty, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { isNonEmpty, maxBy, maxOf } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
@@ -57,12 +57,8 @@ export interface RebalanceWait {
 export function slowRebalanceWaits(model: Model): RebalanceWait[] {
   return rebalancesOf(model).flatMap((rebalance) => {
     const slowWaits = waitsOf(model, rebalance).filter(({ millis }) => millis >= SLOW_MILLIS);
-    return isNonEmpty(slowWaits) ? [longestRebalanceWait(slowWaits)] : [];
+    return isNonEmpty(slowWaits) ? [maxBy(slowWaits, ({ millis }) => millis)] : [];
   });
-}
-
-export function longestRebalanceWait(waits: NonEmpty<RebalanceWait>): RebalanceWait {
-  return waits.reduce((one, other) => (other.millis > one.millis ? other : one));
 }
 
 function waitsOf(model: Model, rebalance: Rebalance): RebalanceWait[] {

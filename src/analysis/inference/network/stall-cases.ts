@@ -1,4 +1,4 @@
-import { groupBy, lastWhere, maxOf, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, lastWhere, maxBy, maxOf, type NonEmpty } from '../../../base/collections.ts';
 import { type Episode, STALL_MILLIS, type StallEvidence } from '../../../pipeline/tcp/connection-facts.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { IDLE_MILLIS as MIN_FIREWALL_TIMEOUT_MILLIS, MIN_RTO_MILLIS, RECOVERY_MILLIS } from '../../../request/timings.ts';
@@ -109,7 +109,7 @@ export function groupSimultaneous(stalls: readonly TcpStall[]): NonEmpty<TcpStal
 }
 
 export function longestOf(stalls: readonly TcpStall[]): TcpStall {
-  return stalls.reduce((longest, stall) => (stall.millis > longest.millis ? stall : longest));
+  return maxBy(stalls, ({ millis }) => millis);
 }
 
 /** The longest that a stall can have lasted: until its next retransmission was due. */

@@ -1,4 +1,4 @@
-import { groupBy } from '../../../base/collections.ts';
+import { groupBy, maxBy } from '../../../base/collections.ts';
 import type { Point } from '../../model/statistics/gauge-intervals.ts';
 import { byTime } from '../../model/statistics/series.ts';
 
@@ -74,7 +74,7 @@ export function riseOf(points: readonly Point[], jumpsLeft = MAX_JUMPS): Rise | 
   const latest = points.at(-1);
   if (latest === undefined) return null;
 
-  const peak = points.reduce((highest, point) => (point.value > highest.value ? point : highest));
+  const peak = maxBy(points, ({ value }) => value);
   const peakIndex = points.indexOf(peak);
   const beforePeak = points.slice(0, peakIndex);
   const afterPeak = points.slice(peakIndex + 1);

@@ -1,5 +1,5 @@
 import { isIP } from '../../../base/platform/node.ts';
-import { hostOf } from '../../../contract/address.ts';
+import { hostOf } from '../../../base/text/endpoint.ts';
 import { MAX_BROKER_ADDRESSES } from '../../../limits.ts';
 import type { Server } from '../../../request/server.ts';
 import type { BrokerIdentity } from '../../../request/topology.ts';

@@ -1,4 +1,4 @@
-import { portOf } from '../../../contract/address.ts';
+import { portOf } from '../../../base/text/endpoint.ts';
 import { MAX_BROKER_ADDRESSES } from '../../../limits.ts';
 import { Server } from '../../../request/server.ts';
 import type { BrokerIdentity, Topology } from '../../../request/topology.ts';

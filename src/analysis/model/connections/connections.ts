@@ -1,4 +1,4 @@
-import { hostOf } from '../../../contract/address.ts';
+import { hostOf } from '../../../base/text/endpoint.ts';
 import type { NotKafkaRow } from '../../../contract/rows.ts';
 import { MAX_CONNECTION_EVENTS, MAX_SUMMARY_ROWS } from '../../../limits.ts';
 import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';

@@ -1,5 +1,5 @@
 import { MAX_ACKNOWLEDGED_BATCHES, MAX_PRODUCERS } from '../../../limits.ts';
-import { asCaptured } from '../../../pipeline/capture/packet.ts';
+import { asCaptured, epochMillis } from '../../../pipeline/capture/packet.ts';
 import { type Attempt, Resends } from '../../../protocol/decode/records/resends.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
@@ -62,8 +62,7 @@ interface Repeat {
  * and the capture's, so it can be negative. NaN in a capture without times. A producer has a backlog while the age grows.
  */
 export function ageWhenSentMillis({ sentAt }: RequestInfo, timestamp: number): number {
-  const { seconds, nanos } = asCaptured(sentAt);
-  return seconds * 1000 + nanos / 1e6 - timestamp;
+  return epochMillis(asCaptured(sentAt)) - timestamp;
 }
 
 export function isSkewed(request: RequestInfo, timestamp: number): boolean {

@@ -1,5 +1,5 @@
+import { hostOf } from '../../../base/text/endpoint.ts';
 import { commandLabel } from '../../../base/text/filter-words.ts';
-import { hostOf } from '../../../contract/address.ts';
 import { isCaveat } from '../../../contract/findings.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';

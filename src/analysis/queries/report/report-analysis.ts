@@ -3,7 +3,7 @@
 // captures (`library/report.ts`).
 
 import { groupBy, unique } from '../../../base/collections.ts';
-import { hostOf } from '../../../contract/address.ts';
+import { hostOf } from '../../../base/text/endpoint.ts';
 import type { ProfileRow } from '../../../contract/profile-row.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { PacketNames } from '../../../request/instants.ts';

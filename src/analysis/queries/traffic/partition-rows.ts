@@ -1,7 +1,7 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import type { PartitionRow } from '../../../contract/traffic-rows.ts';
 import type { RecordLoss } from '../../entities/replication/losses.ts';
-import { logsOf, type PartitionLog } from '../../entities/topics/topics.ts';
+import { logsOf, type PartitionLog, recordsWritten } from '../../entities/topics/topics.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { rounded } from '../shared/consumers/lag.ts';
 import { largestFirst } from '../shared/largest-first.ts';
@@ -16,7 +16,7 @@ export function* partitionRows(scope: Scope, logs: readonly PartitionLog[]): Gen
   const logsPerTopic = [...groupBy(logs, ({ topic }) => topic).values()];
 
   for (const topicLogs of largestFirst(logsPerTopic, (each) => sumOf(each, volumeOf))) {
-    const topicRecords = sumOf(topicLogs, writtenRecords);
+    const topicRecords = sumOf(topicLogs, recordsWritten);
 
     for (const log of topicLogs.sort(busiestFirst)) {
       const { partition, recordsProduced } = log;
@@ -31,7 +31,7 @@ export function* partitionRows(scope: Scope, logs: readonly PartitionLog[]): Gen
         recordsUnconfirmed: log.recordsUnconfirmed,
         recordsAborted: log.recordsAborted,
         recordsLost: lostRecords(log, lossesByPartition.get(partition)),
-        share: recordsProduced === null || topicRecords === 0 ? null : rounded(writtenRecords(log) / topicRecords),
+        share: recordsProduced === null || topicRecords === 0 ? null : rounded(recordsWritten(log) / topicRecords),
         bytesProduced: log.bytesProduced,
         bytesConsumed: log.bytesConsumed,
         bytesReplicated: log.bytesReplicated,
@@ -44,17 +44,13 @@ export function* partitionRows(scope: Scope, logs: readonly PartitionLog[]): Gen
   }
 }
 
-function writtenRecords({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
-  return (recordsProduced ?? 0) + (recordsUnconfirmed ?? 0);
-}
-
 /** A size for sorting: the first of these measures that is known and not 0. */
 function volumeOf(log: PartitionLog): number {
-  return log.bytesProduced || log.bytesConsumed || writtenRecords(log);
+  return log.bytesProduced || log.bytesConsumed || recordsWritten(log);
 }
 
 function busiestFirst(one: PartitionLog, other: PartitionLog): number {
-  return writtenRecords(other) - writtenRecords(one) || volumeOf(other) - volumeOf(one) || one.partition.index - other.partition.index;
+  return recordsWritten(other) - recordsWritten(one) || volumeOf(other) - volumeOf(one) || one.partition.index - other.partition.index;
 }
 
 /** Null unless the capture has both the writes and the history of the log, which are needed to detect a loss. */

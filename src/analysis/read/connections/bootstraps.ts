@@ -1,5 +1,6 @@
 import { isIP } from '../../../base/platform/node.ts';
-import { hostOf, isLoopback, portOf } from '../../../contract/address.ts';
+import { hostOf, portOf } from '../../../base/text/endpoint.ts';
+import { isLoopback } from '../../../contract/address.ts';
 import { apiNames, METADATA } from '../../../protocol/schema/api-keys.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';

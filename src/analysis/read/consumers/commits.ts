@@ -1,8 +1,7 @@
 import type { Commit } from '../../model/consumers/group-offset.ts';
-import type { CountingStores } from '../../model/counts.ts';
 import { type Member, NO_GENERATION } from '../../model/groups/members.ts';
-import type { Model } from '../../model/model.ts';
 import type { Committed } from '../../model/traffic/traffic-events.ts';
+import { isFirstPass } from '../first-pass.ts';
 import type { Handler, ReadExchange } from '../handler.ts';
 import { ByPartition } from '../traffic/partitions.ts';
 
@@ -19,7 +18,7 @@ export const commits: Handler = {
     const { groupId, memberId } = requestBody;
     const generation = requestBody.generationIdOrMemberEpoch ?? NO_GENERATION;
     // Groups are stored only in the model, so the second reading must not record the request again.
-    if (memberId && isFirstReading(counts, model)) model.groups.recordRequest(request, groupId, memberId, generation);
+    if (memberId && isFirstPass(counts, model)) model.groups.recordRequest(request, groupId, memberId, generation);
 
     const member = memberId ? model.groups.member(groupId, memberId, request.server) : undefined;
     const events = acceptedCommits(exchange, member ?? null);
@@ -62,10 +61,6 @@ export const commits: Handler = {
     for (const fetched of fetchedOffsets(exchange)) if (fetched.offset >= 0) offsets.recordFetchedOffset(fetched);
   },
 };
-
-function isFirstReading(counts: CountingStores, model: Model): boolean {
-  return counts === model;
-}
 
 /** The offsets in an OffsetFetch response. An offset is -1 where the group has committed none. */
 export function* fetchedOffsets({ request, requestBody, responseBody }: ReadExchange<'OffsetFetch'>): Generator<Committed> {

@@ -49,7 +49,7 @@ export function readListOffsets(
   }
 }
 
-function requestedTimestamps({ topics }: Bodies['ListOffsetsRequest']): ByPartition<number> {
+export function requestedTimestamps({ topics }: Bodies['ListOffsetsRequest']): ByPartition<number> {
   const timestamps = new ByPartition<number>();
   for (const { name, partitions } of topics) {
     for (const { partitionIndex, timestamp } of partitions) timestamps.set(name, partitionIndex, timestamp);

@@ -1,4 +1,3 @@
-import type { Bodies } from '../../../protocol/decode/views.ts';
 import { GROUP } from '../../../protocol/schema/enums.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP } from '../../../protocol/schema/special-values.ts';
 import type { Details } from '../../model/details/details.ts';
@@ -7,8 +6,8 @@ import type { PartitionEvent } from '../../model/traffic/traffic-events.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { fetchedOffsets } from '../consumers/commits.ts';
+import { requestedTimestamps } from '../consumers/list-offsets.ts';
 import type { Handler } from '../handler.ts';
-import { ByPartition } from '../traffic/partitions.ts';
 import { isAfterWindow } from './time-window.ts';
 
 /**
@@ -73,14 +72,6 @@ export function partitionDetails({ partitions: details }: Details, choice: Subje
       }
     },
   };
-}
-
-function requestedTimestamps({ topics }: Bodies['ListOffsetsRequest']): ByPartition<number> {
-  const timestamps = new ByPartition<number>();
-  for (const { name, partitions } of topics) {
-    for (const { partitionIndex, timestamp } of partitions) timestamps.set(name, partitionIndex, timestamp);
-  }
-  return timestamps;
 }
 
 /** What a ListOffsets request asks for with a timestamp; null for the other special timestamps. */

@@ -1,4 +1,4 @@
-import { maxOf, type NonEmpty, sumOf } from '../../../../base/collections.ts';
+import { maxBy, maxOf, type NonEmpty, sumOf } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { Member } from '../../../model/groups/members.ts';
@@ -42,7 +42,7 @@ export function combineStalls(
   owner: Member | null,
   topicOffsets: readonly CommittedOffset[],
 ): CommitStall | null {
-  const longest = stalls.reduce((one, other) => (lengthOf(other) > lengthOf(one) ? other : one));
+  const longest = maxBy(stalls, lengthOf);
   const isOver = longest.state === 'resumed';
   const isFetching = !isOver && isGroupFetching(model, longest.committedOffset, longest);
 

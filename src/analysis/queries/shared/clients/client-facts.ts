@@ -2,7 +2,7 @@ import { groupBy } from '../../../../base/collections.ts';
 import type { Stage } from '../../../../contract/profile-row.ts';
 import { METADATA, SYNC_GROUP } from '../../../../protocol/schema/api-keys.ts';
 import { isProtocolStep } from '../../../../protocol/schema/error-table.ts';
-import { type Failure, failuresOf } from '../../../entities/failures.ts';
+import { type Failure, failuresByClient } from '../../../entities/failures.ts';
 import { flowsByClient } from '../../../entities/topics/topics.ts';
 import { type Departure, departuresWithoutLeaving } from '../../../inference/connections/departures.ts';
 import type { Profile } from '../../../model/clients/profile.ts';
@@ -30,7 +30,6 @@ export interface ClientFacts {
 
 const membersByClient = memoized(({ groups }) => groupBy(groups.members(), ({ lastRequest }) => lastRequest.client));
 const departuresByClient = memoized((model) => groupBy(departuresWithoutLeaving(model), ({ member }) => member.lastRequest.client));
-const failuresByClient = memoized((model) => groupBy(failuresOf(model), ({ request }) => request.client));
 
 export function factsOf(model: Model, profile: Profile): ClientFacts {
   const { client } = profile;

@@ -1,4 +1,4 @@
-import { type NonEmpty, sumOf } from '../../../../base/collections.ts';
+import { maxBy, type NonEmpty, sumOf } from '../../../../base/collections.ts';
 import { commitApis } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import { literal, message } from '../../../../wording/message.ts';
@@ -21,7 +21,7 @@ function commitCountClause({ profile }: ClientFacts, reads: readonly TopicRead[]
   // Commits are counted for each topic, and one request may name several topics. So the counts can't be added, and the highest is used.
   const topicCounts = reads.flatMap(({ commits }) => commits ?? []).filter(({ sent }) => sent > 0);
   if (topicCounts.length === 0) return null;
-  const { sent, refused } = topicCounts.reduce((highest, each) => (each.sent > highest.sent ? each : highest));
+  const { sent, refused } = maxBy(topicCounts, (counts) => counts.sent);
 
   // With 8 commits for one topic and 5 for another, there were 8 to 13 requests. The 8 is exact if the client sent no more in total.
   const requestCount = sumOf([...commitApis], (apiKey) => profile.requests.get(apiKey) ?? 0);

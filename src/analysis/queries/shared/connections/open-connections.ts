@@ -1,4 +1,4 @@
-import { groupBy, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { groupBy, maxBy, type NonEmpty, unique } from '../../../../base/collections.ts';
 import type { OpenConnectionsRow } from '../../../../contract/open-connections-row.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message, messageText, withMessages } from '../../../../wording/message.ts';
@@ -47,7 +47,7 @@ export function openConnectionRows(
 /** The host with the most connections. */
 function topHostOf(model: Model, byHost: ReadonlyMap<string, NonEmpty<CapturedConnection>>): OpenConnectionsRow['topHost'] {
   const hosts = Array.from(byHost.values(), (connections) => ({ sample: connections[0], open: connectionCount(connections) }));
-  const { sample, open } = hosts.reduce((top, host) => (host.open > top.open ? host : top));
+  const { sample, open } = maxBy(hosts, (host) => host.open);
   return { client: hostText(sample.host), clientId: clientOf(model, sample)?.id ?? null, open };
 }
 

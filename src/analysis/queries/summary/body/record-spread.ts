@@ -1,4 +1,4 @@
-import { sumOf } from '../../../../base/collections.ts';
+import { maxBy, sumOf } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import * as say from '../../../names/say.ts';
 import { rangeMessage } from '../../../wording/range.ts';
@@ -21,7 +21,7 @@ interface PartitionCount extends Quantity {
  * - Otherwise the {@link countsText}.
  */
 export function spreadText(facts: ScopeFacts, counts: readonly PartitionCount[]): Message {
-  const busiest = counts.reduce((one, other) => (other.value > one.value ? other : one));
+  const busiest = maxBy(counts, ({ value }) => value);
   const others = counts.filter((each) => each !== busiest);
   const othersTotal = { value: sumOf(others, ({ value }) => value), bound: others.find(({ bound }) => bound)?.bound };
   const busiestText = countsText(facts, [busiest], 'got');

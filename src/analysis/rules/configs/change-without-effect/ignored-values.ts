@@ -1,10 +1,11 @@
 import { groupByFields } from '../../../../base/collections.ts';
 import { whyIgnored } from '../../../../configs/caveats.ts';
-import type { ConfigResource, ResourceDescription } from '../../../../configs/facts.ts';
+import type { ConfigResource } from '../../../../configs/facts.ts';
 import { BROKER, STATIC_BROKER_CONFIG } from '../../../../protocol/schema/enums.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import { clusterIdOf } from '../../../entities/brokers/brokers.ts';
 import type { Finding } from '../../../findings/rule.ts';
+import { wereAllKeysRequested } from '../../../inference/configs/missing-keys.ts';
 import type { Model } from '../../../model/model.ts';
 import { changeFinding } from '../../../wording/configs/change-finding.ts';
 import { keysInShort, keysMessage, resourcesInShort, resourcesMessage } from '../../../wording/configs/config-names.ts';
@@ -38,9 +39,4 @@ function* ignoredValuesOf(resource: ConfigResource) {
     const reason = whyIgnored(resource, entry, (key) => configs.get(key));
     if (reason !== null) yield { resource, key: entry.key, source: entry.source, reason, server, at, madeBy: null };
   }
-}
-
-/** Completeness is judged only for responses to a request for all keys. */
-function wereAllKeysRequested({ isComplete }: ResourceDescription): boolean {
-  return isComplete !== null;
 }

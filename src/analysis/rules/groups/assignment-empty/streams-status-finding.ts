@@ -1,13 +1,13 @@
-import { groupBy, unique } from '../../../../base/collections.ts';
+import { unique } from '../../../../base/collections.ts';
 import { UNKNOWN_TOPIC } from '../../../../protocol/schema/error-codes.ts';
 import { elapsed, isAfter, spanOf } from '../../../../request/instants.ts';
 import { literal, message } from '../../../../wording/message.ts';
-import { failuresOf } from '../../../entities/failures.ts';
+import { failuresByClient } from '../../../entities/failures.ts';
 import type { Membership } from '../../../entities/groups/memberships.ts';
 import { type Finding, senderFields } from '../../../findings/rule.ts';
 import { lastingStatuses } from '../../../inference/groups/streams.ts';
 import type { Member, StreamsStatus } from '../../../model/groups/members.ts';
-import { type Model, memoized } from '../../../model/model.ts';
+import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { groupFields } from '../../../wording/groups/group-findings.ts';
 import { memberName } from '../../../wording/groups/member-name.ts';
@@ -46,8 +46,6 @@ const blockingStatuses = new Map<string, Explanation>([
   ],
   ['STALE_TOPOLOGY', { cause: 'the topology is out of date', action: 'Update this instance to the topology of the group.' }],
 ]);
-
-const failuresByClient = memoized((model) => groupBy(failuresOf(model), ({ request }) => request.client));
 
 /** A finding for the members of a Streams group whose coordinator said, in their last heartbeat, why it assigns no tasks. */
 export function blockedByStatus(model: Model, membership: Membership): Finding | null {

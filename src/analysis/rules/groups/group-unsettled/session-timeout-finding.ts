@@ -1,4 +1,4 @@
-import { type NonEmpty, sumOf } from '../../../../base/collections.ts';
+import { maxBy, type NonEmpty, sumOf } from '../../../../base/collections.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
@@ -28,7 +28,7 @@ interface HeartbeatGaps {
 
 /** `loop` has the rebalances of the consumers that were removed and rejoined repeatedly, if there were any. */
 export function describeRemovals(model: Model, membership: Membership, removals: NonEmpty<Removal>, loop: LoopRebalances | null): Finding {
-  const longest = removals.reduce((one, other) => (other.millis > one.millis ? other : one));
+  const longest = maxBy(removals, ({ millis }) => millis);
   // The span covers each gap between heartbeats, and the request that revealed the removal.
   const span = spanOf(removals.flatMap((removal) => [removal, removal.request]));
   const fields = timeoutFields(model, membership, removals, span, loop);

@@ -1,11 +1,11 @@
-import { groupBy, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { groupBy, maxBy, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type Membership, memberships } from '../../../entities/groups/memberships.ts';
 import type { Finding, Rule } from '../../../findings/rule.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
-import { longestRebalanceWait, type RebalanceWait, slowRebalanceWaits } from '../../../inference/groups/rebalance-waits.ts';
+import { type RebalanceWait, slowRebalanceWaits } from '../../../inference/groups/rebalance-waits.ts';
 import { networkFindingCodes } from '../../../inference/network/path-faults.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
@@ -41,7 +41,7 @@ export const rebalanceSlow: Rule = {
 
 /** The finding about a group's slow rebalances. It describes the longest wait. */
 function describe(model: Model, waits: NonEmpty<RebalanceWait>): Finding {
-  const wait = longestRebalanceWait(waits);
+  const wait = maxBy(waits, ({ millis }) => millis);
   const { rebalance, reason, awaitedMembers, millis, membersGoneAt, partitions = [] } = wait;
   const { group, participants, lateMembers, absentMembers, first, last } = rebalance;
   const membership = memberships(model).get(group) as Membership;

@@ -2,7 +2,7 @@ import { groupBy, maxOf, type NonEmpty, sumOf, unique } from '../../../../base/c
 import { elapsed, type Span, spanOf } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import type { Broker } from '../../../entities/brokers/brokers.ts';
-import { type Flow, logsOf, type PartitionLog, type Topic } from '../../../entities/topics/topics.ts';
+import { type Flow, logsOf, type PartitionLog, recordsWritten, type Topic } from '../../../entities/topics/topics.ts';
 import { aboutServers } from '../../../findings/rule.ts';
 import type { Model } from '../../../model/model.ts';
 
@@ -71,11 +71,6 @@ function hotPartitionAmong(logs: NonEmpty<PartitionLog>, capturedBrokers: Readon
   if (!isRealLoad) return null;
 
   return { log: busiest, lastProduce, flows, span, topicRecords: sumOf(logs, recordsWritten), visiblePartitions, mayBeSticky };
-}
-
-/** Includes the records whose outcome the capture doesn't show, as with acks=0. */
-export function recordsWritten({ recordsProduced, recordsUnconfirmed }: PartitionLog): number {
-  return (recordsProduced ?? 0) + (recordsUnconfirmed ?? 0);
 }
 
 function isHot(hot: PartitionLog, others: readonly PartitionLog[]): boolean {

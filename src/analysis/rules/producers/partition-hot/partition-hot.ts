@@ -1,8 +1,9 @@
 import { isNonEmpty } from '../../../../base/collections.ts';
 import { message } from '../../../../wording/message.ts';
+import { recordsWritten } from '../../../entities/topics/topics.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../../findings/rule.ts';
 import * as say from '../../../names/say.ts';
-import { type HotPartition, hotPartitions, recordsWritten } from './hot-partitions.ts';
+import { type HotPartition, hotPartitions } from './hot-partitions.ts';
 
 export const partitionHot: Rule = {
   code: 'partition-hot',

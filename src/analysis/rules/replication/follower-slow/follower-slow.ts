@@ -1,7 +1,7 @@
 // A follower "confirms" records with its next Fetch, whose offset tells the leader that the follower has them. A "flow" is what one client
 // wrote to one topic.
 
-import { groupBy, isNonEmpty, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { groupBy, isNonEmpty, maxBy, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { FETCH } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
@@ -48,7 +48,7 @@ export const followerSlow: Rule = {
 type Bottleneck = 'network' | 'follower' | 'unknown';
 
 function slowFollower(periods: NonEmpty<SlowFollowerPeriod>, flows: NonEmpty<Flow>): Finding {
-  const longest = periods.reduce((one, other) => (elapsed(other.first, other.last) > elapsed(one.first, one.last) ? other : one));
+  const longest = maxBy(periods, ({ first, last }) => elapsed(first, last));
   const { broker, others, delayMillis, link } = longest;
   const leaders = unique(periods, (period) => period.leader);
   const clients = unique(flows, (flow) => flow.request.client);
