@@ -1,5 +1,6 @@
 import { viewOf } from '../base/wire/bytes.ts';
 import { OUTPUT_SPILL_BYTES } from '../limits.ts';
+import { ZERO } from './ascii.ts';
 
 const FIRST_BYTES = 1 << 16;
 /** {@link ByteBuffer.clear} keeps a buffer up to this size. It releases a larger one, which only a rare huge record needs. */
@@ -9,7 +10,6 @@ const SET_FROM_BYTES = 24;
 const SET_PART_FROM_BYTES = 64;
 
 const MINUS = 0x2d;
-const ZERO = 0x30;
 const BILLION = 1e9;
 
 /** ASCII text that is appended often, prepared for {@link ByteBuffer.literal}. */

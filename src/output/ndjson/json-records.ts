@@ -7,13 +7,10 @@ import type { RecordsShown } from '../../protocol/decode/records/record-values.t
 import type { RecordsField } from '../../protocol/decode/records/records-field.ts';
 import { auxAt, bodyEntry, memberEntry, nextAt } from '../../protocol/decode/walk.ts';
 import { recordBatch } from '../../protocol/schema/record-batch.ts';
+import { BRACE_CLOSE, BRACKET_CLOSE, COMMA } from '../ascii.ts';
 import { type ByteBuffer, type Literal, literal } from '../byte-buffer.ts';
 import { appendJsonString } from './json-string.ts';
 import { appendJson, appendMembers, openObject } from './value-json.ts';
-
-const COMMA = 0x2c;
-const BRACE_CLOSE = 0x7d;
-const BRACKET_CLOSE = 0x5d;
 
 const BATCHES = literal(',"recordBatches":[');
 const BATCH_FIELDS = recordBatch.fields.map(({ name, type }, i) => ({

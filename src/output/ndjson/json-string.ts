@@ -1,9 +1,8 @@
 import { maxSecondByte, minSecondByte, utf8Length } from '../../base/wire/utf8.ts';
+import { BACKSLASH, QUOTE } from '../ascii.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { safeJson } from '../safe-text.ts';
 
-const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
 const LOWER_U = 0x75;
 
 /** The most output bytes per input byte: a control character becomes `\u001b`. */

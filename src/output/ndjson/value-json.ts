@@ -1,11 +1,6 @@
+import { BRACE_CLOSE, BRACE_OPEN, BRACKET_CLOSE, BRACKET_OPEN, COMMA } from '../ascii.ts';
 import { type ByteBuffer, type Literal, literal } from '../byte-buffer.ts';
 import { appendJsonText } from './json-string.ts';
-
-const COMMA = 0x2c;
-const BRACE_OPEN = 0x7b;
-const BRACE_CLOSE = 0x7d;
-const BRACKET_OPEN = 0x5b;
-const BRACKET_CLOSE = 0x5d;
 
 /** `,"name":` by name. */
 const members = new Map<string, Literal>();

@@ -2,6 +2,7 @@ import { MAX_MEMO_BYTES } from '../../limits.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { isCacheableSize, WireMemo } from '../../protocol/decode/wire-memo.ts';
 import type { PlanNode } from '../../protocol/schema/plan.ts';
+import { SPACE } from '../ascii.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { offsetDigits, type TreeLine, writeOffset } from './tree-line.ts';
 
@@ -9,7 +10,6 @@ import { offsetDigits, type TreeLine, writeOffset } from './tree-line.ts';
 const MAX_DEPTH = 30;
 const GUIDE_COLUMNS = 4;
 const BAR = 0x7c;
-const SPACE = 0x20;
 const NONE = -1;
 
 /** The lines below an element of an array. */
