@@ -2,7 +2,7 @@ import test from 'ava';
 import { FilterError } from '../../src/errors.ts';
 import { parseEndpoints } from '../../src/filters/address-pattern.ts';
 import { parseErrors } from '../../src/filters/error-codes.ts';
-import { parseNumbers } from '../../src/filters/number-ranges.ts';
+import { parseNumbers } from '../../src/filters/head-filter.ts';
 import { parseTexts } from '../../src/filters/pattern.ts';
 import { parseResources } from '../../src/filters/resource-pattern.ts';
 import { fc } from '../helpers/seeded.ts';

@@ -1,7 +1,6 @@
 import { MAX_STORE_TEXT } from '../../../limits.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { ENTRY_BYTES, StoreSize } from './heap-budget.ts';
-import { KeyQueue } from './key-queue.ts';
 import type { Limits, PrioritizedEntry, Priority } from './store-limits.ts';
 
 /** Entries that are in use are protected from eviction only up to this share of a full map, so that new entries still have room. */
@@ -188,5 +187,26 @@ export class BoundedList<Item> extends BoundedMap<number, Item> {
 
   all(): Item[] {
     return [...this.values()];
+  }
+}
+
+/** A first-in, first-out queue that can also delete any key. */
+class KeyQueue<Key> extends Set<Key> {
+  /** A Set's iterator also visits keys that are added later. It is kept, because a new one would walk over all deleted keys again. */
+  #oldest: Iterator<Key> | null = null;
+
+  /** Removes and returns the oldest key. There must be one. */
+  shift(): Key {
+    this.#oldest ??= this.keys();
+    const key: Key = this.#oldest.next().value;
+    this.delete(key);
+    return key;
+  }
+
+  /** Moves the oldest key to the back of the queue, and returns it. */
+  rotate(): Key {
+    const key = this.shift();
+    this.add(key);
+    return key;
   }
 }

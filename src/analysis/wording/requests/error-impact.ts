@@ -4,7 +4,6 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import * as say from '../../names/say.ts';
 import { joinSentences } from '../sentences.ts';
 import type { ErrorSummary } from './error-summary.ts';
-import { recordsMessage } from './records.ts';
 
 /** The duration of errors is mentioned only if they lasted at least this long. */
 const MIN_MENTIONED_MILLIS = 1000;
@@ -73,4 +72,10 @@ export function frequencyMessage(summary: ErrorSummary): Message {
 
 function isDurationWorthMentioning({ millis }: ErrorSummary): boolean {
   return millis >= MIN_MENTIONED_MILLIS;
+}
+
+/** The records in some error responses. Several responses may be about the same records, so their sum is an upper bound. */
+function recordsMessage(records: number, responses: number): Message {
+  const counted = say.pluralize(records, 'record');
+  return records === 1 || responses === 1 ? counted : message`up to ${counted} (some may be retries of the same record)`;
 }
