@@ -3,7 +3,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter, isKnownBefore } from '../../../request/instants.ts';
 import type { CapturedConnection } from '../../entities/connections/connections.ts';
 import { isServed, provesListenerRan } from './connection-outcomes.ts';
-import { SHUTDOWN_MILLIS, STOP_MILLIS } from './outages/stop-timings.ts';
+import { BROKER_SHUTDOWN_MILLIS, STOP_MILLIS } from './outages/stop-timings.ts';
 
 // A connection is "served" if the listener accepted it and did not just drop it.
 
@@ -77,12 +77,12 @@ export class ListenerState {
   /**
    * Whether the broker stopped although some of its FINs came more than STOP_MILLIS later. That happens during a network outage, because
    * the kernel sends a FIN only after the data before it has been acknowledged. The listener must have refused a new connection at once,
-   * and must have closed all remaining connections itself, within SHUTDOWN_MILLIS and before it ran again.
+   * and must have closed all remaining connections itself, within BROKER_SHUTDOWN_MILLIS and before it ran again.
    */
   hasLateFins(stopAt: PacketPosition): boolean {
     const keptOneOpen = this.#lastEndNotByServer !== null && elapsed(stopAt, this.#lastEndNotByServer) >= STOP_MILLIS;
     const ranBeforeLastClose = isKnownBefore(this.nextSeenRunningAt, this.#lastEnd);
-    const closedAllInTime = elapsed(stopAt, this.#lastEnd) < SHUTDOWN_MILLIS;
+    const closedAllInTime = elapsed(stopAt, this.#lastEnd) < BROKER_SHUTDOWN_MILLIS;
     return this.#refusedRightAfter(stopAt) && closedAllInTime && !keptOneOpen && !ranBeforeLastClose;
   }
 

@@ -7,7 +7,7 @@ import type { Model } from '../../model/model.ts';
 import { isFrequent, splitAtGaps } from '../statistics/episodes.ts';
 import { brokerOf, type Outage } from './outages/outage.ts';
 import { outageAt } from './outages/outages.ts';
-import { SHUTDOWN_MILLIS } from './outages/stop-timings.ts';
+import { BROKER_SHUTDOWN_MILLIS } from './outages/stop-timings.ts';
 import type { ResponseWait } from './waits.ts';
 
 /** Fewer slow responses within a minute may come from a broker that was busy for a moment. */
@@ -89,7 +89,7 @@ function shutdownDuring(model: Model, { broker, until: waitEnd, request: { serve
   const isHandover = (outage: Outage) => {
     const isShutdownOfOtherBroker = outage.kind === 'shutdown' && brokerOf(model, outage) !== broker;
     const millisIntoShutdown = elapsed(outage.first, waitEnd);
-    return isShutdownOfOtherBroker && millisIntoShutdown > 0 && millisIntoShutdown < SHUTDOWN_MILLIS;
+    return isShutdownOfOtherBroker && millisIntoShutdown > 0 && millisIntoShutdown < BROKER_SHUTDOWN_MILLIS;
   };
   return outageAt(model, server, sentAt, isHandover) ?? null;
 }

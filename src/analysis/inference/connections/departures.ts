@@ -6,7 +6,7 @@ import { type Model, memoized } from '../../model/model.ts';
 import { lacksPackets } from '../capture/coverage.ts';
 
 /** The time that a closing client may take from its first close to its LeaveGroup. */
-const SHUTDOWN_MILLIS = 2000;
+const CLOSE_TO_LEAVE_MILLIS = 2000;
 
 /** A member that went away without leaving its group. Its partitions stay assigned to it until its session times out. */
 export interface Departure {
@@ -52,6 +52,6 @@ function wouldShowLeaving(model: Model, { lastRequest }: Member, closedAt: Packe
   // The client still has other connections. If it gave up waiting for a response, it may have moved to a coordinator that isn't captured.
   if (lastRequest.responseState !== 'answered') return false;
 
-  const hadTimeToLeave = elapsed(closedAt, model.capture.end) >= SHUTDOWN_MILLIS;
+  const hadTimeToLeave = elapsed(closedAt, model.capture.end) >= CLOSE_TO_LEAVE_MILLIS;
   return hadTimeToLeave && !lacksPackets(model);
 }

@@ -28,7 +28,7 @@ import { pollLimitKeyOf, WORKER_POLL_KEY } from './timeouts.ts';
 // records, the assignment, or the last commit that advanced an offset.
 
 /** A consumer that is being closed disconnects within this time after it left. */
-const SHUTDOWN_MILLIS = 2000;
+const LEAVE_TO_DISCONNECT_MILLIS = 2000;
 
 /** A member that left because its application did not poll in time. */
 export interface PollTimeout {
@@ -92,7 +92,7 @@ function keptRunning(model: Model, member: Member, leave: RequestInfo): boolean 
   if (!wouldShowClosing(model)) return false;
 
   const connectedUntil = connectionOf(model, leave)?.ended ?? model.capture.end;
-  return elapsed(leave.sentAt, connectedUntil) >= SHUTDOWN_MILLIS;
+  return elapsed(leave.sentAt, connectedUntil) >= LEAVE_TO_DISCONNECT_MILLIS;
 }
 
 /** Whether the group may have had uncommitted records when a member left. */

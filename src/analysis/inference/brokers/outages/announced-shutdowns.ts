@@ -6,7 +6,7 @@ import { type Broker, brokerWithId, mayBeOneCluster } from '../../../entities/br
 import type { Model } from '../../../model/model.ts';
 import { IntervalIndex, interval } from '../../statistics/intervals.ts';
 import type { Outage } from './outage.ts';
-import { SHUTDOWN_MILLIS } from './stop-timings.ts';
+import { BROKER_SHUTDOWN_MILLIS } from './stop-timings.ts';
 
 /**
  * Adds the controlled shutdowns that brokers requested from the controller. If `outages` already has the stop that followed a request, that
@@ -58,7 +58,7 @@ export function addAnnouncedShutdowns(model: Model, outages: Outage[]): void {
 /** Indexes each stop (a listener closing its connections) by the period in which a shutdown request may belong to that stop. */
 function indexStops(outages: readonly Outage[]) {
   const stops = outages.flatMap((outage) => outage.stops.map(({ at }) => ({ outage, at })));
-  return new IntervalIndex(stops, ({ at }) => interval(at, at, { millisBefore: SHUTDOWN_MILLIS, millisAfter: EARLY_MILLIS }));
+  return new IntervalIndex(stops, ({ at }) => interval(at, at, { millisBefore: BROKER_SHUTDOWN_MILLIS, millisAfter: EARLY_MILLIS }));
 }
 
 function mayBeOfNode(model: Model, outage: Outage, nodeId: number, controller: Server): boolean {

@@ -13,7 +13,7 @@ import { interval } from '../../statistics/intervals.ts';
 import type { Closure } from './closures.ts';
 import { endedWithRedirects } from './redirects.ts';
 import { lastSilenceByStop } from './stop-silences.ts';
-import { SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
+import { BROKER_SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
 
 /** What a broker did just before a listener closed its connections. */
 export interface FinalActivity {
@@ -67,7 +67,7 @@ function isHandover(isrExit: PacketPosition, lastProduce: PacketPosition | null)
 
 /** When the broker left ISRs shortly before it stopped, without rejoining them. */
 function isrExitsBefore(model: Model, server: Server, stopAt: PacketPosition): PacketPosition[] {
-  const shutdownPeriodBeforeStop = interval(stopAt, stopAt, { millisBefore: SHUTDOWN_MILLIS });
+  const shutdownPeriodBeforeStop = interval(stopAt, stopAt, { millisBefore: BROKER_SHUTDOWN_MILLIS });
   return outOfSyncPeriodsWithin(model, server, shutdownPeriodBeforeStop)
     .filter((period) => period.nodeId === brokerAt(model, server).nodeId && !hadRejoinedBefore(period, stopAt))
     .map(({ state }) => state.since);

@@ -10,7 +10,7 @@ import { coveredWaits } from './freezes.ts';
 import { indexByTime, type Outage } from './outage.ts';
 import { ISR_REMOVAL_MILLIS, isDelayedBy, isProvenByCapture, isrExitOf, outageDelaying } from './outage-delays.ts';
 import { isSameNode, suspectedOutages } from './silent-followers.ts';
-import { SHUTDOWN_MILLIS } from './stop-timings.ts';
+import { BROKER_SHUTDOWN_MILLIS } from './stop-timings.ts';
 
 // A wait is a request whose response was late or missing.
 
@@ -54,7 +54,7 @@ function isrExitNearStop(model: Model, suspect: Outage): PacketPosition | null {
 
   const stoppedAt = suspect.first;
   if (isKnownBefore(exit, stoppedAt)) {
-    const fitsShutdown = elapsed(exit, stoppedAt) < SHUTDOWN_MILLIS;
+    const fitsShutdown = elapsed(exit, stoppedAt) < BROKER_SHUTDOWN_MILLIS;
     return fitsShutdown ? exit : null;
   }
 
@@ -66,7 +66,7 @@ function isrExitNearStop(model: Model, suspect: Outage): PacketPosition | null {
  * Whether the same broker has a known outage soon afterwards. In a controlled shutdown, it stops fetching before it closes its listeners.
  */
 function isStartOfKnownOutage(model: Model, suspect: Outage, knownOutages: IntervalIndex<Outage>): boolean {
-  const soonAfter = interval(suspect.first, suspect.first, { millisAfter: SHUTDOWN_MILLIS });
+  const soonAfter = interval(suspect.first, suspect.first, { millisAfter: BROKER_SHUTDOWN_MILLIS });
   return knownOutages.findLast(soonAfter, (outage) => isSameNode(model, outage, suspect)) !== undefined;
 }
 

@@ -4,7 +4,7 @@ import { elapsed, isAfter } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
 import { SILENCE_MILLIS } from '../../../model/brokers/servers.ts';
 import { type Model, memoized } from '../../../model/model.ts';
-import { SHUTDOWN_MILLIS } from './stop-timings.ts';
+import { BROKER_SHUTDOWN_MILLIS } from './stop-timings.ts';
 
 // A redirect is a NOT_LEADER_OR_FOLLOWER response. A broker sends them while it hands over its partitions in a controlled shutdown.
 
@@ -23,14 +23,14 @@ export function endedWithRedirects(model: Model, server: Server, stopAt: PacketP
 
   // A Produce response within the sampling interval may be an unrecorded redirect. Only a later response proves that the server led again.
   const ledAgain = elapsed(lastRedirect.at, lastProduce) >= REDIRECT_SAMPLING_MILLIS;
-  const stoppedSoonAfter = elapsed(lastRedirect.at, stopAt) < SHUTDOWN_MILLIS;
+  const stoppedSoonAfter = elapsed(lastRedirect.at, stopAt) < BROKER_SHUTDOWN_MILLIS;
   return stoppedSoonAfter && !ledAgain;
 }
 
 /** The server's last unbroken run of redirects before it stopped. With many partitions and clients, a handover takes many seconds. */
 export function lastRedirects(model: Model, server: Server, stopAt: PacketPosition): PacketPosition[] {
   const redirects = redirectsByServer(model).get(server) ?? [];
-  const countBeforeShutdown = countWhile(redirects, ({ at }) => elapsed(at, stopAt) >= SHUTDOWN_MILLIS);
+  const countBeforeShutdown = countWhile(redirects, ({ at }) => elapsed(at, stopAt) >= BROKER_SHUTDOWN_MILLIS);
   const countUntilStop = countWhile(redirects, ({ at }) => !isAfter(at, stopAt));
   const redirectsShortlyBeforeStop = redirects.slice(countBeforeShutdown, countUntilStop);
 

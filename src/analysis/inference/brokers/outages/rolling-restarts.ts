@@ -10,7 +10,7 @@ import { type DelayedResponse, withQueued } from '../waits.ts';
 import { brokerOf, isDuring, type Outage, stoppedAt } from './outage.ts';
 import { waitsByCause } from './outage-waits.ts';
 import { outages } from './outages.ts';
-import { SHUTDOWN_MILLIS } from './stop-timings.ts';
+import { BROKER_SHUTDOWN_MILLIS } from './stop-timings.ts';
 
 /** The next broker is stopped when the previous one has caught up. Stops that are further apart are taken for separate events. */
 const MAX_PAUSE_MILLIS = 30 * 60_000;
@@ -70,8 +70,8 @@ const clientWaits = memoized((model) => {
 });
 
 /**
- * The longest wait of a client at any broker, from just before one of these outages until SHUTDOWN_MILLIS after its end. For an outage
- * without a known end, that margin counts from its start. A wait during another broker's crash or freeze doesn't count.
+ * The longest wait of a client at any broker, from just before one of these outages until BROKER_SHUTDOWN_MILLIS after its end. For an
+ * outage without a known end, that margin counts from its start. A wait during another broker's crash or freeze doesn't count.
  */
 export function longestWaitDuring(model: Model, restart: readonly Outage[]): DelayedResponse | null {
   const faults = outages(model).filter((outage) => !restart.includes(outage) && !mayBePlanned(model, outage));
@@ -80,7 +80,7 @@ export function longestWaitDuring(model: Model, restart: readonly Outage[]): Del
 
   const waits = restart.flatMap(({ first, recoveredAt, observedServer }) =>
     clientWaits(model)
-      .overlapping(interval(first, recoveredAt ?? first, { millisBefore: EARLY_MILLIS, millisAfter: SHUTDOWN_MILLIS }))
+      .overlapping(interval(first, recoveredAt ?? first, { millisBefore: EARLY_MILLIS, millisAfter: BROKER_SHUTDOWN_MILLIS }))
       .filter((wait) => mayBeOneCluster(model, observedServer, wait.request.server) && !isDuringFault(wait)),
   );
   const longestMillis = maxOf(waits, ({ delayMillis }) => delayMillis);

@@ -16,7 +16,7 @@ import { isNotAccepted } from '../connection-outcomes.ts';
 import { type Closure, closuresOf, MIN_CONNECTIONS } from './closures.ts';
 import { type FinalActivity, finalActivityOf } from './final-activity.ts';
 import { lastRedirects } from './redirects.ts';
-import { HANDOVER_MILLIS, RESTART_MILLIS, SHUTDOWN_MILLIS } from './stop-timings.ts';
+import { BROKER_SHUTDOWN_MILLIS, HANDOVER_MILLIS, RESTART_MILLIS } from './stop-timings.ts';
 
 // In a controlled shutdown, a broker first hands its partitions over to other brokers. It leaves every ISR, and answers its clients with
 // NOT_LEADER_OR_FOLLOWER, which is called a redirect here. Only then does it close its connections. After a crash they close first.
@@ -98,7 +98,7 @@ function provesStop(model: Model, server: Server, closure: Closure, activity: Fi
 
 /** Whether the broker was still listed in an ISR well after it had stopped, which rules out a controlled shutdown. */
 function stayedInIsr(model: Model, server: Server, { at, recoveredAt }: Closure): boolean {
-  const shortlyAfter = interval(at, at, { millisAfter: SHUTDOWN_MILLIS });
+  const shortlyAfter = interval(at, at, { millisAfter: BROKER_SHUTDOWN_MILLIS });
   return outOfSyncPeriodsWithin(model, server, shortlyAfter).some(({ nodeId, inSyncState }) => {
     if (inSyncState === null || nodeId !== brokerAt(model, server).nodeId) return false;
     // The last member of an ISR can't be removed from it.
@@ -120,7 +120,7 @@ function wouldShowHandover(
   { at, closedConnections }: Closure,
   { cutOffRecordRequests, wasOnlyFetchedFrom }: FinalActivity,
 ): boolean {
-  const mayHaveHandedOverBeforeCapture = wasOnlyFetchedFrom && millisCapturedBefore(model, server, at) < SHUTDOWN_MILLIS;
+  const mayHaveHandedOverBeforeCapture = wasOnlyFetchedFrom && millisCapturedBefore(model, server, at) < BROKER_SHUTDOWN_MILLIS;
   if (mayHaveHandedOverBeforeCapture) return false;
 
   const handoverStart = { ...at, seconds: at.seconds - HANDOVER_MILLIS / 1000 };
