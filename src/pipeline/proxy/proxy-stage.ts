@@ -4,15 +4,16 @@
 
 import { MAX_PROXY_HEADER_BYTES } from '../../limits.ts';
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
-import type {
-  CloseCause,
-  Direction,
-  GapCause,
-  PositionTest,
-  SegmentAnomaly,
-  StreamSink,
-  StreamSinkFactory,
-  TcpConnection,
+import {
+  type CloseCause,
+  type Direction,
+  type GapCause,
+  innerConnection,
+  type PositionTest,
+  type SegmentAnomaly,
+  type StreamSink,
+  type StreamSinkFactory,
+  type TcpConnection,
 } from '../tcp/stream-sink.ts';
 import { type ProxyHeader, readProxyHeader } from './proxy-header.ts';
 
@@ -117,22 +118,12 @@ class HeaderDetector implements StreamSink {
 
 /** The connection as later stages see it. The sender of the header is the client, and its stream is known from its first byte. */
 function connectionAfterHeader(tcp: TcpConnection, client: Direction, { length, source }: ProxyHeader): TcpConnection {
-  return {
-    stream: tcp.stream,
+  return innerConnection(tcp, {
     opener: client,
-    natDuplicateOf: tcp.natDuplicateOf ?? null,
-    lifetime: tcp.lifetime,
-    redirected: tcp.redirected ?? null,
-    outgoingDirection: tcp.outgoingDirection ?? null,
-    get isWaiting() {
-      return tcp.isWaiting === true;
-    },
     headerBytes: length,
     ...(source === null ? {} : { proxiedFor: source }),
-    endpoint: (direction) => tcp.endpoint(direction),
     hasKnownStart: (direction) => direction === client || tcp.hasKnownStart(direction),
     seqAt: (direction, offset) => tcp.seqAt(direction, offset),
-    hasPackets: (direction) => tcp.hasPackets(direction),
     replaceSink: (sink) => tcp.replaceSink?.(sink),
-  };
+  });
 }

@@ -88,6 +88,30 @@ export interface TcpConnection {
 }
 
 /**
+ * The connection that a stage passes on after it has removed a header or decrypted the bytes. It keeps the facts of `tcp` that don't depend
+ * on the bytes, and `own` has the others.
+ */
+export function innerConnection(
+  tcp: TcpConnection,
+  own: Pick<TcpConnection, 'opener' | 'hasKnownStart' | 'seqAt'> & Partial<TcpConnection>,
+): TcpConnection {
+  return {
+    stream: tcp.stream,
+    natDuplicateOf: tcp.natDuplicateOf ?? null,
+    lifetime: tcp.lifetime,
+    redirected: tcp.redirected ?? null,
+    outgoingDirection: tcp.outgoingDirection ?? null,
+    get isWaiting() {
+      return tcp.isWaiting === true;
+    },
+    ...(tcp.proxiedFor === undefined ? {} : { proxiedFor: tcp.proxiedFor }),
+    endpoint: (direction) => tcp.endpoint(direction),
+    hasPackets: (direction) => tcp.hasPackets(direction),
+    ...own,
+  };
+}
+
+/**
  * Why bytes are missing: the capture missed them, they were sent before it began, the snapshot length truncated them, or the secret to
  * decrypt them is unknown.
  */

@@ -3,6 +3,7 @@ import {
   type CloseCause,
   type Direction,
   type GapCause,
+  innerConnection,
   opposite,
   type PositionTest,
   type SegmentAnomaly,
@@ -420,28 +421,17 @@ export class TlsStream implements StreamSink {
     const certificateName = this.#certificateName;
     const serverName = this.#session.client?.serverName;
 
-    return {
-      stream: tcp.stream,
+    return innerConnection(tcp, {
       opener: lacksOnlySyn ? this.#client : tcp.opener,
-      natDuplicateOf: tcp.natDuplicateOf ?? null,
-      lifetime: tcp.lifetime,
-      redirected: tcp.redirected ?? null,
-      outgoingDirection: tcp.outgoingDirection ?? null,
-      get isWaiting() {
-        return tcp.isWaiting === true;
-      },
       tls: { version: versionNames.get(version ?? 0) ?? '', cipher: suite?.name ?? '' },
       ...(certificateName === undefined ? {} : { certificateName }),
       ...(serverName ? { serverName } : {}),
-      ...(tcp.proxiedFor === undefined ? {} : { proxiedFor: tcp.proxiedFor }),
       seqAt: (direction, offset) => {
         const streamOffset = this.#sides[direction].offsets.streamOffset(offset);
         return streamOffset === null ? null : tcp.seqAt(direction, streamOffset);
       },
-      endpoint: (direction) => tcp.endpoint(direction),
       hasKnownStart: (direction) => lacksOnlySyn || (isWhole && tcp.hasKnownStart(direction)),
-      hasPackets: (direction) => tcp.hasPackets(direction),
-    };
+    });
   }
 
   /** Reports a direction's last lost or undecrypted bytes as a gap. A partial record at its beginning or end is not a gap. */
