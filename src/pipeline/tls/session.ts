@@ -12,6 +12,13 @@ export type Epoch = 'handshake' | 'application';
 
 export const TLS_1_2 = 0x0303;
 export const TLS_1_3 = 0x0304;
+export const versionNames = new Map([
+  [0x0300, 'SSLv3'],
+  [0x0301, 'TLSv1'],
+  [0x0302, 'TLSv1.1'],
+  [TLS_1_2, 'TLSv1.2'],
+  [TLS_1_3, 'TLSv1.3'],
+]);
 
 const labels: Record<TlsSender, Record<Epoch, SecretLabel>> = {
   client: { handshake: 'CLIENT_HANDSHAKE_TRAFFIC_SECRET', application: 'CLIENT_TRAFFIC_SECRET_0' },

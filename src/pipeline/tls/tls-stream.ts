@@ -13,7 +13,6 @@ import {
 import { TrafficKeys } from './aead-keys.ts';
 import { alertMeaning } from './alerts.ts';
 import { distinguishedName, readCertificate } from './certificate.ts';
-import { cipherSuiteName } from './cipher-suites.ts';
 import { DecryptionState } from './decryption-state.ts';
 import { HandshakeMessages } from './handshake-messages.ts';
 import { readClientHello, readServerHello } from './hellos.ts';
@@ -22,26 +21,12 @@ import { MIN_RECORD_BYTES, RECORD_HEADER_BYTES, type RecordKeys } from './record
 import { RecordPacketList, type RecordPackets } from './record-packets.ts';
 import { ContentType, RecordSplitter } from './record-splitter.ts';
 import type { SearchResult, SecretSearch } from './secret-search.ts';
-import { type Epoch, type Session, TLS_1_2, TLS_1_3, type TlsSender } from './session.ts';
-import {
-  type CertificateFacts,
-  isUndecryptedReason,
-  type PartialRecord,
-  type TlsAlert,
-  type TlsFacts,
-  type TlsIdentity,
-  type TlsReason,
-} from './tls-facts.ts';
+import { type Epoch, type Session, TLS_1_3, type TlsSender, versionNames } from './session.ts';
+import type { CertificateFacts, PartialRecord, TlsAlert, TlsFacts, TlsIdentity } from './tls-facts.ts';
+import { tlsFactsOf } from './tls-outcome.ts';
 
 /** The handshake message types that are handled (RFC 8446, section 4). */
 const Message = { clientHello: 1, serverHello: 2, certificate: 11, finished: 20, keyUpdate: 24 } as const;
-const versionNames = new Map([
-  [0x0300, 'SSLv3'],
-  [0x0301, 'TLSv1'],
-  [0x0302, 'TLSv1.1'],
-  [TLS_1_2, 'TLSv1.2'],
-  [TLS_1_3, 'TLSv1.3'],
-]);
 const ALERT_LEVEL_WARNING = 1;
 /** An encrypted alert of TLS 1.3 without padding: a header, two bytes, the content type and a tag. */
 const ALERT_RECORD_BYTES = RECORD_HEADER_BYTES + 2 + 1 + 16;
@@ -180,7 +165,7 @@ export class TlsStream implements StreamSink {
   #close(cause: CloseCause): void {
     for (const direction of [0, 1] as const) this.#endDirection(direction, cause);
     this.#inner?.close(cause);
-    this.#report(this.#reason());
+    this.#report();
   }
 
   /** Replays the deferred events. Called when the secrets have arrived, or no more will. */
@@ -496,7 +481,7 @@ export class TlsStream implements StreamSink {
   #stopDecrypting(): void {
     this.ignoring = true;
     for (const splitter of this.#splitters) splitter.end();
-    this.#report(this.#reason());
+    this.#report();
   }
 
   /** The client may have sent application data, and none of it was decrypted. */
@@ -506,55 +491,26 @@ export class TlsStream implements StreamSink {
     return !hasPlaintext && (hasUndecryptedData || (this.#inner === null && this.#hasGap));
   }
 
-  /** Why the connection was not read in full; null if it was. */
-  #reason(): TlsReason | null {
-    if (this.#inner?.ignoring) return 'not-kafka';
-    if (this.#inner === null && this.#alert !== null) return 'handshake-failed';
-
-    const [first, second] = this.#sides;
-    const failures = first.failures + second.failures;
-    if (this.#reachedSearchLimit && this.#sides.some((side) => !side.hasDecrypted && side.failures > 0)) return 'search-limit';
-    if (!first.hasDecrypted && !second.hasDecrypted) return this.#reasonNothingDecrypted(failures);
-    if (first.hasDecrypted !== second.hasDecrypted && failures > 0) return 'one-side-only';
-
-    if (!this.#mayHideRequests) return null;
-    return this.#hasGap ? 'damaged' : 'no-secret';
-  }
-
-  #reasonNothingDecrypted(failures: number): TlsReason {
-    const { client, server, suite, hasSecrets, version } = this.#session;
-    if (server !== null) {
-      if (version !== null && version < TLS_1_2) return 'version-unsupported';
-      if (suite === null) return 'cipher-unsupported';
-    }
-
-    const hadNothingToDecrypt = failures === 0 && !this.#hasGap && this.#client !== null;
-    if (hadNothingToDecrypt) return server === null && client !== null ? 'not-answered' : 'handshake-failed';
-
-    if (!this.#context.hasSecrets) return this.#context.hasKeyLog ? 'empty-key-log' : 'no-key-log';
-    if (client === null || (server === null && hasSecrets)) return 'no-handshake';
-    return hasSecrets ? 'damaged' : 'no-secret';
-  }
-
-  #report(reason: TlsReason | null): void {
+  #report(): void {
     if (this.#isReported) return;
     this.#isReported = true;
 
-    const { client, server, suite, version } = this.#session;
-    this.#context.report({
-      ...this.identity,
+    const facts = tlsFactsOf({
+      identity: this.identity,
       first: this.#first ?? this.#sides[0].skippedAt,
-      serverName: client?.serverName ?? null,
-      ...(client?.serverName === null && { lacksServerName: true }),
-      version: version === null ? null : (versionNames.get(version) ?? `0x${version.toString(16)}`),
-      cipher: server === null ? (suite?.name ?? null) : cipherSuiteName(server.suite),
+      session: this.#session,
+      sides: this.#sides,
       certificate: this.#certificate,
-      ...(this.#alert?.from === 'server' && this.#clientCertificate && { clientCertificate: this.#clientCertificate }),
-      decrypted: reason === null || this.#inner !== null,
-      reason,
-      // What follows on an ignored connection is unknown.
-      undecrypted: isUndecryptedReason(reason) && (this.ignoring || this.#mayHideRequests) ? reason : null,
+      clientCertificate: this.#clientCertificate,
       alert: this.#alert,
+      plaintextSink: this.#inner,
+      isClientKnown: this.#client !== null,
+      isIgnored: this.ignoring,
+      hasGap: this.#hasGap,
+      mayHideRequests: this.#mayHideRequests,
+      reachedSearchLimit: this.#reachedSearchLimit,
+      secrets: this.#context,
     });
+    this.#context.report(facts);
   }
 }
