@@ -4,10 +4,10 @@ import { Chalk } from 'chalk';
 import { summary } from '../../src/library/summary.ts';
 import { traffic } from '../../src/library/traffic.ts';
 import { Cells } from '../../src/output/tables/cells.ts';
-import { showTraffic } from '../../src/output/tables/flow-tables.ts';
 import { RowTimes } from '../../src/output/tables/row-times.ts';
 import { showSummary } from '../../src/output/tables/summary-tables.ts';
 import { type Table, TablePrinter } from '../../src/output/tables/table.ts';
+import { showTraffic } from '../../src/output/tables/traffic-view.ts';
 import { createTheme } from '../../src/output/theme.ts';
 
 const COLUMNS = 100;
