@@ -10,13 +10,14 @@ import { wrongChecksums } from '../../protocol/decode/records/wrong-checksums.ts
 import { mayHoldSecrets } from '../../protocol/decode/secrets.ts';
 import { messages } from '../../protocol/schema/generated/messages.ts';
 import { Schemas } from '../../protocol/schema/schemas.ts';
+import { chosenFormat } from '../arguments/chosen-format.ts';
 import { chosenSide } from '../arguments/chosen-side.ts';
 import type { Arguments } from '../arguments/command.ts';
 import type { decodeOptions } from '../arguments/options.ts';
 import { ExitCode } from '../exit-code.ts';
 import { StdoutWriter } from '../io/stdout-writer.ts';
 import type { Streams } from '../io/streams.ts';
-import { chosenFormat, treeOptions } from '../print/printer.ts';
+import { treeOptions } from '../print/printer.ts';
 import { InputError } from '../run/input-error.ts';
 import { readPastes } from '../run/pastes.ts';
 import { noteText } from '../run/reporter.ts';

@@ -9,6 +9,7 @@ import type { IsoTimeSpan } from '../../output/tables/row-times.ts';
 import type { Extras, TablePrinter } from '../../output/tables/table.ts';
 import type { Parsed } from '../arguments/command.ts';
 import type { answerOptions } from '../arguments/options.ts';
+import { timeStyle } from '../arguments/time-style.ts';
 import type { Streams } from '../io/streams.ts';
 import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
@@ -17,7 +18,6 @@ import { filterHeading, recordKeyHints, shownOptions, undecryptedNote } from './
 import { markdownFooter } from './markdown-footer.ts';
 import { noMatchLines } from './no-match.ts';
 import { noRowsText, type RowType } from './no-rows.ts';
-import { timeStyle } from './time-style.ts';
 
 /** Each command has its own choices of `--rows`. */
 export type AnswerArguments = Parsed<typeof answerOptions> & { readonly rows?: RowType | undefined };

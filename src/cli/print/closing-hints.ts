@@ -4,14 +4,11 @@ import { MANY_RESOURCES } from '../../output/exchanges/name-lists.ts';
 import { paint } from '../../output/theme.ts';
 import { wrapCommand, wrapText } from '../../output/wrap.ts';
 import { apiKeysOf, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import type { Parsed } from '../arguments/command.ts';
-import type { dissectOptions } from '../arguments/options.ts';
+import type { PrintArguments } from '../arguments/chosen-format.ts';
 import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
 import { suggestedCommand } from '../run/suggested-command.ts';
 import { refusalsText } from './refusals.ts';
-
-type PrintArguments = Parsed<typeof dissectOptions>;
 
 /** The requests that change configs, and that `timeline` shows. */
 const writeApis = apiKeysOf('AlterConfigs', 'IncrementalAlterConfigs');

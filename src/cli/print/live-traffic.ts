@@ -7,12 +7,12 @@ import { Cells } from '../../output/tables/cells.ts';
 import { LiveView } from '../../output/tables/live-view.ts';
 import { RowTimes } from '../../output/tables/row-times.ts';
 import { TablePrinter } from '../../output/tables/table.ts';
+import { timeStyle } from '../arguments/time-style.ts';
 import { createTerminalTheme } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
 import type { AnswerArguments } from './answers.ts';
 import { filterHeading } from './filter-notes.ts';
 import { LiveScreen } from './live-screen.ts';
-import { timeStyle } from './time-style.ts';
 
 /** The analysis of `traffic`, plus a display that redraws its current state while packets arrive. */
 export async function liveTraffic(settings: ReadSettings, parsed: AnswerArguments, run: Run) {

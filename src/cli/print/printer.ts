@@ -6,16 +6,11 @@ import type { DecodedExchangeSink } from '../../dissection/interfaces.ts';
 import { NdjsonPrinter } from '../../output/ndjson/ndjson.ts';
 import type { TreeOptions } from '../../output/tree/tree.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import { DESCRIBE_CONFIGS, recordRowApis } from '../../protocol/schema/api-keys.ts';
-import type { Parsed } from '../arguments/command.ts';
-import type { dissectOptions } from '../arguments/options.ts';
+import { chosenFormat, type PrintArguments } from '../arguments/chosen-format.ts';
+import { timeStyle } from '../arguments/time-style.ts';
 import type { Streams } from '../io/streams.ts';
 import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
-import { UsageError } from '../usage-error.ts';
-import { timeStyle } from './time-style.ts';
-
-export type PrintArguments = Parsed<typeof dissectOptions>;
 
 /** Prints into the run's writer. */
 export interface ExchangePrinter {
@@ -42,8 +37,6 @@ interface TextPrinter {
 }
 
 const printers = { table: treePrinter, tree: treePrinter, line: linePrinter, configs: configsPrinter } as const;
-/** The default format on a terminal, by what is printed. */
-const TERMINAL_FORMATS = { exchange: 'tree', config: 'ndjson', record: 'line' } as const;
 
 /** The printer that the options ask for. */
 export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered = false): Promise<ExchangePrinter> {
@@ -89,43 +82,6 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
 function shownWrites({ format, api }: PrintArguments, isFiltered: boolean): 'all' | 'some' | 'none' {
   if ((format !== undefined && format !== 'table') || api !== undefined) return 'none';
   return isFiltered ? 'some' : 'all';
-}
-
-/** The requested format, or the default for this stdout. Throws {@link UsageError} if other options conflict with it. */
-export function chosenFormat(parsed: PrintArguments, { terminal }: Streams): NonNullable<PrintArguments['format']> {
-  if (parsed.events && parsed.format !== undefined && parsed.format !== 'ndjson') {
-    throw new UsageError(`--events adds lines of NDJSON, which a ${parsed.format} has no place for: use --format ndjson`);
-  }
-  const format = parsed.format ?? (parsed.events || terminal === null ? 'ndjson' : TERMINAL_FORMATS[parsed.rows ?? 'exchange']);
-  if (parsed.rows === 'record') checkRecordRows(parsed, format);
-  else if (parsed.rows === 'config' || format === 'csv') checkConfigRows(parsed, format);
-  for (const [option, given] of [
-    ['--hex', parsed.hex],
-    ['--depth', parsed.depth !== undefined],
-  ] as const) {
-    if (given && format !== 'tree' && format !== 'table')
-      throw new UsageError(`${option} is for trees, but the format is ${format} here: ${parsed.format ? 'use' : 'add'} --format tree`);
-  }
-  timeStyle(parsed, format);
-  return format;
-}
-
-function checkConfigRows({ api = 'all' }: PrintArguments, format: string): void {
-  if (format !== 'ndjson' && format !== 'csv') {
-    throw new UsageError(`--rows prints NDJSON or CSV, not the format ${format}: use --format csv, or leave --format out`);
-  }
-  if (api !== 'all' && !api.has(DESCRIBE_CONFIGS)) {
-    throw new UsageError('config rows come from DescribeConfigs, which --api leaves out; for writes, use timeline --rows history');
-  }
-}
-
-function checkRecordRows({ api = 'all' }: PrintArguments, format: string): void {
-  if (!['ndjson', 'csv', 'line'].includes(format)) {
-    throw new UsageError(`--rows record prints NDJSON, CSV or lines, not the format ${format}: use --format line, or leave --format out`);
-  }
-  if (api !== 'all' && ![...api].some((key) => recordRowApis.has(key))) {
-    throw new UsageError('record rows come from Produce, Fetch and ShareFetch, which --api leaves out');
-  }
 }
 
 export function ndjsonPrinter(parsed: PrintArguments, { writer, inputs }: Run): ExchangePrinter {

@@ -6,9 +6,10 @@ import { RecordFilter } from '../../filters/record-filter.ts';
 import { RecordLines } from '../../output/line/record-line.ts';
 import { CsvRecordRows, NdjsonRecordRows } from '../../output/record-rows.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { chosenFormat, type PrintArguments } from '../arguments/chosen-format.ts';
 import type { Run, RunPass } from '../run/run.ts';
 import { filterText } from './filter-notes.ts';
-import { chosenFormat, ndjsonPrinter, type PrintArguments, treeOptions } from './printer.ts';
+import { ndjsonPrinter, treeOptions } from './printer.ts';
 
 export function readerOptions(
   { showRecords = false, showSecrets = false }: PrintArguments,

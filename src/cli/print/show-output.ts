@@ -10,11 +10,12 @@ import { safeJson } from '../../output/safe-text.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange } from '../../pipeline/kafka/exchange.ts';
 import { unreadTexts } from '../../wording/unread.ts';
+import { chosenFormat, type PrintArguments } from '../arguments/chosen-format.ts';
 import { filterOf } from '../arguments/filter-options.ts';
 import type { WantedExchange } from '../arguments/wanted-exchange.ts';
 import type { Run } from '../run/run.ts';
 import { UsageError } from '../usage-error.ts';
-import { chosenFormat, createPrinter, type PrintArguments, treeOptions } from './printer.ts';
+import { createPrinter, treeOptions } from './printer.ts';
 
 const NUMBERING_NOTE = 'If you listed exchanges with --api, pass the same --api to show.';
 

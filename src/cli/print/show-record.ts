@@ -11,11 +11,12 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { TopicNames } from '../../protocol/decode/topic-names.ts';
 import { apiNames, recordRowApis } from '../../protocol/schema/api-keys.ts';
 import { recordUnreadTexts } from '../../wording/unread.ts';
+import { chosenFormat, type PrintArguments } from '../arguments/chosen-format.ts';
 import type { RecordAddress } from '../arguments/wanted-exchange.ts';
 import { noteText } from '../run/reporter.ts';
 import type { Run } from '../run/run.ts';
 import { UsageError } from '../usage-error.ts';
-import { chosenFormat, type PrintArguments, treeOptions } from './printer.ts';
+import { treeOptions } from './printer.ts';
 import { missingNotes, missingRecordNotes, readerOptions } from './record-printer.ts';
 import { notFoundError, ShowOutput } from './show-output.ts';
 

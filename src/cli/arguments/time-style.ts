@@ -1,7 +1,7 @@
 import type { TimeStyle } from '../../output/time.ts';
-import type { Parsed } from '../arguments/command.ts';
-import type { timeOptions } from '../arguments/options.ts';
 import { UsageError } from '../usage-error.ts';
+import type { Parsed } from './command.ts';
+import type { timeOptions } from './options.ts';
 
 /** The time style for a format. Throws {@link UsageError} for `--local` or `--relative` with NDJSON or CSV, which always use UTC. */
 export function timeStyle(

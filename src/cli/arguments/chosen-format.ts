@@ -1,0 +1,53 @@
+import { DESCRIBE_CONFIGS, recordRowApis } from '../../protocol/schema/api-keys.ts';
+import type { Streams } from '../io/streams.ts';
+import { UsageError } from '../usage-error.ts';
+import type { Parsed } from './command.ts';
+import type { dissectOptions } from './options.ts';
+import { timeStyle } from './time-style.ts';
+
+export type PrintArguments = Parsed<typeof dissectOptions>;
+type Format = NonNullable<PrintArguments['format']>;
+
+/** The default format on a terminal, by what is printed. */
+const TERMINAL_FORMATS = { exchange: 'tree', config: 'ndjson', record: 'line' } as const;
+
+/** The requested format, or the default for this stdout. Throws {@link UsageError} if other options conflict with it. */
+export function chosenFormat(parsed: PrintArguments, { terminal }: Streams): Format {
+  if (parsed.events && parsed.format !== undefined && parsed.format !== 'ndjson') {
+    throw new UsageError(`--events adds lines of NDJSON, which a ${parsed.format} has no place for: use --format ndjson`);
+  }
+
+  const format = parsed.format ?? (parsed.events || terminal === null ? 'ndjson' : TERMINAL_FORMATS[parsed.rows ?? 'exchange']);
+  if (parsed.rows === 'record') checkRecordRows(parsed, format);
+  else if (parsed.rows === 'config' || format === 'csv') checkConfigRows(parsed, format);
+  checkTreeOptions(parsed, format);
+  // Throws for a time option that the format doesn't support.
+  timeStyle(parsed, format);
+  return format;
+}
+
+function checkConfigRows({ api = 'all' }: PrintArguments, format: Format): void {
+  if (format !== 'ndjson' && format !== 'csv') {
+    throw new UsageError(`--rows prints NDJSON or CSV, not the format ${format}: use --format csv, or leave --format out`);
+  }
+  if (api !== 'all' && !api.has(DESCRIBE_CONFIGS)) {
+    throw new UsageError('config rows come from DescribeConfigs, which --api leaves out; for writes, use timeline --rows history');
+  }
+}
+
+function checkRecordRows({ api = 'all' }: PrintArguments, format: Format): void {
+  if (!['ndjson', 'csv', 'line'].includes(format)) {
+    throw new UsageError(`--rows record prints NDJSON, CSV or lines, not the format ${format}: use --format line, or leave --format out`);
+  }
+  if (api !== 'all' && ![...api].some((key) => recordRowApis.has(key))) {
+    throw new UsageError('record rows come from Produce, Fetch and ShareFetch, which --api leaves out');
+  }
+}
+
+function checkTreeOptions(parsed: PrintArguments, format: Format): void {
+  if (format === 'tree' || format === 'table') return;
+
+  const advice = `is for trees, but the format is ${format} here: ${parsed.format ? 'use' : 'add'} --format tree`;
+  if (parsed.hex) throw new UsageError(`--hex ${advice}`);
+  if (parsed.depth !== undefined) throw new UsageError(`--depth ${advice}`);
+}
