@@ -156,8 +156,7 @@ export type UnreadReason =
   | 'limit';
 
 /** Why a capture could not be read, or not to its end. It tells a script whether to try again. */
-export const captureProblems = ['missing', 'empty', 'cut-off', 'unreadable'] as const;
-export type CaptureProblem = (typeof captureProblems)[number];
+export type CaptureProblem = 'missing' | 'empty' | 'cut-off' | 'unreadable';
 
 /** Which side of a connection a diagnostic is about. */
 export type Side = 'client' | 'server';

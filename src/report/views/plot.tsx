@@ -2,7 +2,7 @@ import { useMemo } from 'preact/hooks';
 import type { Values } from '../../wording/report.ts';
 import type { TimeAxis } from '../time-axis.ts';
 
-export interface PlotLine {
+interface PlotLine {
   /** One for each interval of the axis. */
   readonly values: Values;
   /** The number of a `--series` colour in the style sheet. */
