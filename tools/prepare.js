@@ -1,4 +1,4 @@
-// npm's `prepare` script: builds after `npm ci`, before `npm pack`, and when the package is installed from a folder or from git.
+// npm's `prepare` script: builds what is installed. It runs after `npm ci`, before `npm pack`, and on an installation from a folder or git.
 // Plain JavaScript, because it runs before anything is compiled.
 import { execSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, realpathSync, unlinkSync } from 'node:fs';
@@ -7,13 +7,15 @@ import { basename, join } from 'node:path';
 const here = realpathSync('.');
 /** npm clones a git dependency into its cache, runs `npm install` there, and packs it. Both steps run this script. */
 const isTemporaryClone = here.includes('_cacache') && basename(here).startsWith('git-clone');
+/** `npx kafka-dissect` in a clone installs the clone as a link, which runs this script too. */
+const isNpx = process.env.npm_command === 'exec';
 
-const npm = (args) => execSync(`npm ${args} --global=false --location=project --prefix .`, { stdio: 'inherit' });
+const run = (command) => execSync(command, { stdio: 'inherit' });
 
-if (!existsSync('node_modules/typescript')) npm('ci --include=dev --ignore-scripts --no-audit --no-fund');
-// `npx kafka-dissect` in a clone installs the clone as a link, which runs this script too.
-if (process.env.npm_command === 'exec') await import('./build-if-stale.js');
-else if (!(isTemporaryClone && existsSync('dist'))) npm('run build');
+if (!existsSync('node_modules/typescript')) {
+  run('npm ci --include=dev --ignore-scripts --no-audit --no-fund --global=false --location=project --prefix .');
+}
+run(isNpx || isTemporaryClone ? 'node tools/build.js --package --if-stale' : 'node tools/build.js --package');
 if (isTemporaryClone) restoreGlobalFolder();
 
 /**

@@ -15,9 +15,11 @@ function runTests(t: ExecutionContext, more: string, ...args: string[]): Promise
 }
 
 const FAILING = "test('is wrong', (t) => t.is(20 + 21, 42));";
+const MANY = "for (let n = 0; n < 500; n++) test('is fine ' + n, (t) => t.pass());";
 
 for (const { title, more = '', args = [], code, prints } of [
   { title: 'skipped tests and totals', code: 0, prints: ['[skip] needs tshark', '1 test passed', '1 test skipped'] },
+  { title: 'its progress', more: MANY, code: 0, prints: ['250 passed so far', '500 passed so far', '501 tests passed'] },
   { title: 'the totals in colour', args: ['--color'], code: 0, prints: ['\x1b[32m1 test passed'] },
   { title: 'the totals of --match', more: FAILING, args: ['--match', 'is f*'], code: 0, prints: ['1 test passed'] },
   { title: 'a failure with its details', more: FAILING, code: 1, prints: ['sample.js:4', '- 41', '+ 42', '1 test failed'] },
