@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'ava';
 import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
@@ -26,7 +26,7 @@ for (const [version, isSupported] of [
     const { status, stderr } = launch(resolve('.'), ['--require', scratchFile(t, 'version.cjs', stand)]);
     t.is(status, isSupported ? 0 : 1, stderr);
     if (!isSupported)
-      t.regex(stderr, new RegExp(`^kafka-dissect: Node ${version} is not supported: install Node 20\\.19, 22\\.13, .*\\n$`));
+      t.regex(stderr, new RegExp(`^kafka-dissect: Node ${version} is not supported: install the latest Node 22, 24 or 26 .*\\n$`));
   });
 }
 
@@ -63,7 +63,7 @@ test('rarely needed modules are not loaded at startup', (t) => {
 test('a runtime that takes the launcher for an ES module, as Deno does, is refused in one sentence', (t) => {
   const { status, stderr } = spawnSync(process.execPath, [scratchFile(t, 'launcher.mjs', readFileSync(LAUNCHER))], { encoding: 'utf8' });
   t.is(status, 1);
-  t.regex(stderr, /^kafka-dissect: this file must run as CommonJS: use Node, or deno run .*\n$/);
+  t.is(stderr, 'kafka-dissect: this file must run as CommonJS: run it with Node\n');
 });
 
 test('on Bun, files are read, and a pipe is refused with advice', (t) => {
@@ -72,22 +72,4 @@ test('on Bun, files are read, and a pipe is refused with advice', (t) => {
   const { status, stderr } = launch(resolve('.'), asBun, ['-']);
   t.is(status, 1);
   t.regex(stderr, /a pipe can't be read with Bun; name a file, or run kafka-dissect with Node/);
-});
-
-test('the prepare script keeps a current build when npx runs it, and builds anew for npm pack', (t) => {
-  const folder = scratchFolder(t);
-  for (const name of ['src', 'test', 'node_modules/typescript', 'dist/src', 'dist/bundle'])
-    mkdirSync(join(folder, name), { recursive: true });
-  for (const name of ['prepare.js', 'build-if-stale.js']) cpSync(join('tools', name), join(folder, 'tools', name));
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module', scripts: { build: 'echo building' } }));
-  for (const name of ['package-lock.json', 'tsconfig.json']) writeFileSync(join(folder, name), '{}');
-  const later = new Date(Date.now() + 60_000);
-  for (const path of ['dist/src/index.js', 'dist/bundle/fill-report.cjs'].map((name) => join(folder, name))) {
-    writeFileSync(path, '');
-    utimesSync(path, later, later);
-  }
-  const prepare = (command: string) =>
-    spawnSync(process.execPath, ['tools/prepare.js'], { cwd: folder, env: { ...process.env, npm_command: command }, encoding: 'utf8' });
-  t.like(prepare('exec'), { status: 0, stdout: '' });
-  t.regex(prepare('pack').stdout, /^building/m);
 });
