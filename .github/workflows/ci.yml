@@ -22,9 +22,10 @@ jobs:
     runs-on: ubuntu-24.04
     # Root in a container may capture on its own loopback, which the live tests need. Debian's Chromium is no snap.
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --init
-    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 90 || 30 }}
+    # On two cores, the short form takes up to 35 minutes and every check up to 100, after the tools are installed.
+    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 180 || 60 }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -37,46 +38,31 @@ jobs:
       - run: .ci/run all
         if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
 
-  main-job:
-    name: Build and dissect on ${{ matrix.os }}
+  portable:
+    name: Node ${{ matrix.node }} on ${{ matrix.os }}
     strategy:
       fail-fast: false
       matrix:
-        os: [macos-latest, windows-latest]
+        include:
+          - { os: macos-latest, node: "24" }
+          - { os: windows-latest, node: "24" }
+          # The oldest Node that package.json allows.
+          - { os: ubuntu-24.04, node: "20.19.0" }
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 15
+    timeout-minutes: 20
     defaults:
       run:
+        # On Windows, this puts Git's bash and cat on the PATH.
         shell: bash
-    env:
-      CAPTURE: captures/kafka2.8-franz-v4.pcap
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: ${{ matrix.node }}
           cache: npm
       - run: npm ci
-      - name: The README's first command
-        run: npx kafka-dissect captures/incident-max-message-bytes.pcap.gz
-      - name: A file gives the golden output
-        run: npx kafka-dissect --format ndjson --events --quiet "$CAPTURE" | cmp - "test/golden/$CAPTURE.ndjson"
-      - name: A pipe gives all eight exchanges
-        run: test "$(gzip < "$CAPTURE" | node bin/kafka-dissect.js --strict - | grep -c '"status":"complete"')" -eq 8
-      - name: A pipe is read without -
-        run: test "$(gzip < "$CAPTURE" | node bin/kafka-dissect.js --strict | grep -c '"status":"complete"')" -eq 8
-      - name: A pipe of cmd.exe is read without -
-        if: runner.os == 'Windows'
-        shell: cmd
-        run: type captures\kafka2.8-franz-v4.pcap | node bin\kafka-dissect.js --strict
-      - name: Long output goes through the pager
-        # A runner has no terminal, so Node is told that stdout is one. The pager numbers the lines.
-        env:
-          PAGER: cat -n
-        run: |
-          echo 'process.stdout.isTTY = true;' > terminal.cjs
-          node --require ./terminal.cjs bin/kafka-dissect.js --format tree --no-color "$CAPTURE" > paged.txt
-          test "$(grep -cE '^ *[0-9]+[[:space:]]' paged.txt)" -eq "$(wc -l < paged.txt)"
-          test "$(wc -l < paged.txt)" -gt 24
+      - run: node .ci/check-portable.mjs
+      - run: npm test
+        if: runner.os == 'Linux'
