@@ -4,7 +4,19 @@ import { gunzipSync } from 'node:zlib';
 export const RELEASED = 'test/data/released';
 
 /** The commits of the releases, the oldest first. */
-export const RELEASES = ['794d8b0', '64c78e3', '84b4fea', '17712fd', 'bd4866b', 'f0bb0fb', '126b096', 'bbbe613', '4a1b81e', 'e5e4d8e'];
+export const RELEASES = [
+  '794d8b0',
+  '64c78e3',
+  '84b4fea',
+  '17712fd',
+  'bd4866b',
+  'f0bb0fb',
+  '126b096',
+  'bbbe613',
+  '4a1b81e',
+  'e5e4d8e',
+  'cb46791',
+];
 
 /** A line of NDJSON. */
 export type Line = Readonly<Record<string, unknown>>;
@@ -39,7 +51,9 @@ const elsewhere: Readonly<Record<string, string>> = {
 };
 
 function pathOf(name: string): string {
-  return elsewhere[name] ?? (/^(answers|configs|findings|network)\//.test(name) ? `test/data/${name}` : `${RELEASED}/captures/${name}`);
+  return (
+    elsewhere[name] ?? (/^(answers|configs|findings|network|progress)\//.test(name) ? `test/data/${name}` : `${RELEASED}/captures/${name}`)
+  );
 }
 
 export function argumentsOf({ args, capture }: CommandLine, output: string): string[] {
