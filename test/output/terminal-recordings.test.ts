@@ -40,6 +40,12 @@ const cases: readonly (readonly [name: string, about: string, says: RegExp, neve
     / retention\.ms changed/,
   ],
   [
+    'default-is-inherited',
+    'has the new value of the topics',
+    /topic shop-06: 37 configs retention\.ms 604800000 \(7 days\) → 3600000 \(1 hour\)/,
+    /overridden/,
+  ],
+  [
     'form-saves-all',
     'begins each list with the new value',
     /altered topic profiles: retention\.ms=43200000 .* 37 configs retention\.ms 2592000000 \(30 days\) → .* Changes seen in these responses topic profiles: retention\.ms/,

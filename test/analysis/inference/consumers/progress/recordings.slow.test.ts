@@ -80,6 +80,13 @@ test('a group that is missing at one broker may have another coordinator', async
   t.regex(stdout, /a broker outside the capture coordinates it/);
 });
 
+test("a capture with a group's rebalances is not said to lack its coordinator", async (t) => {
+  const { stdout } = await runCli(['summary', '-f', 'table', 'test/data/findings/offset-stays-out-of-range.pcap.gz']);
+
+  t.regex(stdout, /group +ingest +progress unknown/);
+  t.notRegex(stdout, /coordinates/);
+});
+
 test("a lag exporter's samples, which are 20 s apart, show no trend", async (t) => {
   const rows = (await traffic(`${FOLDER}/lag-exporter.pcap.zst`)).filter((row) => row.type === 'group');
   t.true(rows.some(({ group }) => group === 'booking-stats'));
