@@ -8,7 +8,7 @@ import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
-/** The outputs are one of the first files that the build writes, and the last one, which a failed build lacks. */
+/** Two outputs stand for all: one that the build writes early, and its last one, which a failed build lacks. */
 const PACKAGE = {
   sources: ['src', 'tools', 'package.json', 'package-lock.json', 'tsconfig.json'],
   outputs: ['dist/src/index.d.ts', 'dist/bundle/fill-report.cjs'],

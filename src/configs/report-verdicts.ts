@@ -1,4 +1,5 @@
-// Decides what one response means for the history of a level. Nothing here changes that history: level-history.ts acts on the verdicts.
+// Decides what one response means for the history of a level, such as a topic's override of one key (level.ts). A "report" is what the
+// response shows of that level. Nothing here changes the history: level-history.ts acts on the verdicts.
 //
 // 1. `ambiguityOf`: can the report be used at all?
 // 2. `matchOf`: if its broker isn't known to have applied all changes, does it show one of them, the state before them, or a new state?
@@ -30,7 +31,7 @@ export interface KnownLevel {
   readonly changes: LevelChange[];
   /** The state now, and where it was last seen. */
   current: LevelReport | null;
-  /** The last request whose outcome is unknown, and which may therefore have changed this level. */
+  /** The last request that may have changed this level: it got no response, used an alias of the key, or left the key out. */
   unconfirmed: Cause | null;
   /** The last report that may be of a lagging broker, or show an unseen change. */
   undecided: LevelReport | null;
@@ -57,7 +58,7 @@ function hasPropagated({ notAfter }: ConfigChange, at: PacketPosition): boolean 
   return elapsed(notAfter, at) >= PROPAGATION_MILLIS;
 }
 
-/** The request without a response, if it would have led to a state that was not yet seen at `notBefore`. */
+/** The unconfirmed request, if it would have led to a state that was not yet seen at `notBefore`. */
 export function unconfirmedCauseOf(level: KnownLevel, state: ConfigValue, notBefore: PacketPosition): Cause | null {
   const cause = level.unconfirmed;
   if (cause === null || elapsed(cause.write.answeredAt, notBefore) > MAX_LAG_MILLIS) return null;
@@ -93,7 +94,7 @@ export function ambiguityOf(level: KnownLevel, report: LevelReport, { applied }:
   return isOfUnknownOrder(level, report, latest) ? 'unknown-order' : null;
 }
 
-/** Whether a report is late for the state before a request, but not too late, and that state isn't known. */
+/** Whether a report may show the unknown state before a request: the change should have reached its broker, but that may still lag. */
 function mayBeUnknownOldState({ state, at }: LevelReport, change: ConfigChange): boolean {
   if (change.madeBy === null || change.op === 'CREATE' || change.from.isSet !== null) return false;
   return hasPropagated(change, at) && elapsed(change.notAfter, at) <= MAX_LAG_MILLIS && !mayBeSameState(change.to, state);
@@ -192,7 +193,7 @@ function isOnlyRequestedAtCreation({ op, key, to, madeBy, evidence }: ConfigChan
 }
 
 /** Why a broker reports a state that the latest change replaced. */
-type OldStateVerdict = 'lagging' | 'restored' | 'not-applied' | 'stuck-or-restored';
+type OldStateVerdict = 'lagging' | 'undone' | 'not-applied' | 'stuck-or-undone';
 
 export function oldStateVerdict(level: KnownLevel, { state, at, isInferred }: LevelReport, latest: LevelChange): OldStateVerdict {
   const isSettled = hasPropagated(latest, at);
@@ -200,15 +201,15 @@ export function oldStateVerdict(level: KnownLevel, { state, at, isInferred }: Le
   const differs = !mayBeSameState(stateOf(level), state);
 
   // No broker lags this long. Another resource's response proves the level's state, but not that the request had no effect.
-  if (differs && awaitsReadBack && isInferred && elapsed(latest.notAfter, at) > MAX_LAG_MILLIS) return 'restored';
+  if (differs && awaitsReadBack && isInferred && elapsed(latest.notAfter, at) > MAX_LAG_MILLIS) return 'undone';
   // A request without a response explains the old state better than a stuck broker does.
-  if (differs && isSettled && unconfirmedCauseOf(level, state, latest.notAfter) !== null) return 'restored';
+  if (differs && isSettled && unconfirmedCauseOf(level, state, latest.notAfter) !== null) return 'undone';
   if (awaitsReadBack && isSettled && !isInferred) return 'not-applied';
 
   // What a broker showed just after a request may have been the state before it, and not a change after it.
   const previous = level.changes.at(-2);
   const mayBeSwapped = previous?.madeBy && isOnlyDescribed(latest) && elapsed(previous.notAfter, latest.notAfter) < PROPAGATION_MILLIS;
-  return differs && (isSettled || mayBeSwapped) ? 'stuck-or-restored' : 'lagging';
+  return differs && (isSettled || mayBeSwapped) ? 'stuck-or-undone' : 'lagging';
 }
 
 /** Whether a report has just contradicted a request, so soon that its broker may yet apply it. */

@@ -44,7 +44,7 @@ export function tlsFactsOf(outcome: TlsOutcome): TlsFacts {
   };
 }
 
-/** Why the connection was not read in full; null if it was. */
+/** Why decryption failed in one direction or both; null if it didn't. */
 function reasonOf(outcome: TlsOutcome): TlsReason | null {
   const { plaintextSink, alert, sides } = outcome;
   if (plaintextSink?.ignoring) return 'not-kafka';
