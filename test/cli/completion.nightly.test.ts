@@ -17,7 +17,7 @@ const answers: readonly (readonly [words: readonly string[], some: readonly stri
   [[''], ['summary', 'timeline', 'diff', 'show', 'explain', 'schema', 'completion'], ['$0', '--format']],
   [['--'], ['--format', '--full', '--client-id', '--key', '--api'], ['summary', '--i', '--q', '--left']],
   [['--fu'], ['--full'], ['--format']],
-  [['--format='], ['--format=tree', '--format=ndjson', '--format=line'], ['--format=table']],
+  [['--format='], ['--format=table', '--format=tree', '--format=ndjson', '--format=line'], ['--format=markdown']],
   [['-q', 'summary', '--format=t'], ['--format=table'], ['--format=tree']],
   [['summary', ''], [], ['--format', 'summary']],
   [
@@ -100,7 +100,7 @@ shellTest('bash')('bash completes by its script, and parts words at = and :', (t
   ];
   t.is(
     inShell(t, 'bash', (script) => ['-c', `source ${script}; ${presses.join('; ')}`]),
-    '--format\n33,IncrementalAlterConfigs\ntree ndjson line configs csv\ntree ndjson line configs csv\ntopic:\n\n',
+    '--format\n33,IncrementalAlterConfigs\ntable tree ndjson line configs csv\ntable tree ndjson line configs csv\ntopic:\n\n',
   );
 });
 
