@@ -89,7 +89,7 @@ export interface TcpConnection {
 
 /**
  * The connection that a stage passes on after it has removed a header or decrypted the bytes. It keeps the facts of `tcp` that don't depend
- * on the bytes, and `own` has the others.
+ * on the bytes, and `own` has the others. Facts that later packets can change are getters.
  */
 export function innerConnection(
   tcp: TcpConnection,
@@ -99,14 +99,19 @@ export function innerConnection(
     stream: tcp.stream,
     natDuplicateOf: tcp.natDuplicateOf ?? null,
     lifetime: tcp.lifetime,
-    redirected: tcp.redirected ?? null,
-    outgoingDirection: tcp.outgoingDirection ?? null,
+    get redirected() {
+      return tcp.redirected ?? null;
+    },
+    get outgoingDirection() {
+      return tcp.outgoingDirection ?? null;
+    },
     get isWaiting() {
       return tcp.isWaiting === true;
     },
     ...(tcp.proxiedFor === undefined ? {} : { proxiedFor: tcp.proxiedFor }),
     endpoint: (direction) => tcp.endpoint(direction),
     hasPackets: (direction) => tcp.hasPackets(direction),
+    acknowledgedBytes: (direction) => tcp.acknowledgedBytes?.(direction) ?? 0,
     ...own,
   };
 }
