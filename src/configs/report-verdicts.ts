@@ -114,12 +114,28 @@ function isOfUnknownOrder({ changes }: KnownLevel, { state, at, server }: LevelR
 }
 
 /** Whether the last two requests were in flight together, and the earlier one took effect last. The order of the metadata log stands. */
-export function showsReversedOrder({ changes }: KnownLevel, { state, at }: LevelReport): boolean {
+export function showsReversedOrder({ changes, resource }: KnownLevel, { state, at }: LevelReport): boolean {
   const earlier = changes.at(-2);
   const later = changes.at(-1);
   if (!earlier?.madeBy || !later?.madeBy || !hasPropagated(later, at) || !mayOverlap(earlier, later)) return false;
   if (earlier.evidence.includes('metadata-log') && later.evidence.includes('metadata-log')) return false;
-  return mayBeSameState(earlier.to, state) && !mayBeSameState(later.to, state);
+  if (mayBeSameState(later.to, state)) return false;
+  if (mayHaveProduced(earlier, state)) return true;
+
+  // In the other order, APPEND and SUBTRACT give another list. But once the later result was seen, that list may be a third change.
+  const reversed = resultAfter(resource, earlier, resultAfter(resource, later, earlier.from));
+  return !later.evidence.includes('described') && mayHaveProduced({ ...earlier, to: reversed }, state);
+}
+
+/** The result of a change if it had followed `before`. Only APPEND and SUBTRACT depend on that, and a result that was seen stands. */
+export function resultAfter(resource: Resource, { edit, evidence, to }: LevelChange, before: ConfigValue): ConfigValue {
+  if (edit?.op !== 'APPEND' && edit?.op !== 'SUBTRACT') return to;
+  return evidence.every((each) => each === 'accepted') ? afterEdit(resource, edit, before) : to;
+}
+
+/** Even if the result of an APPEND or SUBTRACT is unknown, it must have or lack the items of that request. */
+function mayHaveProduced({ to, edit }: LevelChange, state: ConfigValue): boolean {
+  return mayBeSameState(to, state) && (edit === null || mayResultFrom(edit, state.value));
 }
 
 /** Whether the later of two writes may have been sent before the response to the earlier one. */
@@ -167,9 +183,10 @@ export function matchOf({ changes }: KnownLevel, report: LevelReport, view: Brok
 /** The index of the newest change that may have produced the reported state, among those from `applied` on. */
 function indexOfResult(changes: readonly LevelChange[], { state, at }: LevelReport, applied: number, isSettled: boolean): number | null {
   for (let index = changes.length - 1; index >= Math.max(applied, changes.length - MAX_SEARCHED_ITEMS); index--) {
-    const { from, to, notAfter, edit } = changes[index] as LevelChange;
+    const change = changes[index] as LevelChange;
+    const { from, to, notAfter } = change;
     const isOldValue = !isSettled && isPlaceholder(to.value) && isSameValue(from.value, state.value);
-    if (mayBeSameState(to, state) && !isOldValue && (edit === null || mayResultFrom(edit, state.value))) return index;
+    if (mayHaveProduced(change, state) && !isOldValue) return index;
     if (elapsed(notAfter, at) > MAX_LAG_MILLIS) break;
   }
   return null;

@@ -202,6 +202,42 @@ const cases: readonly (readonly [title: string, facts: readonly Fact[], changes:
     ['a → c: changed; accepted; SET', 'c → b: changed; accepted, described; SET'],
     'b',
   ],
+  [
+    'a list with the appended item shows that a concurrent APPEND took effect last',
+    [append(20, 'b'), set(20.005, 'c', { server: broker2 }), read(90, 'c,b')],
+    ['unknown → c: unknown; accepted; SET', 'c → c,b: changed; accepted, described; APPEND'],
+    'c,b',
+  ],
+  [
+    'a list without the appended item does not reorder concurrent requests',
+    [append(20, 'b'), set(20.005, 'c', { server: broker2 }), read(40, 'c'), read(90, 'd')],
+    ['unknown → unknown: unknown; accepted; APPEND', 'unknown → c: unknown; accepted, described; SET', 'c → d: changed; described'],
+    'd',
+  ],
+  [
+    'an APPEND that took effect before a concurrent SET was added to the old list',
+    [read(0, 'a'), set(20, 'c'), append(20.005, 'b'), read(90, 'c')],
+    ['a → a,b: changed; accepted; APPEND', 'a,b → c: changed; accepted, described; SET'],
+    'c',
+  ],
+  [
+    'an APPEND that took effect after a concurrent SET was added to the list of that SET',
+    [read(0, 'a'), append(20, 'b'), set(20.005, 'c'), read(90, 'c,b')],
+    ['a → c: changed; accepted; SET', 'c → c,b: changed; accepted, described; APPEND'],
+    'c,b',
+  ],
+  [
+    'the order of the items shows the order of two concurrent APPENDs',
+    [read(0, 'a'), append(20, 'b'), append(20.005, 'c'), read(90, 'a,c,b')],
+    ['a → a,c: changed; accepted; APPEND', 'a,c → a,c,b: changed; accepted, described; APPEND'],
+    'a,c,b',
+  ],
+  [
+    'an item that returns after the result of a concurrent SET was seen is another change',
+    [read(0, 'a'), append(20, 'b'), set(20.005, 'c'), read(40, 'c'), read(90, 'c,b')],
+    ['a → a,b: changed; accepted; APPEND', 'a,b → c: changed; accepted, described; SET', 'c → c,b: changed; described'],
+    'c,b',
+  ],
 
   // A request without a response
   ['a request without a response puts the state in doubt', [read(0, 'a'), setWithoutResponse(20, 'b')], [], 'unknown'],
