@@ -372,9 +372,10 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   FENCED_INSTANCE_ID: failure('another member took over the group.instance.id', OWN_INSTANCE_ID),
   ELIGIBLE_LEADERS_NOT_AVAILABLE: retriable(
-    'no replica that could become leader is online',
-    ONCE,
-    'Start a broker that holds a replica of the partition.',
+    'an unclean leader election found no replica online',
+    "A broker from the partition's last ISR is restarting, and then becomes the leader.",
+    "Start the partition's last leader, or a broker from its last ISR. Only if losing acknowledged records is acceptable, " +
+      'start another replica and repeat the election.',
   ),
   ELECTION_NOT_NEEDED: success(
     'the partition needs no leader election',
@@ -557,7 +558,14 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
     INVALID_PRODUCER_EPOCH: TRANSACTIONAL_ID,
     INVALID_TXN_STATE: TRANSACTIONAL_ID,
   },
-  Fetch: { OFFSET_OUT_OF_RANGE: { fields: ['fetchOffset'] } },
+  Fetch: {
+    CORRUPT_MESSAGE: {
+      meaning: "a record batch in the partition's log could not be read",
+      action:
+        "Search the broker's server.log for errors about this partition, and check its disk. A proxy that rewrites records may also return this error.",
+    },
+    OFFSET_OUT_OF_RANGE: { fields: ['fetchOffset'] },
+  },
   Metadata: {
     REPLICA_NOT_AVAILABLE: success('a follower is offline, but the partition has a leader', 'A broker is restarting.'),
     INVALID_REPLICATION_FACTOR: { meaning: 'the topic cannot be auto-created with more replicas than there are brokers' },

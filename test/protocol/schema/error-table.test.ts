@@ -84,6 +84,7 @@ for (const [api, code, precondition, step] of [
   ['EndTxn', 48, 'duplicates', 'resend'],
   ['EndTxn', 49, 'duplicates', 'resend'],
   ['SaslHandshake', 33, 'JAAS', 'sasl.enabled.mechanisms'],
+  ['ElectLeaders', 83, 'Only if losing acknowledged records', 'repeat the election'],
 ] as const)
   test(`the advice for error ${code} of ${api} names ${precondition} before ${step}`, (t) => {
     const [before = '', after] = errorFacts(keyOf(api), code).action.split(step);
