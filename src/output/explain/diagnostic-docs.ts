@@ -7,7 +7,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
   'capture-unreadable': {
     what: "The file can't be opened, or isn't a capture.",
     routineWhen: null,
-    action: 'The message names what the file is, and the command that converts it.',
+    action: 'The message gives the reason, and a command if the file can be converted.',
   },
   'capture-truncated': {
     what: 'The file ends inside a packet. Everything before the cut is read.',
@@ -15,7 +15,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'Stop the capture, check for a full disk, and copy the file again.',
   },
   'capture-corrupt': {
-    what: 'A length in the file is invalid. Reading resumed at the next valid packet.',
+    what: 'A length in the file is invalid. Reading resumes at the next valid packet, if there is one.',
     routineWhen: null,
     action: 'Copy the file again, in binary mode.',
   },
@@ -71,7 +71,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
   },
   'tcp-gap': {
     what: 'Bytes of a TCP stream are missing from the capture. The exchanges in them are partial or missing.',
-    routineWhen: null,
+    routineWhen: 'The message says that the bytes were sent before the capture began.',
     action: 'Capture with a larger buffer (tcpdump -B 32768), and read rotated files together.',
   },
   'tcp-snaplen': {
@@ -87,7 +87,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
   'tcp-checksum': {
     what: 'A segment has a bad checksum, although others in its direction are valid.',
     routineWhen: null,
-    action: 'Distrust the exchange at that packet.',
+    action: 'If the message says that the segment is used, distrust the exchange at that packet.',
   },
   'tcp-dropped': {
     what: 'A segment arrived too late to be reassembled, or has an impossible sequence number.',
@@ -125,13 +125,13 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'Capture with -i any and the filter "tcp".',
   },
   'not-kafka': {
-    what: 'A connection is not plain-text Kafka: it is TLS, HTTP or another protocol.',
+    what: 'A connection could not be read as Kafka. It is TLS, HTTP or another protocol, or too little of it was captured to tell.',
     routineWhen: 'The capture has no port filter, or a health check probes the listener.',
     action:
-      'For TLS, give --keylog a key log that is older than the connection. Without one, start a log, capture again, and reconnect the client.',
+      'For TLS, give --keylog a key log that was started before the connection opened. Without one, enable the log, and restart the client during a new capture.',
   },
   'tls-not-decrypted': {
-    what: "Part of a TLS connection could not be decrypted, because its secret isn't in the key log, or came too late in a pipe.",
+    what: "Part of a TLS connection could not be decrypted: its secret isn't in the key log or came too late in a pipe, or a record is damaged.",
     routineWhen: null,
     action: 'Start the key log before the connection opens. Read a pcapng with secrets at its end from a file.',
   },
@@ -161,7 +161,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'If a real frame has too many bytes, raise --max-frame.',
   },
   'frame-incomplete': {
-    what: 'The capture or the connection ended in the middle of a frame.',
+    what: 'A frame ends early, usually because the capture or the connection ended. The message gives the cause.',
     routineWhen: 'The frame was in flight when the capture ended, or its client exited.',
     action: 'Otherwise run summary to see who closed the connection.',
   },
@@ -173,7 +173,8 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
   'request-header-malformed': {
     what: 'A client sent a frame that is not a Kafka request.',
     routineWhen: null,
-    action: 'Check who the client is: a scanner, or a program with the wrong port.',
+    action:
+      'Check who the client is: a scanner, or a program with the wrong port. If the message mentions a SASL token, it may be a normal login.',
   },
   'response-without-request': {
     what: "A response can't be decoded, because its request isn't in the capture.",
@@ -203,7 +204,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
   'records-unreadable': {
     what: 'A record batch is damaged, of an unknown format, or too large when decompressed.',
     routineWhen: null,
-    action: 'recordsError in the NDJSON has the position.',
+    action: 'The message says where the batch is and what is wrong with it. In NDJSON, look for recordsError.',
   },
   'topic-id-unnamed': {
     what: 'Fetch and Produce refer to topics by id from version 13, and neither a message nor an identical record batch gave the name of an id. A filter by name leaves such exchanges out.',
@@ -235,7 +236,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
   'answer-limited': {
     what: 'A limit of the analysis was reached, so the result is incomplete. The message says what was dropped.',
     routineWhen: null,
-    action: 'Filter by time, resource or client.',
+    action: 'Filter by time, resource or client. If the warning remains, split the capture with editcap -i SECONDS.',
   },
   'sensitive-value-exposed': {
     what: 'A password or another secret crossed the network in plain text.',

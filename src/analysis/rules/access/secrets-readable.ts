@@ -21,7 +21,9 @@ export const secretsReadable: Rule = {
   code: 'secrets-readable',
   docs: {
     title: 'Credentials sent in plaintext',
-    what: 'Passwords or tokens crossed the network in plaintext. Anyone who has the capture can read them.',
+    what:
+      'Passwords or tokens crossed the network in plaintext. Anyone who has the capture can read them. ' +
+      "Broker configs that Apache Kafka does not define are reported too, since they may hold a plugin's secret.",
     routineWhen: 'It is a test cluster.',
     action:
       'Share the capture only through --redact. Add a TLS listener, and move the clients to it with new credentials. Only then revoke' +

@@ -27,7 +27,8 @@ export const clusterChanged: Rule = {
     title: 'Admin operation',
     what:
       'Somebody changed ACLs, quotas, passwords, partitions or the offsets of a group, or deleted a group. ' +
-      'A higher partition count is also reported if only Metadata responses show it.',
+      'A higher partition count is also reported if only Metadata responses show it. ' +
+      'The finding also reports a temporary topic that was deleted and created again with different configs.',
     routineWhen: 'The change was planned.',
     action: 'Nothing needs to be done if you expected the change.',
   },

@@ -20,8 +20,9 @@ export const clockOffset: Rule = {
   docs: {
     title: 'Clock offset between captures',
     what:
-      'Two captures hold the same packets, at times that differ by more than the travel between them explains. ' +
+      'Two captures hold the same packets, and their clocks differ by at least 100 ms after allowing for the travel time. ' +
       'Files are then analysed on one clock, but each time is printed as its file has it. ' +
+      'The clocks of pipes, and of the files in one archive, are not corrected. ' +
       'Also reported if the offset changes, or if captures overlap in time and their clocks could not be compared.',
     routineWhen: 'The offset was corrected, or NTP keeps the clocks of the hosts in step.',
     action: 'Check NTP on the hosts. Correct a known offset with editcap -t SECONDS.',

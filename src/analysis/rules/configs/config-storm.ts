@@ -17,8 +17,8 @@ export const configStorm: Rule = {
   docs: {
     title: 'Frequent DescribeConfigs requests',
     what:
-      'Clients with one client id asked for all configs at least 100 times within a minute. Many hosts that ask only once each are ' +
-      'not reported.',
+      'Clients with one client id sent at least 100 DescribeConfigs requests within a minute, and asked for all configs of at least ' +
+      '90 % of the resources in their requests. Many hosts that ask only once each are not reported.',
     routineWhen: 'The cluster is small enough not to notice.',
     action: "Lengthen the tool's refresh interval, or have it ask for fewer keys.",
   },

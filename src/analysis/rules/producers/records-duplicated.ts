@@ -13,7 +13,7 @@ export const recordsDuplicated: Rule = {
   code: 'records-duplicated',
   docs: {
     title: 'Duplicate records',
-    what: 'A producer without idempotence sent a batch again after a timeout. The log contains that batch twice, or may contain it twice. A batch does not count if the capture shows that one copy was lost.',
+    what: 'A producer without idempotence sent a batch again after a timeout, a missing response or NOT_ENOUGH_REPLICAS_AFTER_APPEND. The log contains that batch twice, or may contain it twice. A batch does not count if the capture shows that one copy was lost.',
     routineWhen: 'The consumers of the topic tolerate duplicates.',
     action:
       'On brokers before 2.8 with ACLs, first grant IdempotentWrite on the cluster, or every send will fail. Then set acks=all and ' +

@@ -14,7 +14,8 @@ export const deliveryLimitReached: Rule = {
     title: 'Records of a share group reached the delivery limit',
     what:
       'Records were delivered to a share group as often as share.delivery.count.limit allows, and were not accepted. ' +
-      'The broker does not deliver them to that group again, and no request fails.',
+      'The broker does not deliver them to that group again, and no request fails. ' +
+      'If the capture does not show the limit, the default of 5 is assumed.',
     causes: [
       'The application fails on the record, and releases it.',
       'The record crashes each member that gets it. The broker releases the records of a member whose connection closes.',
