@@ -8,7 +8,7 @@ import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
-/** Two outputs stand for all: one that the build writes early, and its last one, which a failed build lacks. */
+/** Only two outputs are checked. An early one reveals edits made during the build, and the last one is missing if the build failed. */
 const PACKAGE = {
   sources: ['src', 'tools', 'package.json', 'package-lock.json', 'tsconfig.json'],
   outputs: ['dist/src/index.d.ts', 'dist/bundle/fill-report.cjs'],
