@@ -199,7 +199,7 @@ export interface GroupRow extends TopicMembers, LagMembers {
   readonly isUnsubscribed: boolean;
   /**
    * Set if the group's consumers started within the capture and had nothing to read, because its earlier commits equal the log ends: the
-   * number of offsets in the logs before these commits. Always null in `traffic`, which doesn't read fetch offsets. @added
+   * number of offsets in the logs before these commits. @added
    */
   readonly resumedAfter: Count | null;
   /** The number of the topic's partitions. `partitionsKnown` counts those whose lag is known. */

@@ -1,17 +1,8 @@
+import { withInferredNodeIds } from '../analysis/inference/brokers/node-ids.ts';
 import { itemsOf } from '../analysis/model/memory/small-index.ts';
 import { TrafficQuery } from '../analysis/queries/traffic/traffic.ts';
-import { commits } from '../analysis/read/consumers/commits.ts';
-import { fetchSessions } from '../analysis/read/consumers/fetch.ts';
-import { shareDeliveries } from '../analysis/read/consumers/share-groups/shares.ts';
 import { trafficCountHandlers } from '../analysis/read/filtered-counts.ts';
-import { groupDescriptions } from '../analysis/read/groups/group-descriptions.ts';
-import { groupMembers } from '../analysis/read/groups/groups.ts';
-import type { Handler } from '../analysis/read/handler.ts';
-import { produces } from '../analysis/read/producers/produce.ts';
-import { transactions } from '../analysis/read/producers/transactions.ts';
-import { partitionStates } from '../analysis/read/replication/metadata.ts';
-import { metadataLog } from '../analysis/read/replication/metadata-log.ts';
-import { replication } from '../analysis/read/replication/replication.ts';
+import { allHandlers } from '../analysis/read/index.ts';
 import { Scope } from '../analysis/scope/scope.ts';
 import { sumOf } from '../base/collections.ts';
 import { captureInputs, type GivenCapture } from '../base/platform/given-capture.ts';
@@ -43,24 +34,12 @@ export interface TrafficAnswer extends Answer<TrafficRow> {
 }
 
 /** Prepares one pass that gives the rows of `traffic`. Throws a `FilterError` for an invalid filter. */
-export function trafficAnswer(
-  { filter: options = {} }: Pick<ReadSettings, 'filter'>,
-  handlers: readonly Handler[] = [
-    partitionStates,
-    replication,
-    metadataLog,
-    produces,
-    fetchSessions,
-    commits,
-    shareDeliveries,
-    groupMembers,
-    groupDescriptions,
-    transactions,
-  ],
-): TrafficAnswer {
+export function trafficAnswer({ filter: options = {} }: Pick<ReadSettings, 'filter'>): TrafficAnswer {
   const scope = new Scope(Filter.of(options));
   scope.filteredCounts.volumes.traffic.measuresFetchLatency = true;
-  const pass = analysisPass(scope, handlers, trafficCountHandlers);
+  scope.model.requests.measuresApiTimes = false;
+  // The model is that of `summary`, so that both commands give the same rows for a group.
+  const pass = analysisPass(scope, allHandlers, trafficCountHandlers);
   return {
     ...pass,
     query(record) {
@@ -68,7 +47,7 @@ export function trafficAnswer(
       return new TrafficQuery(scope);
     },
     screenRows(record) {
-      pass.observer.finish(record);
+      withInferredNodeIds(pass.observer.finish(record));
       return new TrafficQuery(scope).screenRows();
     },
     report(diagnostics) {
@@ -76,7 +55,7 @@ export function trafficAnswer(
       reportUnnamed(scope, diagnostics);
     },
     rows(record) {
-      pass.observer.finish(record);
+      withInferredNodeIds(pass.observer.finish(record));
       const asked = new TrafficQuery(scope);
       // CSV output iterates over the rows several times, and would have to buffer the rows of a plain generator.
       return { [Symbol.iterator]: () => asked.rows() };

@@ -1,6 +1,5 @@
 import { countHiddenProblems } from '../../analysis/queries/shared/findings/findings.ts';
 import { newestFindingRows } from '../../analysis/queries/traffic/newest-findings.ts';
-import { allHandlers } from '../../analysis/read/index.ts';
 import type { ReadSettings } from '../../library/settings.ts';
 import { trafficAnswer } from '../../library/traffic.ts';
 import { Cells } from '../../output/tables/cells.ts';
@@ -18,7 +17,7 @@ import { LiveScreen } from './live-screen.ts';
 export async function liveTraffic(settings: ReadSettings, parsed: AnswerArguments, run: Run) {
   const { redactor, streams } = run;
   const theme = await createTerminalTheme(parsed, streams);
-  const answer = trafficAnswer(settings, allHandlers);
+  const answer = trafficAnswer(settings);
   const times = timeStyle(parsed, 'table');
   const view = new LiveView();
   function* redacted<Row extends object>(rows: Iterable<Row>): Generator<Row> {

@@ -1,7 +1,5 @@
 // Decides which brokers the capture shows. A capture on a broker's host has the requests of all clients to that broker, and a capture on a
 // client's host has that client's requests to all brokers. No packet says where it was captured, so this is inferred from the hosts.
-//
-// The command `traffic` doesn't analyse TCP and must agree with `summary`, so the decision rests on Kafka's requests.
 
 import { groupBy, unique } from '../../../base/collections.ts';
 import { isLoopback } from '../../../contract/address.ts';

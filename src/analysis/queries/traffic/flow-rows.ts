@@ -8,6 +8,7 @@ import type { ServiceFlowRow } from '../../../wording/service-rows.ts';
 import { type ShareDelivery, shareDeliveriesIn, totalDeliveries } from '../../entities/consumers/shares.ts';
 import type { Flow } from '../../entities/topics/topics.ts';
 import { codecsText, plus, sumOfFlows } from '../../entities/traffic.ts';
+import { soleGroupOfFlow } from '../../inference/consumers/consumer-groups.ts';
 import { type ClientService, serviceCell } from '../../names/services.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { rounded } from '../shared/consumers/lag.ts';
@@ -49,7 +50,7 @@ export class FlowRowBuilder {
 
   serviceRow(clientService: ClientService<Flow>): ServiceFlowRow {
     const { items } = clientService;
-    const service = serviceCell(this.#scope.model, clientService, items[0].topic.name, items[0].group?.id);
+    const service = serviceCell(this.#scope.model, clientService, items[0].topic.name, this.#groupIdOf(items[0]));
     const row = { ...this.flowRow(sumOfFlows(items), items), service: messageText(service), instances: items.length };
     return withMessages(row, { service });
   }
@@ -64,7 +65,7 @@ export class FlowRowBuilder {
       clientId: request.client.id,
       client: hostText(request.client.host),
       principal,
-      group: flow.group?.id ?? null,
+      group: this.#groupIdOf(flow) ?? null,
       ...topicFields(flow.topic),
       requests,
       // Unlike the flow's own fields, `totalOfRole` gives null instead of 0 if the count is unknown, or if the flow has another role.
@@ -84,6 +85,10 @@ export class FlowRowBuilder {
       lastTime: isoEndTime(flow.first, request.answeredAt),
       bytesOverTime: this.#bytesOverTime([flow]),
     };
+  }
+
+  #groupIdOf(flow: Flow): string | undefined {
+    return soleGroupOfFlow(this.#scope.model, flow)?.id;
   }
 
   #bytesOverTime(flows: readonly Flow[]): number[] | null {

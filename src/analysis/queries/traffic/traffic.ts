@@ -3,6 +3,7 @@ import type { CaptureRow } from '../../../contract/rows.ts';
 import type { FlowRow, GroupRow, LagRow, PartitionRow, TopicRow, TrafficRow } from '../../../contract/traffic-rows.ts';
 import { SHOWN_FLOWS, SHOWN_FLOWS_OF_ONE_TOPIC } from '../../../wording/service-rows.ts';
 import { type Flow, flowsOf, logsOf } from '../../entities/topics/topics.ts';
+import { soleGroupOfFlow } from '../../inference/consumers/consumer-groups.ts';
 import { isWithoutCommit } from '../../inference/consumers/group-partitions.ts';
 import type { Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -40,7 +41,7 @@ export class TrafficQuery {
     this.#scope = scope;
 
     this.#flows = flowsOf(model, filteredCounts.volumes.traffic)
-      .filter(({ topic, group }) => selectsTopicOrGroup(scope, topic, group))
+      .filter((flow) => selectsTopicOrGroup(scope, flow.topic, soleGroupOfFlow(model, flow)))
       .sort((one, other) => other.bytes - one.bytes);
 
     const isInMatchingExchange = participationTest(scope, this.#flows);

@@ -12,12 +12,11 @@ import { readFetcher } from './fetch-positions.ts';
 import { type CountedFetch, recordFetchedPartition } from './fetched-records.ts';
 
 /** How much is recorded: only the flows, also each connection's fetch session, or also the consumer's position in each partition. */
-type FetchDetail = 'volumes' | 'sessions' | 'positions';
+type FetchDetail = 'volumes' | 'positions';
 
 /** What the request and the response of one Fetch are read with. */
 interface FetchContext extends CountedFetch {
   readonly role: ReturnType<typeof fetcherRole>;
-  readonly detail: FetchDetail;
   /** The fetch state of a consumer's connection; null for a follower, for an incomplete exchange, and if sessions aren't tracked. */
   readonly fetcher: Fetcher | null;
   readonly latencyNanos: number;
@@ -40,7 +39,7 @@ export function readFetch(
   const role = fetcherRole(requestOutline, isRequestIncomplete);
   const isConsumer = role === 'consumer';
   const fetcher = detail === 'volumes' ? null : readFetcher(exchange, model, isConsumer);
-  const context: FetchContext = { exchange, model, counts, role, detail, fetcher, latencyNanos: latencyNanos(decoded), partitionHandler };
+  const context: FetchContext = { exchange, model, counts, role, fetcher, latencyNanos: latencyNanos(decoded), partitionHandler };
 
   for (const topic of requestOutline.topics) readRequestedTopic(context, topic);
   if (fetcher !== null && requestOutline.forgotten.length > 0) forgetPartitions(fetcher, requestOutline.forgotten);
@@ -58,8 +57,8 @@ function countOnceInFlow(context: FetchContext, { topic, isId }: TopicOutline): 
 }
 
 /** The consumer's position in a partition; null if it isn't tracked. */
-function ensurePosition({ model, fetcher, detail }: FetchContext, topic: string, partition: number) {
-  return fetcher !== null && detail === 'positions' ? model.fetchers.ensurePosition(fetcher, topic, partition) : null;
+function ensurePosition({ model, fetcher }: FetchContext, topic: string, partition: number) {
+  return fetcher !== null ? model.fetchers.ensurePosition(fetcher, topic, partition) : null;
 }
 
 function readRequestedTopic(context: FetchContext, requestedTopic: TopicOutline): void {

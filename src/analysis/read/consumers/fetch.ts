@@ -27,12 +27,6 @@ export const fetches: Handler = {
   },
 };
 
-/** Like {@link fetches}, but without the positions of consumers, which only rules need. */
-export const fetchSessions: Handler = {
-  ...fetches,
-  Fetch: (exchange, model) => readFetch(exchange, model, 'sessions'),
-};
-
 /** Like {@link fetches}, but without sessions and positions. It can also count for the user's filter, in a second pass. */
 export const fetchedVolumes: Handler = {
   ...fetches,

@@ -5,6 +5,7 @@ import { shareDeliveriesIn, totalDeliveries } from '../../../entities/consumers/
 import { abortedRecordsRead } from '../../../entities/producers/producers.ts';
 import type { Flow, Topic } from '../../../entities/topics/topics.ts';
 import { hasDroppedAtLimit, wouldShowCommitsOf } from '../../../inference/capture/blind-spots.ts';
+import { soleGroupOfFlow } from '../../../inference/consumers/consumer-groups.ts';
 import type { Commits, Profile } from '../../../model/clients/profile.ts';
 import type { DeliveryCounts } from '../../../model/consumers/share-groups/shares.ts';
 import type { Member } from '../../../model/groups/members.ts';
@@ -46,7 +47,7 @@ export function readsOf(model: Model, profile: Profile, members: readonly Member
   return uses.map(({ flow, isListed }) => {
     const positions = positionsByTopic.get(flow.topic) ?? [];
     const sentCommits = commitsIn(profile, flow.topic);
-    const group = flow.group?.id ?? sentCommits[0]?.group ?? null;
+    const group = soleGroupOfFlow(model, flow)?.id ?? null;
     const deliveries = flow.shareGroup === null ? null : totalDeliveries(deliveriesByTopic.get(flow.topic) ?? []);
     const recordsAborted = countAbortedRecords(model, flow, positions);
 
