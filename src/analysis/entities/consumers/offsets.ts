@@ -66,6 +66,11 @@ function keyOf({ group, topic, partition }: CommittedOffset): string {
   return `${group.serial} ${topic.serial} ${partition.index}`;
 }
 
+/** False if no offset was seen, or if the group committed in transactions whose outcome the capture lacks. */
+export function hasKnownValue(offset: CommittedOffset): boolean {
+  return offset.committed.value !== null && !isInDoubt(offset);
+}
+
 /** The offset of the oldest record that the group has not committed. Offsets known to hold no record for applications are skipped. */
 export function firstUncommittedOffset(offset: CommittedOffset): number {
   return nextRecord(offset.log?.skipped, offset.committed.value ?? 0);

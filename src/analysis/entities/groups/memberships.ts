@@ -1,11 +1,10 @@
 import { groupBy, type NonEmpty } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { compareTimes, elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
+import { compareTimes, isAfter, type Span, spanOf } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import type { Member } from '../../model/groups/members.ts';
 import { type Assignment, type Participant, PENDING_GENERATION } from '../../model/groups/participants.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { secondsOf } from '../../model/statistics/series.ts';
 import { type Group, groupAt } from './groups.ts';
 
 export interface CountedSpan extends Span {
@@ -74,22 +73,6 @@ const clientsInGroups = memoized((model) => {
 /** Whether the client was a member of the group at any time in the capture. */
 export function isMemberOf(model: Model, client: Client, group: Group): boolean {
   return clientsInGroups(model).has(`${client.serial} ${group.serial}`);
-}
-
-/** Whether a member left, was removed, or was silent for longer than its session timeout while the group went on. */
-export function isGone(model: Model, member: Member): boolean {
-  const membership = memberships(model).get(groupOfMember(model, member));
-  const lastRequestOfGroup = membership?.lastRequest ?? member.lastRequest;
-  const silentMillis = elapsed(member.lastRequest.answeredAt, lastRequestOfGroup.answeredAt);
-  return member.end !== null || silentMillis > member.assumedSessionTimeoutMillis;
-}
-
-/** The members that a group has at a time, in seconds since 1970. */
-export function membersAt(model: Model, group: Group, time: number): Member[] {
-  return membersOf(model, group).filter((member) => {
-    if (secondsOf(member.request.sentAt) > time) return false;
-    return !isGone(model, member) || secondsOf(member.lastRequest.sentAt) > time;
-  });
 }
 
 /**

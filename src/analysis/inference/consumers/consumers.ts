@@ -1,4 +1,4 @@
-import { getOrCreate, groupBy, groupByFields } from '../../../base/collections.ts';
+import { getOrCreate, groupByFields } from '../../../base/collections.ts';
 import type { CommittedOffset } from '../../entities/consumers/offsets.ts';
 import type { ConsumerRead, FetchPosition } from '../../entities/consumers/positions.ts';
 import { assignedPartitions, topicsOfMember } from '../../entities/groups/assignments.ts';
@@ -6,6 +6,7 @@ import type { Group } from '../../entities/groups/groups.ts';
 import { memberships, membersOf } from '../../entities/groups/memberships.ts';
 import type { Partition } from '../../entities/topics/topics.ts';
 import type { Member } from '../../model/groups/members.ts';
+import { POLL_INTERVAL_MILLIS } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
 import { middleThirdOf, type SecondsSpan } from './commit-rhythm.ts';
@@ -20,6 +21,15 @@ export const RESTART_SECONDS = 60;
  * capture shows them only if they are fetched.
  */
 export const MAX_UNSEEN_MARKERS = 2;
+/** A lag, or a change of it, of up to this many offsets is within what a few batches cause. */
+export const FEW_OFFSETS = 20;
+/** With fewer waiting records than this, no rule reports a consumer as stalled. */
+export const MIN_RECORDS = 5;
+
+/** The `max.poll.interval.ms` that is assumed for a member, in seconds. */
+export function pollSecondsOf(member: Member | null): number {
+  return (member?.assumedPollIntervalMillis ?? POLL_INTERVAL_MILLIS) / 1000;
+}
 
 /** A key for one client in one partition. It is the same on all connections of that client. */
 export function consumerKey({ request, partition }: ConsumerRead): string {
@@ -31,8 +41,7 @@ const assigneeCache = memoized(() => new Map<Group, Map<Partition, Member>>());
 /** The member that is assigned a partition, or was last; null if the capture doesn't show one. */
 export function ownerOf(model: Model, offset: CommittedOffset): Member | null {
   const { member: committingMember, lastCommit, group, partition } = offset;
-  const assignees = getOrCreate(assigneeCache(model), group, () => assigneesOf(model, group));
-  const assignee = assignees.get(partition);
+  const assignee = assigneeOf(model, group, partition);
   // An assignment is out of date if the member that committed the offset has reached a later generation than the assignee.
   const isAssignmentCurrent = assignee !== undefined && assignee.generation >= (committingMember?.generation ?? 0);
   if (isAssignmentCurrent) return assignee;
@@ -43,7 +52,11 @@ export function ownerOf(model: Model, offset: CommittedOffset): Member | null {
   return isCommitCurrent ? committingMember : null;
 }
 
-/** For each partition, the member of the latest generation that was assigned it. */
+/** The member of the latest generation that was assigned a partition. */
+export function assigneeOf(model: Model, group: Group, partition: Partition): Member | undefined {
+  return getOrCreate(assigneeCache(model), group, () => assigneesOf(model, group)).get(partition);
+}
+
 function assigneesOf(model: Model, group: Group): Map<Partition, Member> {
   const assignees = new Map<Partition, Member>();
   for (const member of membersOf(model, group).toSorted((one, other) => one.generation - other.generation)) {
@@ -52,11 +65,6 @@ function assigneesOf(model: Model, group: Group): Map<Partition, Member> {
     for (const partition of assignedPartitions(model, memberTopics)) assignees.set(partition, member);
   }
   return assignees;
-}
-
-/** Groups offsets by their owner, or else by the endpoint that committed them. The key is undefined for offsets with neither. */
-export function offsetsByConsumer(model: Model, offsets: readonly CommittedOffset[]) {
-  return groupBy(offsets, (offset) => ownerOf(model, offset) ?? offset.lastCommit?.endpoint);
 }
 
 /** When a consumer last got records of a partition, in seconds since 1970; 0 if it never did. */

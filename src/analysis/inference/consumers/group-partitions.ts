@@ -7,16 +7,20 @@
 import { getOrCreate, groupBy, unique } from '../../../base/collections.ts';
 import { MAX_COMMITTED_OFFSETS } from '../../../limits.ts';
 import type { Server } from '../../../request/server.ts';
-import { type CommittedOffset, committedOffsetsOf } from '../../entities/consumers/offsets.ts';
+import { type CommittedOffset, committedOffsetsOf, hasKnownValue } from '../../entities/consumers/offsets.ts';
+import { assignedPartitions, topicsOfMember } from '../../entities/groups/assignments.ts';
 import type { Group } from '../../entities/groups/groups.ts';
-import { membersAt, memberships } from '../../entities/groups/memberships.ts';
+import { memberships } from '../../entities/groups/memberships.ts';
+import type { Flow } from '../../entities/topics/topics.ts';
 import { flowsOf, logsOf, type Partition, type PartitionLog, type Topic } from '../../entities/topics/topics.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Point } from '../../model/statistics/gauge-intervals.ts';
 import { instantAt, secondsAt, secondsOf } from '../../model/statistics/series.ts';
 import { lastResumedAt } from '../capture/interruptions.ts';
+import { membersAt } from '../groups/presence.ts';
 import { isCapturedAtCoordinator } from './commit-coverage.ts';
+import { interruptionSince } from './lag/lag-coverage.ts';
 import { isUnsubscribed } from './subscribers.ts';
 
 /** A member that is first seen this early was there when the capture began. Heartbeats are 3 or 5 s apart by default (KIP-848). */
@@ -32,6 +36,8 @@ export interface PartitionWithoutCommit {
   readonly log: PartitionLog;
   /** The first log end after which no commit can have been missed. The later records are uncommitted, and older ones may be. */
   readonly uncommittedFrom: Point;
+  /** The group's offset before a break in the capture, if the partition lacks a commit only since then. */
+  readonly beforeBreak: CommittedOffset | null;
 }
 
 export type ConsumedPartition = CommittedOffset | PartitionWithoutCommit;
@@ -60,12 +66,14 @@ export class GroupPartitions {
     this.#growingLogs = groupBy(growing, ({ topic }) => topic);
   }
 
-  /** The partitions of all groups. Those without a commit are added only up to the model's limit for those with one. */
+  /** Each partition of each group, once. Those without a commit are added only up to the model's limit for those with one. */
   all(): ConsumedPartition[] {
     const partitions: ConsumedPartition[] = [...this.#offsets];
     for (const group of memberships(this.#model).keys()) {
       if (partitions.length >= MAX_COMMITTED_OFFSETS) break;
-      for (const partition of this.withoutCommit(group)) partitions.push(partition);
+      for (const partition of this.withoutCommit(group)) {
+        if (partition.beforeBreak === null) partitions.push(partition);
+      }
     }
     return partitions;
   }
@@ -87,20 +95,32 @@ export class GroupPartitions {
 
   withoutCommit(group: Group): PartitionWithoutCommit[] {
     const model = this.#model;
-    if (this.#end === null || isShareGroup(model, group)) return [];
+    const end = this.#end;
+    if (end === null || isShareGroup(model, group)) return [];
 
     // A consumer that doesn't join its group may assign itself only some of a topic's partitions. A member that has lost its coordinator
     // may be committing at a broker outside the capture.
-    const members = membersAt(model, group, this.#end).filter(({ hasLostCoordinator }) => !hasLostCoordinator);
+    const members = membersAt(model, group, end).filter(({ hasLostCoordinator }) => !hasLostCoordinator);
     const server = members[0]?.lastRequest.server;
     if (server === undefined) return [];
 
-    const visibleFrom = Math.max(commitsVisibleFrom(model, members), lastResumedAt(model, this.#end));
-    return this.#logsLackingCommits(group, server).flatMap((log) => {
+    const visibleFrom = Math.max(commitsVisibleFrom(model, members), lastResumedAt(model, end));
+    const offsetByPartition = new Map(this.#offsetsByGroup.get(group)?.map((offset) => [offset.partition, offset]));
+    // Away from the coordinator, the capture may lack other members and their commits. So keep only the logs that this group was seen to
+    // fetch: somebody fetched from the log, and no other group reads its topic.
+    const isAtCoordinator = isCapturedAtCoordinator(model, { group, server });
+    const wouldShowCommit = (log: PartitionLog) => isAtCoordinator || (log.bytesConsumed && topicsWithOneReader(model).has(log.topic));
+
+    const logs = this.#topicsReadBy(group, members).flatMap((topic) => this.growingLogsOf(topic));
+    return logs.filter(wouldShowCommit).flatMap((log) => {
       const { topic, partition, highWatermark } = log;
+      const offset = offsetByPartition.get(partition) ?? null;
+      const lacksCommit = offset === null || (hasKnownValue(offset) && interruptionSince(model, offset, end) !== null);
+      if (!lacksCommit) return [];
+
       const uncommittedFrom = highWatermark.points().find(({ time }) => time >= visibleFrom);
       const hasGrown = uncommittedFrom !== undefined && (highWatermark.value ?? 0) > uncommittedFrom.value;
-      return hasGrown ? [{ group, topic, partition, server, log, uncommittedFrom }] : [];
+      return hasGrown ? [{ group, topic, partition, server, log, uncommittedFrom, beforeBreak: offset }] : [];
     });
   }
 
@@ -113,21 +133,42 @@ export class GroupPartitions {
     return groupBy(this.#offsetsByGroup.get(group) ?? [], ({ topic }) => topic);
   }
 
-  #logsLackingCommits(group: Group, server: Server): PartitionLog[] {
-    const model = this.#model;
+  #topicsReadBy(group: Group, members: readonly Member[]): Topic[] {
+    const reads = readsByGroup(this.#model).get(group) ?? [];
+    if (!this.#offsetsByGroup.has(group)) return unique(reads, ({ topic }) => topic);
+
     const offsets = this.subscribedOffsets(group);
-    // If the group has commits, only their topics count. A topic with fetches alone may be one of those, known by its id (KIP-516).
-    const uses = this.#offsetsByGroup.has(group) ? offsets : (readsByGroup(model).get(group) ?? []);
-    const topics = unique<{ readonly topic: Topic }, Topic>(uses, ({ topic }) => topic);
-
-    const partitionsWithOffset = new Set(offsets.map(({ partition }) => partition));
-    const logs = topics.flatMap((topic) => this.growingLogsOf(topic)).filter(({ partition }) => !partitionsWithOffset.has(partition));
-    if (isCapturedAtCoordinator(model, { group, server })) return logs;
-
-    // Away from the coordinator, the capture may lack other members and their commits. So keep only the logs that this group was seen to
-    // fetch: somebody fetched from the log, and no other group reads its topic.
-    return logs.filter((log) => log.bytesConsumed && topicsWithOneReader(model).has(log.topic));
+    const committedTopics = unique(offsets, ({ topic }) => topic);
+    // A topic that is known only by its id may be the same as one that is known only by its name (KIP-516).
+    const mayBeSame = (one: Topic, other: Topic) => (one.isUnnamed && other.id === null) || (other.isUnnamed && one.id === null);
+    const otherTopics = topicsOfMembers(this.#model, members, offsets, reads).filter(
+      (topic) => !committedTopics.some((each) => mayBeSame(topic, each)),
+    );
+    return [...new Set([...committedTopics, ...otherTopics])];
   }
+}
+
+/**
+ * The topics that the members are assigned. Without a captured assignment, a member that commits nothing is taken to have the topics that
+ * it fetches. The other fetches of a client that does commit may be those of a second consumer without a group.
+ */
+function topicsOfMembers(model: Model, members: readonly Member[], offsets: readonly CommittedOffset[], reads: readonly Flow[]): Topic[] {
+  const committers = new Set(offsets.map(({ lastCommit }) => lastCommit?.client));
+  const readsByClient = groupBy(reads, ({ request }) => request.client);
+
+  const uses = members.flatMap((member): readonly { readonly topic: Topic }[] => {
+    const memberTopics = topicsOfMember(model, member);
+    if (memberTopics?.assignment) return assignedPartitions(model, memberTopics);
+
+    const { client } = member.lastRequest;
+    return committers.has(client) ? [] : (readsByClient.get(client) ?? []);
+  });
+  return unique(uses, ({ topic }) => topic);
+}
+
+/** The commits that the capture has for a partition, if any. */
+export function historyOf(consumed: ConsumedPartition): CommittedOffset | null {
+  return isWithoutCommit(consumed) ? consumed.beforeBreak : consumed;
 }
 
 export function isWithoutCommit(item: object): item is PartitionWithoutCommit {

@@ -15,6 +15,8 @@ import { secondsOf } from '../../model/statistics/series.ts';
 // A partition may have 10,000 groups and a group 10,000 members, so no lookup may scan all groups or all members. Lists of up to
 // MAX_SCANNED_ITEMS items are scanned, and longer ones are searched through an index if that takes fewer steps.
 
+type GroupInPartition = Pick<CommittedOffset, 'group' | 'partition'> & Partial<Pick<CommittedOffset, 'lastCommit'>>;
+
 const positionsByPartition = memoized((model) => groupBy(positionsOf(model), ({ partition }) => partition));
 const offsetsByPartition = memoized((model) => groupBy(committedOffsetsOf(model), ({ partition }) => partition));
 
@@ -39,7 +41,7 @@ export function positionsOfConsumer(model: Model, { request, partition }: Consum
 }
 
 /** The fetch positions, in the offset's partition, of the connections that may fetch for the offset's group. */
-export function positionsOfGroup(model: Model, offset: CommittedOffset): FetchPosition[] {
+export function positionsOfGroup(model: Model, offset: GroupInPartition): FetchPosition[] {
   const { group, partition } = offset;
   let candidates: readonly FetchPosition[] = positionsByPartition(model).get(partition) ?? [];
 
@@ -63,7 +65,7 @@ export function committedOffsetsOfConsumer(model: Model, { request: { client }, 
   return candidates.filter((offset) => mayFetchFor(model, client, offset));
 }
 
-function mayFetchFor(model: Model, client: Client, { group, lastCommit }: CommittedOffset): boolean {
+function mayFetchFor(model: Model, client: Client, { group, lastCommit }: GroupInPartition): boolean {
   return lastCommit?.client === client || isMemberOf(model, client, group);
 }
 

@@ -1,10 +1,10 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
-import { isGone } from '../../entities/groups/memberships.ts';
 import type { Member } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
 import { wouldShowTraffic } from '../capture/coverage.ts';
+import { showsExpiry } from './sessions.ts';
 
 // A consumer that joins its group again becomes a new member. This file works out which members were the same consumer.
 
@@ -73,7 +73,7 @@ function isCertainlyGone(model: Model, member: Member): boolean {
   if (member.end !== null) return true;
 
   // Silence counts only if the capture would have shown further requests.
-  return isGone(model, member) && wouldShowTraffic(model, member.lastRequest, member.lastRequest.answeredAt, model.capture.end);
+  return showsExpiry(model, member) && wouldShowTraffic(model, member.lastRequest, member.lastRequest.answeredAt, model.capture.end);
 }
 
 /**

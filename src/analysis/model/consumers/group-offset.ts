@@ -29,6 +29,9 @@ export interface GroupOffset {
   /** The latest commit; null if the offset is known from OffsetFetch only. */
   lastCommit: RequestInfo | null;
   member: Member | null;
+  /** The first commit of the current offset, and its member. Later commits, perhaps by a successor, only repeated it. */
+  advancingCommit: RequestInfo | null;
+  advancingMember: Member | null;
   commits: number;
   /** Some of the pauses of at least {@link MIN_STALL_SECONDS}: see {@link likeliestStalls}. */
   pauses: readonly CommitPause[];
@@ -54,7 +57,7 @@ export interface CommitPause {
   /** When OffsetFetch last returned this offset, or a commit last repeated it. */
   readonly lastConfirmedAt: PacketPosition;
   readonly endedBy: RequestInfo;
-  /** The client and member that had committed before the pause. */
+  /** The client and member that had advanced to `offset`. */
   readonly before: Pick<GroupOffset, 'lastCommit' | 'member'>;
   /**
    * Whether the member that ended the pause has owned the partition since `lastConfirmedAt`. It is enough that the member was connected
@@ -76,6 +79,8 @@ export function newGroupOffset({ request: { server }, group, topic, partition }:
     committed: new Gauge(resolution),
     lastCommit: null,
     member: null,
+    advancingCommit: null,
+    advancingMember: null,
     commits: 0,
     pauses: NO_PAUSES,
     unsettledCommits: 0,
@@ -96,7 +101,7 @@ export function recordPause(stored: GroupOffset, { request, member = null, offse
     from: lastChange.time,
     lastConfirmedAt: confirmedAt,
     endedBy: request,
-    before: { lastCommit: stored.lastCommit, member: stored.member },
+    before: { lastCommit: stored.advancingCommit, member: stored.advancingMember },
     hadOneOwner: member !== null && secondsOf(member.connectedSince) <= secondsOf(confirmedAt),
   };
   const withNewPauseFirst = stored.pauses.toSpliced(0, 0, pause);

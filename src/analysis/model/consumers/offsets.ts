@@ -88,6 +88,11 @@ export class Offsets extends PerClusterStore {
     }
 
     entry.member = event.member ?? null;
+    if (event.offset !== previousOffset || entry.commits === 0) {
+      entry.advancingCommit = event.request;
+      entry.advancingMember = entry.member;
+    }
+
     entry.committed.set(at, event.offset);
     entry.lastCommit = event.request;
     entry.commits++;

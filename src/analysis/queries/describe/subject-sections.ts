@@ -14,7 +14,7 @@ import type { Member } from '../../model/groups/members.ts';
 import * as say from '../../names/say.ts';
 import { type Lag, lagColumns, lagOver } from '../shared/consumers/group-lag.ts';
 import type { Offset } from '../shared/consumers/offset-lag.ts';
-import { absenceOf, isOutOfSight } from '../shared/groups/member-states.ts';
+import { isOutOfSight } from '../shared/groups/member-states.ts';
 import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { listOf, name, sizeCell, topicName } from '../shared/tables/cells.ts';
@@ -151,9 +151,9 @@ export function topicsOfGroup({ model }: ScopeFacts, group: Group, flows: readon
 function presentMemberCount(facts: ScopeFacts, members: readonly Member[]): Quantity | null {
   if (members.length === 0) return null;
 
-  const presentMembers = members.filter((member) => absenceOf(facts, member) === null);
+  const presentMembers = members.filter((member) => facts.absenceOf(member) === null);
   // A member that lost its coordinator without leaving the group may still be a member, at a coordinator outside the capture.
-  const mayHaveMore = members.some((member) => member.end === null && isOutOfSight(facts, member));
+  const mayHaveMore = members.some((member) => isOutOfSight(facts, member));
   return countOrLowerBound(presentMembers.length, mayHaveMore);
 }
 

@@ -2,7 +2,6 @@ import { getOrCreate, groupBy } from '../../../base/collections.ts';
 import { type Instant, isoTime } from '../../../contract/time.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
-import { elapsed } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers/brokers.ts';
@@ -12,7 +11,7 @@ import { type ShareDelivery, shareDeliveriesIn } from '../../entities/consumers/
 import { type FailurePart, failurePartsOf } from '../../entities/failures.ts';
 import { currentDescription, type MemberTopics } from '../../entities/groups/assignments.ts';
 import type { Group } from '../../entities/groups/groups.ts';
-import { isGone, membersOf } from '../../entities/groups/memberships.ts';
+import { membersOf } from '../../entities/groups/memberships.ts';
 import {
   type Flow,
   flowsOf,
@@ -26,12 +25,15 @@ import {
 } from '../../entities/topics/topics.ts';
 import { hasDroppedAtLimit } from '../../inference/capture/blind-spots.ts';
 import { groupsOfFlow } from '../../inference/consumers/consumer-groups.ts';
+import type { Absence } from '../../inference/groups/presence.ts';
+import { absenceOf } from '../../inference/groups/presence.ts';
 import type { ApiUsage } from '../../model/details/api-usage.ts';
 import type { Details, ListedTopic } from '../../model/details/details.ts';
 import type { ClientOffsets, Sent } from '../../model/details/partitions.ts';
 import type { GroupDescription } from '../../model/groups/group-descriptions.ts';
 import type { Member } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
+import { secondsAt } from '../../model/statistics/series.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { BrokerQuery } from './brokers/brokers.ts';
 import type { ConfigOptions } from './configs/config-fields.ts';
@@ -215,13 +217,9 @@ export class ScopeFacts {
     return description && this.isBeforeWindowEnd(description.request.sentAt) ? description : undefined;
   }
 
-  /** Whether a member had left its group, been removed, or let its session expire by the end of the time window. */
-  isGone(member: Member): boolean {
-    if (member.end !== null) return this.isBeforeWindowEnd(member.end.request.sentAt);
-
-    const isGoneByEndOfCapture = isGone(this.model, member);
-    const silentMillisAtEndOfWindow = elapsed(member.lastRequest.answeredAt, this.end);
-    return isGoneByEndOfCapture && silentMillisAtEndOfWindow > member.assumedSessionTimeoutMillis;
+  /** What had become of a member by the end of the time window; null if it was still there. */
+  absenceOf(member: Member): Absence | null {
+    return absenceOf(this.model, member, secondsAt(this.end));
   }
 
   /** The members that a group had during the time window. */

@@ -2,6 +2,7 @@
 
 import { groupByFields, sumOf } from '../../../base/collections.ts';
 import type { Flow } from '../../entities/topics/topics.ts';
+import { soleGroupOfFlow } from '../../inference/consumers/consumer-groups.ts';
 import type { Model } from '../../model/model.ts';
 import { byServiceInTopic, type ClientService, shouldGroupByService } from '../../names/services.ts';
 import { largestFirst } from '../shared/largest-first.ts';
@@ -21,7 +22,7 @@ export function flowsByService(model: Model, flows: readonly Flow[], maxRows: nu
 
   const servicesOf = (instances: readonly Flow[]) => byServiceInTopic(model, instances, ({ request }) => request.client);
   const services = servicesOf(flows).flatMap((service) => {
-    const groups = groupSimilarInstances(service);
+    const groups = groupSimilarInstances(model, service);
     // If the instances differ, each set of similar ones is listed as a service of its own.
     return groups.length === 1 ? [service] : groups.flatMap(servicesOf);
   });
@@ -29,7 +30,7 @@ export function flowsByService(model: Model, flows: readonly Flow[], maxRows: nu
 }
 
 /** Keeps instances apart that differ in their errors, group or settings, or by writing nearly everything. */
-function groupSimilarInstances({ items: flows }: ClientService<Flow>): Flow[][] {
+function groupSimilarInstances(model: Model, { items: flows }: ClientService<Flow>): Flow[][] {
   const totalRecords = sumOf(flows, ({ records }) => records);
   const mayHaveDominantWriter = flows[0].role === 'producer' && flows.length >= MIN_INSTANCES && totalRecords >= MIN_RECORDS;
   // The principal of a connection that began before the capture is unknown. That alone must not set an instance apart.
@@ -39,7 +40,7 @@ function groupSimilarInstances({ items: flows }: ClientService<Flow>): Flow[][] 
     isDominant: mayHaveDominantWriter && flow.records >= DOMINANT_SHARE * totalRecords,
     errorCodes: [...(flow.errors?.keys() ?? [])].sort(),
     hasRefusals: flow.recordsRefused > 0,
-    group: flow.group?.serial,
+    group: soleGroupOfFlow(model, flow)?.serial,
     acks: flow.acks,
     principal: hasSeveralPrincipals ? flow.principal : null,
   }));

@@ -2,6 +2,7 @@ import { GROUP, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Group } from '../../entities/groups/groups.ts';
 import type { Flow, Topic } from '../../entities/topics/topics.ts';
+import { soleGroupOfFlow } from '../../inference/consumers/consumer-groups.ts';
 import type { Scope } from '../../scope/scope.ts';
 
 /** Whether the user's filter selects the traffic of a group in a topic. It is enough that it selects one of the two. */
@@ -14,7 +15,7 @@ export function selectsTopicOrGroup(scope: Scope, topic: Topic, group: Group | n
 
 /** Returns a test of whether a group took part in the exchanges that match the filter. `flows` are those of the matching exchanges. */
 export function participationTest(
-  { exchangeFilter, matches, span }: Scope,
+  { model, exchangeFilter, matches, span }: Scope,
   flows: readonly Flow[],
 ): (group: Group, server: Server) => boolean {
   if (exchangeFilter === null) return () => true;
@@ -23,6 +24,6 @@ export function participationTest(
   if (exchangeFilter.isTimeOnly) return () => windowOverlapsCapture;
 
   // `matches.groups` has the groups that a matching exchange names. A Fetch names no group, so the groups of the flows are added.
-  const fetchingGroups = new Set(flows.map(({ group }) => group));
+  const fetchingGroups = new Set(flows.map((flow) => soleGroupOfFlow(model, flow)));
   return (group, server) => matches.groups.get(server, group.id) !== undefined || fetchingGroups.has(group);
 }

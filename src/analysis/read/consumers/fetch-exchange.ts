@@ -11,7 +11,7 @@ import { batchesOf, lacksPartitions, latencyNanos } from '../traffic/partitions.
 import { readFetcher } from './fetch-positions.ts';
 import { type CountedFetch, recordFetchedPartition } from './fetched-records.ts';
 
-/** How much is recorded: only the flows, also each connection's fetch session, or also the consumer's position in each partition. */
+/** How much is recorded: only the flows, or also each connection's fetch session and the consumer's position in each partition. */
 type FetchDetail = 'volumes' | 'positions';
 
 /** What the request and the response of one Fetch are read with. */

@@ -1,16 +1,17 @@
 import { maxOf } from '../../../../base/collections.ts';
-import { rebalanceApis } from '../../../../protocol/schema/api-keys.ts';
-import { elapsed, isAfter } from '../../../../request/instants.ts';
+import { isAfter } from '../../../../request/instants.ts';
 import { type CommittedOffset, lagSums } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import { groupOfMember } from '../../../entities/groups/memberships.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../../model/groups/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { interruptions } from '../../capture/interruptions.ts';
+import { isCutOffFromCoordinator } from '../../groups/sessions.ts';
 import { committerVisibleUntil } from './committer-visibility.ts';
 
-// Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. This uses only Kafka
-// requests, since the `traffic` command doesn't analyse TCP and must agree with `summary`. Times are seconds since 1970.
+// Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. Times
+// are seconds since 1970.
 // test/analysis/queries/traffic/lag-coverage.slow.test.ts has a capture for each case.
 
 /** Consumers commit at this interval by default, so an offset of this age still counts as current. */
@@ -25,8 +26,19 @@ export function commitsHiddenSince(model: Model, offset: CommittedOffset, end: n
   // A later response with the offset, such as to a monitoring tool's OffsetFetch, would reveal a commit too.
   const lastSeenAt = secondsAt(finalOffset.committed.lastSeenAt);
   const knownUntil = Math.max(lastSeenAt, visibleUntil);
+
+  const interruptedAt = interruptionSince(model, offset, end);
+  if (interruptedAt !== null) return Math.min(knownUntil, interruptedAt);
+
   const isStaleAtEnd = end - knownUntil > FRESH_SECONDS;
   return isStaleAtEnd ? knownUntil : null;
+}
+
+/** When capturing stopped after an offset was last seen; null if it went on until `end`. The group may have committed during the break. */
+export function interruptionSince(model: Model, { committed }: CommittedOffset, end: number): number | null {
+  const lastSeenAt = secondsAt(committed.lastSeenAt);
+  const interruption = interruptions(model).find(({ period: [, to], isCertain }) => isCertain && to > lastSeenAt && to <= end);
+  return interruption?.period[0] ?? null;
 }
 
 /**
@@ -35,7 +47,7 @@ export function commitsHiddenSince(model: Model, offset: CommittedOffset, end: n
  */
 function coordinatorVisibleUntil(model: Model, offset: CommittedOffset, end: number): number {
   const member = lastActiveMembers(model).get(offset.group);
-  if (member === undefined || !isCutOffFromCoordinator(member)) return end;
+  if (member === undefined || !isCutOffFromCoordinator(member, end)) return end;
 
   // An offset that was seen afterwards shows that the capture has the coordinator again.
   const lostAt = secondsOf(member.lastRequest.answeredAt);
@@ -52,26 +64,6 @@ const lastActiveMembers = memoized((model) => {
   }
   return members;
 });
-
-/**
- * Whether a member is known to have lost its coordinator, or seems to have while still in the group: its last request got no response, or
- * the coordinator closed the connection after that request, before the session would have expired.
- */
-export function isCutOffFromCoordinator(member: Member): boolean {
-  const { lastRequest, disconnectedAt, assumedSessionTimeoutMillis } = member;
-  if (member.hasLostCoordinator) return true;
-  const hasMembershipEnded = member.end !== null;
-  if (hasMembershipEnded) return false;
-
-  // During a rebalance, the coordinator delays its responses on purpose.
-  const lacksResponse = lastRequest.responseState !== 'answered' && !rebalanceApis.has(lastRequest.apiKey);
-  if (lacksResponse) return true;
-
-  if (disconnectedAt === null) return false;
-  const millisUntilDisconnect = elapsed(lastRequest.sentAt, disconnectedAt);
-  const wasDisconnectedAfterLastRequest = millisUntilDisconnect >= 0;
-  return wasDisconnectedAfterLastRequest && millisUntilDisconnect < assumedSessionTimeoutMillis;
-}
 
 /**
  * The total lag of these offsets at the end of each interval. The total is null once the commits of all the partitions are out of the

@@ -1,12 +1,19 @@
 // Reasons why a group may be behind, although it is up to date wherever the capture shows its lag.
 
-import type { Member } from '../../../model/groups/members.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import { showsAllWrites } from '../../capture/capture-point.ts';
+import { FEW_OFFSETS } from '../consumers.ts';
 import { isLogEndOld } from '../lag/log-end-age.ts';
+import { isMemberFetching } from '../stalls/fetch-activity.ts';
+import type { Stall } from '../stalls/stalls.ts';
 import type { GroupEvidence } from './evidence.ts';
-import { fetchActivityOf } from './fetch-activity.ts';
-import { FEW_OFFSETS, hasNewCommit } from './partitions.ts';
+import { hasNewCommit } from './partitions.ts';
+
+/** The stalls that may still last: those in doubt, and those that were going on when the capture lost sight of the commits. */
+export function possibleStalls({ stalls, span }: GroupEvidence): Stall[] {
+  return stalls.filter(({ from, hiddenSince }) => hiddenSince === null || hiddenSince >= Math.max(span.from, from + MIN_STALL_SECONDS));
+}
 
 /** Whether the group advances in a partition of which the capture has no log end. */
 export function hasCommitsWithoutLogEnd({ partitions, span }: GroupEvidence): boolean {
@@ -19,13 +26,12 @@ export function mayHaveHungMember(model: Model, evidence: GroupEvidence): boolea
   const hasAllPartitions = isPartitionCountKnown && partitions.length >= partitionCount;
   if (hasAllPartitions || showsAllWrites(model)) return false;
 
-  const committers = new Set(partitions.map(({ consumer }) => consumer.member));
+  const committers = new Set(partitions.filter(({ committed }) => committed !== null).map(({ consumer }) => consumer.member));
   const membersWithoutCommit = members.filter((member) => member.assignment?.partitions !== 0 && !committers.has(member));
   // If some of the group's leaders are outside the capture, a member may fetch here and still hang at one of those.
   if (hasCommitsWithoutLogEnd(evidence)) return membersWithoutCommit.length > 0;
 
-  const isFetching = ({ lastRequest }: Member) => ['empty', 'active'].includes(fetchActivityOf(model, lastRequest.client, span));
-  return !membersWithoutCommit.every(isFetching);
+  return !membersWithoutCommit.every((member) => isMemberFetching(model, member, span));
 }
 
 /**

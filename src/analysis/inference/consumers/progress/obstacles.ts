@@ -4,12 +4,13 @@ import type { Topic } from '../../../entities/topics/topics.ts';
 import { isInDoubt } from '../../../entities/traffic.ts';
 import type { Model } from '../../../model/model.ts';
 import { onlyClientHost, showsAllBrokers } from '../../capture/capture-point.ts';
+import { isCutOffFromCoordinator } from '../../groups/sessions.ts';
 import { lengthOf } from '../commit-rhythm.ts';
-import { isCutOffFromCoordinator } from '../lag/lag-coverage.ts';
-import { type GroupEvidence, hasStopped, predatesInterruption } from './evidence.ts';
-import { hasUnwatchedBacklog, mayHaveHungMember } from './hidden-lag.ts';
+import { pollSecondsOf } from '../consumers.ts';
+import { interruptionSince } from '../lag/lag-coverage.ts';
+import { type GroupEvidence, hasStopped } from './evidence.ts';
+import { hasUnwatchedBacklog, mayHaveHungMember, possibleStalls } from './hidden-lag.ts';
 import { type Advance, areWriteBoundsClose } from './rates.ts';
-import { pollSecondsOf } from './stalls.ts';
 
 /** If a lag shows no trend in this time, a longer capture is unlikely to help. */
 const STEADY_SECONDS = 120;
@@ -20,6 +21,7 @@ export type Obstacle =
   | 'share-group' // A share group commits no offsets.
   | 'never-commits' // The group has no offsets, even after a whole poll interval.
   | 'no-members'
+  | 'may-be-job' // Its consumers read everything and exited.
   | 'transactions-unseen' // The group commits in transactions whose outcome the capture lacks.
   | 'no-offset' // None of the group's partitions has a known committed offset.
   | 'interrupted' // The group's offsets were last seen before capturing stopped.
@@ -41,7 +43,9 @@ export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advan
   if (offsets.some(isInDoubt)) return 'transactions-unseen';
   if (hasOffsets && offsets.every(({ committed }) => committed.value === null)) return 'no-offset';
   if (hasStopped(model, evidence)) return 'no-members';
-  if (lacksLatestCommits(evidence)) return whyCommitsAreMissing(model, evidence);
+
+  const hasHiddenStall = possibleStalls(evidence).some(({ hiddenSince }) => hiddenSince !== null);
+  if (hasHiddenStall || lacksLatestCommits(evidence)) return whyCommitsAreMissing(model, evidence);
 
   const isWithinPollInterval = lengthOf(span) <= maxOf(members, pollSecondsOf);
   if (!hasOffsets && !isWithinPollInterval) return 'never-commits';
@@ -59,7 +63,7 @@ export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advan
   if (lacksLogEnd || lacksWriteRate || hasUnwatchedBacklog(model, evidence)) return whyLogEndsAreMissing(model, evidence);
 
   const isMeasuredLongEnough = advance !== null && lengthOf(advance) >= STEADY_SECONDS;
-  return isBehind && isMeasuredLongEnough ? 'steady-lag' : 'too-short';
+  return isBehind && isMeasuredLongEnough && evidence.stalls.length === 0 ? 'steady-lag' : 'too-short';
 }
 
 /** Whether the capture shows the group's latest commits in no partition. */
@@ -72,10 +76,10 @@ function lacksLatestCommits({ members, offsets, partitions }: GroupEvidence): bo
 
 /** The broker that showed an offset or a member was the coordinator then. So another place helps only if the group may have left it. */
 function whyCommitsAreMissing(model: Model, { group, offsets, span }: GroupEvidence): Obstacle {
-  if (offsets.some((offset) => predatesInterruption(model, offset, span.to))) return 'interrupted';
+  if (offsets.some((offset) => interruptionSince(model, offset, span.to) !== null)) return 'interrupted';
 
   const members = membersOf(model, group);
-  const hasLostCoordinator = members.some(isCutOffFromCoordinator);
+  const hasLostCoordinator = members.some((member) => isCutOffFromCoordinator(member, span.to));
   if (hasLostCoordinator) return showsAllBrokers(model) ? 'no-coordinator' : 'coordinator-unseen';
   return members.length === 0 ? 'no-members' : 'committer-unseen';
 }

@@ -1,31 +1,36 @@
-import { groupBy } from '../../../../base/collections.ts';
-import { type CommittedOffset, firstUncommittedOffset } from '../../../entities/consumers/offsets.ts';
-import type { Partition } from '../../../entities/topics/topics.ts';
+import { type CommittedOffset, firstUncommittedOffset, hasKnownValue } from '../../../entities/consumers/offsets.ts';
+import type { Partition, PartitionLog } from '../../../entities/topics/topics.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import type { Gauge } from '../../../model/statistics/gauge.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
+import { onlyClientHost } from '../../capture/capture-point.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
-import { MAX_UNSEEN_MARKERS } from '../consumers.ts';
+import { FEW_OFFSETS, MAX_UNSEEN_MARKERS } from '../consumers.ts';
 import type { PartitionWithoutCommit } from '../group-partitions.ts';
-import { type Consumer, consumerOf, lagMeasuredAt, memberOf } from './consumer.ts';
-import { changedAt } from './offset-changes.ts';
+import { isWithoutCommit } from '../group-partitions.ts';
+import { commitsHiddenSince } from '../lag/lag-coverage.ts';
+import { isLogEndOld } from '../lag/log-end-age.ts';
+import type { Consumer } from '../stalls/consumer.ts';
+import { changedAt, rewindsAmong } from '../stalls/offset-changes.ts';
+import type { Pace } from './pace.ts';
+import { lagMeasuredAt, paceOf } from './pace.ts';
 
 // How far a group has got in each of its partitions. Times are seconds since 1970, and `end` is the end of the examined time window.
 // A `Gauge` is an offset over time. It may interpolate, and knows how far off an interpolated value can be.
 
-/** A lag, or a change of it, of up to this many offsets is within what a few batches cause. */
-export const FEW_OFFSETS = 20;
 /** A healthy consumer commits every 5 s by default (`auto.commit.interval.ms`), so a record is uncommitted for less than twice that. */
 export const NORMAL_WAIT_SECONDS = 10;
 
 export interface PartitionProgress {
   readonly partition: Partition;
-  readonly consumer: Consumer;
+  readonly consumer: Pace;
   /** Null if the capture has no offset of the group in this partition. */
   readonly committed: Gauge | null;
   /** The last commit, whether or not it changed the offset; null if the capture has none. */
   readonly committedAt: number | null;
+  /** Since when its commits can be counted: the offset was first seen then, or was last reset to a lower value. */
+  readonly knownFrom: number;
   readonly logEnd: Gauge | null;
   /**
    * The offset of the oldest uncommitted record. Without `committed`, the records from here on are certainly uncommitted, and older ones
@@ -36,34 +41,33 @@ export interface PartitionProgress {
   readonly status: 'up-to-date' | 'behind' | 'unknown';
 }
 
-export function committedPartitions(model: Model, offsets: readonly CommittedOffset[], span: SecondsSpan): PartitionProgress[] {
-  const byConsumer = groupBy(offsets, (offset) => memberOf(model, offset) ?? offset.lastCommit?.client);
+/** The progress in those partitions of a consumer whose latest commits the capture would show. */
+export function progressOfPartitions(model: Model, consumer: Consumer, span: SecondsSpan): PartitionProgress[] {
+  const pace = paceOf(model, consumer, span);
+  return consumer.partitions.flatMap((consumed) => {
+    if (isWithoutCommit(consumed)) return uncommittedPartition(consumed, pace, span.to);
 
-  return [...byConsumer.values()].flatMap((consumerOffsets) => {
-    const consumer = consumerOf(model, consumerOffsets, span);
-    return consumerOffsets.map((offset) => committedPartition(offset, consumer, span.to));
+    const isCurrent = hasKnownValue(consumed) && commitsHiddenSince(model, consumed, span.to) === null;
+    return isCurrent ? committedPartition(model, consumed, pace, span.to) : [];
   });
 }
 
-function committedPartition(committedOffset: CommittedOffset, consumer: Consumer, end: number): PartitionProgress {
+function committedPartition(model: Model, committedOffset: CommittedOffset, consumer: Pace, end: number): PartitionProgress {
   const { partition, committed, lastCommit, log } = committedOffset;
   const committedAt = lastCommit ? secondsAt(lastCommit.answeredAt) : null;
   const offset = firstUncommittedOffset(committedOffset);
   const logEnd = log?.highWatermark.first ? log.highWatermark : null;
+  const knownFrom = (rewindsAmong(committed.points()).at(-1) ?? committed.first)?.time ?? 0;
 
-  const status = logEnd ? statusOf(logEnd, offset, consumer, end) : 'unknown';
-  return { partition, consumer, committed, committedAt, logEnd, offset, status };
+  const status = log && logEnd ? statusOf(model, log, offset, consumer, end) : 'unknown';
+  return { partition, consumer, committed, committedAt, knownFrom, logEnd, offset, status };
 }
 
-export function uncommittedPartition(
-  { partition, log, uncommittedFrom }: PartitionWithoutCommit,
-  consumer: Consumer,
-  end: number,
-): PartitionProgress {
+function uncommittedPartition({ partition, log, uncommittedFrom }: PartitionWithoutCommit, consumer: Pace, end: number): PartitionProgress {
   const logEnd = log.highWatermark;
-  const offset = uncommittedFrom.value;
+  const { time: knownFrom, value: offset } = uncommittedFrom;
   const isDue = hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - MIN_STALL_SECONDS);
-  return { partition, consumer, committed: null, committedAt: null, logEnd, offset, status: isDue ? 'behind' : 'unknown' };
+  return { partition, consumer, committed: null, committedAt: null, knownFrom, logEnd, offset, status: isDue ? 'behind' : 'unknown' };
 }
 
 /** Whether records that are still uncommitted were certainly in the log by a time. Up to `markers` offsets may be transaction markers. */
@@ -91,7 +95,8 @@ export function hasNewCommit({ committed }: PartitionProgress, span: SecondsSpan
   return (changedAt(committed) ?? 0) > span.from;
 }
 
-function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number): PartitionProgress['status'] {
+function statusOf(model: Model, log: PartitionLog, offset: number, consumer: Pace, end: number): PartitionProgress['status'] {
+  const logEnd = log.highWatermark;
   // Records that were written by this time should have been committed.
   const dueAt = lagMeasuredAt(consumer, end) - MIN_STALL_SECONDS;
   if (hasWaitedSince({ logEnd, offset }, dueAt)) return 'behind';
@@ -106,7 +111,9 @@ function statusOf(logEnd: Gauge, offset: number, consumer: Consumer, end: number
   if (isLogEndRecent) return 'up-to-date';
 
   // In a fetch session, responses omit a partition without new records (KIP-227). So an old log end holds while the consumer fetches.
-  const wouldShowRecords = consumer.fetches === 'empty' || consumer.fetches === 'active';
+  // But it may have paused this partition, and a capture on its host would then show none of the writes.
+  const mayBePaused = onlyClientHost(model) !== null && isLogEndOld(model, log, end);
+  const wouldShowRecords = consumer.isFetching && !mayBePaused;
   // A commit beyond the known log end shows that the capture missed records after all.
   const isLogEndStale = offset > (logEnd.value ?? 0);
   return wouldShowRecords && !isLogEndStale ? 'up-to-date' : 'unknown';

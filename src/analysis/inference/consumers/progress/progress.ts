@@ -3,9 +3,8 @@
 //
 // - `evidence.ts` collects a group's members and partitions.
 // - `partitions.ts` says for each partition whether the group is up to date.
-// - `stalls.ts` finds the partitions in which it makes no progress.
+// - `../stalls/stalls.ts` finds the partitions in which it makes no progress, also for the rules.
 // - `rates.ts` compares its commits with the writes, and `trends.ts` says whether the lag grows or shrinks.
-// - `fetch-activity.ts` says whether a consumer fetches, which tells an idle one from a stuck one.
 // - `hidden-lag.ts` finds reasons to doubt a group that looks healthy.
 // - `obstacles.ts` says why the progress is unknown.
 
@@ -18,19 +17,19 @@ import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import type { Gauge } from '../../../model/statistics/gauge.ts';
-import { hasDroppedAtLimit, hasUnreadTraffic } from '../../capture/blind-spots.ts';
+import { hasDroppedAtLimit } from '../../capture/blind-spots.ts';
 import { showsAllWrites } from '../../capture/capture-point.ts';
-import { lastResumedAt } from '../../capture/interruptions.ts';
 import { lengthOf, type SecondsSpan } from '../commit-rhythm.ts';
 import { type GroupPartitions, isShareGroup } from '../group-partitions.ts';
+import { mayBeFinishedJob } from '../stalls/batch-jobs.ts';
+import { fetchActivityOf, wouldShowFetches } from '../stalls/fetch-activity.ts';
+import { changedAt } from '../stalls/offset-changes.ts';
+import type { Stall } from '../stalls/stalls.ts';
 import { evidenceOf, type GroupEvidence, hasStopped } from './evidence.ts';
-import { fetchActivityOf, wouldShowFetches } from './fetch-activity.ts';
-import { hasCommitsWithoutLogEnd, hasUnwatchedBacklog, mayHaveHungMember } from './hidden-lag.ts';
+import { hasCommitsWithoutLogEnd, hasUnwatchedBacklog, mayHaveHungMember, possibleStalls } from './hidden-lag.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
-import { changedAt } from './offset-changes.ts';
 import { hasLateRecord, hasNewCommit, type PartitionProgress } from './partitions.ts';
 import { type Advance, groupAdvance, isOutpaced } from './rates.ts';
-import { stalledPartitions } from './stalls.ts';
 import { trendOf } from './trends.ts';
 
 /** Only the end of a long capture says how a group is doing now. This is three times the default `max.poll.interval.ms`. */
@@ -38,7 +37,7 @@ const RECENT_SECONDS = 900;
 
 type Verdict =
   | { readonly state: Exclude<ProgressState, 'no-progress' | 'unknown'> }
-  | { readonly state: 'no-progress'; readonly stalled: readonly PartitionProgress[] }
+  | { readonly state: 'no-progress'; readonly stalls: readonly Stall[] }
   | { readonly state: 'unknown'; readonly obstacle: Obstacle };
 
 export type ProgressResult = Verdict & {
@@ -74,7 +73,7 @@ export class GroupProgress {
   /** `partitions` are as they were at the end of `window`, which is null if the capture has no timestamps. */
   constructor(model: Model, partitions: GroupPartitions, window: SecondsSpan | null) {
     this.#model = model;
-    this.#span = window && { from: Math.max(window.from, window.to - RECENT_SECONDS, lastResumedAt(model, window.to)), to: window.to };
+    this.#span = window && { from: Math.max(window.from, window.to - RECENT_SECONDS), to: window.to };
     this.#partitions = partitions;
   }
 
@@ -97,22 +96,33 @@ export class GroupProgress {
 }
 
 function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<ProgressResult, 'advance'> {
-  const { partitions, offsets, span } = evidence;
-  // A group without any offset may store its positions outside Kafka, so its lack of commits is no stall.
-  const stalled = offsets.length > 0 ? stalledPartitions(partitions, span.to, hasUnreadTraffic(model)) : [];
-  if (stalled.length > 0) return { state: 'no-progress', stalled, advance: null };
+  const { partitions, span } = evidence;
+  const stalls = evidence.stalls.filter(({ hiddenSince, doubt }) => hiddenSince === null && doubt === null);
+  if (stalls.length > 0) return { state: 'no-progress', stalls, advance: null };
+
+  // Between the runs of a job, neither its lag nor the rates of its last run say whether it is healthy.
+  if (isJobBetweenRuns(model, evidence)) return { state: 'unknown', obstacle: 'may-be-job', advance: null };
+
+  const trend = trendOf(model, evidence);
+  if (trend?.direction === 'falls-behind') return { state: trend.direction, advance: trend.advance };
+
+  const advance = groupAdvance(partitions, span);
+  const unknown = () => ({ state: 'unknown', obstacle: obstacleOf(model, evidence, advance), advance }) as const;
+  if (possibleStalls(evidence).length > 0) return unknown();
 
   const hasAdvanced = partitions.some(({ consumer }) => (consumer.advancedAt ?? 0) > span.from);
   if (!hasAdvanced && isIdle(model, evidence)) return { state: 'idle', advance: null };
 
-  const trend = trendOf(partitions, span, evidence.partitionCount);
   // A group whose members have all gone no longer catches up, even if its lag shrank before.
-  const isOutdated = trend?.direction === 'catches-up' && hasStopped(model, evidence);
-  if (trend !== null && !isOutdated) return { state: trend.direction, advance: trend.advance };
+  if (trend !== null && !hasStopped(model, evidence)) return { state: trend.direction, advance: trend.advance };
+  return keepsUp(model, evidence, advance) ? { state: 'keeps-up', advance } : unknown();
+}
 
-  const advance = groupAdvance(partitions, span);
-  if (keepsUp(model, evidence, advance)) return { state: 'keeps-up', advance };
-  return { state: 'unknown', obstacle: obstacleOf(model, evidence, advance), advance };
+/** Whether records wait for a group that has no members, and whose last ones had read everything. */
+function isJobBetweenRuns(model: Model, evidence: GroupEvidence): boolean {
+  const { offsets, partitions } = evidence;
+  if (!hasStopped(model, evidence) || !partitions.some(({ status }) => status === 'behind')) return false;
+  return offsets.every((offset) => mayBeFinishedJob(model, offset, offset));
 }
 
 /** Whether the group has nothing to read: it is at the end of logs that don't grow, or all its members get empty Fetch responses. */

@@ -2,8 +2,9 @@ import { maxOf, sumOf } from '../../../../base/collections.ts';
 import { AUTO_COMMIT_MILLIS } from '../../../model/groups/members.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
 import { lengthOf, middleOf, type SecondsSpan } from '../commit-rhythm.ts';
-import { commitTimesFrom, rewindsAmong } from './offset-changes.ts';
-import { FEW_OFFSETS, type PartitionProgress } from './partitions.ts';
+import { FEW_OFFSETS } from '../consumers.ts';
+import { commitTimesFrom } from '../stalls/offset-changes.ts';
+import type { PartitionProgress } from './partitions.ts';
 
 // Compares how fast a group commits with how fast records are written. Times are seconds since 1970.
 //
@@ -19,6 +20,8 @@ const MAX_SIMILAR_RATIO = 1 + 2 * RATE_TOLERANCE;
 const SMALL_COUNT_MARGIN = FEW_OFFSETS / 2;
 /** A shorter span gives no rate. */
 const MIN_RATE_SECONDS = 2;
+/** Bursts are found by counting the writes in periods of this length. */
+const BURST_SLOT_SECONDS = 10;
 
 /** By how many offsets the commits and the log ends of some partitions advanced in a span. */
 export interface Advance extends SecondsSpan {
@@ -35,7 +38,7 @@ type KnownFrom = (partition: PartitionProgress) => number;
 /** The advance of a whole group; null without two commits that differ. */
 export function groupAdvance(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
   const withCommits = partitions.filter(({ committed }) => committed !== null);
-  const fullAdvance = advanceBetweenCommits(withCommits, span, commitsKnownFrom);
+  const fullAdvance = advanceBetweenCommits(withCommits, span, ({ knownFrom }) => knownFrom);
   if (fullAdvance === null) return null;
 
   // Prefer a measurement that also gives a write rate, if it covers at least half of the time.
@@ -65,9 +68,34 @@ export function isOutpaced({ committed, writtenAtLeast }: Advance): boolean {
   return writtenAtLeast > MAX_SIMILAR_RATIO * committed + SMALL_COUNT_MARGIN;
 }
 
+export function haveSimilarRates(one: Advance, other: Advance): boolean {
+  const scale = lengthOf(other) / lengthOf(one);
+  const isSimilar = (count: number, otherCount: number) => Math.abs(scale * count - otherCount) <= RATE_TOLERANCE * otherCount;
+  return isSimilar(one.committed, other.committed) && isSimilar(one.writtenAtLeast, other.writtenAtLeast);
+}
+
+/** By how many offsets the largest burst of writes exceeds the average rate; 0 unless bursts recur. A single one is a change of load. */
+export function burstSize(partitions: readonly PartitionProgress[], span: SecondsSpan): number {
+  const writes: number[] = [];
+  for (let to = span.to; to > span.from; to -= BURST_SLOT_SECONDS)
+    writes.push(advanceIn(partitions, { from: to - BURST_SLOT_SECONDS, to }).writtenAtLeast);
+  const average = sumOf(writes, (count) => count) / writes.length;
+
+  const bursts: number[] = [];
+  let excess = 0;
+  for (const count of [...writes, 0]) {
+    if (count > MAX_SIMILAR_RATIO * average) excess += count - average;
+    else if (excess > 0) {
+      bursts.push(excess);
+      excess = 0;
+    }
+  }
+  return bursts.length > 1 ? Math.max(...bursts) : 0;
+}
+
 /** The advance in the part of a span in which both the commits and the log ends are known. */
 export function advanceWithKnownLogEnds(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
-  const bothKnownFrom: KnownFrom = (partition) => Math.max(commitsKnownFrom(partition), partition.logEnd?.first?.time ?? 0);
+  const bothKnownFrom: KnownFrom = (partition) => Math.max(partition.knownFrom, partition.logEnd?.first?.time ?? 0);
   return advanceBetweenCommits(partitions, span, bothKnownFrom);
 }
 
@@ -89,13 +117,6 @@ function withoutLatePartitions(partitions: readonly PartitionProgress[], span: S
   const earliestKnownAt = partitions.reduce((time, partition) => Math.min(time, knownFrom(partition)), span.to);
   const halfway = middleOf({ from: Math.max(earliestKnownAt, span.from), to: span.to });
   return partitions.filter((partition) => partition.status !== 'up-to-date' || knownFrom(partition) <= halfway);
-}
-
-/** When the committed offset was first seen, or was last reset to a lower value. */
-function commitsKnownFrom({ committed }: PartitionProgress): number {
-  const points = committed?.points() ?? [];
-  const start = rewindsAmong(points).at(-1) ?? points[0];
-  return start?.time ?? 0;
 }
 
 export function advanceIn(partitions: readonly PartitionProgress[], { from, to }: SecondsSpan): Advance {

@@ -1,9 +1,12 @@
-import { maxOf, sumOf, unique } from '../../../../base/collections.ts';
+import { groupBy, maxOf, sumOf, unique } from '../../../../base/collections.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import type { Model } from '../../../model/model.ts';
+import { interruptions } from '../../capture/interruptions.ts';
 import { lengthOf, type SecondsSpan } from '../commit-rhythm.ts';
-import { MAX_UNSEEN_MARKERS } from '../consumers.ts';
-import { FEW_OFFSETS, hasWaitedSince, type PartitionProgress } from './partitions.ts';
-import { type Advance, advanceIn, advanceWithKnownLogEnds, COMMIT_SECONDS, RATE_TOLERANCE } from './rates.ts';
+import { FEW_OFFSETS, MAX_UNSEEN_MARKERS } from '../consumers.ts';
+import type { GroupEvidence } from './evidence.ts';
+import { hasWaitedSince, type PartitionProgress } from './partitions.ts';
+import { type Advance, advanceIn, advanceWithKnownLogEnds, burstSize, COMMIT_SECONDS, haveSimilarRates, RATE_TOLERANCE } from './rates.ts';
 
 // Decides whether a group's lag grows or shrinks. Times are seconds since 1970.
 //
@@ -11,26 +14,55 @@ import { type Advance, advanceIn, advanceWithKnownLogEnds, COMMIT_SECONDS, RATE_
 // for the less favourable bound. A partition has the status `unknown` if the capture doesn't show its lag.
 
 const MIN_TREND_SECONDS = 10;
+/** The shortest recent span, and the length of a window below which half of that is tried too. Both are heuristics. */
+const RECENT_SECONDS = 60;
+const SHORT_WINDOW_SECONDS = 2 * RECENT_SECONDS;
 
 export interface Trend {
   readonly direction: 'falls-behind' | 'catches-up';
   readonly advance: Advance;
 }
 
-/**
- * Null if the lag neither grows nor shrinks for certain. If the direction has changed, as after a repair, the recent trend counts.
- * `partitionCount` includes the group's partitions of which the capture shows nothing.
- */
-export function trendOf(partitions: readonly PartitionProgress[], span: SecondsSpan, partitionCount: number): Trend | null {
-  const overallTrend = trendIn(partitions, span);
-  // As a heuristic, "recent" is the last third of the span, but at least long enough for several commits.
-  const recentSeconds = Math.max(lengthOf(span) / 3, 2 * MIN_STALL_SECONDS);
-  const recentTrend = trendIn(partitions, { from: span.to - recentSeconds, to: span.to });
+/** Null if the lag neither grows nor shrinks for certain. One consumer that falls behind decides, however fast the others catch up. */
+export function trendOf(model: Model, { partitions, span, partitionCount }: GroupEvidence): Trend | null {
+  const spans = recentSpans(model, span);
+  const certainTrendOf = (some: readonly PartitionProgress[]) => {
+    const trend = latestTrend(some, spans, span);
+    return trend === null || mayBeBalancedElsewhere(trend, partitions, partitionCount) ? null : trend;
+  };
 
-  const hasDirectionChanged = recentTrend !== null && recentTrend.direction !== overallTrend?.direction;
-  const trend = hasDirectionChanged ? recentTrend : overallTrend;
-  if (trend === null || mayBeBalancedElsewhere(trend, partitions, partitionCount)) return null;
-  return trend;
+  const groupTrend = certainTrendOf(partitions);
+  const byConsumer = groupBy(partitions, ({ consumer }) => consumer);
+  if (groupTrend?.direction === 'falls-behind' || byConsumer.size === 1) return groupTrend;
+
+  const backlogs = [...byConsumer.values()].filter((itsPartitions) => itsPartitions.some(({ status }) => status === 'behind'));
+  const fallingBehind = backlogs.map(certainTrendOf).find((trend) => trend?.direction === 'falls-behind');
+  if (fallingBehind) return fallingBehind;
+  if (groupTrend === null) return null;
+
+  const advances = backlogs.map((itsPartitions) => advanceIn(itsPartitions, groupTrend.advance));
+  return advances.every(({ committed, writtenAtLeast }) => committed > writtenAtLeast) ? groupTrend : null;
+}
+
+/** Ever longer spans that end with the window. The last one is the whole window. */
+function recentSpans(model: Model, window: SecondsSpan): SecondsSpan[] {
+  const starts: number[] = [];
+  const shortestSeconds = lengthOf(window) < SHORT_WINDOW_SECONDS ? RECENT_SECONDS / 2 : RECENT_SECONDS;
+  for (let seconds = shortestSeconds; seconds < lengthOf(window); seconds *= 2) starts.push(window.to - seconds);
+
+  // Right after a break in the capture, some offsets still have their values from before it, so no span may begin there.
+  const breaks = interruptions(model).map(({ period: [from, to] }) => ({ from: from - COMMIT_SECONDS, to: to + COMMIT_SECONDS }));
+  const afterBreak = (start: number) => breaks.find(({ from, to }) => start > from && start < to)?.to ?? start;
+  return [...starts, window.from].map((start) => ({ from: afterBreak(start), to: window.to }));
+}
+
+/** The trend of the first span that has one. A longer span with about the same rates is preferred, since it is more exact. */
+function latestTrend(partitions: readonly PartitionProgress[], spans: readonly SecondsSpan[], window: SecondsSpan): Trend | null {
+  const trends = spans.flatMap((span) => trendIn(partitions, span) ?? []);
+  const latest = trends.find(({ direction, advance }) => directionOf(advance, burstSize(advance.partitions, window)) === direction);
+  if (latest === undefined) return null;
+
+  return trends.findLast(({ direction, advance }) => direction === latest.direction && haveSimilarRates(advance, latest.advance)) ?? latest;
 }
 
 function trendIn(partitions: readonly PartitionProgress[], span: SecondsSpan): Trend | null {
@@ -60,9 +92,10 @@ function isSteady(partition: PartitionProgress, span: SecondsSpan): boolean {
   return Math.abs(writtenAtLeast - committed) <= RATE_TOLERANCE * committed + MAX_UNSEEN_MARKERS;
 }
 
-function directionOf(advance: Advance): Trend['direction'] | null {
+/** A lag that rises and falls with each burst of writes has a trend only if it changes by more than `burstOffsets`. */
+function directionOf(advance: Advance, burstOffsets = 0): Trend['direction'] | null {
   const { partitions, committed, writtenAtLeast, writtenAtMost } = advance;
-  const margin = marginOf(advance);
+  const margin = marginOf(advance) + burstOffsets;
 
   const hasLagGrown = writtenAtLeast - committed > margin;
   if (hasLagGrown && partitions.some((partition) => leftRecordsWaiting(partition, advance.to))) return 'falls-behind';

@@ -4,9 +4,9 @@ import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
 import { movedAt } from '../commit-rhythm.ts';
-import { offsetsByConsumer } from '../consumers.ts';
+import { MIN_RECORDS } from '../consumers.ts';
 import { positionsOfGroup } from '../partition-consumers.ts';
-import { MIN_RECORDS } from './combined-stalls.ts';
+import { consumersOf } from './consumer.ts';
 import { blockOf, type CommitBlock, type UncommittedFetch } from './partition-block.ts';
 
 // Finds partitions that a consumer fetched but does not commit, while it commits its other partitions. Times are seconds since 1970.
@@ -29,8 +29,8 @@ export function* commitBlocksOf(model: Model): Generator<CommitBlock> {
   for (const groupOffsets of offsetsByGroup(model).values()) {
     if (!groupOffsets.some((committedOffset) => hasRecordsWaiting(model, committedOffset))) continue;
 
-    for (const [consumer, offsets] of offsetsByConsumer(model, groupOffsets)) {
-      if (consumer !== undefined) yield* blocksOfConsumer(model, offsets);
+    for (const { isKnown, offsets } of consumersOf(model, groupOffsets, secondsAt(model.capture.end))) {
+      if (isKnown) yield* blocksOfConsumer(model, offsets);
     }
   }
 }

@@ -14,6 +14,8 @@ import type { CommitWait } from './commit-waits.ts';
 export const RARE_SHARE = 0.02;
 /** Rare waits also take at most this share of the time. A scheduled job is idle for longer. */
 const RARE_TIME_SHARE = 0.5;
+/** So few long waits are no pattern, whatever their share. */
+const MAX_ISOLATED_STALLS = MIN_INTERVALS - 1;
 
 /** The stalls among the waits; empty unless they are rare. `longestUsualWait` leaves them out, so that one stall doesn't hide the next. */
 export function rareStalls(waits: readonly CommitWait[], offset: CommittedOffset): CommitWait[] {
@@ -23,14 +25,18 @@ export function rareStalls(waits: readonly CommitWait[], offset: CommittedOffset
   const thresholdSeconds = Math.max(MIN_PAUSE_SECONDS, STALL_FACTOR * commonWait.seconds);
   const stalls = waits.filter((wait, index) => wait.seconds > thresholdSeconds && !isRepeated(wait, index, waits));
 
+  if (sumOf(stalls, occurrencesOf) <= MAX_ISOLATED_STALLS) return stalls;
+
   const stalledSeconds = sumOf(stalls, (wait) => wait.seconds * occurrencesOf(wait));
   const secondsUntilLastChange = movedAt(offset) - (offset.committed.first?.time ?? 0);
   return stalledSeconds <= RARE_TIME_SHARE * secondsUntilLastChange ? stalls : [];
 }
 
-/** A percentile: the longest wait that remains after the longest {@link RARE_SHARE} of all waits are skipped. */
+/** A percentile: the longest wait that remains after the rare or isolated long ones are skipped. */
 function longestCommonWait(waits: readonly CommitWait[], commitCount: number): CommitWait | null {
-  let countToSkip = RARE_SHARE * commitCount;
+  // Each wait that is skipped needs several others to be compared with.
+  const isolatedCount = Math.min(MAX_ISOLATED_STALLS, commitCount / (MIN_INTERVALS + 1));
+  let countToSkip = Math.max(isolatedCount, RARE_SHARE * commitCount);
   for (const wait of waits.toSorted((one, other) => other.seconds - one.seconds)) {
     countToSkip -= occurrencesOf(wait);
     if (countToSkip < 0) return wait;

@@ -4,6 +4,7 @@ import { isAfter } from '../../../../request/instants.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { assignedPartitions } from '../../../entities/groups/assignments.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
+import type { CommitPause } from '../../../model/consumers/group-offset.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Participant } from '../../../model/groups/participants.ts';
 import { type Model, memoized } from '../../../model/model.ts';
@@ -26,6 +27,14 @@ export function confirmedUntil(model: Model, offset: CommittedOffset, owner: Mem
   return completeUntil(model, commitConnections(offset, owner), lastSeenAt, owner.lastRequest.answeredAt);
 }
 
+/** Until when the capture proves that the offset stood still. At `lastConfirmedAt`, an OffsetFetch or a commit last showed it unchanged. */
+export function pauseConfirmedUntil(model: Model, { lastConfirmedAt, endedBy, hadOneOwner }: CommitPause): number {
+  if (!hadOneOwner) return secondsOf(lastConfirmedAt);
+
+  // A sole owner sends all its commits on one connection, that of `endedBy`. So the pause is proven while that connection lacks no bytes.
+  return completeUntil(model, [endedBy], lastConfirmedAt, endedBy.answeredAt);
+}
+
 /** The connections on which the owner could have committed. Each is identified by one of its requests. */
 function commitConnections({ member: lastCommitter, lastCommit }: CommittedOffset, owner: Member): ServerOrConnection[] {
   // With transactions, a producer commits in the owner's name, on a connection of its own.
@@ -37,12 +46,7 @@ function commitConnections({ member: lastCommitter, lastCommit }: CommittedOffse
  * The latest time between `first` and `last`, in seconds since 1970, up to which the capture has all bytes of these connections. The result
  * is rounded down to one of SEARCH_STEPS times. From second 0 to 64, those are 2, 4, … 64, so a loss at second 9 gives 8.
  */
-export function completeUntil(
-  model: Model,
-  connections: readonly ServerOrConnection[],
-  first: PacketPosition,
-  last: PacketPosition,
-): number {
+function completeUntil(model: Model, connections: readonly ServerOrConnection[], first: PacketPosition, last: PacketPosition): number {
   const from = secondsOf(first);
   const to = Math.max(from, secondsOf(last));
   const stepSeconds = (to - from) / SEARCH_STEPS;

@@ -1,7 +1,11 @@
 import { maxOf } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
+import type { Model } from '../../../model/model.ts';
 import { type GaugeInterval, MIN_PAUSE_SECONDS } from '../../../model/statistics/gauge-intervals.ts';
+import { secondsOf } from '../../../model/statistics/series.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
+import { lengthOf, showsUsualInterval } from '../commit-rhythm.ts';
+import { isBetweenRuns } from './batch-jobs.ts';
 import { commitWaitsOf } from './commit-waits.ts';
 import { rareStalls } from './rare-stalls.ts';
 
@@ -9,6 +13,27 @@ import { rareStalls } from './rare-stalls.ts';
 //
 // There is one wait for each interval between two stored commits. In a long capture, commits are dropped to save memory. An interval then
 // covers many commits, and only the longest of their waits is known.
+
+export interface UsualWait {
+  readonly seconds: number;
+  /** False if the capture has too few commits to tell. */
+  readonly isReliable: boolean;
+}
+
+/** The longest usual wait in any of these partitions. A past wait that is being judged must not count itself, and is the `excludedSpan`. */
+export function usualWaitOf(model: Model, offsets: readonly CommittedOffset[], excludedSpan?: SecondsSpan): UsualWait {
+  const seconds = maxOf(offsets, (offset) =>
+    Math.max(longestUsualWait(offset, excludedSpan), longestTimeBetweenRuns(model, offset, excludedSpan)),
+  );
+  return { seconds, isReliable: offsets.some(showsUsualInterval) };
+}
+
+/** The time between two runs of a job is usual, however few runs the capture has. */
+function longestTimeBetweenRuns(model: Model, offset: CommittedOffset, excludedSpan: SecondsSpan | undefined): number {
+  const pauses = offset.pauses.filter((pause) => isBetweenRuns(model, offset, pause));
+  const spans = pauses.map(({ from, endedBy }) => ({ from, to: secondsOf(endedBy.answeredAt) }));
+  return maxOf(spans, (span) => (overlaps(span, excludedSpan) ? 0 : lengthOf(span)));
+}
 
 /** The longest time, in seconds, that records waited for a commit. Rare stalls don't count, and neither do waits in `excludedSpan`. */
 export function longestUsualWait(offset: CommittedOffset, excludedSpan?: SecondsSpan): number {
@@ -26,6 +51,9 @@ export function longestUsualWait(offset: CommittedOffset, excludedSpan?: Seconds
 
 /** An interval with dropped commits is never excluded, because it contains other waits too. */
 function isExcluded({ from, to, dropped }: GaugeInterval, excludedSpan: SecondsSpan | undefined): boolean {
-  if (excludedSpan === undefined || dropped !== null) return false;
-  return from.time < excludedSpan.to && to.time > excludedSpan.from;
+  return dropped === null && overlaps({ from: from.time, to: to.time }, excludedSpan);
+}
+
+function overlaps(span: SecondsSpan, other: SecondsSpan | undefined): boolean {
+  return other !== undefined && span.from < other.to && span.to > other.from;
 }

@@ -1,10 +1,11 @@
-import { type CommittedOffset, knownSince } from '../../../entities/consumers/offsets.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Gauge } from '../../../model/statistics/gauge.ts';
 import { errorIn, type GaugeInterval } from '../../../model/statistics/gauge-intervals.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
 import { lengthOf, type SecondsSpan } from '../commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers.ts';
+import type { ConsumedPartition } from '../group-partitions.ts';
+import { historyOf } from '../group-partitions.ts';
 
 // Estimates how many records were waiting beyond a committed offset, and since when. Times are seconds since 1970.
 //
@@ -16,22 +17,20 @@ import { MAX_UNSEEN_MARKERS } from '../consumers.ts';
  * Given a span in which a group stayed at `offset`, returns the part in which records were waiting; null if that part is too short for a
  * stall. The first MAX_UNSEEN_MARKERS offsets don't count, because they may be transaction markers and not records.
  */
-export function spanWithWaitingRecords(history: CommittedOffset, offset: number, span: SecondsSpan): SecondsSpan | null {
-  const logEnd = history.log?.highWatermark;
+export function spanWithWaitingRecords(consumed: ConsumedPartition, offset: number, span: SecondsSpan): SecondsSpan | null {
+  const logEnd = consumed.log?.highWatermark;
   if (logEnd === undefined || lengthOf(span) < MIN_STALL_SECONDS) return null;
-  if (countWaitingRecords(history, offset, span) <= MAX_UNSEEN_MARKERS) return null;
+  if (countWaitingRecords(consumed, offset, span) <= MAX_UNSEEN_MARKERS) return null;
 
-  // Records that were written before the capture count from the time at which the lag became known.
-  const firstWaitingAt = waitingSince(logEnd, offset, span.from, MAX_UNSEEN_MARKERS) ?? knownSince(history);
-  if (firstWaitingAt === null) return null;
-
+  // Records that were written before the capture count from the time at which the log end became known.
+  const firstWaitingAt = waitingSince(logEnd, offset, span.from, MAX_UNSEEN_MARKERS) ?? logEnd.first?.time ?? span.to;
   const from = Math.max(span.from, firstWaitingAt);
   return span.to - from >= MIN_STALL_SECONDS ? { from, to: span.to } : null;
 }
 
 /** The number of records beyond `offset` at the end of a span in which the group stayed at that offset. */
-export function countWaitingRecords(history: CommittedOffset, offset: number, span: SecondsSpan): number {
-  const logEnd = history.log?.highWatermark;
+export function countWaitingRecords(consumed: ConsumedPartition, offset: number, span: SecondsSpan): number {
+  const logEnd = consumed.log?.highWatermark;
   if (logEnd === undefined) return 0;
 
   const estimatedLogEnd = logEnd.at(span.to) ?? offset;
@@ -39,7 +38,7 @@ export function countWaitingRecords(history: CommittedOffset, offset: number, sp
   if (!interval?.dropped) return estimatedLogEnd - offset;
 
   // The exact log end was dropped, so take the highest of three lower bounds.
-  const boundByCommit = offsetCommittedAt(history, span.to) ?? offset;
+  const boundByCommit = offsetCommittedAt(consumed, span.to) ?? offset;
   const boundByWrites = minLogEndAfterWrites(interval, interval.dropped.longestSeconds, offset, span);
   const boundByEstimate = Math.ceil(estimatedLogEnd - errorIn(interval));
   return Math.max(boundByCommit, boundByWrites, boundByEstimate) - offset;
@@ -58,8 +57,8 @@ function intervalContaining(series: Gauge, time: number): GaugeInterval | undefi
 }
 
 /** The offset that was committed at exactly this time. Finds only the commits that ended a long pause in the group's progress. */
-function offsetCommittedAt({ pauses }: CommittedOffset, time: number): number | undefined {
-  return pauses.find(({ endedBy }) => secondsOf(endedBy.answeredAt) === time)?.nextOffset;
+function offsetCommittedAt(consumed: ConsumedPartition, time: number): number | undefined {
+  return historyOf(consumed)?.pauses.find(({ endedBy }) => secondsOf(endedBy.answeredAt) === time)?.nextOffset;
 }
 
 /**

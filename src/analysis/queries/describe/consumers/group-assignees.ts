@@ -4,7 +4,7 @@ import { groupBy, unique } from '../../../../base/collections.ts';
 import { assignedPartitions, type MemberTopics, subscribedTopics } from '../../../entities/groups/assignments.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
-import { absenceOf, describedMembersOf } from '../../shared/groups/member-states.ts';
+import { describedMembersOf } from '../../shared/groups/member-states.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import type { ClientName } from '../../shared/tables/cells.ts';
 import { partitionsOf } from '../../shared/topics/partition-counts.ts';
@@ -27,8 +27,8 @@ export function assigneesOf(facts: ScopeFacts, group: Group): Assignee[] {
     ...facts.membersOf(group).map((member) => ({
       client: facts.requestOf(member).client,
       topics: facts.topicsOf(member),
-      isGone: facts.isGone(member),
-      isSilent: absenceOf(facts, member) !== null,
+      isGone: facts.absenceOf(member)?.isGone ?? false,
+      isSilent: facts.absenceOf(member) !== null,
     })),
     ...describedMembersOf(facts, group).map((member) => ({
       client: { id: member.clientId, host: member.host },

@@ -10,7 +10,6 @@ import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { MemberActivity } from '../../../model/details/member-activity.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import * as say from '../../../names/say.ts';
-import { absenceOf } from '../../shared/groups/member-states.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { quantityText } from '../../shared/tables/quantity.ts';
 import { table } from '../../shared/tables/table.ts';
@@ -90,7 +89,7 @@ function requestColumns(facts: ScopeFacts, members: readonly Member[]): (Column<
 /** Members with a long heartbeat gap come first, then the present ones that have been idle longest, and then those that are gone. */
 function weightOf(facts: ScopeFacts, { member, fetch, commit, heartbeatGap }: Row): number {
   const gapWeight = heartbeatGap ? ABNORMAL_WEIGHT : 0;
-  if (absenceOf(facts, member)) return gapWeight;
+  if (facts.absenceOf(member)) return gapWeight;
 
   // A request that was never seen counts from the start of the time window. `elapsed` is NaN for packets without a time, which counts as 0.
   const idleMillisSince = (at: PacketPosition | undefined) => elapsed(at ?? facts.scope.span.start, facts.end) || 0;
@@ -102,7 +101,7 @@ function stoppedFetchingSentence(facts: ScopeFacts, { member, heartbeat, fetch }
   if (fetch === null || member.assignment?.partitions === 0) return null;
 
   const millis = elapsed(fetch.at, heartbeat);
-  const hasStopped = millis >= MIN_STALL_SECONDS * 1000 && !absenceOf(facts, member);
+  const hasStopped = millis >= MIN_STALL_SECONDS * 1000 && !facts.absenceOf(member);
   if (!hasStopped) return null;
 
   const client = say.client(member.lastRequest.client);

@@ -10,7 +10,7 @@ import { commitsWithoutJoining } from '../../../inference/consumers/consumer-gro
 import { lastingStatuses } from '../../../inference/groups/streams.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import * as say from '../../../names/say.ts';
-import { absenceOf } from '../../shared/groups/member-states.ts';
+import { absenceText } from '../../shared/groups/member-states.ts';
 import { indexedLookup, usagesAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { type CellValue, name } from '../../shared/tables/cells.ts';
@@ -91,8 +91,8 @@ function memberColumns(facts: ScopeFacts, groups: readonly Group[], members: rea
     members.some(({ isNew }) => isNew) && { heading: 'joined', of: (member) => joinedText(facts, member) },
     {
       heading: 'at the end',
-      of: (member) => absenceOf(facts, member) ?? literal('member'),
-      titleNoteIfAllEqual: (_, member) => (absenceOf(facts, member) ? null : literal('all present at the end')),
+      of: (member) => absenceText(facts, member) ?? literal('member'),
+      titleNoteIfAllEqual: (_, member) => (facts.absenceOf(member) ? null : literal('all present at the end')),
     },
   ];
 }

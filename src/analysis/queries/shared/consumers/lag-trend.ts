@@ -5,12 +5,11 @@ import { groupBy, maxOf, sumOf } from '../../../../base/collections.ts';
 import type { MeasuredLag } from '../../../../contract/traffic-rows.ts';
 import { type CommittedOffset, commitTimes, lagAt } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import { isGone, memberships } from '../../../entities/groups/memberships.ts';
+import { memberships } from '../../../entities/groups/memberships.ts';
 import { isLogEndOld } from '../../../inference/consumers/lag/log-end-age.ts';
+import { isGone } from '../../../inference/groups/presence.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
-import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
-import { secondsOf } from '../../../model/statistics/series.ts';
 import { allKnownSince, firstLagOf, type LagTimeWindow, lagKnownUntil } from './lag-window.ts';
 import { hasLag, lagOf } from './offset-lag.ts';
 
@@ -97,7 +96,6 @@ function groupAndTopic({ group, topic }: CommittedOffset): string {
 
 /** The groups whose members are all gone by a time. They commit no more, however recent their last commit is. */
 function emptyGroupsAt(model: Model, time: number): Set<Group> {
-  const hasLeft = (member: Member) => isGone(model, member) && secondsOf(member.lastRequest.sentAt) <= time;
-  const emptyMemberships = [...memberships(model).values()].filter(({ members }) => members.every(hasLeft));
+  const emptyMemberships = [...memberships(model).values()].filter(({ members }) => members.every((member) => isGone(model, member, time)));
   return new Set(emptyMemberships.map(({ group }) => group));
 }

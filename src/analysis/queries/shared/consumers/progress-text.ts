@@ -2,10 +2,11 @@ import { unique } from '../../../../base/collections.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { stateText } from '../../../../wording/progress.ts';
 import { lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
+import { isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
 import type { Obstacle } from '../../../inference/consumers/progress/obstacles.ts';
-import type { PartitionProgress } from '../../../inference/consumers/progress/partitions.ts';
 import type { ProgressResult } from '../../../inference/consumers/progress/progress.ts';
 import { type Advance, areWriteBoundsClose } from '../../../inference/consumers/progress/rates.ts';
+import type { Stall } from '../../../inference/consumers/stalls/stalls.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
@@ -20,6 +21,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'share-group': 'a share group commits no offsets',
   'never-commits': 'it may be hung, or store its offsets outside Kafka',
   'no-members': 'no active consumer seen at the end',
+  'may-be-job': 'it has no member: it caught up and left, as a scheduled job does',
   'transactions-unseen': 'needs a capture of its transaction coordinator too',
   'no-offset': 'none of its commits was seen to succeed',
   interrupted: 'no commit seen since the break in the capture',
@@ -40,7 +42,7 @@ export function progressText(progress: ProgressResult): Message {
   const { isPartial, judgedCount, partitionCount, isPartitionCountKnown } = progress;
   const state = literal(stateText(progress.state));
   if (progress.state === 'unknown') return message`${state} (${literal(OBSTACLE_TEXTS[progress.obstacle])})`;
-  if (progress.state === 'no-progress') return message`${state} ${stallText(progress.stalled, progress.topicCount > 1)}`;
+  if (progress.state === 'no-progress') return message`${state} ${stallText(progress.stalls, progress.topicCount > 1)}`;
 
   // A partial result may not cover all of the group's partitions, so the text says what the result rests on.
   if (!isPartial) return state;
@@ -50,12 +52,15 @@ export function progressText(progress: ProgressResult): Message {
   return message`${state} (judged by ${say.number(judgedCount)} of ${say.pluralize(partitionCount, 'partition')})`;
 }
 
-function stallText(stalled: readonly PartitionProgress[], namesTopics: boolean): Message {
-  const places = stalled
-    .toSorted((one, other) => one.partition.topic.serial - other.partition.topic.serial || one.partition.index - other.partition.index)
-    .map(({ partition: { index, topic }, committed, offset }) => {
+function stallText(stalls: readonly Stall[], namesTopics: boolean): Message {
+  // A partition may be stalled both at its last offset and at one that is retried. The retried one comes last, and is kept.
+  const stallByPartition = new Map(stalls.map((stall) => [stall.consumed.partition, stall]));
+  const places = [...stallByPartition]
+    .sort(([one], [other]) => one.topic.serial - other.topic.serial || one.index - other.index)
+    .map(([{ index, topic }, { consumed, offset }]) => {
       const where = message`partition ${index}${namesTopics ? message` of ${say.topic(topic)}` : ''}`;
-      return committed === null ? message`in ${where} (no commit seen)` : message`at offset ${offset} of ${where}`;
+      if (!isWithoutCommit(consumed)) return message`at offset ${offset} of ${where}`;
+      return message`in ${where} (no commit seen${consumed.beforeBreak ? ' since the break in the capture' : ''})`;
     });
 
   if (places.length <= MAX_NAMED_OFFSETS) return say.list(places, MAX_NAMED_OFFSETS);

@@ -3,7 +3,7 @@
 import { maxOf, unique } from '../../../../base/collections.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Topic } from '../../../entities/topics/topics.ts';
-import { changedAt } from '../../../inference/consumers/progress/offset-changes.ts';
+import { changedAt } from '../../../inference/consumers/stalls/offset-changes.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';

@@ -10,7 +10,7 @@ import type { Group } from '../../../entities/groups/groups.ts';
 import type { Flow, Topic } from '../../../entities/topics/topics.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import * as say from '../../../names/say.ts';
-import { absenceOf } from '../../shared/groups/member-states.ts';
+import { absenceText } from '../../shared/groups/member-states.ts';
 import { offsetsAbout, positionsOfClients } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { partitionsText } from '../../shared/tables/figures.ts';
@@ -77,7 +77,7 @@ function fetchedClause(facts: ScopeFacts, flows: readonly Flow[], ownedIndexes: 
 
 /** Why the last member is gone; null if any member is still present. */
 function absenceClause(facts: ScopeFacts, members: readonly Member[]): Clause | null {
-  const absences = members.map((member) => absenceOf(facts, member));
+  const absences = members.map((member) => absenceText(facts, member));
   if (absences.includes(null)) return null;
 
   const lastAbsence = absences.at(-1);
@@ -85,5 +85,5 @@ function absenceClause(facts: ScopeFacts, members: readonly Member[]): Clause | 
 }
 
 export function presentMembers(facts: ScopeFacts, members: readonly Member[]): Member[] {
-  return members.filter((member) => absenceOf(facts, member) === null);
+  return members.filter((member) => facts.absenceOf(member) === null);
 }

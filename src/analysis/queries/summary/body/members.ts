@@ -82,7 +82,7 @@ function countClause(facts: ScopeFacts, group: Group, services: readonly ClientS
 }
 
 function noMemberText(facts: ScopeFacts, members: readonly Member[]): Message {
-  const mayHaveMoved = members.some((member) => member.end === null && isOutOfSight(facts, member));
+  const mayHaveMoved = members.some((member) => isOutOfSight(facts, member));
   return literal(mayHaveMoved ? 'its members may have moved to a coordinator outside the capture' : 'no member seen at the end');
 }
 

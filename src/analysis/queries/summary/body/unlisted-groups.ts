@@ -53,7 +53,7 @@ function isUnlisted(facts: ScopeFacts, group: Group): boolean {
 function activityOf(facts: ScopeFacts, group: Group): Activity {
   const { model } = facts;
   if (facts.lag.progressOf(group).state === 'idle') return 'idle';
-  if (facts.membersOf(group).every((member) => facts.isGone(member))) return 'left';
+  if (facts.membersOf(group).every((member) => facts.absenceOf(member)?.isGone)) return 'left';
 
   const sendsMoreThanHeartbeats = facts.membersOf(group).some(({ lastRequest: { client }, hasStatedTimeouts }) => {
     const requests = model.profiles.of(client)?.requests;

@@ -2,9 +2,9 @@ import { groupByFields } from '../../../../base/collections.ts';
 import type { Rule } from '../../../findings/rule.ts';
 import { lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
 import { fetchObstacles } from '../../../inference/consumers/fetch-obstacles.ts';
-import type { CommitStall } from '../../../inference/consumers/stalls/combined-stalls.ts';
-import { stallsOf } from '../../../inference/consumers/stalls/commit-stalls.ts';
-import { doubtOf, isCommitIntervalKnown } from './stall-doubts.ts';
+import type { CommitStall } from './combined-stalls.ts';
+import { combinedStalls } from './combined-stalls.ts';
+import { doubtOf } from './stall-doubts.ts';
 import { describeStalls } from './stall-finding.ts';
 
 /** A consumer that keeps fetching may just commit rarely: Connect every 60 s, Streams every 30 s. */
@@ -37,7 +37,7 @@ export const consumerStopped: Rule = {
     ...fetchObstacles,
   ],
   *find(model) {
-    const stalls = [...stallsOf(model)]
+    const stalls = combinedStalls(model)
       .filter((stall) => !mayBeCommitInterval(stall))
       .sort((one, other) => lengthOf(other) - lengthOf(one));
 
@@ -48,5 +48,5 @@ export const consumerStopped: Rule = {
 
 /** Whether the stall may be the normal time between two commits. */
 function mayBeCommitInterval(stall: CommitStall): boolean {
-  return !isCommitIntervalKnown(stall) && stall.isFetching && lengthOf(stall) < RARE_COMMIT_SECONDS;
+  return !stall.usualWait.isReliable && stall.isFetching && lengthOf(stall) < RARE_COMMIT_SECONDS;
 }

@@ -1,10 +1,10 @@
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import type { CommitStall } from '../../../inference/consumers/stalls/combined-stalls.ts';
+import { abandonedFetchOf, clientOfStall } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { clientSetting } from '../../../wording/client-settings.ts';
-import { abandonedFetchOf, clientOfStall } from './abandoned-fetches.ts';
+import type { CommitStall } from './combined-stalls.ts';
 
 export function stallAdvice(model: Model, stall: CommitStall): Message {
   const { state, isFetching } = stall;
@@ -22,6 +22,7 @@ export function stallAdvice(model: Model, stall: CommitStall): Message {
     case 'overtaken':
       // The consumer committed much newer records of its other partitions.
       return message`look in ${who} for a pause() without a resume(), or for a worker thread that hangs`;
+    case 'retrying':
     case 'present':
       if (!client)
         return message`check with ${KAFKA_COMMANDS.describeGroup} that the group has members. If so, take a thread dump of them; otherwise start the application`;

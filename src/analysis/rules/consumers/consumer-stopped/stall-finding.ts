@@ -7,13 +7,13 @@ import { type Finding, lastRequestAt, resourceFields } from '../../../findings/r
 import { lengthOf, movedAt } from '../../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { positionsOfGroup } from '../../../inference/consumers/partition-consumers.ts';
-import type { CommitStall } from '../../../inference/consumers/stalls/combined-stalls.ts';
+import { abandonedFetchOf } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { StableOffsetWait } from '../../../model/consumers/stable-offset-waits.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
-import { abandonedFetchOf } from './abandoned-fetches.ts';
+import type { CommitStall } from './combined-stalls.ts';
 import { stallAdvice } from './stall-advice.ts';
 import { doubtOf } from './stall-doubts.ts';
 import { possibleOwners } from './stall-owners.ts';

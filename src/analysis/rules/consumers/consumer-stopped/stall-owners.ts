@@ -4,9 +4,9 @@ import type { Group } from '../../../entities/groups/groups.ts';
 import { membersOf } from '../../../entities/groups/memberships.ts';
 import { hasDroppedAtLimit } from '../../../inference/capture/blind-spots.ts';
 import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
-import type { CommitStall } from '../../../inference/consumers/stalls/combined-stalls.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
+import type { CommitStall } from './combined-stalls.ts';
 
 /** The members that own the stalled partitions, or that may have been assigned them before the capture began. */
 export function possibleOwners(model: Model, stalls: NonEmpty<CommitStall>): Member[] {

@@ -3,16 +3,15 @@ import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { membersOf } from '../../../entities/groups/memberships.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
-import { isMuchShorter, lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
-import type { CommitStall } from '../../../inference/consumers/stalls/combined-stalls.ts';
+import { fixedDelay, isMuchShorter, lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
+import type { AbandonedFetch } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
 import { countedPartitions } from '../../../wording/consumers/consumer-names.ts';
 import { memberName } from '../../../wording/groups/member-name.ts';
-import type { AbandonedFetch } from './abandoned-fetches.ts';
-import { fixedDelaySecondsOf } from './stall-doubts.ts';
+import type { CommitStall } from './combined-stalls.ts';
 
 // The sentences of `consumer-stopped`. A stall is a period in which a committed offset did not advance although records were waiting. Its
 // `owner` is the member that has the partitions, if known. A list of stalls belongs to one group, and has the longest first. Times are
@@ -54,12 +53,12 @@ export function stallSentence(stalls: NonEmpty<CommitStall>): Message {
 }
 
 export function usualIntervalSentence(stall: CommitStall): Message | null {
-  const delaySeconds = fixedDelaySecondsOf(stall);
+  const delaySeconds = stall.doubt === 'fixed-delay' ? fixedDelay(stall.committedOffset, stall) : null;
   if (delaySeconds !== null)
     return message`it commits records about ${say.duration(Math.round(delaySeconds) * 1000)} after they were written`;
-  if (stall.usualSeconds === null) return null;
+  if (!stall.usualWait.isReliable) return null;
 
-  const wholeSeconds = Math.max(1, Math.ceil(stall.usualSeconds));
+  const wholeSeconds = Math.max(1, Math.ceil(stall.usualWait.seconds));
   return message`it usually advances within ${say.duration(wholeSeconds * 1000)}`;
 }
 

@@ -4,7 +4,7 @@ import { type FetchPosition, positionsOf } from '../../../entities/consumers/pos
 import { flowsByClient } from '../../../entities/topics/topics.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../../findings/rule.ts';
 import { showsAllBrokers } from '../../../inference/capture/capture-point.ts';
-import { MIN_RECORDS } from '../../../inference/consumers/stalls/combined-stalls.ts';
+import { MIN_RECORDS } from '../../../inference/consumers/consumers.ts';
 import { networkFindingCodes } from '../../../inference/network/path-faults.ts';
 import { POLL_INTERVAL_MILLIS } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';

@@ -1,6 +1,7 @@
 import { type Message, message } from '../../../../wording/message.ts';
-import { isGone, type Membership, memberships } from '../../../entities/groups/memberships.ts';
+import { type Membership, memberships } from '../../../entities/groups/memberships.ts';
 import { type Finding, type Rule, senderFields } from '../../../findings/rule.ts';
+import { isGone } from '../../../inference/groups/presence.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { groupFields } from '../../../wording/groups/group-findings.ts';

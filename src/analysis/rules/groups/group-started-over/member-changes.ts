@@ -1,6 +1,7 @@
 import { elapsed, isAfter, isBefore, type Span, spanOf } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
-import { type CountedSpan, isGone } from '../../../entities/groups/memberships.ts';
+import type { CountedSpan } from '../../../entities/groups/memberships.ts';
+import { isGone } from '../../../inference/groups/presence.ts';
 import { finalRequestOf } from '../../../inference/groups/rejoin-chains.ts';
 import { type Member, NO_GENERATION, POLL_INTERVAL_MILLIS } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';

@@ -3,10 +3,12 @@ import { FETCH } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
-import { wouldShowResponse } from '../../../inference/capture/coverage.ts';
-import type { CommitStall } from '../../../inference/consumers/stalls/combined-stalls.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
+import { wouldShowResponse } from '../../capture/coverage.ts';
+import { historyOf } from '../group-partitions.ts';
+import type { Consumer } from './consumer.ts';
+import type { Wait } from './waits.ts';
 
 /** Client libraries let the broker hold a Fetch for at most this long by default. */
 const USUAL_WAIT_MILLIS = 5000;
@@ -18,8 +20,10 @@ export interface AbandonedFetch {
   readonly allowedMillis: number;
 }
 
+type ConsumerWait = Wait & { readonly consumer: Consumer; readonly isFetching: boolean };
+
 /** A Fetch that the consumer gave up during a stall in which it was still there (`present`), but got no records. */
-export function abandonedFetchOf(model: Model, stall: CommitStall): AbandonedFetch | null {
+export function abandonedFetchOf(model: Model, stall: ConsumerWait): AbandonedFetch | null {
   const client = clientOfStall(stall);
   if (client === undefined || stall.state !== 'present' || stall.isFetching) return null;
 
@@ -30,8 +34,8 @@ export function abandonedFetchOf(model: Model, stall: CommitStall): AbandonedFet
   return abandonedFetchesByClient(model).get(client)?.find(overlapsStall) ?? null;
 }
 
-export function clientOfStall({ owner, committedOffset }: CommitStall): Client | undefined {
-  return owner?.lastRequest.client ?? committedOffset.lastCommit?.client;
+export function clientOfStall({ consumer, consumed }: ConsumerWait): Client | undefined {
+  return consumer.member?.lastRequest.client ?? historyOf(consumed)?.lastCommit?.client;
 }
 
 const abandonedFetchesByClient = memoized((model) => {

@@ -4,15 +4,19 @@ import { fetchersByClient } from '../../../entities/consumers/positions.ts';
 import { memberships } from '../../../entities/groups/memberships.ts';
 import { flowsByClient } from '../../../entities/topics/topics.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import type { Member } from '../../../model/groups/members.ts';
 import { STORE_NAMES } from '../../../model/memory/store-names.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 import { hasUnreadTraffic } from '../../capture/blind-spots.ts';
 import { coverageOf } from '../../capture/capture-point.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
+import { middleOf } from '../commit-rhythm.ts';
+import { lastRecordsTime } from '../consumers.ts';
+import type { ConsumedPartition } from '../group-partitions.ts';
+import { positionsOfGroup } from '../partition-consumers.ts';
 
-// Decides whether a consumer is still fetching. The commands `traffic` and `summary` must agree on that, so this file uses neither TCP
-// analysis nor fetch positions, which `traffic` lacks.
+// Decides whether a consumer is still fetching.
 
 /**
  * - `none`: the client sent no Fetch, and the capture would show one.
@@ -22,9 +26,7 @@ import type { SecondsSpan } from '../commit-rhythm.ts';
 export type FetchActivity = 'none' | 'empty' | 'active' | 'unknown';
 
 export function fetchActivityOf(model: Model, client: Client, { from, to }: SecondsSpan): FetchActivity {
-  // The model has only the latest Fetch of each connection, so it can't tell about an earlier time.
-  const endsEarly = to < secondsAt(model.capture.end);
-  if (endsEarly || model.limits.dropped.has(STORE_NAMES.fetchers)) return 'unknown';
+  if (model.limits.dropped.has(STORE_NAMES.fetchers)) return 'unknown';
 
   // A fetcher is a connection that sent Fetch requests. A flow sums up a client's traffic in one topic.
   const fetchers = fetchersByClient(model).get(client) ?? [];
@@ -33,6 +35,9 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
     const wouldShowFetch = wouldShowFetches(model) && !hasUnreadTraffic(model);
     return wouldShowFetch ? 'none' : 'unknown';
   }
+
+  // The model has only the latest Fetch of each connection, so it can't tell about an earlier time.
+  if (to < secondsAt(model.capture.end)) return 'unknown';
 
   // A Fetch names no group, so it may be that of another process with this client id.
   if (clientsInSeveralGroups(model).has(client)) return 'unknown';
@@ -47,6 +52,16 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
   const mayHaveUncountedRecords = reads.some(({ uncounted }) => uncounted > 0);
   if (hasGotRecords || mayHaveUncountedRecords) return 'active';
   return activeFetchers.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
+}
+
+export function isMemberFetching(model: Model, { lastRequest }: Member, span: SecondsSpan): boolean {
+  return ['empty', 'active'].includes(fetchActivityOf(model, lastRequest.client, span));
+}
+
+/** Whether the group got records of the partition after the middle of a span, or has fetched up to the log end. */
+export function isGroupFetching(model: Model, consumed: ConsumedPartition, span: SecondsSpan): boolean {
+  const logEnd = consumed.log?.highWatermark.value;
+  return positionsOfGroup(model, consumed).some((position) => lastRecordsTime(position) > middleOf(span) || position.offset === logEnd);
 }
 
 /** Whether a consumer's lack of fetches counts as evidence. On its own host, a stuck consumer may talk only to its coordinator. */

@@ -1,0 +1,54 @@
+import { maxOf } from '../../../../base/collections.ts';
+import type { Member } from '../../../model/groups/members.ts';
+import type { Model } from '../../../model/model.ts';
+import type { SecondsSpan } from '../commit-rhythm.ts';
+import type { Consumer } from '../stalls/consumer.ts';
+import { isMemberFetching } from '../stalls/fetch-activity.ts';
+import { changedAt, commitTimesFrom } from '../stalls/offset-changes.ts';
+
+// Says when a consumer's next commit is due. Times are seconds since 1970, and `end` is the end of the examined time window.
+
+/** A commit counts as due after this multiple of the median interval. */
+const DUE_FACTOR = 1.25;
+/** A client may commit its partitions in separate requests. Those within this time count as one commit. */
+const SAME_COMMIT_SECONDS = 1;
+
+/** What a consumer did in the examined time window. */
+export interface Pace {
+  readonly member: Member | null;
+  readonly isFetching: boolean;
+  /** When any of its offsets last changed; null if none did. */
+  readonly advancedAt: number | null;
+  /** The median time between successive commits that changed an offset; 0 if there are none. */
+  readonly medianIntervalSeconds: number;
+}
+
+export function paceOf(model: Model, { member, offsets }: Consumer, span: SecondsSpan): Pace {
+  const lastChangeAt = maxOf(offsets, ({ committed }) => changedAt(committed) ?? 0);
+  const intervals = intervalsBetween(commitTimesFrom(offsets, span.from)).sort((one, other) => one - other);
+  return {
+    member,
+    isFetching: member !== null && isMemberFetching(model, member, span),
+    advancedAt: lastChangeAt > 0 ? lastChangeAt : null,
+    medianIntervalSeconds: intervals[Math.floor((intervals.length - 1) / 2)] ?? 0,
+  };
+}
+
+function intervalsBetween(times: readonly number[]): number[] {
+  const intervals: number[] = [];
+  let previous = times[0] ?? 0;
+  for (const time of times) {
+    if (time - previous < SAME_COMMIT_SECONDS) continue;
+    intervals.push(time - previous);
+    previous = time;
+  }
+  return intervals;
+}
+
+/**
+ * The time at which to measure a consumer's lag: its last commit while the next one is not yet due, and otherwise `end`. A sink that
+ * commits every 60 s always has old uncommitted records 50 s after a commit, so it is judged as of that commit until 75 s have passed.
+ */
+export function lagMeasuredAt({ advancedAt, medianIntervalSeconds }: Pace, end: number): number {
+  return advancedAt !== null && end - advancedAt <= DUE_FACTOR * medianIntervalSeconds ? advancedAt : end;
+}

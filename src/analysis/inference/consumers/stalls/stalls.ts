@@ -1,0 +1,123 @@
+import type { NonEmpty } from '../../../../base/collections.ts';
+import { groupBy, groupByFields, maxBy } from '../../../../base/collections.ts';
+import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import type { Model } from '../../../model/model.ts';
+import type { SecondsSpan } from '../commit-rhythm.ts';
+import { fixedDelay, lengthOf, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
+import { pollSecondsOf } from '../consumers.ts';
+import { historyOf } from '../group-partitions.ts';
+import { abandonedFetchOf } from './abandoned-fetches.ts';
+import { isBetweenRuns, mayBeFinishedJob } from './batch-jobs.ts';
+import type { Consumer } from './consumer.ts';
+import { isGroupFetching } from './fetch-activity.ts';
+import type { UsualWait } from './usual-wait.ts';
+import { usualWaitOf } from './usual-wait.ts';
+import type { Wait } from './waits.ts';
+import { pastWaits, repeatsCommit, unresolvedWaits } from './waits.ts';
+
+// Finds the stalls of a consumer, for both the state of its group and the rule `consumer-stopped`. Times are seconds since 1970.
+//
+// A "wait" is a period in which a committed offset did not advance although there were records to commit. A "stall" is a wait that is far
+// longer than usual. The cases, which test/analysis/inference/consumers/stalls/stalls.test.ts has too:
+//
+//   situation                                                      result
+//   -------------------------------------------------------------  ---------------------------------------
+//   nothing to read                                                no wait
+//   the consumer works on the older records of another partition   no wait
+//   a long batch or rare commits, as seen before                   a wait, but no stall
+//   the same or a hang, with too few commits to tell which         a stall with the doubt `too-short`
+//   a job read everything and exited                               a stall with the doubt `job`
+//   each record is committed after a fixed delay                   a stall with the doubt `fixed-delay`
+//   a hang, a paused partition, a consumer that exited or died     a stall, also after an earlier one
+//   the same, but the capture would miss later commits             a stall with `hiddenSince`
+
+/** Records may wait this long while their consumer reads newer ones of other partitions. This is a heuristic. */
+const MIN_OVERTAKEN_SECONDS = 2 * MIN_STALL_SECONDS;
+
+export interface Stall extends Wait {
+  readonly consumer: Consumer;
+  readonly usualWait: UsualWait;
+  /** The group still got records of the partition. False for a stall that is over. */
+  readonly isFetching: boolean;
+  /** A harmless explanation that the capture doesn't rule out. */
+  readonly doubt: 'job' | 'fixed-delay' | 'too-short' | null;
+}
+
+/** The stalls that no commit had ended by the time `end`. */
+export function unresolvedStalls(model: Model, consumer: Consumer, end: number): Stall[] {
+  return stallsAmong(model, consumer, unresolvedWaits(model, consumer, end));
+}
+
+/** The stalls after which the offset advanced again. */
+export function pastStalls(model: Model, consumer: Consumer): Stall[] {
+  return stallsAmong(
+    model,
+    consumer,
+    consumer.offsets.flatMap((offset) => pastWaits(model, offset)),
+  );
+}
+
+/** Whether a wait is far longer than usual. */
+export function isUnusuallyLong(wait: SecondsSpan, usualWait: UsualWait): boolean {
+  return lengthOf(wait) > STALL_FACTOR * usualWait.seconds;
+}
+
+function stallsAmong(model: Model, consumer: Consumer, waits: readonly Wait[]): Stall[] {
+  if (waits.length === 0) return [];
+
+  const offsetsByTopic = groupBy(consumer.offsets, ({ topic }) => topic);
+  return groupByFields(waits, ({ consumed, state }) => [consumed.topic, state]).flatMap((similarWaits) =>
+    stallsInTopic(model, consumer, similarWaits, offsetsByTopic.get(similarWaits[0].consumed.topic) ?? []),
+  );
+}
+
+/** `waits` have the same `state`. `topicOffsets` are the consumer's offsets in all its partitions of the topic. */
+function stallsInTopic(model: Model, consumer: Consumer, waits: NonEmpty<Wait>, topicOffsets: readonly CommittedOffset[]): Stall[] {
+  const longest = maxBy(waits, lengthOf);
+  const isOver = longest.state === 'resumed';
+  const isFetching = !isOver && isGroupFetching(model, longest.consumed, longest);
+
+  // A consumer that still fetches may commit each partition at its own pace, as a sink does when that partition's output file is full. Its
+  // other partitions then say nothing about the usual wait.
+  const comparableOffsets = isFetching ? waits.flatMap(({ consumed }) => historyOf(consumed) ?? []) : topicOffsets;
+  const usualWait = usualWaitOf(model, comparableOffsets, isOver ? longest : undefined);
+
+  // A wait that has ended may have been the normal commit interval, or time spent on another partition.
+  const hadBacklog = workedOnBacklog(isOver ? topicOffsets : consumer.offsets, longest);
+  if (isOver && (!usualWait.isReliable || hadBacklog)) return [];
+
+  return waits
+    .filter((wait) => wait.state === 'retrying' || isUnusuallyLong(wait, usualWait))
+    .map((wait) => ({ ...wait, consumer, usualWait, isFetching }))
+    .map((stall) => ({ ...stall, doubt: doubtOf(model, stall, hadBacklog) }));
+}
+
+function doubtOf(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean): Stall['doubt'] {
+  const { consumed, consumer, state, pause } = stall;
+  const history = historyOf(consumed);
+  if (history !== null && pause !== null) {
+    if (fixedDelay(history, stall) !== null) return 'fixed-delay';
+    return isBetweenRuns(model, history, pause) ? 'job' : null;
+  }
+
+  const hasStopped = state === 'left' || state === 'silent';
+  if (hasStopped && history !== null && mayBeFinishedJob(model, history, { member: consumer.member, lastCommit: history.lastCommit }))
+    return 'job';
+  return rulesOutSlowCommit(model, stall, hadBacklog) ? null : 'too-short';
+}
+
+/** Whether the consumer is known not to be just working on a long batch, or to commit rarely. */
+function rulesOutSlowCommit(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean): boolean {
+  const { consumed, consumer, state, usualWait, isFetching } = stall;
+  if (state === 'overtaken' && lengthOf(stall) < MIN_OVERTAKEN_SECONDS) return false;
+  if (usualWait.isReliable || state === 'left' || state === 'retrying') return true;
+
+  // Commits show that the consumer is not in the middle of a batch.
+  const isCommitting = state === 'overtaken' ? consumer.isKnown && !hadBacklog : repeatsCommit(consumed, stall.from);
+  if (isCommitting || abandonedFetchOf(model, stall) !== null) return true;
+
+  // A consumer that still gets records may be a sink connector that commits once an hour. A consumer that gets none may be processing a
+  // batch, which must not take longer than `max.poll.interval.ms`.
+  return !isFetching && lengthOf(stall) >= pollSecondsOf(consumer.member);
+}

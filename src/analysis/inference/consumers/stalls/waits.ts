@@ -1,0 +1,152 @@
+import { maxOf } from '../../../../base/collections.ts';
+import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
+import { firstUncommittedOffset, hasKnownValue } from '../../../entities/consumers/offsets.ts';
+import type { CommitPause } from '../../../model/consumers/group-offset.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import type { Member } from '../../../model/groups/members.ts';
+import type { Model } from '../../../model/model.ts';
+import type { Point } from '../../../model/statistics/gauge-intervals.ts';
+import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { absenceOf } from '../../groups/presence.ts';
+import { wouldShowRequests } from '../commit-coverage.ts';
+import type { SecondsSpan } from '../commit-rhythm.ts';
+import { middleOf, movedAt } from '../commit-rhythm.ts';
+import type { ConsumedPartition } from '../group-partitions.ts';
+import { historyOf, isWithoutCommit } from '../group-partitions.ts';
+import { commitsHiddenSince } from '../lag/lag-coverage.ts';
+import { isLogEndOld } from '../lag/log-end-age.ts';
+import { nextRunStart } from './batch-jobs.ts';
+import type { Consumer } from './consumer.ts';
+import { fetchActivityOf, isGroupFetching } from './fetch-activity.ts';
+import { rewindsAmong } from './offset-changes.ts';
+import { pauseConfirmedUntil } from './unchanged-offsets.ts';
+import { spanWithWaitingRecords } from './waiting-records.ts';
+
+// Finds the periods in which a committed offset did not advance although there were records to commit. Times are seconds since 1970, and
+// `end` is the end of the examined time window.
+
+export interface Wait extends SecondsSpan {
+  readonly consumed: ConsumedPartition;
+  /** The oldest record that is known to be uncommitted. */
+  readonly offset: number;
+  /**
+   * - `present`: the consumer is still there, but commits nothing new.
+   * - `overtaken`: it committed records of other partitions that were written much later.
+   * - `retrying`: its commits keep going back to `offset`.
+   * - `left`: it left the group.
+   * - `silent`: it no longer sends requests.
+   * - `resumed`: the offset advanced again later.
+   */
+  readonly state: 'present' | 'overtaken' | 'retrying' | 'left' | 'silent' | 'resumed';
+  /** Set if the state is `resumed`. */
+  readonly pause: CommitPause | null;
+  /** The time after which the capture would miss a commit; null if it would show one up to `end`. */
+  readonly hiddenSince: number | null;
+}
+
+/** What a consumer did last, in any of its partitions. */
+interface Activity {
+  readonly member: Member | null;
+  readonly lastRequestAt: number;
+  readonly advancedAt: number;
+  /** When the newest record that it has committed was produced. */
+  readonly newestWrittenAt: number;
+  readonly hasNeverFetched: boolean;
+}
+
+/** The waits that a commit has ended. Each covers only the time in which the capture would have shown a commit. */
+export function pastWaits(model: Model, consumed: CommittedOffset): Wait[] {
+  return consumed.pauses.flatMap((pause) => {
+    const { offset, from } = pause;
+    const span = spanWithWaitingRecords(consumed, offset, { from, to: pauseConfirmedUntil(model, pause) });
+    return span === null ? [] : { ...span, consumed, offset, state: 'resumed', pause, hiddenSince: null };
+  });
+}
+
+/** The waits that no commit had ended by `end`. */
+export function unresolvedWaits(model: Model, { member, partitions, offsets, advancedOffsets }: Consumer, end: number): Wait[] {
+  const activity = {
+    member,
+    lastRequestAt: member
+      ? secondsOf(member.lastRequest.answeredAt)
+      : maxOf(offsets, ({ lastCommit }) => secondsAt(lastCommit?.answeredAt)),
+    advancedAt: maxOf(advancedOffsets, movedAt),
+    // A committed offset names the next record to read. A record was written when the high watermark rose above its offset.
+    newestWrittenAt: maxOf(advancedOffsets, ({ log, committed }) => log?.highWatermark.roseAboveAt((committed.value ?? 0) - 1) ?? 0),
+    hasNeverFetched: member !== null && fetchActivityOf(model, member.lastRequest.client, { from: 0, to: end }) === 'none',
+  };
+
+  const knownPartitions = partitions.filter((consumed) => isWithoutCommit(consumed) || hasKnownValue(consumed));
+  const atLastOffsets = knownPartitions.flatMap((consumed) => waitAtLastOffset(model, consumed, activity, end) ?? []);
+  const atRetriedOffsets = offsets.filter(hasKnownValue).flatMap((offset) => waitAtRetriedOffset(model, offset, end) ?? []);
+  return [...atLastOffsets, ...atRetriedOffsets];
+}
+
+/** Whether the offset was committed again, well after a time. */
+export function repeatsCommit(consumed: ConsumedPartition, time: number): boolean {
+  return secondsAt(historyOf(consumed)?.lastCommit?.answeredAt) >= time + MIN_STALL_SECONDS;
+}
+
+function waitAtLastOffset(model: Model, consumed: ConsumedPartition, activity: Activity, end: number): Wait | null {
+  const { time: reachedAt, value: offset } = lastOffsetOf(consumed);
+  if (end - reachedAt < MIN_STALL_SECONDS) return null;
+
+  const hiddenSince = isWithoutCommit(consumed) ? null : commitsHiddenSince(model, consumed, end);
+  const waitOf = (state: Wait['state'], span: SecondsSpan | null) => span && { ...span, consumed, offset, state, pause: null, hiddenSince };
+  // A consumer with a backlog works through one partition at a time, so it is idle only while none of its offsets advances.
+  const idleSince = Math.max(reachedAt, activity.advancedAt);
+
+  // Case 1: the consumer has stopped. The wait lasts to the end, unless another one took over after `hiddenSince`.
+  const spanToEnd = spanWithWaitingRecords(consumed, offset, { from: idleSince, to: end });
+  const stop = spanToEnd && howConsumerStopped(model, consumed, activity, spanToEnd);
+  if (stop !== null) return waitOf(stop, spanToEnd);
+
+  // Case 2: this partition waits while the consumer commits much newer records of other partitions, so a backlog is not the reason.
+  const visibleSpan = { from: Math.max(reachedAt, nextRunStart(model, consumed, activity.member)), to: hiddenSince ?? end };
+  const partitionSpan = spanWithWaitingRecords(consumed, offset, visibleSpan);
+  if (partitionSpan !== null && activity.newestWrittenAt > middleOf(partitionSpan)) return waitOf('overtaken', partitionSpan);
+
+  // Case 3: the consumer advances none of its partitions.
+  const idleSpan = { from: Math.max(visibleSpan.from, idleSince), to: visibleSpan.to };
+  if (partitionSpan !== null) return waitOf('present', spanWithWaitingRecords(consumed, offset, idleSpan));
+
+  // Case 4: the log end is unknown, but a consumer that repeats its commit without ever fetching must hold unprocessed records.
+  const isLogEndUnknown = consumed.log === undefined || isLogEndOld(model, consumed.log, end);
+  return isLogEndUnknown && activity.hasNeverFetched && repeatsCommit(consumed, idleSpan.from) ? waitOf('present', idleSpan) : null;
+}
+
+function lastOffsetOf(consumed: ConsumedPartition): Point {
+  return isWithoutCommit(consumed) ? consumed.uncommittedFrom : { time: movedAt(consumed), value: firstUncommittedOffset(consumed) };
+}
+
+/** Null if the consumer is still there at the end of the wait, or if the capture would miss its requests. */
+function howConsumerStopped(
+  model: Model,
+  consumed: ConsumedPartition,
+  { member, lastRequestAt }: Activity,
+  wait: SecondsSpan,
+): 'left' | 'silent' | null {
+  if (member !== null && absenceOf(model, member, wait.to)?.kind === 'left') return 'left';
+  if (isWithoutCommit(consumed) || wait.to - lastRequestAt < MIN_STALL_SECONDS) return null;
+
+  // A consumer that doesn't join its group sends no heartbeats, so only its fetches show that it is there.
+  if (member === null && isGroupFetching(model, consumed, wait)) return null;
+  return wouldShowRequests(model, consumed, member) ? 'silent' : null;
+}
+
+/** A consumer that seeks back to a failing record at 100 may auto-commit in between, so that its commits go 150, 100, 150, 100. */
+function waitAtRetriedOffset(model: Model, consumed: CommittedOffset, end: number): Wait | null {
+  const points = consumed.committed.points();
+  const rewinds = rewindsAmong(points);
+  const lastRewind = rewinds.at(-1);
+  if (lastRewind === undefined || rewinds.at(-2)?.value !== lastRewind.value) return null;
+
+  const advancesSinceRewind = points.length - 1 - points.lastIndexOf(lastRewind);
+  const mayRewindAgain = advancesSinceRewind === 1 && end - lastRewind.time < MIN_STALL_SECONDS;
+  if (advancesSinceRewind > 0 && !mayRewindAgain) return null;
+
+  const offset = lastRewind.value;
+  const firstReached = points.find(({ value }) => value >= offset) ?? lastRewind;
+  const span = spanWithWaitingRecords(consumed, offset, { from: firstReached.time, to: end });
+  return span && { ...span, consumed, offset, state: 'retrying', pause: null, hiddenSince: commitsHiddenSince(model, consumed, end) };
+}

@@ -1,0 +1,46 @@
+import type { NonEmpty } from '../../../../base/collections.ts';
+import { groupBy, groupByFields, maxBy, sumOf } from '../../../../base/collections.ts';
+import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
+import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import { isMuchShorter, lengthOf, workedOnBacklog } from '../../../inference/consumers/commit-rhythm.ts';
+import { MIN_RECORDS } from '../../../inference/consumers/consumers.ts';
+import { countWaitingRecords } from '../../../inference/consumers/stalls/waiting-records.ts';
+import type { Model } from '../../../model/model.ts';
+import type { ProvenStall } from './proven-stalls.ts';
+import { provenStalls } from './proven-stalls.ts';
+
+/** The stalled partitions of one topic at one consumer. The times are those of the longest stall. */
+export interface CommitStall extends ProvenStall {
+  readonly group: Group;
+  readonly committedOffsets: readonly CommittedOffset[];
+  readonly records: number;
+  /** Whether some of the partitions were stalled for much less time than the longest. */
+  readonly hasShorter: boolean;
+  /** For a stall that is over, the number of other stalls in the same partition that are over too. Otherwise 0. */
+  readonly otherStalls: number;
+}
+
+export function combinedStalls(model: Model): CommitStall[] {
+  const stalls = [...offsetsByGroup(model).values()].flatMap((offsets) => provenStalls(model, offsets));
+  return groupByFields(stalls, ({ consumer, owner, consumed, state }) => [consumer, owner, consumed.topic, state])
+    .map(combine)
+    .filter(({ records }) => records >= MIN_RECORDS);
+}
+
+function combine(stalls: NonEmpty<ProvenStall>): CommitStall {
+  const longest = maxBy(stalls, lengthOf);
+  const stallsByPartition = groupBy(stalls, ({ committedOffset }) => committedOffset);
+  const longestOfEach = Array.from(stallsByPartition.values(), (each) => maxBy(each, lengthOf));
+  const isOtherStall = (stall: ProvenStall) =>
+    stall !== longest && stall.consumed === longest.consumed && !workedOnBacklog(stall.consumer.offsets, stall);
+
+  return {
+    ...longest,
+    group: longest.committedOffset.group,
+    committedOffsets: [...stallsByPartition.keys()],
+    records: sumOf(longestOfEach, (stall) => countWaitingRecords(stall.consumed, stall.offset, stall)),
+    hasShorter: longestOfEach.some((stall) => isMuchShorter(stall, longest)),
+    otherStalls: stalls.filter(isOtherStall).length,
+  };
+}

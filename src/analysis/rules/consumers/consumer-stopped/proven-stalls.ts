@@ -1,0 +1,125 @@
+import type { NonEmpty } from '../../../../base/collections.ts';
+import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
+import { memberships, membersOf } from '../../../entities/groups/memberships.ts';
+import type { Topic } from '../../../entities/topics/topics.ts';
+import { wouldShowAllMembers, wouldShowRequests } from '../../../inference/consumers/commit-coverage.ts';
+import { lengthOf, MIN_INTERVALS, middleOf, movedAt } from '../../../inference/consumers/commit-rhythm.ts';
+import { hasLogGrownAtBroker, MAX_UNSEEN_MARKERS, ownerOf } from '../../../inference/consumers/consumers.ts';
+import { isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
+import { positionsOfGroup, startsIn } from '../../../inference/consumers/partition-consumers.ts';
+import { consumersOf } from '../../../inference/consumers/stalls/consumer.ts';
+import { isGroupFetching } from '../../../inference/consumers/stalls/fetch-activity.ts';
+import type { Stall } from '../../../inference/consumers/stalls/stalls.ts';
+import { isUnusuallyLong, pastStalls, unresolvedStalls } from '../../../inference/consumers/stalls/stalls.ts';
+import { confirmedUntil } from '../../../inference/consumers/stalls/unchanged-offsets.ts';
+import { countWaitingRecords } from '../../../inference/consumers/stalls/waiting-records.ts';
+import { isGone } from '../../../inference/groups/presence.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import type { Member } from '../../../model/groups/members.ts';
+import type { Model } from '../../../model/model.ts';
+import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+
+// A finding needs more evidence than the state of a group: a known offset, in a topic that is still read, and no lost packet that could
+// have been a commit. Times are seconds since 1970.
+
+/** The part of a stall that the capture proves. */
+export interface ProvenStall extends Stall {
+  readonly committedOffset: CommittedOffset;
+  /** The member that is assigned the partition; null if the capture doesn't show it. */
+  readonly owner: Member | null;
+  /** A member outside the capture may have taken over. */
+  readonly isUnconfirmed: boolean;
+}
+
+interface GroupState {
+  readonly isEmpty: boolean;
+  /** The group is empty, and the capture would have shown any other member. */
+  readonly isCertainlyEmpty: boolean;
+  readonly rebalancedAt: number;
+  /** Whether a member with an unknown assignment may read a topic. */
+  mayRead(topic: Topic): boolean;
+}
+
+/** `offsets` are those of one group. */
+export function provenStalls(model: Model, offsets: NonEmpty<CommittedOffset>): ProvenStall[] {
+  const end = secondsAt(model.capture.end);
+  const stalls = consumersOf(model, offsets, end).flatMap((consumer) => [
+    ...unresolvedStalls(model, consumer, end),
+    ...pastStalls(model, consumer),
+  ]);
+  if (stalls.length === 0) return [];
+
+  const group = stateOfGroup(model, offsets);
+  return stalls.flatMap((stall) => provenPart(model, stall, group) ?? []);
+}
+
+function provenPart(model: Model, stall: Stall, group: GroupState): ProvenStall | null {
+  const { consumed: committedOffset, state } = stall;
+  // The rule `consumer-stuck` reports retries.
+  if (isWithoutCommit(committedOffset) || state === 'retrying') return null;
+
+  const owner = ownerOf(model, committedOffset);
+  const whole = { ...stall, committedOffset, owner, isUnconfirmed: false };
+  if (state === 'resumed') return whole;
+
+  // A transaction whose outcome is unknown may have advanced the offset.
+  if (committedOffset.unsettledCommits > 0) return null;
+  // Groups keep the offsets of topics that they no longer read. So there must be an owner, regular commits, or a possible owner.
+  const isStillRead = owner !== null || committedOffset.commits > MIN_INTERVALS || group.mayRead(committedOffset.topic);
+  if (!isStillRead) return null;
+
+  const unchangedUntil = confirmedUntil(model, committedOffset, owner);
+  const whileLogWasSeen = partUntil(whole, secondsAt(committedOffset.log?.highWatermark.lastSeenAt));
+  if (whileLogWasSeen === null || !isAbandoned(model, whileLogWasSeen, group)) return partUntil(whole, unchangedUntil);
+
+  const isMostlyUnobserved = unchangedUntil < middleOf(whileLogWasSeen);
+  return { ...whileLogWasSeen, isUnconfirmed: isMostlyUnobserved && !group.isCertainlyEmpty };
+}
+
+/** Null if that part is too short for a stall. */
+function partUntil(stall: ProvenStall, to: number): ProvenStall | null {
+  const part = { ...stall, to };
+  const hasWaitingRecords = countWaitingRecords(stall.consumed, stall.offset, part) > MAX_UNSEEN_MARKERS;
+  return hasWaitingRecords && lengthOf(part) >= MIN_STALL_SECONDS && isUnusuallyLong(part, stall.usualWait) ? part : null;
+}
+
+/** Whether the consumer has stopped, and nothing suggests that another one took over. */
+function isAbandoned(model: Model, stall: ProvenStall, group: GroupState): boolean {
+  const { committedOffset, owner, state } = stall;
+  if (state !== 'left' && state !== 'silent') return false;
+  if (!wouldShowRequests(model, committedOffset, owner) || isGroupFetching(model, committedOffset, stall)) return false;
+
+  // A rebalance after the consumer's last request may have given the partition to one of the remaining members.
+  const lastRequest = owner?.lastRequest ?? committedOffset.lastCommit;
+  if (!group.isEmpty && group.rebalancedAt > secondsAt(lastRequest?.answeredAt)) return false;
+
+  // A Fetch names no group, so a consumer of an unknown group that started after the last commit may have replaced the member.
+  if (startsIn(model, committedOffset.partition).latestWithoutGroup > movedAt(committedOffset)) return false;
+  if (state === 'left') return true;
+
+  // A silent consumer may have followed the partition to a broker outside the capture. But if the log grew at the broker that it used to
+  // fetch from, the partition was still there, so the consumer did stop.
+  return positionsOfGroup(model, committedOffset).some((position) => hasLogGrownAtBroker(position, stall));
+}
+
+function stateOfGroup(model: Model, offsets: NonEmpty<CommittedOffset>): GroupState {
+  const { group } = offsets[0];
+  const members = membersOf(model, group);
+  const isEmpty = members.every((member) => isGone(model, member));
+  const hasUnknownAssignment = members.some(mayHaveUnknownPartitions);
+  const committedTopics = new Set(offsets.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
+
+  return {
+    isEmpty,
+    isCertainlyEmpty: isEmpty && wouldShowAllMembers(model, offsets),
+    rebalancedAt: secondsAt(memberships(model).get(group)?.rebalances?.last),
+    // A member with an unknown assignment may read any topic for which the group commits, or any topic at all if no commit was captured.
+    mayRead: (topic) => hasUnknownAssignment && (committedTopics.size === 0 || committedTopics.has(topic)),
+  };
+}
+
+/** Whether a member got its assignment before the capture, and stayed long enough for a stall. */
+function mayHaveUnknownPartitions({ isNew, assignment, request: firstRequest, lastRequest }: Member): boolean {
+  const presentSeconds = secondsOf(lastRequest.answeredAt) - secondsOf(firstRequest.sentAt);
+  return !isNew && assignment === null && presentSeconds >= MIN_STALL_SECONDS;
+}
