@@ -1,22 +1,25 @@
 // The conditions of `--fail-on`. They are tested on the analysis, so that the format and `--rows` can't change the exit code.
 
+import * as say from '../../analysis/names/say.ts';
 import type { ConfigComparison } from '../../analysis/queries/diff/diff.ts';
 import { findingsIn } from '../../analysis/queries/shared/findings/findings.ts';
 import { incompleteReasons } from '../../analysis/queries/summary/incomplete.ts';
 import { TrafficQuery } from '../../analysis/queries/traffic/traffic.ts';
 import type { Scope } from '../../analysis/scope/scope.ts';
-import { groupByFields } from '../../base/collections.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import type { Difference } from '../../library/diff.ts';
 import { PacketNames } from '../../request/instants.ts';
+import type { Message } from '../../wording/message.ts';
 import { literal, message, messageText, typed } from '../../wording/message.ts';
-import { isRowInTrouble, stateText } from '../../wording/progress.ts';
+import { isTrouble, stateText } from '../../wording/progress.ts';
 import { ExitCode } from '../exit-code.ts';
 import type { Run } from './run.ts';
 
 export function checkSummary(conditions: readonly ('problem' | 'lag' | 'incomplete')[], scope: Scope, run: Run): void {
-  const reasonsOf = { problem: problemReasons, lag: lagReasons, incomplete: incompleteReasons };
-  for (const condition of conditions) run.failOn(condition, reasonsOf[condition](scope, run));
+  for (const condition of conditions) {
+    if (condition === 'lag') checkLag(scope, run);
+    else run.failOn(condition, condition === 'problem' ? problemReasons(scope, run) : incompleteReasons(scope));
+  }
 }
 
 /** `comparison` is empty if a side has no configs. */
@@ -47,14 +50,27 @@ function problemReasons(scope: Scope, { inputs, redactor }: Run): string[] {
   return [others.length === 0 ? title : `${title} (and ${pluralize(others.length, 'more problem')})`];
 }
 
-/** The state of the first group in trouble, and the number of the others. */
-function lagReasons(scope: Scope, { redactor }: Run): string[] {
-  const rows = [...new TrafficQuery(scope).groups()].filter(isRowInTrouble);
-  const [first, ...others] = groupByFields(rows, ({ group, clusterId }) => [group, clusterId]);
-  if (first === undefined) return [];
+/** A script takes the exit code 0 for health, so stderr says which groups that doesn't cover. */
+function checkLag(scope: Scope, run: Run): void {
+  const textOf = (words: Message) => run.redactor?.message(words) ?? messageText(words);
+  const states = new TrafficQuery(scope).states();
+  if (states.length === 0) {
+    const reason = scope.filter === null ? 'the capture shows no consumer group' : 'no consumer group matches the filters';
+    run.noteOnCondition('lag', `Nothing was checked, because ${reason}`);
+  }
 
-  const [{ group, progress }] = first;
-  const words = message`Group ${typed('group', group)} ${literal(stateText(progress))}`;
-  const text = redactor?.message(words) ?? messageText(words);
-  return [others.length === 0 ? text : `${text} (and ${pluralize(others.length, 'more group')})`];
+  const [first, ...others] = states.filter(({ progress }) => isTrouble(progress));
+  if (first !== undefined) {
+    const text = textOf(message`Group ${typed('group', first.group)} ${literal(stateText(first.progress))}`);
+    run.failOn('lag', [others.length === 0 ? text : `${text} (and ${pluralize(others.length, 'more group')})`]);
+  }
+
+  const unjudged = states.filter(({ progress }) => progress === 'unknown').map(({ group }) => message`${typed('group', group)}`);
+  if (unjudged.length === 0) return;
+
+  const groups = message`${say.plural(unjudged.length, 'group')} ${say.list(unjudged)}`;
+  run.noteOnCondition(
+    'lag',
+    textOf(message`Could not judge ${groups}, whose progress is unknown. For the reason, run describe group NAME`),
+  );
 }

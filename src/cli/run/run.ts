@@ -318,8 +318,13 @@ export class Run {
   /** Records that a condition of `--fail-on` holds, if there are `reasons`. Call this before printing, which a closed pipe may end. */
   failOn(condition: string, reasons: readonly string[]): void {
     if (reasons.length === 0) return;
-    this.#conclusion += noteText(this.#wrapped([`--fail-on ${condition}: ${[...new Set(reasons)].join('. ')}`]));
+    this.noteOnCondition(condition, [...new Set(reasons)].join('. '));
     if (this.#exitCode !== ExitCode.unreadable) this.#exitCode = ExitCode.conditionHolds;
+  }
+
+  /** Adds a line about a condition of `--fail-on` to the end of stderr, even with `--quiet`. */
+  noteOnCondition(condition: string, text: string): void {
+    this.#conclusion += noteText(this.#wrapped([`--fail-on ${condition}: ${text}`]));
   }
 
   /** Prints the last lines on stderr, and returns the exit code. */

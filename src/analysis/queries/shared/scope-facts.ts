@@ -41,6 +41,7 @@ import { LagQuery } from './consumers/lag.ts';
 import type { Offset } from './consumers/offset-lag.ts';
 import type { RenderedFinding } from './findings/finding-rows.ts';
 import { findingsIn } from './findings/findings.ts';
+import { isMemberInWindow } from './groups/chosen-groups.ts';
 import { memberTopicsAtWindowEnd } from './groups/member-topics.ts';
 import { LeaderQuery } from './replication/leaders.ts';
 import { ReplicaQuery } from './replication/replicas.ts';
@@ -225,9 +226,7 @@ export class ScopeFacts {
   /** The members that a group had during the time window. */
   membersOf(group: Group): Member[] {
     const members = this.countTowardsWorkLimit(membersOf(this.model, group));
-    return members.filter(({ request: firstRequest, end }) =>
-      this.scope.overlapsWindow(firstRequest.sentAt, end?.request.answeredAt ?? null),
-    );
+    return members.filter((member) => isMemberInWindow(this.scope, member));
   }
 
   /**

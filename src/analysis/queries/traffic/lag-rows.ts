@@ -29,31 +29,40 @@ interface GroupInTopic {
   readonly offsets: readonly Offset[];
 }
 
+interface ChosenTraffic {
+  readonly offsets: readonly Offset[];
+  readonly flows: readonly Flow[];
+}
+
 /** The `group` rows of `traffic`: one for each group and topic, the largest lag first. Groups in trouble don't count towards `maxRows`. */
 export function* groupRows(
   scope: Scope,
   lagQuery: LagQuery,
-  chosen: { readonly offsets: readonly Offset[]; readonly flows: readonly Flow[] },
+  chosen: ChosenTraffic,
   maxRows = Number.POSITIVE_INFINITY,
 ): Generator<GroupRow> {
-  const { model } = scope;
+  for (const [index, use] of listedGroups(scope.model, chosen).entries()) {
+    if (index < maxRows || lagQuery.isInTrouble(use.group)) yield groupRow(scope, lagQuery, use);
+  }
+}
+
+/** Each group in each of its topics, the largest lag first. */
+export function listedGroups(model: Model, chosen: ChosenTraffic): GroupInTopic[] {
   const offsetsPerRow = groupByFields(chosen.offsets, (offset) => [offset.group.serial, offset.topic.serial, isShareOffset(offset)]);
   const withOffsets = largestFirst(offsetsPerRow, (offsets) => weightOf(model, offsets)).map((offsets): GroupInTopic => {
     const [{ group, topic }] = offsets;
     return { group, topic, offsets };
   });
 
-  for (const [index, use] of [...withOffsets, ...groupsWithoutOffsets(model, chosen.flows, withOffsets)].entries()) {
-    if (index < maxRows || lagQuery.isInTrouble(use.group)) yield groupRow(scope, lagQuery, use);
-  }
+  return [...withOffsets, ...groupsWithoutOffsets(model, chosen.flows, withOffsets)];
 }
 
 /** The groups that only fetched. A Fetch names no group, so the reads of a client in several groups count for none of them. */
 function groupsWithoutOffsets(model: Model, flows: readonly Flow[], withOffsets: readonly GroupInTopic[]): GroupInTopic[] {
-  const listedGroups = new Set(withOffsets.map(({ group }) => group));
+  const groupsWithOffsets = new Set(withOffsets.map(({ group }) => group));
   const uses = flows.flatMap((flow) => {
     const group = flow.role === 'consumer' ? soleGroupOfFlow(model, flow) : null;
-    return group === null || listedGroups.has(group) ? [] : [{ group, topic: flow.topic, offsets: [] }];
+    return group === null || groupsWithOffsets.has(group) ? [] : [{ group, topic: flow.topic, offsets: [] }];
   });
   return groupByFields(uses, ({ group, topic }) => [group.serial, topic.serial]).map(([first]) => first);
 }

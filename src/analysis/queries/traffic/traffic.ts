@@ -9,10 +9,11 @@ import type { Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { LagQuery } from '../shared/consumers/lag.ts';
 import { isOfConsumerGroup, type Offset, serverOf } from '../shared/consumers/offset-lag.ts';
+import { chosenConsumerGroups } from '../shared/groups/chosen-groups.ts';
 import { largestFirst } from '../shared/largest-first.ts';
 import { totalOfRole } from '../shared/traffic/flow-totals.ts';
 import { FlowRowBuilder } from './flow-rows.ts';
-import { groupRows, lagRows } from './lag-rows.ts';
+import { groupRows, lagRows, listedGroups } from './lag-rows.ts';
 import { partitionRows } from './partition-rows.ts';
 import { flowsByService } from './service-flows.ts';
 import { participationTest, selectsTopicOrGroup } from './traffic-filter.ts';
@@ -136,6 +137,13 @@ export class TrafficQuery {
 
   groups(maxRows?: number): Generator<GroupRow> {
     return groupRows(this.#scope, this.#lag, { offsets: this.#offsets, flows: this.#flows }, maxRows);
+  }
+
+  /** The state of each group that matches the filter. A group that sends only heartbeats has no row, and comes last. */
+  states(): Pick<GroupRow, 'group' | 'progress'>[] {
+    const listed = listedGroups(this.#model, { offsets: this.#offsets, flows: this.#flows }).map(({ group }) => group);
+    const groups = new Set([...listed, ...chosenConsumerGroups(this.#scope)]);
+    return Array.from(groups, (group) => ({ group: group.id, progress: this.#lag.progressOf(group).state }));
   }
 
   lags(): Generator<LagRow> {

@@ -1,13 +1,12 @@
 import { groupBy } from '../../../../base/collections.ts';
 import type { Clause } from '../../../../contract/block-rows.ts';
 import { FETCH, OFFSET_COMMIT, SHARE_FETCH } from '../../../../protocol/schema/api-keys.ts';
-import { GROUP } from '../../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import { memberships } from '../../../entities/groups/memberships.ts';
 import { hasDroppedAtLimit } from '../../../inference/capture/blind-spots.ts';
 import { type Coverage, coverageOf } from '../../../inference/capture/capture-point.ts';
 import * as say from '../../../names/say.ts';
+import { chosenConsumerGroups } from '../../shared/groups/chosen-groups.ts';
 import { flowsAbout, offsetsAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { clause } from './clauses.ts';
@@ -29,25 +28,14 @@ export function unlistedGroupRemarks(facts: ScopeFacts): Clause[] {
   const { model } = facts;
   if (hasDroppedAtLimit(model, 'commits') || hasDroppedAtLimit(model, 'reads')) return [];
 
-  const groups = [...memberships(model).keys()].filter((group) => matchesFilter(facts, group) && isUnlisted(facts, group));
+  const groups = chosenConsumerGroups(facts.scope).filter((group) => isUnlisted(facts, group));
   const groupsByActivity = groupBy(groups, (group) => activityOf(facts, group));
   return Array.from(groupsByActivity, ([activity, similarGroups]) => clause(remark(facts, activity, similarGroups)));
 }
 
-function matchesFilter(facts: ScopeFacts, group: Group): boolean {
-  const { scope } = facts;
-  if (scope.filter?.choosesConfigs || !scope.selectsResource({ type: GROUP, name: group.id })) return false;
-  if (scope.exchangeFilter === null) return true;
-
-  // The filter selects individual requests, so one of the group's clients must have sent a selected request.
-  return facts.membersOf(group).some(({ lastRequest }) => scope.matches.clients.has(lastRequest.client));
-}
-
-/** Whether a group has consumers, but no offsets and no reads in any topic. */
+/** Whether a group has no offsets and no reads in any topic. */
 function isUnlisted(facts: ScopeFacts, group: Group): boolean {
-  // The workers of Kafka Connect use a group too, but read no topic in it. Only their JoinGroup tells them from consumers.
-  const hasConsumer = facts.membersOf(group).some(({ kind }) => kind === 'consumer');
-  return hasConsumer && offsetsAbout(facts, [group]).length === 0 && flowsAbout(facts, [group]).length === 0;
+  return offsetsAbout(facts, [group]).length === 0 && flowsAbout(facts, [group]).length === 0;
 }
 
 function activityOf(facts: ScopeFacts, group: Group): Activity {

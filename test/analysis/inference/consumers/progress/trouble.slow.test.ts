@@ -93,3 +93,21 @@ test('--fail-on lag names the group, or its pseudonym', async (t) => {
   t.regex((await runCli(words)).stderr, /--fail-on lag: Group "billing" falls behind/);
   t.regex((await runCli([...words, '--redact'])).stderr, /--fail-on lag: Group "group-\w+" falls behind/);
 });
+
+const healthy = captureOf(...simulate({ partitions: [{}] }));
+const onlyHeartbeats = captureOf(...simulate({ partitions: [HUNG], commitsOnlyChanges: true }));
+const notes: Record<string, [capture: Uint8Array, words: string[], stderr: RegExp]> = {
+  'a group that keeps up': [healthy, [], /^$/],
+  'a group whose progress is unknown': [crowded, ['--group', 'old-1'], /Could not judge group "old-1"/],
+  'a group that sends only heartbeats': [onlyHeartbeats, [], /Could not judge group "billing"/],
+  'such a group with --redact': [onlyHeartbeats, ['--redact'], /Could not judge group "group-\w+"/],
+  'a filter that matches no group': [healthy, ['--group', 'biling'], /no consumer group matches the filters/],
+  'a capture without groups': [captureOf(...refused), [], /the capture shows no consumer group/],
+};
+
+for (const [title, [capture, words, expected]] of Object.entries(notes))
+  test(`--fail-on lag passes, and says what it did not judge, for ${title}`, async (t) => {
+    const { code, stderr } = await runCli(['summary', '-q', '--fail-on', 'lag', ...words, scratchFile(t, 'a.pcap', capture)]);
+    t.is(code, 0);
+    t.regex(stderr, expected);
+  });
