@@ -100,7 +100,7 @@ export class GroupPartitions {
 
     // A consumer that doesn't join its group may assign itself only some of a topic's partitions. A member that has lost its coordinator
     // may be committing at a broker outside the capture.
-    const members = membersAt(model, group, end).filter(({ hasLostCoordinator }) => !hasLostCoordinator);
+    const members = lastMembersOf(model, group, end).filter(({ hasLostCoordinator }) => !hasLostCoordinator);
     const server = members[0]?.lastRequest.server;
     if (server === undefined) return [];
 
@@ -146,6 +146,15 @@ export class GroupPartitions {
     );
     return [...new Set([...committedTopics, ...otherTopics])];
   }
+}
+
+/** The members at a time. If there are none, those whose sessions expired count, because their partitions are still waiting. */
+function lastMembersOf(model: Model, group: Group, time: number): Member[] {
+  const members = membersAt(model, group, time);
+  if (members.length > 0) return members;
+
+  const lastMembers = membersAt(model, group, Math.min(time, secondsAt(memberships(model).get(group)?.lastRequest.answeredAt)));
+  return lastMembers.filter(({ end }) => end === null);
 }
 
 /**

@@ -321,7 +321,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   ],
   'the time between two runs of a service': [
     [writer(400, 5), run(0, 0, 'first', 70), exporter(endAt(69), 150, 319), run(1, 320, 'second')],
-    /^problem: .* Then the group resumed\.$/,
+    /^problem: .* Then the group resumed\.\nnotice: .* left the group\.[^\n]*$/,
   ],
   'a service that leaves after 59 seconds': [
     [writer(130), consumerConnection(works(59), leave(59.5))],

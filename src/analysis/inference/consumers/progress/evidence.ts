@@ -44,7 +44,9 @@ export function evidenceOf(model: Model, groupPartitions: GroupPartitions, group
   const consumers = consumersOf(model, [...offsets, ...withoutCommits], span.to);
   const partitions = consumers.flatMap((consumer) => progressOfPartitions(model, consumer, span));
   // A group without any offset may store its positions outside Kafka, so its lack of commits is no stall.
-  const stalls = offsets.length > 0 ? consumers.flatMap((consumer) => unresolvedStalls(model, consumer, span.to)) : [];
+  const stalls = consumers
+    .flatMap((consumer) => unresolvedStalls(model, consumer, span.to))
+    .filter(({ state }) => offsets.length > 0 || state === 'stuck');
 
   const partitionCount = countPartitions(topics, [...offsets, ...partitions]);
   const isPartitionCountKnown = topics.every((topic) => topic.partitionCount !== null);

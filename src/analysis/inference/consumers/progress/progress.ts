@@ -21,7 +21,7 @@ import { hasDroppedAtLimit } from '../../capture/blind-spots.ts';
 import { showsAllWrites } from '../../capture/capture-point.ts';
 import { lengthOf, type SecondsSpan } from '../commit-rhythm.ts';
 import { type GroupPartitions, isShareGroup } from '../group-partitions.ts';
-import { mayBeFinishedJob } from '../stalls/batch-jobs.ts';
+import { kindOfConsumer } from '../stalls/batch-jobs.ts';
 import { fetchActivityOf, wouldShowFetches } from '../stalls/fetch-activity.ts';
 import { changedAt } from '../stalls/offset-changes.ts';
 import type { Stall } from '../stalls/stalls.ts';
@@ -122,7 +122,9 @@ function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<ProgressR
 function isJobBetweenRuns(model: Model, evidence: GroupEvidence): boolean {
   const { offsets, partitions } = evidence;
   if (!hasStopped(model, evidence) || !partitions.some(({ status }) => status === 'behind')) return false;
-  return offsets.every((offset) => mayBeFinishedJob(model, offset, offset));
+
+  const kinds = offsets.map((offset) => kindOfConsumer(model, offset, offset));
+  return kinds.includes('job') && !kinds.includes('service');
 }
 
 /** Whether the group has nothing to read: it is at the end of logs that don't grow, or all its members get empty Fetch responses. */

@@ -2,6 +2,7 @@ import { groupBy, maxOf, sumOf, unique } from '../../../../base/collections.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import { interruptions } from '../../capture/interruptions.ts';
+import { runOf } from '../../groups/runs.ts';
 import { lengthOf, type SecondsSpan } from '../commit-rhythm.ts';
 import { FEW_OFFSETS, MAX_UNSEEN_MARKERS } from '../consumers.ts';
 import type { GroupEvidence } from './evidence.ts';
@@ -24,8 +25,10 @@ export interface Trend {
 }
 
 /** Null if the lag neither grows nor shrinks for certain. One consumer that falls behind decides, however fast the others catch up. */
-export function trendOf(model: Model, { partitions, span, partitionCount }: GroupEvidence): Trend | null {
-  const spans = recentSpans(model, span);
+export function trendOf(model: Model, { members: [member], partitions, span, partitionCount }: GroupEvidence): Trend | null {
+  // The lag that built up while the group had no members says nothing about the present ones.
+  const run = member && runOf(model, member);
+  const spans = recentSpans(model, run?.firstMember.isNew ? { from: Math.max(span.from, run.from), to: span.to } : span);
   const certainTrendOf = (some: readonly PartitionProgress[]) => {
     const trend = latestTrend(some, spans, span);
     return trend === null || mayBeBalancedElsewhere(trend, partitions, partitionCount) ? null : trend;
@@ -62,7 +65,9 @@ function latestTrend(partitions: readonly PartitionProgress[], spans: readonly S
   const latest = trends.find(({ direction, advance }) => directionOf(advance, burstSize(advance.partitions, window)) === direction);
   if (latest === undefined) return null;
 
-  return trends.findLast(({ direction, advance }) => direction === latest.direction && haveSimilarRates(advance, latest.advance)) ?? latest;
+  const hasRoughRates = lengthOf(latest.advance) <= RECENT_SECONDS / 2 && lengthOf(window) < SHORT_WINDOW_SECONDS;
+  const agreeing = trends.filter(({ direction }) => direction === latest.direction);
+  return agreeing.findLast(({ advance }) => hasRoughRates || haveSimilarRates(advance, latest.advance)) ?? latest;
 }
 
 function trendIn(partitions: readonly PartitionProgress[], span: SecondsSpan): Trend | null {

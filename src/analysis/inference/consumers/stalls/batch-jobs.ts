@@ -1,75 +1,86 @@
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { knownSince } from '../../../entities/consumers/offsets.ts';
-import { groupOfMember, membersOf } from '../../../entities/groups/memberships.ts';
 import type { CommitPause } from '../../../model/consumers/group-offset.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
-import { lengthOf } from '../commit-rhythm.ts';
-import { FEW_OFFSETS, RESTART_SECONDS } from '../consumers.ts';
+import { runOf } from '../../groups/runs.ts';
+import { FEW_OFFSETS, MAX_UNSEEN_MARKERS, RESTART_SECONDS } from '../consumers.ts';
 import type { ConsumedPartition } from '../group-partitions.ts';
 import { historyOf } from '../group-partitions.ts';
-import { spanWithWaitingRecords } from './waiting-records.ts';
 
 // Tells a batch job from a service. Records wait between the runs of a job, and that is no fault. Times are seconds since 1970.
 
-/** A job whose start was captured may stay this long after its backlog, as when it waits for further records. This is a heuristic. */
-const MAX_LINGER_SECONDS = 300;
+// Heuristics for how long a job may stay after it has read its backlog, as when it waits for further records.
+const FIRST_RUN_LINGER_SECONDS = 300;
+const UNCLEAN_EXIT_LINGER_SECONDS = 30;
+
+export type ConsumerKind = 'job' | 'service' | 'unknown';
 
 /** A member, or else the last commit of a consumer that doesn't join its group. */
 type Committer = Pick<CommittedOffset, 'member' | 'lastCommit'>;
 
 /** Whether a pause in the commits may be the time between two runs of a job. */
 export function isBetweenRuns(model: Model, offset: CommittedOffset, { before, endedBy }: CommitPause): boolean {
-  const lastRequest = before.member?.lastRequest ?? before.lastCommit;
-  const hasStayed = before.member
-    ? secondsAt(lastRequest?.answeredAt) >= secondsOf(endedBy.sentAt)
-    : lastRequest?.endpoint === endedBy.endpoint;
-  return !hasStayed && mayBeFinishedJob(model, offset, before);
+  const run = before.member && runOf(model, before.member);
+  // A consumer that is not a group member sends no LeaveGroup, so only its new connection shows that it had exited.
+  const hasExited = run ? run.to < secondsOf(endedBy.sentAt) : before.lastCommit?.endpoint !== endedBy.endpoint;
+  return hasExited && kindOfConsumer(model, offset, before) !== 'service';
 }
 
-/** When `member` joined, if it is the next run of a job that advanced the offset; otherwise 0. Nobody was expected to commit before. */
+/** When the run of `member` began, if an earlier run of a job advanced the offset; otherwise 0. Nobody was expected to commit in between. */
 export function nextRunStart(model: Model, consumed: ConsumedPartition, member: Member | null): number {
   const offset = historyOf(consumed);
-  if (!offset?.advancingMember || member === null || member === offset.advancingMember) return 0;
+  const run = member && runOf(model, member);
+  if (!run || !offset?.advancingMember || run === runOf(model, offset.advancingMember)) return 0;
 
   const previousRun = { member: offset.advancingMember, lastCommit: offset.advancingCommit };
-  return mayBeFinishedJob(model, offset, previousRun) ? secondsOf(member.request.sentAt) : 0;
+  return kindOfConsumer(model, offset, previousRun) === 'service' ? 0 : run.from;
 }
 
-/** Whether a consumer that has stopped may be a job: it read the records that it found at its start, and exited soon afterwards. */
-export function mayBeFinishedJob(model: Model, offset: CommittedOffset, { member, lastCommit }: Committer): boolean {
-  if (member !== null && !hasExitedLikeJob(model, member)) return false;
-
-  const exitedAt = secondsAt((member?.lastRequest ?? lastCommit)?.answeredAt);
-  const observedFrom = Math.max(knownSince(offset) ?? 0, secondsAt(member?.request.sentAt));
-  if (observedFrom > exitedAt) return true;
+/**
+ * What kind of consumer has stopped. A `job` read the records that it found at its start, and exited soon afterwards. The kind is
+ * `unknown` if the consumer exited soon after the capture began, which shows neither its start nor a backlog.
+ */
+export function kindOfConsumer(model: Model, offset: CommittedOffset, { member, lastCommit }: Committer): ConsumerKind {
+  const run = member && runOf(model, member);
+  const isStartCaptured = run?.firstMember.isNew ?? false;
+  if (member !== null && !hasExitedLikeJob(model, member, isStartCaptured)) return 'service';
 
   const { committed, log } = offset;
-  const lastOffset = committed.at(exitedAt) ?? 0;
+  const exitedAt = secondsAt((member?.lastRequest ?? lastCommit)?.answeredAt);
+  const observedFrom = Math.max(knownSince(offset) ?? 0, run?.from ?? 0);
   const backlogEnd = log?.highWatermark.at(observedFrom) ?? 0;
-  // A consumer that stayed for long while records were waiting was hanging.
-  const finalWait = spanWithWaitingRecords(offset, lastOffset, {
-    from: committed.roseAboveAt(lastOffset - 1) ?? observedFrom,
-    to: exitedAt,
-  });
-  if (finalWait !== null && lengthOf(finalWait) >= RESTART_SECONDS) return false;
-  if (backlogEnd - lastOffset > FEW_OFFSETS) return false;
+  const backlog = backlogEnd - (committed.at(observedFrom) ?? 0);
+  const lastOffset = committed.at(Math.max(exitedAt, observedFrom)) ?? 0;
+  const caughtUpAt = Math.max(observedFrom, committed.roseAboveAt(Math.min(backlogEnd, lastOffset) - 1) ?? 0);
 
   // A job spends most of its run on its backlog, whereas a service keeps running long after it has caught up.
-  const caughtUpAt = Math.max(observedFrom, committed.roseAboveAt(Math.min(backlogEnd, lastOffset) - 1) ?? 0);
-  const lingerSeconds = member !== null && hasGroupStartedInCapture(model, member) ? MAX_LINGER_SECONDS : RESTART_SECONDS;
-  return exitedAt - caughtUpAt < Math.max(lingerSeconds, caughtUpAt - observedFrom);
+  const backlogSeconds = caughtUpAt - observedFrom;
+  if (exitedAt - caughtUpAt >= Math.max(maxLingerSeconds(model, member), backlogSeconds)) return 'service';
+
+  // A job need not read what is written during its run. But a consumer that stayed for long without reading that was hanging.
+  const dueAt = Math.max(observedFrom, exitedAt - backlogSeconds - RESTART_SECONDS);
+  const unreadCount = (log?.highWatermark.at(Math.min(dueAt, exitedAt)) ?? 0) - lastOffset;
+  const maxUnreadCount = exitedAt - dueAt < MIN_STALL_SECONDS ? FEW_OFFSETS : MAX_UNSEEN_MARKERS;
+  if (unreadCount > maxUnreadCount) return 'service';
+
+  return isStartCaptured || member === null || backlog > FEW_OFFSETS ? 'job' : 'unknown';
 }
 
-/** A script may exit without closing its consumer. That looks like a crash, so it counts only if the run's start was captured. */
-function hasExitedLikeJob(model: Model, member: Member): boolean {
+/** A script may exit without closing its consumer. That looks like a crash, so it counts only if the start of the run was captured. */
+function hasExitedLikeJob(model: Model, member: Member, isStartCaptured: boolean): boolean {
   if (member.end !== null) return member.end.how === 'left';
-  return member.isNew && connectionOf(model, member.lastRequest)?.endedBy === 'client';
+  return isStartCaptured && connectionOf(model, member.lastRequest)?.endedBy === 'client';
 }
 
-function hasGroupStartedInCapture(model: Model, member: Member): boolean {
-  const [firstMember] = membersOf(model, groupOfMember(model, member));
-  return firstMember?.isNew === true;
+function maxLingerSeconds(model: Model, member: Member | null): number {
+  if (member === null) return RESTART_SECONDS;
+  if (member.end === null) return UNCLEAN_EXIT_LINGER_SECONDS;
+
+  // A group that first starts during the capture may also be a console consumer that somebody watches for a while.
+  const run = runOf(model, member);
+  return run?.isFirst && run.firstMember.isNew ? FIRST_RUN_LINGER_SECONDS : RESTART_SECONDS;
 }

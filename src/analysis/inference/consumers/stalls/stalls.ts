@@ -4,13 +4,16 @@ import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
+import { isGone } from '../../groups/presence.ts';
 import { fixedDelay, lengthOf, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
 import { historyOf } from '../group-partitions.ts';
 import { abandonedFetchOf } from './abandoned-fetches.ts';
-import { isBetweenRuns, mayBeFinishedJob } from './batch-jobs.ts';
+import type { ConsumerKind } from './batch-jobs.ts';
+import { isBetweenRuns, kindOfConsumer } from './batch-jobs.ts';
 import type { Consumer } from './consumer.ts';
 import { isGroupFetching } from './fetch-activity.ts';
+import { stuckWaits } from './stuck-waits.ts';
 import type { UsualWait } from './usual-wait.ts';
 import { usualWaitOf } from './usual-wait.ts';
 import type { Wait } from './waits.ts';
@@ -19,7 +22,7 @@ import { pastWaits, repeatsCommit, unresolvedWaits } from './waits.ts';
 // Finds the stalls of a consumer, for both the state of its group and the rule `consumer-stopped`. Times are seconds since 1970.
 //
 // A "wait" is a period in which a committed offset did not advance although there were records to commit. A "stall" is a wait that is far
-// longer than usual. The cases, which test/analysis/inference/consumers/stalls/stalls.test.ts has too:
+// longer than usual. These are the cases:
 //
 //   situation                                                      result
 //   -------------------------------------------------------------  ---------------------------------------
@@ -30,7 +33,8 @@ import { pastWaits, repeatsCommit, unresolvedWaits } from './waits.ts';
 //   a job read everything and exited                               a stall with the doubt `job`
 //   each record is committed after a fixed delay                   a stall with the doubt `fixed-delay`
 //   a hang, a paused partition, a consumer that exited or died     a stall, also after an earlier one
-//   the same, but the capture would miss later commits             a stall with `hiddenSince`
+//   a record that is retried, or fetched and never committed       a stall, whatever the usual wait
+//   any of these, but the capture would miss later commits         a stall with `hiddenSince`
 
 /** Records may wait this long while their consumer reads newer ones of other partitions. This is a heuristic. */
 const MIN_OVERTAKEN_SECONDS = 2 * MIN_STALL_SECONDS;
@@ -46,7 +50,7 @@ export interface Stall extends Wait {
 
 /** The stalls that no commit had ended by the time `end`. */
 export function unresolvedStalls(model: Model, consumer: Consumer, end: number): Stall[] {
-  return stallsAmong(model, consumer, unresolvedWaits(model, consumer, end));
+  return stallsAmong(model, consumer, [...unresolvedWaits(model, consumer, end), ...stuckWaits(model, consumer, end)]);
 }
 
 /** The stalls after which the offset advanced again. */
@@ -84,34 +88,40 @@ function stallsInTopic(model: Model, consumer: Consumer, waits: NonEmpty<Wait>, 
   const usualWait = usualWaitOf(model, comparableOffsets, isOver ? longest : undefined);
 
   // A wait that has ended may have been the normal commit interval, or time spent on another partition.
-  const hadBacklog = workedOnBacklog(isOver ? topicOffsets : consumer.offsets, longest);
+  const hadBacklog = workedOnBacklog(isOver ? topicOffsets : consumer.offsets.filter(({ log }) => log), longest);
   if (isOver && (!usualWait.isReliable || hadBacklog)) return [];
 
   return waits
-    .filter((wait) => wait.state === 'retrying' || isUnusuallyLong(wait, usualWait))
+    .filter((wait) => wait.state === 'stuck' || isUnusuallyLong(wait, usualWait))
     .map((wait) => ({ ...wait, consumer, usualWait, isFetching }))
     .map((stall) => ({ ...stall, doubt: doubtOf(model, stall, hadBacklog) }));
 }
 
 function doubtOf(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean): Stall['doubt'] {
-  const { consumed, consumer, state, pause } = stall;
+  const { consumed, pause } = stall;
   const history = historyOf(consumed);
   if (history !== null && pause !== null) {
     if (fixedDelay(history, stall) !== null) return 'fixed-delay';
     return isBetweenRuns(model, history, pause) ? 'job' : null;
   }
 
-  const hasStopped = state === 'left' || state === 'silent';
-  if (hasStopped && history !== null && mayBeFinishedJob(model, history, { member: consumer.member, lastCommit: history.lastCommit }))
-    return 'job';
+  if (stoppedConsumerKind(model, stall) === 'job') return 'job';
   return rulesOutSlowCommit(model, stall, hadBacklog) ? null : 'too-short';
+}
+
+/** Null if the consumer is still there, or never committed. */
+export function stoppedConsumerKind(model: Model, { consumed, consumer: { member }, state }: Omit<Stall, 'doubt'>): ConsumerKind | null {
+  const history = historyOf(consumed);
+  if (history === null || (state !== 'left' && state !== 'silent')) return null;
+  return kindOfConsumer(model, history, { member, lastCommit: history.lastCommit });
 }
 
 /** Whether the consumer is known not to be just working on a long batch, or to commit rarely. */
 function rulesOutSlowCommit(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean): boolean {
   const { consumed, consumer, state, usualWait, isFetching } = stall;
   if (state === 'overtaken' && lengthOf(stall) < MIN_OVERTAKEN_SECONDS) return false;
-  if (usualWait.isReliable || state === 'left' || state === 'retrying') return true;
+  if (usualWait.isReliable || state === 'stuck') return true;
+  if (consumer.member !== null && isGone(model, consumer.member, stall.to)) return true;
 
   // Commits show that the consumer is not in the middle of a batch.
   const isCommitting = state === 'overtaken' ? consumer.isKnown && !hadBacklog : repeatsCommit(consumed, stall.from);

@@ -18,7 +18,6 @@ import { isLogEndOld } from '../lag/log-end-age.ts';
 import { nextRunStart } from './batch-jobs.ts';
 import type { Consumer } from './consumer.ts';
 import { fetchActivityOf, isGroupFetching } from './fetch-activity.ts';
-import { rewindsAmong } from './offset-changes.ts';
 import { pauseConfirmedUntil } from './unchanged-offsets.ts';
 import { spanWithWaitingRecords } from './waiting-records.ts';
 
@@ -32,12 +31,12 @@ export interface Wait extends SecondsSpan {
   /**
    * - `present`: the consumer is still there, but commits nothing new.
    * - `overtaken`: it committed records of other partitions that were written much later.
-   * - `retrying`: its commits keep going back to `offset`.
+   * - `stuck`: it doesn't get past the record at `offset`.
    * - `left`: it left the group.
    * - `silent`: it no longer sends requests.
    * - `resumed`: the offset advanced again later.
    */
-  readonly state: 'present' | 'overtaken' | 'retrying' | 'left' | 'silent' | 'resumed';
+  readonly state: 'present' | 'overtaken' | 'stuck' | 'left' | 'silent' | 'resumed';
   /** Set if the state is `resumed`. */
   readonly pause: CommitPause | null;
   /** The time after which the capture would miss a commit; null if it would show one up to `end`. */
@@ -77,9 +76,7 @@ export function unresolvedWaits(model: Model, { member, partitions, offsets, adv
   };
 
   const knownPartitions = partitions.filter((consumed) => isWithoutCommit(consumed) || hasKnownValue(consumed));
-  const atLastOffsets = knownPartitions.flatMap((consumed) => waitAtLastOffset(model, consumed, activity, end) ?? []);
-  const atRetriedOffsets = offsets.filter(hasKnownValue).flatMap((offset) => waitAtRetriedOffset(model, offset, end) ?? []);
-  return [...atLastOffsets, ...atRetriedOffsets];
+  return knownPartitions.flatMap((consumed) => waitAtLastOffset(model, consumed, activity, end) ?? []);
 }
 
 /** Whether the offset was committed again, well after a time. */
@@ -132,21 +129,4 @@ function howConsumerStopped(
   // A consumer that doesn't join its group sends no heartbeats, so only its fetches show that it is there.
   if (member === null && isGroupFetching(model, consumed, wait)) return null;
   return wouldShowRequests(model, consumed, member) ? 'silent' : null;
-}
-
-/** A consumer that seeks back to a failing record at 100 may auto-commit in between, so that its commits go 150, 100, 150, 100. */
-function waitAtRetriedOffset(model: Model, consumed: CommittedOffset, end: number): Wait | null {
-  const points = consumed.committed.points();
-  const rewinds = rewindsAmong(points);
-  const lastRewind = rewinds.at(-1);
-  if (lastRewind === undefined || rewinds.at(-2)?.value !== lastRewind.value) return null;
-
-  const advancesSinceRewind = points.length - 1 - points.lastIndexOf(lastRewind);
-  const mayRewindAgain = advancesSinceRewind === 1 && end - lastRewind.time < MIN_STALL_SECONDS;
-  if (advancesSinceRewind > 0 && !mayRewindAgain) return null;
-
-  const offset = lastRewind.value;
-  const firstReached = points.find(({ value }) => value >= offset) ?? lastRewind;
-  const span = spanWithWaitingRecords(consumed, offset, { from: firstReached.time, to: end });
-  return span && { ...span, consumed, offset, state: 'retrying', pause: null, hiddenSince: commitsHiddenSince(model, consumed, end) };
 }

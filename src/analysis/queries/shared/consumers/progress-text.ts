@@ -21,7 +21,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'share-group': 'a share group commits no offsets',
   'never-commits': 'it may be hung, or store its offsets outside Kafka',
   'no-members': 'no active consumer seen at the end',
-  'may-be-job': 'it has no member: it caught up and left, as a scheduled job does',
+  'may-be-job': 'its consumer caught up and exited: it may be a job between two runs',
   'transactions-unseen': 'needs a capture of its transaction coordinator too',
   'no-offset': 'none of its commits was seen to succeed',
   interrupted: 'no commit seen since the break in the capture',
@@ -57,9 +57,9 @@ function stallText(stalls: readonly Stall[], namesTopics: boolean): Message {
   const stallByPartition = new Map(stalls.map((stall) => [stall.consumed.partition, stall]));
   const places = [...stallByPartition]
     .sort(([one], [other]) => one.topic.serial - other.topic.serial || one.index - other.index)
-    .map(([{ index, topic }, { consumed, offset }]) => {
+    .map(([{ index, topic }, { consumed, offset, state }]) => {
       const where = message`partition ${index}${namesTopics ? message` of ${say.topic(topic)}` : ''}`;
-      if (!isWithoutCommit(consumed)) return message`at offset ${offset} of ${where}`;
+      if (state === 'stuck' || !isWithoutCommit(consumed)) return message`at offset ${offset} of ${where}`;
       return message`in ${where} (no commit seen${consumed.beforeBreak ? ' since the break in the capture' : ''})`;
     });
 

@@ -55,8 +55,8 @@ export function provenStalls(model: Model, offsets: NonEmpty<CommittedOffset>): 
 
 function provenPart(model: Model, stall: Stall, group: GroupState): ProvenStall | null {
   const { consumed: committedOffset, state } = stall;
-  // The rule `consumer-stuck` reports retries.
-  if (isWithoutCommit(committedOffset) || state === 'retrying') return null;
+  // The rule `consumer-stuck` reports a consumer that is stuck at a record.
+  if (isWithoutCommit(committedOffset) || state === 'stuck') return null;
 
   const owner = ownerOf(model, committedOffset);
   const whole = { ...stall, committedOffset, owner, isUnconfirmed: false };

@@ -22,7 +22,7 @@ export function stallAdvice(model: Model, stall: CommitStall): Message {
     case 'overtaken':
       // The consumer committed much newer records of its other partitions.
       return message`look in ${who} for a pause() without a resume(), or for a worker thread that hangs`;
-    case 'retrying':
+    case 'stuck':
     case 'present':
       if (!client)
         return message`check with ${KAFKA_COMMANDS.describeGroup} that the group has members. If so, take a thread dump of them; otherwise start the application`;

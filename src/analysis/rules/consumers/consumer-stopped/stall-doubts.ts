@@ -4,6 +4,7 @@ import type { DoubtFields } from '../../../findings/rule.ts';
 import { lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
 import { pollSecondsOf, RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { abandonedFetchOf } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
+import { stoppedConsumerKind } from '../../../inference/consumers/stalls/stalls.ts';
 import { POLL_INTERVAL_MILLIS } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
@@ -32,7 +33,7 @@ export function doubtOf(model: Model, stall: CommitStall): DoubtFields | null {
   if (doubt === 'fixed-delay') return MAY_BE_DELAYED;
   if (state === 'resumed') return doubt === 'job' ? MAY_BE_SCHEDULED : null;
   if (stall.isUnconfirmed) return MAY_BE_TAKEN_OVER;
-  if (doubt === 'job') return MAY_RUN_AGAIN;
+  if (doubt === 'job' || stoppedConsumerKind(model, stall) === 'unknown') return MAY_RUN_AGAIN;
   if (!stall.usualWait.isReliable && isFetching) return MAY_COMMIT_RARELY;
 
   const hasKnownCause = abandonedFetchOf(model, stall) !== null;

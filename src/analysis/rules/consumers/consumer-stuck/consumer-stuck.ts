@@ -1,13 +1,11 @@
 import { groupByFields } from '../../../../base/collections.ts';
-import { elapsed } from '../../../../request/instants.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
 import type { Finding, Rule } from '../../../findings/rule.ts';
 import { commitBlocksOf } from '../../../inference/consumers/stalls/commit-blocks.ts';
-import { MIN_LOOP_MILLIS, type RereadLoop } from '../../../inference/consumers/stalls/loop-criteria.ts';
+import type { RereadLoop } from '../../../inference/consumers/stalls/loop-criteria.ts';
 import type { CommitBlock } from '../../../inference/consumers/stalls/partition-block.ts';
-import { restartLoops } from '../../../inference/consumers/stalls/restart-loops.ts';
-import { seekLoops } from '../../../inference/consumers/stalls/seek-loops.ts';
+import { rereadLoops } from '../../../inference/consumers/stalls/stuck-waits.ts';
 import type { Model } from '../../../model/model.ts';
 import { describeCommitBlocks } from './commit-block-finding.ts';
 import { describeRereadLoops } from './reread-finding.ts';
@@ -34,7 +32,7 @@ export const consumerStuck: Rule = {
   },
   causedBy: ['group-unsettled'],
   *find(model) {
-    const loops = [...seekLoops(model), ...restartLoops(model)].filter(({ first, last }) => elapsed(first, last) >= MIN_LOOP_MILLIS);
+    const loops = rereadLoops(model);
     yield* loopFindings(model, loops);
 
     const blocks = blocksOutsideLoops(model, loops);

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { traffic } from '../../../../../src/index.ts';
+import { summary, traffic } from '../../../../../src/index.ts';
 import { runCli } from '../../../../helpers/run-cli.ts';
 
 const FOLDER = 'test/data/progress';
@@ -91,4 +91,44 @@ test("a lag exporter's samples, which are 20 s apart, show no trend", async (t) 
   const rows = (await traffic(`${FOLDER}/lag-exporter.pcap.zst`)).filter((row) => row.type === 'group');
   t.true(rows.some(({ group }) => group === 'booking-stats'));
   t.false(rows.some(({ progress }) => progress === 'falls-behind'));
+});
+
+const statesAtTheEnd: Record<string, Record<string, string>> = {
+  'progress/stalled-across-a-break': { billing: 'no-progress', shipping: 'no-progress', mailer: 'keeps-up' },
+  'progress/two-topics': { dispatch: 'falls-behind', notify: 'no-progress' },
+  'progress/paused-topic-at-the-client': { billing: 'keeps-up, partial' },
+  'progress/job': { 'sales-export': 'unknown' },
+  'cluster/poison-record': { 'welcome-mail': 'no-progress', 'crm-sync': 'keeps-up' },
+  'findings/record-in-another-format': { crm: 'no-progress' },
+};
+
+for (const [name, expected] of Object.entries(statesAtTheEnd))
+  test(`summary and traffic have the same group rows for ${name}, with the right states`, async (t) => {
+    const file = `test/data/${name}.pcap.gz`;
+    const rows = (await traffic(file)).filter((row) => row.type === 'group');
+
+    t.like(Object.fromEntries(rows.map((row) => [row.group, row.isProgressPartial ? `${row.progress}, partial` : row.progress])), expected);
+    t.deepEqual(
+      (await summary(file)).filter((row) => row.type === 'group'),
+      rows,
+    );
+  });
+
+test('a lag from before a break in the capture is dated, and leaves out later writes', async (t) => {
+  const rows = await traffic(`${FOLDER}/stalled-across-a-break.pcap.gz`);
+  const row = rows.find((each) => each.type === 'group' && each.group === 'billing' && each.topic === 'refunds');
+  t.like(row, { measuredLag: { latest: 650 }, lastKnown: { lag: 650 } });
+});
+
+test('--until does not hide a consumer that repeats its commit without fetching', async (t) => {
+  const words = ['summary', '--fail-on', 'lag', '--until', '+36s', `${FOLDER}/bad-record-before-the-capture.pcap.gz`];
+  t.like(await runCli(words), { code: 4 });
+});
+
+test('traffic has the group of consumers that call assign()', async (t) => {
+  const rows = await traffic('test/data/findings/flink-restored-from-savepoint.pcap.gz', { filter: { group: 'fraud-check' } });
+  t.deepEqual(
+    rows.flatMap((row) => (row.type === 'flow' ? row.group : [])),
+    Array(3).fill('fraud-check'),
+  );
 });

@@ -43,6 +43,16 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
     'falls-behind',
     /^falls behind · offsets in partition 1: (3\.\d|4)\/s committed, 10\/s written ·/,
   ],
+  'a slow member beside one that catches up faster': [
+    { partitions: [FAST, { ...SLOW, member: 1 }] },
+    'falls-behind',
+    /offsets in partition 1: 4\/s committed/,
+  ],
+  'a repair in the last tenth of the capture': [
+    { partitions: [{ handled: (second) => 2 * second + 18 * Math.max(0, second - 810) }], seconds: 900 },
+    'catches-up',
+    /20\/s committed, 10\/s written since/,
+  ],
   'one stuck member of two': [{ partitions: [{}, { ...STUCK, member: 1 }] }, 'no-progress', /at offset 5000 of partition 1 ·/],
   'a partition that is never committed': [
     { partitions: [{}, STUCK], commitsOnlyChanges: true },
@@ -190,7 +200,7 @@ test('a group that sends only heartbeats is named without a highlight', async (t
   t.notRegex((await runCli(['summary', '-f', 'table', '--client-id', 'writer', file])).stdout, /billing/);
 });
 
-test('a trend has the direction of the true lag, whatever the members and their commit interval', async (t) => {
+test('a trend has the direction of the slowest member, whatever the commit interval', async (t) => {
   const rates = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 4 });
   const property = fc.asyncProperty(
     rates,
@@ -199,7 +209,7 @@ test('a trend has the direction of the true lag, whatever the members and their 
     async (all, commitSeconds, seconds) => {
       const partitions = all.map((rate, member) => ({ ...atRate(rate), member }));
       const progress = await progressIn(traffic(captureOf(...simulate({ partitions, commitSeconds, seconds }))));
-      const gain = all.reduce((sum, rate) => sum + rate - WRITTEN_PER_SECOND, 0);
+      const gain = Math.min(...all) - WRITTEN_PER_SECOND;
       return progress === 'unknown' || (progress === 'catches-up' && gain > 0) || (progress === 'falls-behind' && gain < 0);
     },
   );

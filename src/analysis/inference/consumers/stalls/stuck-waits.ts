@@ -1,0 +1,81 @@
+import { getOrCreate } from '../../../../base/collections.ts';
+import { elapsed } from '../../../../request/instants.ts';
+import { hasKnownValue } from '../../../entities/consumers/offsets.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import type { Partition } from '../../../entities/topics/topics.ts';
+import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import { type Model, memoized } from '../../../model/model.ts';
+import type { Point } from '../../../model/statistics/gauge-intervals.ts';
+import { secondsOf } from '../../../model/statistics/series.ts';
+import type { ConsumedPartition } from '../group-partitions.ts';
+import { isWithoutCommit } from '../group-partitions.ts';
+import { commitsHiddenSince } from '../lag/lag-coverage.ts';
+import { commitBlocksOf } from './commit-blocks.ts';
+import type { Consumer } from './consumer.ts';
+import { MIN_LOOP_MILLIS } from './loop-criteria.ts';
+import { rewindsAmong } from './offset-changes.ts';
+import { restartLoops } from './restart-loops.ts';
+import { seekLoops } from './seek-loops.ts';
+import { spanWithWaitingRecords } from './waiting-records.ts';
+import type { Wait } from './waits.ts';
+
+// Finds the records that a consumer doesn't get past. A `Point` is such an offset, and since when it is stuck, in seconds since 1970.
+
+/** A partition that is fetched but not committed may just be slow for this long. This is a heuristic. */
+const MIN_BLOCK_SECONDS = 2 * MIN_STALL_SECONDS;
+
+/** The repeated reads of one offset that last longer than ordinary retries. */
+export const rereadLoops = memoized((model) =>
+  [...seekLoops(model), ...restartLoops(model)].filter(({ first, last }) => elapsed(first, last) >= MIN_LOOP_MILLIS),
+);
+
+export function stuckWaits(model: Model, { partitions }: Consumer, end: number): Wait[] {
+  return partitions.flatMap((consumed) => {
+    const fetched = stuckFetches(model).get(consumed.group)?.get(consumed.partition);
+    const start = fetched && fetched.evidentAt <= end ? fetched : rewoundCommit(consumed, end);
+    if (start === null) return [];
+
+    const hiddenSince = isWithoutCommit(consumed) ? null : commitsHiddenSince(model, consumed, end);
+    return { from: start.time, to: end, consumed, offset: start.value, state: 'stuck', pause: null, hiddenSince };
+  });
+}
+
+/** The loops and blocks that last to the end of the capture, which the rule `consumer-stuck` reports too. */
+const stuckFetches = memoized((model) => {
+  const starts = new Map<Group | null, Map<Partition, Point & { readonly evidentAt: number }>>();
+  const startsOf = (group: Group | null) => getOrCreate(starts, group, () => new Map());
+
+  for (const { committedOffset, offset, from, to, survivedRestart, isFetching, isOverdue } of commitBlocksOf(model)) {
+    const mayBeNormal = to - from < MIN_BLOCK_SECONDS || (isFetching && !isOverdue);
+    if (mayBeNormal && !survivedRestart) continue;
+    startsOf(committedOffset.group).set(committedOffset.partition, {
+      time: from,
+      value: offset,
+      evidentAt: Math.min(to, from + MIN_BLOCK_SECONDS),
+    });
+  }
+
+  for (const { group, position, offset, first, isOver } of rereadLoops(model)) {
+    const time = secondsOf(first);
+    if (!isOver) startsOf(group).set(position.partition, { time, value: offset, evidentAt: time + MIN_LOOP_MILLIS / 1000 });
+  }
+  return starts;
+});
+
+/** A consumer that seeks back to a failing record at 100 may auto-commit in between, so that its commits go 150, 100, 150, 100. */
+function rewoundCommit(consumed: ConsumedPartition, end: number): Point | null {
+  if (isWithoutCommit(consumed) || !hasKnownValue(consumed)) return null;
+
+  const points = consumed.committed.points();
+  const rewinds = rewindsAmong(points);
+  const lastRewind = rewinds.at(-1);
+  if (lastRewind === undefined || rewinds.at(-2)?.value !== lastRewind.value) return null;
+
+  const advancesSinceRewind = points.length - 1 - points.lastIndexOf(lastRewind);
+  const mayRewindAgain = advancesSinceRewind === 1 && end - lastRewind.time < MIN_STALL_SECONDS;
+  if (advancesSinceRewind > 0 && !mayRewindAgain) return null;
+
+  const firstReached = points.find(({ value }) => value >= lastRewind.value) ?? lastRewind;
+  const span = spanWithWaitingRecords(consumed, lastRewind.value, { from: firstReached.time, to: end });
+  return span && { time: span.from, value: lastRewind.value };
+}
