@@ -13,6 +13,11 @@ const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] 
     'Fields in one frame',
     'The rest of the frame is not decoded. Described configs and Metadata stay below this.',
   ],
+  [
+    count(limits.MAX_TAPE_ENTRIES),
+    'Fields in one array, without those of nested arrays',
+    'The frame is decoded up to the count of that array.',
+  ],
   [count(limits.MAX_UNKNOWN_TAGS), 'Unknown tagged fields in one frame', 'The rest of the frame is not decoded.'],
   [
     count(limits.MAX_CONNECTIONS),

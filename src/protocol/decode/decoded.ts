@@ -46,7 +46,7 @@ export interface DecodeError {
   /**
    * - `truncated`: bytes of the frame are missing, because of a gap, the snapshot length or the end of the capture.
    * - `malformed`: the bytes violate the schema.
-   * - `too-large`: the frame exceeds one of our own limits (`MIN_BYTES_PER_FIELD`, `MAX_UNKNOWN_TAGS`).
+   * - `too-large`: the frame exceeds one of our own limits (`MAX_TAPE_ENTRIES`, `MIN_BYTES_PER_FIELD`, `MAX_UNKNOWN_TAGS`).
    */
   readonly code: 'truncated' | 'malformed' | 'too-large';
   readonly message: string;

@@ -40,6 +40,7 @@ export class Interpreter {
   frameEnd = 0;
   private bytes: Uint8Array = NO_BYTES;
   private origin = 0;
+  private messageStart = 0;
   /** The number of the message's bytes that are available. */
   private messageBytes = 0;
   /** Index after the length that {@link lengthOf} or {@link varint} last read. */
@@ -60,6 +61,7 @@ export class Interpreter {
   message(plan: MessagePlan, bytes: Uint8Array, origin: number, start: number, end: number): number {
     this.bytes = bytes;
     this.origin = origin;
+    this.messageStart = start;
     this.messageBytes = end - start;
     this.end = end;
     this.frameEnd = origin + 4;
@@ -186,6 +188,7 @@ export class Interpreter {
     const element = node.element as PlanNode;
     // Kafka applies the same bound: every element takes at least one byte.
     if (count > this.frameEnd - at) return this.failExceedsFrame(start, `array count ${count}`);
+    if (count * (1 + element.fields.length) > MAX_TAPE_ENTRIES) return this.failAtLimit(start, MAX_TAPE_ENTRIES, 'fields in one array');
     const index = this.open(node, start, count);
     if (index === FAILED) return FAILED;
     for (let i = 0; i < count; i++) {
@@ -371,7 +374,7 @@ export class Interpreter {
 
   private grow(at: number): boolean {
     const entries = this.tape.length / WORDS;
-    const grownEntries = nextTapeEntries(entries, this.messageBytes);
+    const grownEntries = nextTapeEntries(entries, at - this.messageStart, this.messageBytes);
     if (grownEntries <= entries) {
       this.failAtLimit(at, entries, 'fields in one frame');
       return false;
@@ -421,9 +424,12 @@ export class Interpreter {
 }
 
 /** Memory isn't committed until it is written, so a long tape grows in two large steps, which saves copying it. */
-function nextTapeEntries(entries: number, messageBytes: number): number {
+function nextTapeEntries(entries: number, decodedBytes: number, messageBytes: number): number {
   if (entries < LONG_TAPE_ENTRIES) return 2 * entries;
   if (entries < MAX_TAPE_ENTRIES) return MAX_TAPE_ENTRIES;
+
+  // Fields this small are filler, such as the zeros after nested counts. The frame's remaining bytes don't earn them more room.
+  if (decodedBytes < entries * MIN_BYTES_PER_FIELD) return entries;
   return Math.min(Math.floor(messageBytes / MIN_BYTES_PER_FIELD), MAX_ADDRESSABLE_ENTRIES);
 }
 
