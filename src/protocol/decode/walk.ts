@@ -20,6 +20,11 @@ export function nextAt(decoded: Decoded, index: number): number {
   return decoded.tape[index + Word.next] as number;
 }
 
+/** Where the entry at `index` lies in the message's `bytes`. */
+export function byteRangeOf({ origin, tape }: Decoded, index: number): [start: number, end: number] {
+  return [origin + (tape[index + Word.start] ?? 0), origin + (tape[index + Word.end] ?? 0)];
+}
+
 /** Index of the header's entry, or {@link NO_ENTRY}. */
 export function headerEntry(decoded: Decoded): number {
   return sectionEntry(decoded, decoded.plan.header);
