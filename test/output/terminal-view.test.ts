@@ -322,7 +322,7 @@ test.serial('under --non-default, removing the last override and setting it agai
     'topic orders: 1 config',
     "x | 1 → 7 | the broker's default | (changed since #1; was set on the topic)",
     'topic orders: 1 config',
-    "x | 7 → 1 | set on the topic | (changed since #2; was the broker's default)",
+    "x | 7 → 1 | set on the topic | (changed since #3; was the broker's default)",
   ]);
 });
 

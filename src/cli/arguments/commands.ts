@@ -236,12 +236,12 @@ EXCHANGE is one of:
     examples: [
       ['$0 show 17 capture.pcap', 'the exchange that kafka-dissect capture.pcap numbers 17'],
       ['$0 show 17 --api all capture.pcap', 'exchange 17 of the list that --api all prints'],
-      ['$0 show 17 --key retention.ms capture.pcap', 'only one of its configs'],
+      ['$0 show 17 --topic orders --key retention.ms capture.pcap', 'only one config of one topic'],
       ['$0 show "record:orders-1@311" --show-records capture.pcap', 'the record at offset 311 in partition 1 of topic orders'],
       ['$0 show packet:2010 -f tree capture.pcap > exchange.txt', 'as text, to share'],
     ],
     options: options.showOptions,
-    explains: ['keylog', 'api', 'key', 'format', 'local', 'full', 'no-about', 'depth', 'redact', 'show-secrets', 'show-records'],
+    explains: ['keylog', 'api', 'topic', 'key', 'format', 'local', 'full', 'no-about', 'depth', 'redact', 'show-secrets', 'show-records'],
     load: () => import('../commands/show.ts'),
   }),
   defineCommand({

@@ -1,4 +1,5 @@
 import { Parser } from 'yargs/helpers';
+import { filterWords, type OptionWords, withPlaceholders } from '../../base/text/filter-words.ts';
 import type { Filter } from '../../filters/filter.ts';
 import type { FilterOptions } from '../../filters/filter-options.ts';
 import type { Parsed } from './command.ts';
@@ -18,4 +19,10 @@ export async function filterOf(parsed: FilterArguments): Promise<Filter | null> 
   if (!NAMES.some((name) => name in parsed)) return null;
   const { Filter } = await import('../../filters/filter.ts');
   return Filter.of(filterOptionsOf(parsed));
+}
+
+/** The options that select parts of an exchange, which `show` takes too. With `isRedacted`, names become placeholders. */
+export function contentFilterWords({ resource, topic, group, key, nonDefault }: FilterOptions, isRedacted: boolean): OptionWords[] {
+  const words = filterWords({ resource, topic, group, key, nonDefault });
+  return isRedacted ? withPlaceholders(words) : words;
 }

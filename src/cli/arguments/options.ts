@@ -190,7 +190,11 @@ export const showOptions = {
   ),
   ...captureOptions,
   api: { ...apiOptions.api, describe: 'Number the exchanges of these APIs instead of DescribeConfigs: give the --api of the list' },
+  resource: filterOptions.resource,
+  topic: filterOptions.topic,
+  group: filterOptions.group,
   key: filterOptions.key,
+  'non-default': filterOptions['non-default'],
   ...messageOptions,
   ...timeOptions,
 };

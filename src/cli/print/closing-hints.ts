@@ -5,6 +5,7 @@ import { paint } from '../../output/theme.ts';
 import { wrapCommand, wrapText } from '../../output/wrap.ts';
 import { apiKeysOf, apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import type { PrintArguments } from '../arguments/chosen-format.ts';
+import { contentFilterWords, filterOptionsOf } from '../arguments/filter-options.ts';
 import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
 import { suggestedCommand } from '../run/suggested-command.ts';
@@ -45,14 +46,26 @@ export async function printFailureHint(unanswered: number, parsed: PrintArgument
   if (failures.length > 0) await printHint(`${failures.join(' ')} To look for the cause:`, ['summary'], parsed, run);
 }
 
+/** The exchange that the example of `show` names. */
+export interface ExampleExchange {
+  readonly number: number;
+  /** False if the list may have it for another reason, such as an error. `show` would then reject it with `--key` or `--non-default`. */
+  readonly hasSelectedConfig: boolean;
+}
+
 /**
  * Ends a numbered list with an example `show` command. Exchange numbers count only the selected APIs, so `show` needs the same `--api`. A
  * hint that would go to stderr is given only if `--api` selects other APIs than the default.
  */
-export async function printShowHint(number: number, parsed: PrintArguments, run: Run): Promise<void> {
+export async function printShowHint(example: ExampleExchange, parsed: PrintArguments, run: Run): Promise<void> {
   const api = apiWords(parsed.api);
   if (run.inputs.isInterface || (!hasHintsInOutput(parsed, run) && api.length === 0)) return;
-  await printHint('To see one exchange in full:', ['show', String(number), ...api], parsed, run);
+
+  const options = filterOptionsOf(parsed);
+  const { key, nonDefault, ...withoutConfigOptions } = options;
+  const filters = contentFilterWords(example.hasSelectedConfig ? options : withoutConfigOptions, run.redactor !== null);
+  const words = withOptions(['show', String(example.number), ...api], filters);
+  await printHint(`To see one exchange in ${filters.length > 0 ? 'detail' : 'full'}:`, words, parsed, run);
 }
 
 /** `-f table` is a copy of the screen. Scripts may read the other formats, so in a pipe their hints go to stderr. */

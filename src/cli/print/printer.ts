@@ -4,21 +4,24 @@ import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { DecodedExchangeSink } from '../../dissection/interfaces.ts';
 import { NdjsonPrinter } from '../../output/ndjson/ndjson.ts';
+import { configCount } from '../../output/tree/folded-configs.ts';
 import type { TreeOptions } from '../../output/tree/tree.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { chosenFormat, type PrintArguments } from '../arguments/chosen-format.ts';
 import { timeStyle } from '../arguments/time-style.ts';
 import type { Streams } from '../io/streams.ts';
 import { createTerminalTheme, terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
+import type { ExampleExchange } from './closing-hints.ts';
 
 /** Prints into the run's writer. */
 export interface ExchangePrinter {
   exchange(exchange: DecodedExchange): void;
   /** Present if the printer shows config writes between the exchanges. */
   readonly configWrite?: DecodedExchangeSink['configWrite'];
-  /** Present if the printer compares exchanges. Whether printing this one would show a changed config, a new error or the end of one. */
-  readonly hasNews?: (exchange: DecodedExchange) => boolean;
+  /** Present if the printer compares exchanges. Takes one without a selected config, and returns whether to print it anyway. */
+  readonly offer?: (exchange: DecodedExchange) => boolean;
   /** To be called after the last exchange. */
   finish?(): Promise<void>;
   /** Present with `--events`. */
@@ -29,9 +32,10 @@ export interface ExchangePrinter {
 interface TextPrinter {
   print(exchange: DecodedExchange): void;
   printWrite?(exchange: DecodedExchange, isForwarded: boolean): boolean;
+  rememberWrite?(exchange: DecodedExchange): void;
   readonly hasChanges?: boolean;
   readonly listedResources?: number;
-  hasNews?(exchange: DecodedExchange): boolean;
+  offer?(exchange: DecodedExchange): boolean;
   /** Prints any buffered output. */
   finish?(): void;
 }
@@ -46,19 +50,23 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
   const writes = shownWrites(parsed, isFiltered);
   const printer = await printers[format](parsed, run);
   const showsNumbers = format === 'line' || format === 'table' || (run.streams.terminal !== null && parsed.format !== 'tree');
-  let firstNumber: number | null = null;
+  let example: ExampleExchange | null = null;
   let unanswered = 0;
   return {
-    ...(printer.hasNews && { hasNews: printer.hasNews.bind(printer) }),
+    ...(printer.offer && { offer: printer.offer.bind(printer) }),
     ...(writes !== 'none' && {
-      configWrite(exchange, isForwarded) {
-        const isListed = printer.printWrite?.(exchange, isForwarded);
-        if (isListed && isUnanswered(exchange)) unanswered++;
+      configWrite({ write, isListed }, isForwarded) {
+        if (!isListed) {
+          printer.rememberWrite?.(write);
+          return;
+        }
+        const isPrinted = printer.printWrite?.(write, isForwarded);
+        if (isPrinted && isUnanswered(write)) unanswered++;
         run.writer.recordEnded();
       },
     }),
     exchange(exchange) {
-      firstNumber ??= exchange.number;
+      example ??= exampleOf(exchange);
       if (isUnanswered(exchange)) unanswered++;
       printer.print(exchange);
       run.writer.recordEnded();
@@ -68,14 +76,19 @@ export async function createPrinter(parsed: PrintArguments, run: Run, isFiltered
       if (!showsNumbers) return;
       const { printFailureHint, printKeyHint, printShowHint, printTimelineHint } = await import('./closing-hints.ts');
       // Without exchanges or unanswered writes, the note about the empty result names the refused connections.
-      if (format !== 'line' && (firstNumber !== null || unanswered > 0)) await printFailureHint(unanswered, parsed, run);
-      if (firstNumber === null) return;
+      if (format !== 'line' && (example !== null || unanswered > 0)) await printFailureHint(unanswered, parsed, run);
+      if (example === null) return;
       const { hasChanges, listedResources = 0 } = printer;
       if (format === 'configs' && parsed.key !== undefined) await printKeyHint(listedResources, parsed, run);
       if (hasChanges !== undefined) await printTimelineHint({ showsAllWrites: writes === 'all', hasChanges }, parsed, run);
-      await printShowHint(firstNumber, parsed, run);
+      await printShowHint(example, parsed, run);
     },
   };
+}
+
+function exampleOf({ number, exchange, response, leftOut }: DecodedExchange): ExampleExchange {
+  if (exchange.apiKey !== DESCRIBE_CONFIGS || response === null) return { number, hasSelectedConfig: true };
+  return { number, hasSelectedConfig: configCount(response, leftOut?.response) > 0 };
 }
 
 /** The writes that the view prints: all that the capture has, those that match a filter, or none. */

@@ -11,7 +11,7 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange } from '../../pipeline/kafka/exchange.ts';
 import { unreadTexts } from '../../wording/unread.ts';
 import { chosenFormat, type PrintArguments } from '../arguments/chosen-format.ts';
-import { filterOf } from '../arguments/filter-options.ts';
+import { contentFilterWords, filterOf } from '../arguments/filter-options.ts';
 import type { WantedExchange } from '../arguments/wanted-exchange.ts';
 import type { Run } from '../run/run.ts';
 import { UsageError } from '../usage-error.ts';
@@ -39,7 +39,7 @@ export class ShowOutput {
   readonly #wanted: WantedExchange;
   readonly #run: Run;
   readonly #printer: Printer;
-  /** The filter for `--key`. */
+  /** Selects the resources and configs to print. */
   readonly #filter: Filter | null;
   /** The user may have taken the number from a list made with `--api`, where it meant another exchange. */
   readonly #isNumberAmbiguous: boolean;
@@ -48,7 +48,8 @@ export class ShowOutput {
   #matchCount = 0;
 
   static async create(wanted: WantedExchange, parsed: PrintArguments, run: Run): Promise<ShowOutput> {
-    return new ShowOutput(wanted, parsed, run, await printerOf(parsed, run), await filterOf(parsed));
+    const filter = await filterOf(parsed);
+    return new ShowOutput(wanted, parsed, run, await printerOf(parsed, run, filter), filter);
   }
 
   private constructor(wanted: WantedExchange, parsed: PrintArguments, run: Run, printer: Printer, filter: Filter | null) {
@@ -69,7 +70,11 @@ export class ShowOutput {
 
   /** The error message for when nothing was found. */
   get notFoundMessage(): string {
-    if (this.#matchCount > 0) return `that exchange has no config that matches --key ${this.#filter?.options.key}`;
+    if (this.#matchCount > 0 && this.#filter !== null) {
+      const options = contentFilterWords(this.#filter.options, this.#run.redactor !== null).flat();
+      return `that exchange has no ${this.#filter.choosesConfigs ? 'config' : 'resource'} that matches ${options.join(' ')}`;
+    }
+
     const absence = this.#wanted.notFoundMessage(this.#exchangeCount);
     return this.#isNumberAmbiguous ? `${absence}.\nOnly DescribeConfigs were counted. ${NUMBERING_NOTE}` : absence;
   }
@@ -116,12 +121,12 @@ export function notFoundError(run: Run, message: string): UsageError {
   return new UsageError([...unreadTexts(unreadConnections(run.unread)).map((text) => `${text}.`), message].join('\n'));
 }
 
-async function printerOf(parsed: PrintArguments, run: Run): Promise<Printer> {
+async function printerOf(parsed: PrintArguments, run: Run, filter: Filter | null): Promise<Printer> {
   const { streams, writer } = run;
   const withoutHex = { ...parsed, hex: false };
   const format = chosenFormat(withoutHex, streams);
-  // The byte layout can't omit configs, so with `--key` it is printed only on request.
-  const hex = parsed.hex === true || parsed.key === undefined;
+  // The byte layout can't omit configs, so with a filter it is printed only on request.
+  const hex = parsed.hex === true || filter === null;
   if (format === 'tree') return new ShowPrinter(writer.buffer, await treeOptions({ ...parsed, hex }, streams));
   const { exchange } = await createPrinter(withoutHex, run);
   if (format !== 'ndjson') return { exchange };

@@ -12,6 +12,7 @@ import type { TopicNames } from '../../protocol/decode/topic-names.ts';
 import { apiNames, recordRowApis } from '../../protocol/schema/api-keys.ts';
 import { recordUnreadTexts } from '../../wording/unread.ts';
 import { chosenFormat, type PrintArguments } from '../arguments/chosen-format.ts';
+import { contentFilterWords, filterOptionsOf } from '../arguments/filter-options.ts';
 import type { RecordAddress } from '../arguments/wanted-exchange.ts';
 import { noteText } from '../run/reporter.ts';
 import type { Run } from '../run/run.ts';
@@ -29,6 +30,8 @@ const TOPIC_ID = /^[\w-]{21}[AQgw]$/;
  */
 export async function showRecord(address: RecordAddress, parsed: PrintArguments, run: Run): Promise<void> {
   if (parsed.key !== undefined) throw new UsageError('--key selects configs, and a record has none');
+  const [option] = contentFilterWords(filterOptionsOf(parsed), false).flat();
+  if (option !== undefined) throw new UsageError(`${option} selects parts of an exchange, and does not apply to a record`);
 
   const format = chosenFormat({ ...parsed, hex: false }, run.streams);
   const history = new OffsetHistory(address.offset);

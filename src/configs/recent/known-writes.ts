@@ -1,11 +1,11 @@
 import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
-import { isSameValue, listItems } from '../../protocol/schema/config-verdicts.ts';
-import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, STATIC_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
-import { rankOf } from '../levels.ts';
+import { isMisplaced, topicKeyOf } from '../../protocol/schema/config-keys.ts';
+import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, STATIC_BROKER_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
 import { fallbackKeys } from '../synonyms.ts';
-import { ownSource } from '../values.ts';
-import type { ConfigDifference } from './differences.ts';
+import { isClusterDefault, ownSource } from '../values.ts';
+import type { ConfigDifference, ResponseRef } from './differences.ts';
+import { contradicts, isAboveAllBrokers, isBelow, resultsIn } from './edit-results.ts';
 import type { MemoryLimit } from './memory-limit.ts';
 import { actualValue, type ShownConfig, type ShownEdit, type ShownValue } from './shown-config.ts';
 
@@ -14,8 +14,11 @@ const ALL_BROKERS: Resource = { type: BROKER, name: '' };
 /** A write of one resource that the cluster accepted. */
 export interface ConfirmedWrite extends Resource {
   readonly edits: readonly ShownEdit[];
-  /** It deletes all the keys that it doesn't set, as AlterConfigs does. */
-  readonly replacesAll: boolean;
+  /**
+   * What becomes of the keys that it doesn't name. AlterConfigs deletes them. They are `reset` when a topic is deleted or created, after
+   * which the server may give the new topic overrides of its own.
+   */
+  readonly otherKeys: 'kept' | 'deleted' | 'reset';
   readonly cluster: number | null;
   readonly sentAt: PacketTime;
   readonly answeredAt: PacketTime;
@@ -24,14 +27,32 @@ export interface ConfirmedWrite extends Resource {
 interface LastEdit extends Pick<ConfirmedWrite, 'sentAt' | 'answeredAt'> {
   /** Null for a deletion. */
   readonly edit: ShownEdit | null;
+  /** Whether responses should show its result. */
+  isExpected: boolean;
+  /** The number of the first exchange that described it: in the written resource, and in a broker or topic that inherits it. */
+  readonly firstReads: { own?: number; broker?: number; topic?: number };
 }
+
+/** An accepted edit whose result the first response after it lacks. */
+export interface UnconfirmedEdit {
+  /** The key of the described config. */
+  readonly key: string;
+  readonly writtenKey: string;
+  /** Null for a deletion. */
+  readonly edit: ShownEdit | null;
+  /** It was written for all brokers, and the described resource should inherit it. */
+  readonly isInherited: boolean;
+}
+
+type Reader = keyof LastEdit['firstReads'];
+type DescribedResource = Resource & { readonly configs: readonly ShownConfig[] };
 
 interface Difference extends Pick<ConfigDifference, 'since' | 'seen'> {
   readonly before: ShownConfig | null;
   readonly after: ShownConfig | null;
 }
 
-/** Remembers the last accepted write of each config, to tell a change from a disagreement of two servers. */
+/** Remembers the last accepted write of each config, to tell a change from a disagreement of two servers, and to check its result. */
 export class KnownWrites {
   /** By cluster and resource, and then by key. The key null stands for all other keys, after a write that replaced all configs. */
   readonly #edits = new Map<string, Map<string | null, LastEdit>>();
@@ -47,8 +68,10 @@ export class KnownWrites {
     if (!this.#edits.has(id) && this.#limit.reserve(id)) this.#edits.set(id, new Map());
     const byKey = this.#edits.get(id);
     if (byKey === undefined) return;
-    const deleted = { edit: null, sentAt, answeredAt };
-    if (write.replacesAll) for (const key of [null, ...byKey.keys()]) byKey.set(key, deleted);
+
+    const lastEditOf = (edit: ShownEdit | null, isExpected: boolean) => ({ edit, sentAt, answeredAt, isExpected, firstReads: {} });
+    if (write.otherKeys !== 'kept')
+      for (const key of [null, ...byKey.keys()]) byKey.set(key, lastEditOf(null, write.otherKeys === 'deleted'));
     for (const edit of write.edits) {
       // Only growth is counted, so that a tool that writes the same keys all day doesn't use up the limit.
       const known = byKey.get(edit.key);
@@ -58,12 +81,82 @@ export class KnownWrites {
         this.#edits.delete(id);
         return;
       }
-      byKey.set(edit.key, edit.operation === 'delete' ? deleted : { edit, sentAt, answeredAt });
+      byKey.set(edit.key, lastEditOf(edit.operation === 'delete' ? null : edit, !isMisplaced(write.type, edit.key)));
     }
   }
 
+  /** After a write with an unknown result, responses need not show the earlier edits of its keys. Null stands for all keys. */
+  addUncertain(cluster: number | null, resource: Resource, keys: readonly string[] | null): void {
+    const editsByKey = this.#edits.get(idOf(cluster, resource));
+    if (editsByKey === undefined) return;
+
+    for (const key of keys ?? editsByKey.keys()) {
+      const last = editsByKey.get(key) ?? editsByKey.get(null);
+      if (last !== undefined) last.isExpected = false;
+    }
+  }
+
+  /**
+   * Marks the edits that a response is the first to describe, and returns those whose result it lacks. A second call for the same response
+   * returns the same. `askedKeys` are the keys that it must list if they are set, or null for all.
+   */
+  readBack(resource: DescribedResource, askedKeys: readonly string[] | null, seen: ResponseRef): UnconfirmedEdit[] {
+    const own = this.#readBackFrom(resource, 'own', resource, askedKeys, seen);
+    if (isClusterDefault(resource)) return [...own, ...this.#readBackAbsentDefaults(resource, askedKeys, seen)];
+    if (resource.type !== TOPIC && resource.type !== BROKER) return own;
+    return [...own, ...this.#readBackFrom(ALL_BROKERS, resource.type === TOPIC ? 'topic' : 'broker', resource, askedKeys, seen)];
+  }
+
+  #readBackFrom(
+    written: Resource,
+    reader: Reader,
+    resource: DescribedResource,
+    askedKeys: readonly string[] | null,
+    seen: ResponseRef,
+  ): UnconfirmedEdit[] {
+    const editsByKey = this.#edits.get(idOf(seen.cluster, written));
+    // Most responses follow no new write, and their configs then need not be read.
+    if (editsByKey === undefined || !hasUnreadEdit(editsByKey, reader, seen)) return [];
+
+    const isInherited = reader !== 'own';
+    const unconfirmed: UnconfirmedEdit[] = [];
+    for (const config of resource.configs) {
+      if (isInherited && (config.source === null || isAboveAllBrokers(config))) continue;
+      const writtenKey = reader === 'topic' ? fallbackKeys(TOPIC, config.key)[0] : config.key;
+      if (writtenKey === undefined) continue;
+      const last = editsByKey.get(writtenKey) ?? editsByKey.get(null);
+      if (last === undefined || !awaitsRead(last, reader, seen)) continue;
+
+      // Only selected edits are remembered, and `--non-default` must not hide that one of them left the default in place.
+      const isSelected = config.isChosen || (last.edit !== null && config.origin === 'default');
+      const isContradicted = isSelected && contradicts(config, last.edit, written);
+      if (isContradicted) unconfirmed.push({ key: config.key, writtenKey, edit: last.edit, isInherited });
+      // A response with only some keys can't confirm that all omitted keys are gone.
+      if (isContradicted || askedKeys === null || editsByKey.has(writtenKey)) last.firstReads[reader] = seen.number;
+    }
+    return unconfirmed;
+  }
+
+  /** The defaults of all brokers are described only if they are set (`ConfigHelper.describeConfigs`). */
+  #readBackAbsentDefaults(resource: DescribedResource, askedKeys: readonly string[] | null, seen: ResponseRef): UnconfirmedEdit[] {
+    const editsByKey = this.#edits.get(idOf(seen.cluster, resource));
+    if (editsByKey === undefined) return [];
+
+    const describedKeys = new Set(resource.configs.map(({ key }) => key));
+    const unconfirmed: UnconfirmedEdit[] = [];
+    for (const key of askedKeys ?? editsByKey.keys()) {
+      const last = editsByKey.get(key);
+      if (last === undefined || (key !== null && describedKeys.has(key)) || !awaitsRead(last, 'own', seen)) continue;
+
+      last.firstReads.own = seen.number;
+      const { edit } = last;
+      if (edit?.value && edit.operation !== 'subtract') unconfirmed.push({ key: edit.key, writtenKey: edit.key, edit, isInherited: false });
+    }
+    return unconfirmed;
+  }
+
   /** The keys whose described value is the one that was last written to the resource. Its configs are read only if it was written. */
-  writtenKeys(cluster: number | null, resource: Resource & { readonly configs: readonly ShownConfig[] }): string[] {
+  writtenKeys(cluster: number | null, resource: DescribedResource): string[] {
     const editsByKey = this.#edits.get(idOf(cluster, resource));
     if (editsByKey === undefined) return [];
 
@@ -99,6 +192,20 @@ export class KnownWrites {
   }
 }
 
+function hasUnreadEdit(editsByKey: ReadonlyMap<string | null, LastEdit>, reader: Reader, seen: ResponseRef): boolean {
+  for (const [key, last] of editsByKey) {
+    const appliesToReader = reader !== 'topic' || key === null || topicKeyOf(key) !== null;
+    if (appliesToReader && awaitsRead(last, reader, seen)) return true;
+  }
+  return false;
+}
+
+/** A request that was sent before the write was acknowledged may rightly get the old value. */
+function awaitsRead({ isExpected, firstReads, answeredAt }: LastEdit, reader: Reader, seen: ResponseRef): boolean {
+  const wasReadBefore = (firstReads[reader] ?? seen.number) !== seen.number;
+  return isExpected && !wasReadBefore && nanosBetween(answeredAt, seen.askedAt) >= 0;
+}
+
 /** Whether an edit of the level `source` turns the old config into the new one. The written value confirms it, whatever its source. */
 function leadsTo({ edit }: LastEdit, source: number | null, { before, after }: Difference): boolean {
   if (source === null) return false;
@@ -110,11 +217,6 @@ function leadsTo({ edit }: LastEdit, source: number | null, { before, after }: D
   // Brokers withhold secrets, so only the source shows that one was written. DescribeConfigs v0 has no sources.
   if (actualValue(after) === null && (after.source ?? source) !== source) return false;
   return !isBelow(before, source) || inheritAlike(before, after);
-}
-
-/** Whether a config is set on the resource or on one broker, so that the defaults of all brokers don't affect it. */
-function isAboveAllBrokers(config: ShownValue | null): boolean {
-  return config !== null && config.source !== null && rankOf(config.source) < rankOf(DYNAMIC_DEFAULT_BROKER_CONFIG);
 }
 
 /**
@@ -134,17 +236,4 @@ function isOfOneBroker(config: ShownValue | null | undefined): boolean {
 
 function idOf(cluster: number | null, { type, name }: Resource): string {
   return `${cluster ?? 0} ${type} ${name}`;
-}
-
-/** Whether a config is absent, or has its value from a lower level than `source`. */
-function isBelow(config: ShownValue | null, source: number): boolean {
-  return config === null || rankOf(config.source ?? source) > rankOf(source);
-}
-
-function resultsIn(edit: ShownEdit, config: ShownValue): boolean {
-  const value = actualValue(config) ?? null;
-  if (value === null) return config.isSensitive;
-  if (edit.operation === 'set') return edit.checksum === config.checksum && isSameValue(edit.value, value);
-  const items = new Set(listItems(value));
-  return listItems(edit.value ?? '').every((item) => items.has(item) === (edit.operation === 'append'));
 }

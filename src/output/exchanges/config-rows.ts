@@ -53,9 +53,9 @@ function valueRow(config: ShownValue, full: boolean): ConfigRow {
 /** The rows below a config: the broker's key that its value comes from, and the values that it overrides. A default has none. */
 export function synonymRows(config: ShownConfig, withDefaults: boolean, full: boolean): ConfigRow[] {
   if (config.origin === 'default') return [];
-  const overridden = overriddenSynonyms(config);
+  const overridden = new Set(overriddenSynonyms(config));
   return config.synonyms.flatMap((synonym) => {
-    const isInEffect = !overridden.includes(synonym);
+    const isInEffect = !overridden.has(synonym);
     const isShown = isInEffect
       ? withDefaults && synonym.key !== config.key && config.origin !== 'dynamic'
       : withDefaults || synonym.origin !== 'default';

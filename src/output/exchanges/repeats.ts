@@ -3,7 +3,7 @@ import { hostOf } from '../../base/text/endpoint.ts';
 import { utf8Text } from '../../base/wire/text.ts';
 import type { ConfigDifference } from '../../configs/recent/differences.ts';
 import { KnownConfigs, type ResourceResult } from '../../configs/recent/known-configs.ts';
-import { KnownWrites } from '../../configs/recent/known-writes.ts';
+import { type ConfirmedWrite, KnownWrites, type UnconfirmedEdit } from '../../configs/recent/known-writes.ts';
 import type { MemoryLimit } from '../../configs/recent/memory-limit.ts';
 import { ownSource } from '../../configs/values.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
@@ -11,7 +11,7 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
 import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
-import { ALTER_CONFIGS, apiNames, DELETE_TOPICS, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { ALTER_CONFIGS, apiNames, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { configKey } from '../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../protocol/schema/enums.ts';
@@ -39,9 +39,11 @@ export interface News {
   readonly known: ReadonlySet<string>;
   /** By the title of the resource: the keys whose value is the one that a request wrote. */
   readonly writtenKeys: ReadonlyMap<string, ReadonlySet<string>>;
+  /** By the title of the resource: the accepted edits whose result the response lacks. */
+  readonly unconfirmed: ReadonlyMap<string, readonly UnconfirmedEdit[]>;
 }
 
-export const NO_NEWS: News = { differences: [], endedErrors: new Map(), known: new Set(), writtenKeys: new Map() };
+export const NO_NEWS: News = { differences: [], endedErrors: new Map(), known: new Set(), writtenKeys: new Map(), unconfirmed: new Map() };
 
 /** An exchange that says nothing new. */
 export interface Repeat {
@@ -114,19 +116,18 @@ export class PrintedExchanges {
   }
 
   /** Remembers a write, so that its result counts as a change whichever server reports it. */
-  addWrite({ type, name, edits }: ResourceWrite, { exchange: { apiKey, request, response }, cluster, leftOut }: DecodedExchange): void {
-    if (response === null) return;
-    // With a filter, `edits` may lack keys that the request sets.
-    const replacesAll = apiKey === DELETE_TOPICS || (apiKey === ALTER_CONFIGS && !leftOut?.request?.size);
-    this.#writes.add({
-      type,
-      name,
-      edits,
-      replacesAll,
-      cluster: cluster?.number ?? null,
-      sentAt: request.first,
-      answeredAt: response.first,
-    });
+  addWrite(write: ResourceWrite, decoded: DecodedExchange): void {
+    const { type, name, selectedEdits: edits, isCutShort, error } = write;
+    const { apiKey, request, response } = decoded.exchange;
+    const cluster = decoded.cluster?.number ?? null;
+    const otherKeys = effectOnOtherKeys(apiKey);
+
+    if (error?.kind === 'uncertain') {
+      const namesAllKeys = otherKeys === 'kept' && !isCutShort;
+      this.#writes.addUncertain(cluster, write, namesAllKeys ? edits.map(({ key }) => key) : null);
+    } else if (error === null && response !== null) {
+      this.#writes.add({ type, name, edits, otherKeys, cluster, sentAt: request.first, answeredAt: response.first });
+    }
   }
 
   /** The keys that a write gives another value than responses have shown, or whose override it deletes. */
@@ -139,15 +140,21 @@ export class PrintedExchanges {
     return new Set(changing.map(({ key }) => key));
   }
 
-  /** Whether the exchange has a config that differs from earlier ones, a new error, or the end of one. It isn't remembered. */
+  /** Whether the exchange has a config that differs from earlier ones or from a write, a new error, or the end of one. */
   hasNews(decoded: DecodedExchange): boolean {
     const parties = partiesOf(decoded);
     for (const description of this.#descriptions(decoded)) {
-      const { resource } = description;
+      const { resource, keys, seen } = description;
       if (!isSameError(this.#errors.get(`${parties} ${resource.title}`) ?? null, resource)) return true;
-      if (resource.error === null && this.#configs.compare(description).differences.length > 0) return true;
+      if (resource.error !== null) continue;
+      if (this.#configs.compare(description).differences.length > 0 || this.#writes.readBack(resource, keys, seen).length > 0) return true;
     }
     return false;
+  }
+
+  /** Remembers the configs of an exchange that is not printed. */
+  rememberValues(decoded: DecodedExchange): void {
+    for (const description of this.#descriptions(decoded)) if (description.resource.error === null) this.#configs.remember(description);
   }
 
   /** Remembers an exchange, and returns how it compares with the earlier ones. */
@@ -162,7 +169,7 @@ export class PrintedExchanges {
     const precedents = this.#recordExchange(decoded, request, currentResponse);
     const { firstWithRequest, firstWithResponse } = precedents;
     const wereDifferencesShown = this.#recordDisagreements(news.differences, decoded);
-    const hasNews = !wereDifferencesShown || resources.hasNewError || news.endedErrors.size > 0;
+    const hasNews = !wereDifferencesShown || resources.hasNewError || news.endedErrors.size > 0 || news.unconfirmed.size > 0;
 
     const isNewServer = precedents.lastToAnyClient === null && !this.#limit.isReached;
     const isRepeat = !hasNews && !hasUnknown && repeatsLastResponse(currentResponse, precedents, isNewServer);
@@ -172,7 +179,8 @@ export class PrintedExchanges {
 
     const isDescribedAgain = this.#describesManyAgain(decoded, response, resources);
     const isAskedAgain = firstWithRequest !== null && !hasUnknown;
-    if (news.differences.length > 0 && (isAskedAgain || isDescribedAgain)) return { ...news, kind: 'changed' };
+    const hasNotableValues = news.differences.length > 0 || news.unconfirmed.size > 0;
+    if (hasNotableValues && (isAskedAgain || isDescribedAgain)) return { ...news, kind: 'changed' };
     if (isDescribedAgain && !hasNews && !exchangeTiming(decoded).throttleMs) {
       return { ...news, kind: 'repeat', firstNumber: null, hasError, isNewServer: resources.isNewAtServer };
     }
@@ -208,6 +216,7 @@ export class PrintedExchanges {
     const parties = partiesOf(decoded);
     const known = new Set<string>();
     const writtenKeys = new Map<string, ReadonlySet<string>>();
+    const unconfirmed = new Map<string, readonly UnconfirmedEdit[]>();
     const withNewSynonyms: string[] = [];
     let hasUnknown = false;
     let areAllKnown = true;
@@ -234,10 +243,12 @@ export class PrintedExchanges {
 
       const written = this.#writes.writtenKeys(description.seen.cluster, resource);
       if (written.length > 0) writtenKeys.set(title, new Set(written));
+      const unconfirmedEdits = this.#writes.readBack(resource, keys, description.seen);
+      if (unconfirmedEdits.length > 0) unconfirmed.set(title, unconfirmedEdits);
     }
     // The synonyms of many topics are not listed, so they are no reason to list these topics again.
     if (known.size < MANY_RESOURCES) for (const title of withNewSynonyms) if (known.delete(title)) areAllKnown = false;
-    return { news: { differences, endedErrors, known, writtenKeys }, hasUnknown, areAllKnown, hasNewError, isNewAtServer };
+    return { news: { differences, endedErrors, known, writtenKeys, unconfirmed }, hasUnknown, areAllKnown, hasNewError, isNewAtServer };
   }
 
   *#descriptions(decoded: DecodedExchange): Generator<ResourceResult & { readonly resource: ShownResource }> {
@@ -286,6 +297,11 @@ export class PrintedExchanges {
     // Not `every`: isKnown must record all differences, including those after the first new one.
     return !differences.map(isKnown).includes(false);
   }
+}
+
+function effectOnOtherKeys(apiKey: number): ConfirmedWrite['otherKeys'] {
+  if (apiKey === INCREMENTAL_ALTER_CONFIGS) return 'kept';
+  return apiKey === ALTER_CONFIGS ? 'deleted' : 'reset';
 }
 
 function repeatsLastResponse(response: LastResponse, { lastToClient, lastToAnyClient }: Precedents, isNewServer: boolean): boolean {

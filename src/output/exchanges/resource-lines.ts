@@ -3,13 +3,15 @@ import { visibleText } from '../../base/text/config-values.ts';
 import { countText, plural, pluralize } from '../../base/text/quantities.ts';
 import { caveatOf } from '../../configs/caveats.ts';
 import { type ConfigDifference, hasNewValue } from '../../configs/recent/differences.ts';
+import type { UnconfirmedEdit } from '../../configs/recent/known-writes.ts';
 import type { ShownConfig, ShownValue } from '../../configs/recent/shown-config.ts';
+import { MAX_ROWS_PER_RESOURCE } from '../../limits.ts';
 import { misplacedText } from '../../protocol/schema/config-keys.ts';
 import { type ConfigOrigin, parentLoggers } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
 import { STATIC_CONFIG } from '../../wording/config-source.ts';
 import { isWhole, type ShownResource } from '../shown-configs.ts';
-import { configRow, differenceRow, isOverride, synonymRows } from './config-rows.ts';
+import { configRow, differenceRow, isOverride, settingText, synonymRows } from './config-rows.ts';
 import { type ConfigRow, configTableLines, OVERRIDE_MARK } from './config-table.ts';
 import type { ResourceError } from './repeats.ts';
 import { type ExchangeView, INDENT, STEP, textLines } from './view.ts';
@@ -17,10 +19,11 @@ import { type ExchangeView, INDENT, STEP, textLines } from './view.ts';
 /** A resource with up to this many configs has all of them listed: with the heading, they fit on a screen. */
 export const FEW_CONFIGS = 10;
 export const BROKER_DEFAULT_NOTE = `"The broker's default" is not Kafka's built-in default. Check its server.properties.`;
+const MAY_STILL_APPLY_NOTE = 'The write may still apply, since a broker can lag. Another request may also have undone it.';
 export const VERSION_0_NOTE = 'DescribeConfigs v0 does not say where a value was set.';
 
 /**
- * Which configs of a resource are listed, besides those that differ from an earlier response:
+ * Which configs of a resource are listed, besides those that differ from an earlier response or from a write:
  * - `overrides`: those requested by name or, if the request asked for all keys, those that override the default;
  * - `all`: all configs, with the overrides marked;
  * - `differences`: no others.
@@ -39,6 +42,7 @@ export interface ResourceFacts {
   readonly isKnown: boolean;
   /** The keys whose value is the one that a request wrote to this resource. */
   readonly writtenKeys: ReadonlySet<string>;
+  readonly unconfirmed: readonly UnconfirmedEdit[];
 }
 
 /** Whether {@link BROKER_DEFAULT_NOTE} applies. Some servers, such as Tansu, also call a topic's own values defaults. */
@@ -63,18 +67,20 @@ export function resourceLines(facts: ResourceFacts, listing: Listing, view: Exch
   const { theme, full } = view;
   if (resource.error !== null) return errorLines(resource, view);
 
-  const hasNews = differences.length > 0 || endedError !== null;
+  const unconfirmedKeys = new Set(facts.unconfirmed.map(({ key }) => key));
+  const hasNews = differences.length > 0 || unconfirmedKeys.size > 0 || endedError !== null;
   if (!hasNews && listing === 'differences') return [];
 
   const differencesByKey = groupBy(differences, ({ key }) => key);
-  const configs = resource.configs.filter(({ key, isChosen }) => isChosen || differencesByKey.has(key));
+  const configs = resource.configs.filter(({ key, isChosen }) => isChosen || differencesByKey.has(key) || unconfirmedKeys.has(key));
   const isFiltered = configs.length < resource.configs.length;
   const areAllFilteredOut = isFiltered && configs.length === 0 && isWhole(resource);
   if (!hasNews && areAllFilteredOut) return [];
 
   const unchangedConfigs = configs.filter((config) => !differencesByKey.has(config.key));
   const areChosen = keys !== null || isFiltered;
-  const isListed = listingPredicate(unchangedConfigs, resource, listing, areChosen);
+  const isInListing = listingPredicate(unchangedConfigs, resource, listing, areChosen);
+  const isListed = (config: ShownConfig) => unconfirmedKeys.has(config.key) || isInListing(config);
   const listed = unchangedConfigs.filter(isListed);
   const unlisted = unchangedConfigs.filter((config) => !isListed(config));
 
@@ -89,7 +95,7 @@ export function resourceLines(facts: ResourceFacts, listing: Listing, view: Exch
 
   return [
     ...textLines(title, theme.type, view, INDENT),
-    ...configTableLines(rows, INDENT + STEP, listsAll, view),
+    ...configTableLines(rows.slice(0, MAX_ROWS_PER_RESOURCE), INDENT + STEP, listsAll, view),
     ...noteLines(facts, { configs, differencesByKey, listed, unlisted, rows }, listing, view),
   ];
 }
@@ -105,6 +111,9 @@ function noteLines(facts: ResourceFacts, contents: TableContents, listing: Listi
     if (text !== '') notes.push(textLines(text, style, view, INDENT + STEP));
   };
 
+  const omittedRows = rows.length - MAX_ROWS_PER_RESOURCE;
+  if (omittedRows > 0) addNote(`${pluralize(omittedRows, 'more row')} not shown; -f tree prints all`, theme.code);
+
   if (listsUnchanged) addNote(unlistedText(unlisted, rows, isWhole(resource)));
   else if (unlisted.length > 0) addNote(`${pluralize(unlisted.length, 'other config')} unchanged`);
 
@@ -115,6 +124,9 @@ function noteLines(facts: ResourceFacts, contents: TableContents, listing: Listi
     addNote(absentKeysText(unchangedKeys, resource), theme.code);
   }
 
+  for (const edit of facts.unconfirmed) addNote(unconfirmedText(edit, resource, view.full), theme.code);
+  if (facts.unconfirmed.length > 0) addNote(MAY_STILL_APPLY_NOTE);
+
   if (endedError !== null) addNote(`readable again: in #${endedError.number} this client got ${endedError.error}`, theme.code);
   if (configs.some(({ source, origin }) => source === null && origin === 'unknown')) addNote(VERSION_0_NOTE);
 
@@ -122,6 +134,15 @@ function noteLines(facts: ResourceFacts, contents: TableContents, listing: Listi
   if (listsUnchanged && shownValues.some((value) => mayBeFromBrokerFile(value, facts))) addNote(BROKER_DEFAULT_NOTE);
 
   return notes.flat();
+}
+
+function unconfirmedText({ key, writtenKey, edit, isInherited }: UnconfirmedEdit, resource: ShownResource, full: boolean): string {
+  const action = edit === null ? `delete ${visibleText(writtenKey)}` : `${edit.operation} ${settingText(edit, full)}`;
+  const accepted = `not confirmed: a write to ${action}${isInherited ? ' for all brokers' : ''} was accepted`;
+
+  if (edit === null) return `${accepted}, but the override is still there`;
+  if (resource.configNamed(key) === undefined) return `${accepted}, but this response lacks the key`;
+  return `${accepted}, but this response doesn't show it`;
 }
 
 /** The rows of one key. If only its synonyms differ, they follow its unchanged value. */

@@ -19,7 +19,9 @@ import { titleOf } from '../shown-configs.ts';
 /** The part of a request that writes the configs of one resource, or that creates or deletes a topic. */
 export interface ResourceWrite extends Resource {
   readonly title: string;
-  /** Those that match the filter. */
+  /** Those that can change a selected config. */
+  readonly selectedEdits: readonly ShownEdit[];
+  /** Those to print: the selected ones, or all if the write is listed for a key that it omits. */
   readonly edits: readonly ShownEdit[];
   /** The request was not read to its end, so it may have more edits. */
   readonly isCutShort: boolean;
@@ -37,7 +39,7 @@ export interface WriteError {
 
 type RequestedWrite = Omit<ResourceWrite, 'isCutShort' | 'error'>;
 
-const UNREAD_WRITE: RequestedWrite = { type: 0, name: '', title: 'unknown resources', edits: [] };
+const UNREAD_WRITE: RequestedWrite = { type: 0, name: '', title: 'unknown resources', edits: [], selectedEdits: [] };
 
 /** The writes of a request that match the filter, with their results. A validation is left out unless it failed. */
 export function resourceWrites(decoded: DecodedExchange, showSecrets: boolean): ResourceWrite[] {
@@ -73,27 +75,30 @@ function missingResultText(decoded: DecodedExchange): string {
 /** One write for each resource, even if the request names it more than once. */
 function requestedWrites(decoded: DecodedExchange, isCutShort: boolean, showSecrets: boolean): RequestedWrite[] {
   const { exchange, request, response, leftOut } = decoded;
-  const writes = new Map<string, RequestedWrite & { edits: ShownEdit[] }>();
+  const writes = new Map<string, RequestedWrite & { edits: ShownEdit[]; selectedEdits: ShownEdit[] }>();
   const ensureWrite = ({ type, name }: Resource) => {
     const title = titleOf({ type, name });
-    return getOrCreate(writes, title, () => ({ type, name, title, edits: [] }));
+    return getOrCreate(writes, title, () => ({ type, name, title, edits: [], selectedEdits: [] }));
   };
 
   // The response has the names of topics that were deleted by id (KIP-516).
   const isDeletionWithResults = exchange.apiKey === DELETE_TOPICS && response?.error === null;
   if (request !== null && !isDeletionWithResults) {
     for (const resource of matchingResources(decoded, 'request')) {
-      const { edits } = ensureWrite(resource);
+      const { edits, selectedEdits } = ensureWrite(resource);
       for (const { index, key } of configEntries(request, resource.index)) {
         const hasValue = memberEntry(request, index, 'value') !== NO_ENTRY;
-        if (hasValue && !leftOut?.request?.has(index))
-          edits.push(editAt(request, index, key, isSecretConfig(resource.type, key) && !showSecrets));
+        if (!hasValue) continue;
+
+        const edit = editAt(request, index, key, isSecretConfig(resource.type, key) && !showSecrets);
+        edits.push(edit);
+        if (!leftOut?.request?.has(index)) selectedEdits.push(edit);
       }
     }
   }
   if (isCutShort || isDeletionWithResults) for (const resource of matchingResources(decoded, 'response')) ensureWrite(resource);
 
-  return [...writes.values()].filter(({ edits }) => edits.length > 0 || leftOut === null);
+  return Array.from(writes.values(), (write) => (write.selectedEdits.length > 0 ? { ...write, edits: write.selectedEdits } : write));
 }
 
 function matchingResources(decoded: DecodedExchange, side: MessageSide): ResourceEntry[] {

@@ -42,7 +42,9 @@ export function* resourceFacts(decoded: DecodedExchange, news: News, showSecrets
     const differences = differencesOf.get(title) ?? [];
     const endedError = news.endedErrors.get(title) ?? null;
     const writtenKeys = news.writtenKeys.get(title) ?? NO_KEYS;
-    yield { resource, keys: asked.get(title) ?? null, differences, endedError, absence, isKnown: news.known.has(title), writtenKeys };
+    const unconfirmed = news.unconfirmed.get(title) ?? [];
+    const keys = asked.get(title) ?? null;
+    yield { resource, keys, differences, endedError, absence, isKnown: news.known.has(title), writtenKeys, unconfirmed };
   }
 }
 
@@ -78,7 +80,7 @@ function groupedLines(resources: Iterable<ResourceFacts>, listing: Listing, view
       table.add(facts);
       continue;
     }
-    const hasOnlyChanges = facts.isKnown && facts.differences.length > 0;
+    const hasOnlyChanges = facts.isKnown && (facts.differences.length > 0 || facts.unconfirmed.length > 0);
     const lines = linesOf(facts, hasOnlyChanges ? 'differences' : listing, view);
     if (lines.length > 0) getOrCreate(groups, likenessOf(facts, lines), () => ({ lines, titles: [] })).titles.push(facts.resource.title);
   }

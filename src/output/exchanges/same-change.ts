@@ -25,11 +25,15 @@ export interface ResourceChange {
 }
 
 /** Null if the exchange has no change, or more than that to show: an error or its end, several resources, or another difference. */
-export function changeOf(decoded: DecodedExchange, { differences, endedErrors }: News, view: ExchangeView): ResourceChange | null {
+export function changeOf(
+  decoded: DecodedExchange,
+  { differences, endedErrors, unconfirmed }: News,
+  view: ExchangeView,
+): ResourceChange | null {
   const { number, exchange, response, cluster } = decoded;
   const resource = differences[0]?.resource;
   if (resource === undefined || response === null || firstError(response) !== NO_ENTRY || endedErrors.size > 0) return null;
-  if (differences.some((each) => each.resource !== resource || each.kind !== 'change')) return null;
+  if (unconfirmed.size > 0 || differences.some((each) => each.resource !== resource || each.kind !== 'change')) return null;
 
   const signature = JSON.stringify([cluster?.number ?? 0, differences.map(({ key, before, after }) => [key, before, after])]);
   return { number, resource, server: exchange.connection.server, client: clientOf(decoded, view), differences, signature };

@@ -32,11 +32,21 @@ export class ShowPrinter {
     this.#paragraphs.add(timingLines(detail, decoded.start, view));
     this.#paragraphs.add(wiresharkLines(detail, view));
     this.#paragraphs.begin();
-    this.#trees.messages(decoded);
+    this.#trees.messages(withoutOtherResources(decoded));
   }
 
   /** Printed separately, because the packets are known only after a second pass over the captures. */
   packets(detail: ExchangeDetail, start: DecodedExchange['start']): void {
     this.#paragraphs.add(packetLines(detail, start, this.#view));
   }
+}
+
+/** A tree omits the entries in `leftOut`, and says how many they are. */
+function withoutOtherResources(decoded: DecodedExchange): DecodedExchange {
+  const { otherResources, leftOut } = decoded;
+  if (otherResources === undefined) return decoded;
+
+  const request = new Set([...(otherResources.request ?? []), ...(leftOut?.request ?? [])]);
+  const response = new Set([...(otherResources.response ?? []), ...(leftOut?.response ?? [])]);
+  return { ...decoded, leftOut: { request, response, count: request.size + response.size } };
 }

@@ -6,7 +6,7 @@ import { countText, pluralize } from '../../base/text/quantities.ts';
 import type { ShownConfig } from '../../configs/recent/shown-config.ts';
 import { DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
 import { safeText } from '../safe-text.ts';
-import { hasAllAskedConfigs } from '../shown-configs.ts';
+import { hasAllAskedConfigs, type ShownResource } from '../shown-configs.ts';
 import { columnsOf } from '../text.ts';
 import { configRow, synonymRows } from './config-rows.ts';
 import { type ConfigRow, configTableLines, sourceRoom } from './config-table.ts';
@@ -35,8 +35,8 @@ interface Value {
 }
 
 /** A topic for which there is nothing to report but its values, and perhaps that it has become readable. */
-export function isPlainTopic({ resource, keys, differences }: ResourceFacts): boolean {
-  if (resource.type !== TOPIC || resource.error !== null || differences.length > 0) return false;
+export function isPlainTopic({ resource, keys, differences, unconfirmed }: ResourceFacts): boolean {
+  if (resource.type !== TOPIC || resource.error !== null || differences.length > 0 || unconfirmed.length > 0) return false;
   return hasAllAskedConfigs(resource, keys);
 }
 
@@ -45,6 +45,8 @@ export class TopicTable {
   readonly #view: ExchangeView;
   readonly #overrides = new Map<string, Value>();
   readonly #inherited = new Map<string, Value>();
+  /** Topics with equal lists of configs share the objects, whose rows are then built once. */
+  readonly #valuesByConfig = new WeakMap<ShownConfig, Value>();
   /** The keys of the defaults that are only counted. */
   readonly #defaults = new Set<string>();
   readonly #notes = new Set<string>();
@@ -92,19 +94,25 @@ export class TopicTable {
       if (config.origin === 'default' && !listsDefaults) {
         if (!this.#defaults.has(config.key)) this.#bytes += NAME_BYTES + config.key.length;
         this.#defaults.add(config.key);
-      } else this.#addValue(config, configRow(config, resource, this.#view.full), name);
+      } else this.#addValue(config, resource, name);
     }
   }
 
-  #addValue(config: ShownConfig, row: ConfigRow, topic: string): void {
-    const { value, checksum, source, origin } = config;
-    const isInherited = source !== DYNAMIC_TOPIC_CONFIG && origin !== 'unknown';
+  #valueOf(config: ShownConfig, resource: ShownResource, isInherited: boolean): Value {
+    const { value, checksum } = config;
+    const row = configRow(config, resource, this.#view.full);
     const synonyms = isInherited ? synonymRows(config, false, this.#view.full) : [];
     const id = JSON.stringify([row, synonyms, value, checksum]);
-    const { topics } = getOrCreate(isInherited ? this.#inherited : this.#overrides, id, () => {
+    return getOrCreate(isInherited ? this.#inherited : this.#overrides, id, () => {
       this.#bytes += VALUE_BYTES + 2 * id.length;
       return { row, synonyms, amount: /^-?\d+$/.test(value ?? '') ? Number(value) : Number.NaN, topics: new Set<string>() };
     });
+  }
+
+  #addValue(config: ShownConfig, resource: ShownResource, topic: string): void {
+    const { source, origin } = config;
+    const isInherited = source !== DYNAMIC_TOPIC_CONFIG && origin !== 'unknown';
+    const { topics } = getOrCreate(this.#valuesByConfig, config, () => this.#valueOf(config, resource, isInherited));
     topics.add(topic);
     this.#bytes += NAME_BYTES;
     if (!isInherited) this.#withOverrides.add(topic);

@@ -26,7 +26,7 @@ export interface DecodedExchange {
   readonly context: MessageContext | null;
   /** Configs that a filter leaves out; null where there are none. */
   readonly leftOut: LeftOut | null;
-  /** The resources of an exchange about configs that don't match the filter. Tables and rows omit them; records and trees stay whole. */
+  /** The resources of an exchange about configs that don't match the filter. Tables, rows and the tree of `show` omit them. */
   readonly otherResources?: Omit<LeftOut, 'count'>;
   /** Present in a redacted exchange, whose values no longer show this: the tape entries of the response's `broker-default` configs. */
   readonly brokerDefaults?: ReadonlySet<number>;

@@ -1,0 +1,119 @@
+import { getOrCreate } from '../base/collections.ts';
+import { fallbackKeys } from '../configs/synonyms.ts';
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import { configEntries } from '../protocol/decode/configs.ts';
+import { affectedResources, type Resource } from '../protocol/decode/resources.ts';
+import { INCREMENTAL_ALTER_CONFIGS } from '../protocol/schema/api-keys.ts';
+import { listenerConfig } from '../protocol/schema/broker-configs.ts';
+import { configKey, configKeys, dottedKeyOf, isMisplaced } from '../protocol/schema/config-keys.ts';
+import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../protocol/schema/enums.ts';
+import type { FilterOptions } from './filter-options.ts';
+import { parseTexts, type TextTest, textTest } from './pattern.ts';
+import { askedResources, parseResources, type ResourceTest, splitResource } from './resource-pattern.ts';
+
+const NODE_ID_PATTERN = /^[\d*?]+$/;
+
+/**
+ * Decides which writes can change a config that the resource and key options select. Such a write need not name the config: it may set a
+ * default that the config inherits, or replace all configs of its resource. Inheritance follows {@link fallbackKeys}, as in `timeline`.
+ */
+export class WriteChoice {
+  readonly #resources: readonly ReturnType<typeof splitResource>[];
+  readonly #selectsResource: ResourceTest;
+  /** The names and patterns in `--key`. */
+  readonly #askedKeys: readonly string[];
+  readonly #selectsKey: TextTest;
+  readonly #fallbacksByType = new Map<number, ReadonlySet<string>>();
+
+  constructor(options: FilterOptions) {
+    const { key = '*' } = options;
+    const resources = askedResources(options);
+    this.#resources = resources.map((each) => splitResource('--resource', each));
+    this.#selectsResource = resources.length === 0 ? () => true : parseResources('--resource', resources);
+    this.#askedKeys = key.split(',').map((part) => part.trim());
+    this.#selectsKey = parseTexts('--key', key);
+  }
+
+  /** Whether a write of this key can change a selected config. */
+  hasKey(resource: Resource, key: string): boolean {
+    if (this.#appliesToSelected(resource)) {
+      const inheritsFromOwnKeys = resource.type === BROKER || resource.type === BROKER_LOGGER;
+      if (this.#selectsKey(key) || (inheritsFromOwnKeys && this.#fallbacksOf(resource.type).has(key))) return true;
+    }
+    return this.#typesInheritingFrom(resource).some((type) => this.#isInheritedBy(type, key));
+  }
+
+  /** Whether a write that resets all keys of this resource can change a selected config. */
+  hasAnyKey(resource: Resource): boolean {
+    const mayHaveAskedKey = (type: number) => this.#askedKeys.some((key) => !isMisplaced(type, key));
+    if (this.#appliesToSelected(resource) && mayHaveAskedKey(resource.type)) return true;
+    return this.#typesInheritingFrom(resource).some((type) => this.#fallbacksOf(type).size > 0);
+  }
+
+  /** A write with the resources and keys marked that can't change a selected config. Null if none can. */
+  narrow(write: DecodedExchange): DecodedExchange | null {
+    const { exchange, request, response } = write;
+    const isRequestWhole = request?.error === null;
+    const mayAffectUnnamedKeys = exchange.apiKey !== INCREMENTAL_ALTER_CONFIGS || !isRequestWhole;
+    const requested = request === null ? [] : affectedResources(request);
+    const answered = response === null ? [] : affectedResources(response);
+
+    const kept = new Set<string>();
+    const otherKeys = new Set<number>();
+    for (const resource of requested) {
+      for (const { index, key } of request === null ? [] : configEntries(request, resource.index)) {
+        if (this.hasKey(resource, key)) kept.add(idOf(resource));
+        else otherKeys.add(index);
+      }
+    }
+    // The response also names the topics that were deleted by id, and the resources in the unread part of a request.
+    for (const resource of mayAffectUnnamedKeys ? [...requested, ...answered] : []) if (this.hasAnyKey(resource)) kept.add(idOf(resource));
+
+    const areAllResourcesKnown = isRequestWhole || response?.error === null;
+    if (kept.size === 0 && areAllResourcesKnown) return null;
+
+    const othersIn = (resources: typeof requested) => new Set(resources.filter((each) => !kept.has(idOf(each))).map(({ index }) => index));
+    return {
+      ...write,
+      otherResources: { request: othersIn(requested), response: othersIn(answered) },
+      leftOut: otherKeys.size === 0 ? null : { request: otherKeys, response: null, count: otherKeys.size },
+    };
+  }
+
+  /** Whether the resource is selected, or holds the defaults of all brokers while one broker is selected. */
+  #appliesToSelected(resource: Resource): boolean {
+    if (this.#selectsResource(resource)) return true;
+    if (resource.type !== BROKER || resource.name !== '') return false;
+    return this.#resources.some(({ type, name }) => type === BROKER || (type === null && NODE_ID_PATTERN.test(name)));
+  }
+
+  /** The selected types of resources that take their defaults from this resource. */
+  #typesInheritingFrom(resource: Resource): number[] {
+    if (resource.type !== BROKER) return [];
+    return [TOPIC, GROUP].filter((each) => this.#resources.length === 0 || this.#resources.some(({ type }) => (type ?? each) === each));
+  }
+
+  #isInheritedBy(type: number, brokerKey: string): boolean {
+    const key = dottedKeyOf(BROKER, brokerKey) ?? brokerKey;
+    if (this.#fallbacksOf(type).has(key)) return true;
+
+    // A vendor's key may be a default for topics. Most of Kafka's own have the name of the topic's key, with or without `log.`.
+    const isVendorKey = !configKeys().has(key) && listenerConfig(key) === null;
+    return type === TOPIC && isVendorKey && (this.#selectsKey(key) || this.#selectsKey(key.replace(/^log\./, '')));
+  }
+
+  /** The keys that the selected configs of one type of resource fall back on. */
+  #fallbacksOf(type: number): ReadonlySet<string> {
+    return getOrCreate(this.#fallbacksByType, type, () => {
+      const catalogue = [...configKeys().keys()];
+      const knownKeys = catalogue.filter((key) => configKey(type, key) !== undefined && this.#selectsKey(key));
+      // The catalogue has neither loggers nor the keys of single listeners.
+      const otherKeys = this.#askedKeys.filter((key) => !key.startsWith('/') && !catalogue.some(textTest(key)));
+      return new Set([...knownKeys, ...otherKeys].flatMap((key) => fallbackKeys(type, key)));
+    });
+  }
+}
+
+function idOf({ type, name }: Resource): string {
+  return `${type} ${name}`;
+}
