@@ -2,7 +2,7 @@
 
 import { configValueText, escapeInvisible, visibleText, withListBrackets } from '../base/text/config-values.ts';
 import type { Resource } from '../protocol/decode/resources.ts';
-import { misplacedText } from '../protocol/schema/config-keys.ts';
+import { isMisplaced, misplacedText } from '../protocol/schema/config-keys.ts';
 import { canonical, isSameValue } from '../protocol/schema/config-verdicts.ts';
 import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../protocol/schema/enums.ts';
 import { SET_FOR_ALL_BROKERS, STATIC_CONFIG } from '../wording/config-source.ts';
@@ -120,14 +120,27 @@ export function isReload({ resource, key, edit, from, to }: Change): boolean {
   return edit !== null && isSet(edit) && reloadsFile(resource, key) && isSameValue(from.value, to.value);
 }
 
-/** What a change did, where its action and values would suggest something else. */
-export function effectMessage(change: Change): Message | null {
-  const { resource, key, effect, op } = change;
+/** Whether a change set a key that brokers accept but are known to ignore. Any other change that was not applied may only be late. */
+export function isIgnored({ resource, key, effect, to }: Change): boolean {
+  return effect === 'not-applied' && to.isSet === true && resource.type === BROKER && isMisplaced(BROKER, key);
+}
+
+export const MAY_STILL_APPLY = 'the change may still apply, unless it was overwritten';
+
+/**
+ * What a change did, where its action and values would suggest something else. `keyCount` is the number of keys that the sentence is about.
+ * It says nothing about the whole request, which may have changed other keys.
+ */
+export function effectMessage(change: Change, keyCount = 1): Message | null {
+  const { resource, key, effect, op, evidence } = change;
   if (isReload(change)) return literal('writing the same path makes the broker reload the file, if it was modified');
-  if (effect !== 'not-applied') return effect === 'none' ? literal('nothing changed') : listEditMessage(change);
+  if (effect === 'none') return literal(`that left ${keyCount > 1 ? 'these keys' : 'this key'} unchanged`);
+  if (effect !== 'not-applied') return listEditMessage(change);
   if (op === 'CREATE') return literal('later descriptions have another value');
-  const misplaced = misplacedText(resource.type, key);
-  return literal(`that had no effect: ${misplaced === null ? 'the old value was still reported' : `the key is ${misplaced}`}`);
+  if (isIgnored(change)) return literal(`that had no effect: the key is ${misplacedText(resource.type, key)}`);
+
+  const status = evidence.includes('accepted') ? 'accepted, but not confirmed' : 'not confirmed';
+  return literal(`${status}: a later response had the old value; ${MAY_STILL_APPLY}`);
 }
 
 /** Says where an APPEND or a SUBTRACT started, if starting from the inherited list would have had another result. */

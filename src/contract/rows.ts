@@ -517,7 +517,7 @@ export type ConfigEvidence = 'accepted' | 'metadata-log' | 'described';
 
 /**
  * `none`: the config already had that value. `unknown`: the old value isn't in the capture. `not-applied`: brokers kept reporting the old
- * value.
+ * value, or are known to ignore the key. In the first case, a broker that lags may still apply the change.
  */
 export type ConfigEffect = 'changed' | 'none' | 'unknown' | 'not-applied';
 

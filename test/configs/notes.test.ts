@@ -135,7 +135,7 @@ const PLACEHOLDER = ['$', '{file:a:b}'].join('');
 for (const [change, expected] of [
   [written('message.max.bytes', '1048588', '2000000', 'changed'), 'changed it from 1048588 (1 MiB) to 2000000 (1.9 MiB)'],
   [written('compression.type', null, null, 'unknown'), 'deleted it'],
-  [written('compression.type', 'zstd', 'zstd', 'none'), 'set it to zstd; nothing changed'],
+  [written('compression.type', 'zstd', 'zstd', 'none'), 'set it to zstd; that left this key unchanged'],
   [
     written(KEYSTORE, 'a.p12', 'a.p12', 'none'),
     'set it to "a.p12"; writing the same path makes the broker reload the file, if it was modified',

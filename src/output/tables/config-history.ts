@@ -139,11 +139,19 @@ function rankOf({ steps }: KeyHistory): number {
 export const NAMED_DELETES = 3;
 
 /**
- * The rows that are summarised in lines: a client's writes that changed nothing, and one request's deletions of many keys that may never
+ * The rows that are summarised in lines: the keys that a client's writes left unchanged, and one request's deletions of many keys that may never
  * have been set, which is typical of a reconciler's first run. Resources share a line only if the same requests wrote the same to each.
  */
 export function foldedLines(rows: readonly HistoryRow[]): NonEmpty<HistoryRow>[] {
-  return [...groupBy(rows, foldOf)].flatMap(([id, fold]) => {
+  // Writes that changed different keys stay apart, so that no line calls a key unchanged that one of its writes changed.
+  const writeOf = (row: HistoryRow) => `${resourceId(row)} ${row.by[0]?.packet} ${row.by[0]?.capture}`;
+  const changesByWrite = groupBy(
+    rows.filter(({ effect }) => effect === 'changed'),
+    writeOf,
+  );
+  const changedKeysByWrite = new Map(Array.from(changesByWrite, ([write, own]) => [write, own.map(({ key }) => key).join()]));
+
+  return [...groupBy(rows, (row) => foldOf(row, changedKeysByWrite.get(writeOf(row))))].flatMap(([id, fold]) => {
     if (id === null || (fold[0].effect === 'none' ? fold.length === 1 : unique(fold, ({ key }) => key).length <= NAMED_DELETES)) return [];
     const writesOf = (ofResource: NonEmpty<HistoryRow>) =>
       ofResource.map(({ resourceType, key, by: [cause] }) => [resourceType, key, cause?.op, cause?.capture, cause?.packet]);
@@ -151,13 +159,14 @@ export function foldedLines(rows: readonly HistoryRow[]): NonEmpty<HistoryRow>[]
   });
 }
 
-function foldOf(row: HistoryRow): string | null {
+function foldOf(row: HistoryRow, changedKeys: string | undefined): string | null {
   const {
     effect,
     by: [cause],
     clusterId,
   } = row;
   if (cause === undefined || cause.apiName === 'CreateTopics' || row.conflictingRead) return null;
-  if (effect === 'none') return JSON.stringify([cause.clientId, hostOf(cause.client), cause.principal, clusterId, isReload(changeOf(row))]);
+  if (effect === 'none')
+    return JSON.stringify([cause.clientId, hostOf(cause.client), cause.principal, clusterId, isReload(changeOf(row)), changedKeys]);
   return effect === 'unknown' && cause.op === 'DELETE' ? JSON.stringify([cause.capture, cause.packet]) : null;
 }

@@ -2,11 +2,11 @@ import { groupByFields, type NonEmpty, unique } from '../../base/collections.ts'
 import { configText, configValueText, describedValueText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { isStaticChange, ownSource } from '../../configs/values.ts';
-import { conflictMessage, editMessage, effectMessage, readBackMessage } from '../../configs/wording.ts';
+import { conflictMessage, editMessage, effectMessage, MAY_STILL_APPLY, readBackMessage } from '../../configs/wording.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { ConfigNoteRow } from '../../contract/config-note-row.ts';
 import type { NotableTopicsRow } from '../../contract/notable-topics-row.ts';
-import type { CauseMembers, HistoryRow, HistoryValue, PacketRef, TimelineRow, UnseenRow } from '../../contract/rows.ts';
+import type { AlterationRow, CauseMembers, HistoryRow, HistoryValue, PacketRef, TimelineRow, UnseenRow } from '../../contract/rows.ts';
 import type { SynonymRow } from '../../contract/synonym-row.ts';
 import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
@@ -34,6 +34,7 @@ import { SynonymChains } from './synonym-tables.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
 import { UnchangedConfigs } from './unchanged-tables.ts';
 import { unseenText } from './unseen-lines.ts';
+import { failedWriteTables } from './write-tables.ts';
 
 /** A table is laid out in memory, so a longer one is printed in parts. */
 const PART_ROWS = 2000;
@@ -44,7 +45,7 @@ const IN_LOG = 'seen in the metadata log';
 /** The resources of some rows, as a list. */
 type NamesOf = (rows: readonly (HistoryRow | TopicEventRow)[]) => string;
 
-type Row = TimelineRow | AccessChangeRow | SynonymRow | ConfigNoteRow | NotableTopicsRow | TopicEventRow | UnseenRow;
+type Row = TimelineRow | AlterationRow | AccessChangeRow | SynonymRow | ConfigNoteRow | NotableTopicsRow | TopicEventRow | UnseenRow;
 
 /** The changes of configs, ready to be printed. */
 interface ChangeList {
@@ -57,9 +58,9 @@ interface ChangeList {
   readonly namesOf: NamesOf;
 }
 
-/** Each change once, then the configs that didn't change. Without a terminal, each change is one line. `type` is that of `--rows`. */
+/** Each change once, the refused writes, and the configs that didn't change. In a pipe, each change is one line. `type` is that of `--rows`. */
 export function* showTimeline(rows: Iterable<Row>, printer: TablePrinter, cells: Cells, type?: string): Generator<string> {
-  const { changes, events, unseen, values, chains, access, notes, list } = rowsByType(rows);
+  const { changes, events, unseen, values, chains, access, notes, failedWrites, list } = rowsByType(rows);
   const changeList = changeListOf(changes, events, list, cells);
   const mayHaveChanged = changes.filter((row) => !changeList.isFolded(row) || row.effect !== 'none');
   const noted = (kind: ConfigNoteRow['kind']) => new Set(notes.filter((note) => note.kind === kind).map(configId));
@@ -70,13 +71,17 @@ export function* showTimeline(rows: Iterable<Row>, printer: TablePrinter, cells:
   ];
   const isEmpty = changes.length + access.length + unchanged.length === 0;
   const nothing = type === undefined ? 'No change found in the configs that were read or written.' : `No rows of type ${type}.`;
-  if (isEmpty && unseen.length === 0) yield printer.text(cells.plain(nothing));
+  const saysNoChange = isEmpty && unseen.length === 0;
+  if (saysNoChange) yield printer.text(cells.plain(nothing));
   if (printer.width === null) yield* showChangesByTime(changeList, printer, cells);
   else if (changes.length > 0) yield* showChangesByKey(changeList, printer, cells);
   for (let at = 0; at < access.length; at += PART_ROWS)
     yield (at + changes.length > 0 ? '\n' : '') + printer.print(accessTable(access.slice(at, at + PART_ROWS), cells));
-  for (const [index, table] of unchanged.entries()) yield (index + changes.length + access.length > 0 ? '\n' : '') + printer.print(table);
-  if (unseen.length > 0) yield (isEmpty ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
+
+  const lastTables = [...failedWriteTables(failedWrites, printer.width === null ? PART_ROWS : MAX_FOLDED_LINES, list, cells), ...unchanged];
+  const hasTextAbove = saysNoChange || changes.length + access.length > 0;
+  for (const [index, table] of lastTables.entries()) yield (index > 0 || hasTextAbove ? '\n' : '') + printer.print(table);
+  if (unseen.length > 0) yield (isEmpty && lastTables.length === 0 ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
 }
 
 function rowsByType(rows: Iterable<Row>) {
@@ -87,6 +92,7 @@ function rowsByType(rows: Iterable<Row>) {
   const access: AccessChangeRow[] = [];
   const notes: ConfigNoteRow[] = [];
   const events: TopicEventRow[] = [];
+  const failedWrites: AlterationRow[] = [];
   let list = listerKeeping([]);
   for (const row of rows) {
     if (row.type === 'history') changes.push(row);
@@ -95,11 +101,12 @@ function rowsByType(rows: Iterable<Row>) {
     else if (row.type === 'unseen' && (row.reason !== 'clocks' || changes.length > 0)) unseen.push(row);
     else if (row.type === 'value') values.add(row);
     else if (row.type === 'config-note') notes.push(row);
+    else if (row.type === 'alteration') failedWrites.push(row);
     else if (row.type === 'synonyms') chains.add(row);
     else if (row.type === 'aclChange' || row.type === 'quotaChange') access.push(row);
     else if (row.type === 'notable-topics') list = listerKeeping(row.topics);
   }
-  return { changes, events, unseen, values, chains, access, notes, list };
+  return { changes, events, unseen, values, chains, access, notes, failedWrites, list };
 }
 
 function changeListOf(changes: readonly HistoryRow[], events: readonly TopicEventRow[], list: ResourceLister, cells: Cells): ChangeList {
@@ -254,7 +261,7 @@ function foldedTable(lines: readonly NonEmpty<HistoryRow>[], namesOf: NamesOf, c
       .join(' and ');
   const more = lines.length - MAX_FOLDED_LINES;
   return {
-    title: 'Writes that show no change',
+    title: 'Written keys that show no change',
     columns: [{ heading: '' }, { heading: '' }],
     prose: true,
     rows: lines
@@ -281,7 +288,8 @@ function foldedCell(line: NonEmpty<HistoryRow>, did: string, cells: Cells): Cell
   const causes = line.flatMap(({ by }) => by);
   const count = unique(causes, ({ capture, packet }) => `${packet} ${capture}`).length;
   const repeats = count === 1 ? '' : `, ${count} times until ${cells.times.clock(timeOf(line.at(-1) as HistoryRow))}`;
-  const outcome = textOf(effectMessage(changeOf(line[0]))) ?? 'the capture does not show whether any was set';
+  const outcome =
+    textOf(effectMessage(changeOf(line[0]), unique(line, ({ key }) => key).length)) ?? 'the capture does not show whether any was set';
   const spelling = line.map((row) => textOf(readBackMessage(changeOf(row)))).find(Boolean);
   return cells.muted(`${requestText(causes[0] as CauseMembers, did, cells)}${repeats}; ${outcome}${spelling ? `; ${spelling}` : ''}`);
 }
@@ -316,7 +324,7 @@ function reasonText(row: HistoryRow, cells: Cells): string {
 
   if (conflictingRead) {
     const conflict = messageText(conflictMessage(change, conflictingRead));
-    clauses.push(`not confirmed: the response at ${cells.times.clock(conflictingRead.time)} ${conflict}`);
+    clauses.push(`not confirmed: the response at ${cells.times.clock(conflictingRead.time)} ${conflict}`, MAY_STILL_APPLY);
   } else {
     clauses.push(newSourceText(row));
   }

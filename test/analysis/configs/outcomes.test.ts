@@ -61,7 +61,12 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
     /undid one of these changes 10 s later\. .* 1 config had the new value and 1 config had the old value again/,
     /later undone/,
   ],
-  ['a topic that is deleted afterwards', [cut, oncall(deleteTopic(9))], /Topic "orders" was deleted 7 s after the change/, /still/],
+  [
+    'a topic that is deleted afterwards',
+    [cut, oncall(deleteTopic(9))],
+    /Topic "orders" was deleted 7 s after the change/,
+    /still(?! apply)/,
+  ],
   [
     'a deleted override follows a later default',
     [ops(read(1, HOUR), set(2, null), read(3, WEEK, DEFAULT), set(9, DAY, 'log.retention.ms', 'broker:'), ordersMetadata(12))],

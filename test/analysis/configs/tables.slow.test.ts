@@ -45,7 +45,12 @@ const cases: readonly (readonly [
     /^Cannot tell.*may have taken effect/s,
   ],
   ['configs that stayed', ['timeline'], [{ script: [read(1, '1'), read(2, '1')] }], /^No change found/],
-  ['a write that changes nothing', ['timeline'], [{ script: [read(1, '1'), set(2, '1')] }], /tool set it \(packet 6\); nothing changed/],
+  [
+    'a write that changes nothing',
+    ['timeline'],
+    [{ script: [read(1, '1'), set(2, '1')] }],
+    /tool set it \(packet 6\); that left this key unchanged/,
+  ],
   [
     'a write that changes nothing',
     ['summary', '--rows', 'alteration'],

@@ -1,6 +1,6 @@
 import { groupByFields } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
-import { actionMessage, valuesMessage } from '../../../configs/wording.ts';
+import { actionMessage, isIgnored, valuesMessage } from '../../../configs/wording.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
@@ -47,7 +47,7 @@ export function configEvents({ scope, model }: ReportContext, drawnChanges: Read
     isHarmful: harmfulChanges.has(changes[0]),
     isInLane: changes.every((change) => drawnChanges.has(change)),
     text: () => describe(changes),
-    // For example: `min.insync.replicas from 2 to 1, with no effect, topic "orders"`.
+    // For example: `min.insync.replicas from 2 to 1, topic "orders"`.
     label: () => message`${keysMessage(changes)}${resultText(changes)}${effectSuffix(changes)}, ${resourcesMessage(changes)}`,
   });
   return [
@@ -78,7 +78,8 @@ function resultText(changes: Changes): Message {
 }
 
 function effectSuffix(changes: Changes): Message {
-  return changes[0].effect === 'not-applied' ? literal(', with no effect') : conflictSuffix(changes);
+  if (isIgnored(changes[0])) return literal(', with no effect');
+  return changes[0].effect === 'not-applied' ? literal(', which is not confirmed but may still apply') : conflictSuffix(changes);
 }
 
 /** One event for each request and kind of operation. It is harmful if a problem cites its packet. */

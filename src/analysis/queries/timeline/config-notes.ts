@@ -2,6 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import { caveatOf, ROLES } from '../../../configs/caveats.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import type { Configured } from '../../../configs/last-values.ts';
+import { isIgnored } from '../../../configs/wording.ts';
 import type { ConfigNoteRow } from '../../../contract/config-note-row.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message, messageText, withMessages } from '../../../wording/message.ts';
@@ -81,7 +82,7 @@ function* notesOn(configured: Configured, changes: readonly ConfigChange[], opti
     if (!isInTables) continue;
 
     // A caveat only says that a value may have no effect, which adds nothing once that is certain.
-    const isKnownToHaveNoEffect = change?.effect === 'not-applied';
+    const isKnownToHaveNoEffect = change !== undefined && isIgnored(change);
     if (caveat !== null && !isKnownToHaveNoEffect) yield { key, kind: 'caveat', text: literal(caveat) };
 
     const doubt = change === undefined ? doubtAboutValue(configured, lastValue) : null;

@@ -102,8 +102,8 @@ test.serial('timeline in a pipe has a line for a deletion, in order of time', as
 test.serial('timeline keeps apart the writes to different resources that changed nothing', async (t) => {
   const lines = await timedLines(t, [set(1, '2'), set(2, '2', 'broker:1'), set(3, '2'), set(4, '2', 'broker:1'), set(5, '2')]);
   t.deepEqual(lines.slice(2), [
-    `@3 client tool set ${KEY} of topic orders, 2 times until @5; nothing changed`,
-    `@4 client tool set ${KEY} of broker 1; nothing changed`,
+    `@3 client tool set ${KEY} of topic orders, 2 times until @5; that left this key unchanged`,
+    `@4 client tool set ${KEY} of broker 1; that left this key unchanged`,
   ]);
 });
 

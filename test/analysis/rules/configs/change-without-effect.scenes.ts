@@ -32,7 +32,7 @@ export const scenes: readonly Scene[] = [
     about: 'the old value long after, not just after',
     trigger: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(20, week))],
     expected:
-      /^problem:.* "ops" set retention.ms of topic "orders" to 3600000 \(1 hour\).* 18 s later.* 604800000 \(7 days, Kafka's default\).* Probably.* no effect/,
+      /^problem:.* "ops" set retention.ms of topic "orders" to 3600000 \(1 hour\).* 18 s later.* 604800000 \(7 days, Kafka's default\).* not confirmed.* may still apply/,
     nearMiss: [ops(retention(1, week), set(2, 'retention.ms', hour), retention(3, week))],
   },
 ];

@@ -1,7 +1,7 @@
 // The events about configs on a page of `describe`. A write is what one request asked for one resource. A change is what happened to one
 // key. Its `madeBy` is null if no captured request altered that key directly.
 
-import { groupByFields, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { groupBy, groupByFields, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { visibleText } from '../../../../base/text/config-values.ts';
 import type { ConfigChange, ConfigWrite } from '../../../../configs/facts.ts';
 import { actionMessage, effectMessage, readBackMessage, settingMessage, valuesMessage } from '../../../../configs/wording.ts';
@@ -27,7 +27,18 @@ export type Actor = (request: RequestInfo) => Message;
 
 /** One event for each set of equal changes by one client. */
 export function configChangeEvents({ model }: ScopeFacts, changes: readonly ConfigChange[], actor: Actor): PageEvent[] {
-  return groupByFields(changes, identityOfChange).map((equalChanges) => ({
+  // Writes that changed different keys stay apart, so that no event calls a key unchanged that one of its writes changed.
+  const changesByWrite = groupBy(
+    changes.filter(({ effect }) => effect === 'changed'),
+    ({ madeBy }) => madeBy,
+  );
+  const changedKeysByWrite = new Map(Array.from(changesByWrite, ([write, own]) => [write, own.map(({ key }) => key).join()]));
+  const identityOf = (change: ConfigChange) => [
+    ...identityOfChange(change),
+    change.effect === 'none' && changedKeysByWrite.get(change.madeBy),
+  ];
+
+  return groupByFields(changes, identityOf).map((equalChanges) => ({
     ...spanOf(equalChanges.map(({ at }) => at)),
     weight: weightOfChange(equalChanges[0]),
     text: () => changeSentences(model, equalChanges, actor),
@@ -69,11 +80,12 @@ function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: A
   return [
     message`${actor(madeBy)} ${actionMessage(change, config)}${times}`,
     op === 'RESET' && literal('its AlterConfigs request left that key out, and such a request replaces all overrides'),
-    effectMessage(change),
+    effectMessage(change, unique(changes, ({ key }) => key).length),
     effect === 'unknown' && literal('what was set before was not seen'),
     unconfirmedSentence(change),
     readBackMessage(change),
     conflict,
+    conflict !== null && change.next === null && literal('the change is not confirmed, but may still apply'),
     ...caveatSentences([change], model),
     ...overriddenSentences(model, changes),
   ];

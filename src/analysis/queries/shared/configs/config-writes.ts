@@ -13,21 +13,23 @@ import { type ConfigOptions, redactable, resourceRowFields } from './config-fiel
 
 /** One row for each resource of each AlterConfigs and IncrementalAlterConfigs request. */
 export function* alterationRows(model: Model, options: ConfigOptions): Generator<AlterationRow> {
-  for (const write of selectedWrites(model, options).filter((each) => !isCreation(each))) {
-    yield {
-      type: 'alteration',
-      time: isoTime(write.sentAt),
-      ...options.packets.ref(write.sentAt),
-      apiKey: write.apiKey,
-      apiName: codeName(apiNames, write.apiKey),
-      ...senderRowFields(write),
-      ...resourceRowFields(write.resource),
-      changes: changesOf(write, options),
-      ...outcomeFields(write),
-      forwardedIn: write.forwardedIn && options.packets.ref(write.forwardedIn),
-      ...(redundantWrites(model).has(write) ? { changedNothing: true } : {}),
-    };
-  }
+  for (const write of selectedWrites(model, options).filter((each) => !isCreation(each))) yield alterationRow(write, model, options);
+}
+
+export function alterationRow(write: ConfigWrite, model: Model, options: ConfigOptions): AlterationRow {
+  return {
+    type: 'alteration',
+    time: isoTime(write.sentAt),
+    ...options.packets.ref(write.sentAt),
+    apiKey: write.apiKey,
+    apiName: codeName(apiNames, write.apiKey),
+    ...senderRowFields(write),
+    ...resourceRowFields(write.resource),
+    changes: changesOf(write, options),
+    ...outcomeFields(write),
+    forwardedIn: write.forwardedIn && options.packets.ref(write.forwardedIn),
+    ...(redundantWrites(model).has(write) ? { changedNothing: true } : {}),
+  };
 }
 
 /** One row for each topic of each CreateTopics request. */

@@ -13,10 +13,10 @@ import { ignoredValueFindings } from './ignored-values.ts';
 export const changeWithoutEffect: Rule = {
   code: 'change-without-effect',
   docs: {
-    title: 'Config change without effect',
+    title: 'Config change ignored or not confirmed',
     what:
       'A config change was accepted, but a later description lacks the key, or still has the old value after more than 10 seconds. ' +
-      'The finding also reports keys and values that brokers accept but ignore.',
+      'Such a change may still apply. The finding also reports keys and values that brokers accept but ignore.',
     causes: [
       'The key belongs to topics or clients, and was set on brokers.',
       'The value is set where brokers do not read it, such as a throttle in server.properties.',

@@ -40,9 +40,10 @@ export function describeContradicted(changes: Changes, model: Model): PartialFin
   }
   return {
     ...description,
+    outcome: literal('the change is not confirmed. It may still apply, since a broker can lag behind the controller'),
     action:
-      "Read the value again. If it is still the old one, look for a reconciler or a managed service that restores it, and for errors in the broker's log.",
-    probableCause: !isDoubtful && message`the change had no effect`,
+      'If the change was a mistake, undo it anyway. Otherwise read the value again. ' +
+      "If it is still the old one, check the broker's metadata lag and log, and look for a reconciler or a managed service that restores it.",
   };
 }
 

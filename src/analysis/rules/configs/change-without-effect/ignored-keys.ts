@@ -47,7 +47,8 @@ export function describeMissing(changes: Changes): PartialFinding {
     ],
     cause: misplacedSentence(changes[0]),
     action: keyAdvice(changes[0]),
-    probableCause: message`the broker ignores ${isOneKey ? 'the key' : 'the keys'}, so the change had no effect`,
+    probableCause: message`the broker ignores or hides ${isOneKey ? 'the key' : 'the keys'}`,
+    outcome: misplacementOf(changes[0]) === null && literal('the change is not confirmed, but may still apply'),
   };
 }
 
