@@ -34,7 +34,7 @@ import { SynonymChains } from './synonym-tables.ts';
 import type { Cell, Table, TablePrinter } from './table.ts';
 import { UnchangedConfigs } from './unchanged-tables.ts';
 import { unseenText } from './unseen-lines.ts';
-import { failedWriteTables } from './write-tables.ts';
+import { refusedWriteTables } from './write-tables.ts';
 
 /** A table is laid out in memory, so a longer one is printed in parts. */
 const PART_ROWS = 2000;
@@ -60,7 +60,7 @@ interface ChangeList {
 
 /** Each change once, the refused writes, and the configs that didn't change. In a pipe, each change is one line. `type` is that of `--rows`. */
 export function* showTimeline(rows: Iterable<Row>, printer: TablePrinter, cells: Cells, type?: string): Generator<string> {
-  const { changes, events, unseen, values, chains, access, notes, failedWrites, list } = rowsByType(rows);
+  const { changes, events, unseen, values, chains, access, notes, refusedWrites, list } = rowsByType(rows);
   const changeList = changeListOf(changes, events, list, cells);
   const mayHaveChanged = changes.filter((row) => !changeList.isFolded(row) || row.effect !== 'none');
   const noted = (kind: ConfigNoteRow['kind']) => new Set(notes.filter((note) => note.kind === kind).map(configId));
@@ -78,7 +78,10 @@ export function* showTimeline(rows: Iterable<Row>, printer: TablePrinter, cells:
   for (let at = 0; at < access.length; at += PART_ROWS)
     yield (at + changes.length > 0 ? '\n' : '') + printer.print(accessTable(access.slice(at, at + PART_ROWS), cells));
 
-  const lastTables = [...failedWriteTables(failedWrites, printer.width === null ? PART_ROWS : MAX_FOLDED_LINES, list, cells), ...unchanged];
+  const lastTables = [
+    ...refusedWriteTables(refusedWrites, printer.width === null ? PART_ROWS : MAX_FOLDED_LINES, list, cells),
+    ...unchanged,
+  ];
   const hasTextAbove = saysNoChange || changes.length + access.length > 0;
   for (const [index, table] of lastTables.entries()) yield (index > 0 || hasTextAbove ? '\n' : '') + printer.print(table);
   if (unseen.length > 0) yield (isEmpty && lastTables.length === 0 ? '' : '\n') + unseenText(unseen, isEmpty, printer, cells);
@@ -92,7 +95,7 @@ function rowsByType(rows: Iterable<Row>) {
   const access: AccessChangeRow[] = [];
   const notes: ConfigNoteRow[] = [];
   const events: TopicEventRow[] = [];
-  const failedWrites: AlterationRow[] = [];
+  const refusedWrites: AlterationRow[] = [];
   let list = listerKeeping([]);
   for (const row of rows) {
     if (row.type === 'history') changes.push(row);
@@ -101,12 +104,12 @@ function rowsByType(rows: Iterable<Row>) {
     else if (row.type === 'unseen' && (row.reason !== 'clocks' || changes.length > 0)) unseen.push(row);
     else if (row.type === 'value') values.add(row);
     else if (row.type === 'config-note') notes.push(row);
-    else if (row.type === 'alteration') failedWrites.push(row);
+    else if (row.type === 'alteration') refusedWrites.push(row);
     else if (row.type === 'synonyms') chains.add(row);
     else if (row.type === 'aclChange' || row.type === 'quotaChange') access.push(row);
     else if (row.type === 'notable-topics') list = listerKeeping(row.topics);
   }
-  return { changes, events, unseen, values, chains, access, notes, failedWrites, list };
+  return { changes, events, unseen, values, chains, access, notes, refusedWrites, list };
 }
 
 function changeListOf(changes: readonly HistoryRow[], events: readonly TopicEventRow[], list: ResourceLister, cells: Cells): ChangeList {
