@@ -15,13 +15,27 @@ const SHOW = ['show', 'record:orders-0@0', '-f', 'tree'];
 const small = Buffer.from('k');
 
 function captureWith(record: PlainRecord): Uint8Array {
-  const plain = Buffer.from(recordBatch(0, 0, [record]), 'base64');
+  return compressedCapture(Buffer.from(recordBatch(0, 0, [record]), 'base64'));
+}
+
+function compressedCapture(plain: Buffer): Uint8Array {
   const batch = Buffer.concat([plain.subarray(0, BATCH_HEADER_BYTES), gzipSync(plain.subarray(BATCH_HEADER_BYTES))]);
   batch.writeInt32BE(batch.length - 12, 8);
   batch.writeInt16BE(GZIP, 21);
   batch.writeUInt32BE(crc32c(batch, 21, batch.length), 17);
   return captureOf({ script: [produce(1, { 'orders-0': { records: [batch] } })] });
 }
+
+test.serial('a compressed record with 30 million headers is refused at their count', async (t) => {
+  // The record's length of 60,000,009, no key and no value, and the count. Each header is then two zeros.
+  const start = Buffer.from('929c9c39' + '0000000101' + '808ece1c', 'hex');
+  const header = Buffer.from(recordBatch(0, 0, [{ key: null, value: null }]), 'base64').subarray(0, BATCH_HEADER_BYTES);
+  const capture = compressedCapture(Buffer.concat([header, start, Buffer.alloc(60_000_000)]));
+
+  const { code, stderr } = await spawnCli(['--rows', 'record', scratchFile(t, 'huge.pcap', capture)]);
+  t.is(code, 0);
+  t.regex(stderr, /packet \d+: records-unreadable: .* fields in one array/);
+});
 
 const records: Readonly<Record<string, () => PlainRecord>> = {
   'a value of line breaks': () => ({ key: small, value: Buffer.alloc(HUGE_BYTES, 'a\n') }),

@@ -81,6 +81,12 @@ test('a change that the last response conflicts with is marked in its lane and i
   t.is(report.marks.filter(({ label }) => label.includes('DescribeConfigs disagrees')).length, 1);
 });
 
+test('a write that a lagging broker has not applied is marked as not confirmed', async (t) => {
+  const { report } = await pageOf('test/data/configs/broker-lags.pcap.gz');
+  t.is(report.marks.filter(({ label }) => label.includes('not confirmed but may still apply')).length, 1);
+  t.notRegex(JSON.stringify([report.marks, report.findings]), /no effect/);
+});
+
 test('a frozen broker is down in its lane, and slow in its chart', async (t) => {
   const { report } = await pageOf('test/data/cluster/broker-frozen.pcap.gz');
   const [lane, ...others] = report.brokers.filter(({ bands }) => bands.some(({ tone }) => tone === 'down'));
