@@ -61,18 +61,18 @@ const cases: readonly (readonly [about: string, connections: ScriptedConnection[
     /undid one of these changes 10 s later\. .* 1 config had the new value and 1 config had the old value again/,
     /later undone/,
   ],
-  [
-    'a topic that is deleted afterwards',
-    [cut, oncall(deleteTopic(9))],
-    /Topic "orders" was deleted 7 s after the change/,
-    /still(?! apply)/,
-  ],
+  ['a topic that is deleted afterwards', [cut, oncall(deleteTopic(9))], /Topic "orders" was deleted 7 s after the change/, /still/],
   [
     'a deleted override follows a later default',
     [ops(read(1, HOUR), set(2, null), read(3, WEEK, DEFAULT), set(9, DAY, 'log.retention.ms', 'broker:'), ordersMetadata(12))],
     /back to the default of 604800000 \(7 days\)\. At the end of the capture, retention.ms was 86400000 \(1 day\)/,
   ],
-  ['a key that brokers do not list has no value', [ops(set(1, HOUR, 'vendor.key'), describeAll(2, 'topic:orders'))], /missing/, /still/],
+  [
+    'a key that brokers do not list has no value',
+    [ops(set(1, HOUR, 'vendor.key'), describeAll(2, 'topic:orders'))],
+    /missing/,
+    /still(?! apply)/,
+  ],
   [
     'a static value',
     [ops(threads(1, STATIC), setThreads(2, '8'), setThreads(3, null), threads(4, STATIC))],
