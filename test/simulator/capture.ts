@@ -1,0 +1,49 @@
+import { inOrderOfTime, type ScriptedConnection, timeAt } from '../helpers/lab.ts';
+import { type CapturedPacket, pcapFile } from '../helpers/packets.ts';
+import type { Connection } from './network.ts';
+import { showsHost, showsTime } from './view.ts';
+import type { World } from './world.ts';
+
+const EPOCH_SECONDS = Date.parse(timeAt(0)) / 1000;
+
+export interface Capture {
+  readonly file: Uint8Array;
+  /** The argument of `--until`, and the file as if the capture had been stopped then. */
+  readonly until: { readonly time: string; readonly cutFile: Uint8Array } | null;
+}
+
+/** Converts a time in a row to seconds from the start of the story. */
+export const storyTimeOf = (time: string): number => Date.parse(time) / 1000 - EPOCH_SECONDS;
+
+/** The time of the last packet that is judged, or null if there is none. A host's packets may end long before its capture does. */
+export function endOf({ story: { view }, network }: World): number | null {
+  const times = network.connections
+    .filter(({ host }) => showsHost(view, host))
+    .flatMap(packetTimesOf)
+    .filter((at) => showsTime(view, at) && at < (view.until ?? view.to));
+  return times.length === 0 ? null : times.reduce((latest, at) => Math.max(latest, at));
+}
+
+function packetTimesOf({ script, closedAt }: Connection): number[] {
+  const times = script.flatMap(({ at, takes = 0, response }) => (response ? [at, at + takes] : [at]));
+  return closedAt === null || times.length === 0 ? times : [...times, closedAt];
+}
+
+/** Encodes the packets that the story's view shows. */
+export function captureOfView({ story: { view }, network }: World, end: number): Capture {
+  const connections = network.connections.filter(({ host, script }) => showsHost(view, host) && script.length > 0);
+  const packets = inOrderOfTime(connections.map(scriptedConnectionOf)).filter((packet) => showsTime(view, timeOf(packet)));
+  if (view.until === null) return { file: pcapFile(packets), until: null };
+
+  // test/helpers/lab.ts captures a packet some microseconds after its scripted time.
+  const until = end + 0.0005;
+  const cutFile = pcapFile(packets.filter((packet) => timeOf(packet) < until));
+  return { file: pcapFile(packets), until: { time: timeAt(until), cutFile } };
+}
+
+function scriptedConnectionOf({ host, script, closedAt }: Connection, index: number): ScriptedConnection {
+  const client = `10.0.0.${20 + host}:${40_000 + index}`;
+  return closedAt === null ? { client, script, closedBy: null } : { client, script, closedBy: 'client', closedAt };
+}
+
+const timeOf = ({ seconds = 0, nanos = 0 }: CapturedPacket) => seconds - EPOCH_SECONDS + nanos / 1e9;

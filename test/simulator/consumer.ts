@@ -1,0 +1,156 @@
+import { Application } from './application.ts';
+import {
+  AUTO_COMMIT_INTERVAL_SECONDS,
+  type ClientModel,
+  clientModels,
+  HEARTBEAT_INTERVAL_SECONDS,
+  MAX_POLL_INTERVAL_SECONDS,
+  METADATA_REFRESH_SECONDS,
+} from './client-models.ts';
+import type { Coordinator, Member } from './coordinator.ts';
+import { Fetcher } from './fetcher.ts';
+import { metadataOf } from './messages.ts';
+import type { Connection } from './network.ts';
+import type { Partition } from './partition.ts';
+import type { World } from './world.ts';
+
+/** A job polls for at least this long, as the recorded one did. */
+const MIN_JOB_SECONDS = 6;
+
+/** One process: a client library and its application. */
+export class Consumer {
+  readonly application: Application;
+  readonly host: number;
+  readonly #world: World;
+  readonly #model: ClientModel;
+  readonly #coordinator: Coordinator;
+  readonly #coordinatorConnection: Connection;
+  readonly #fetcher: Fetcher;
+  #member: Member | null = null;
+  #isRunning = true;
+  /** Why it must join at its next poll, in the Java client's words, which are empty for the first join. Null if it needn't join. */
+  #joinReason: string | null = '';
+  #lastPollAt: number;
+  #lastHeartbeatAt = 0;
+  #nextCommitAt: number;
+  #nextMetadataAt: number;
+
+  constructor(world: World, coordinator: Coordinator, host: number) {
+    const { network, story, dice } = world;
+    this.application = new Application(world);
+    this.host = host;
+    this.#world = world;
+    this.#model = clientModels[story.client];
+    this.#coordinator = coordinator;
+    this.#coordinatorConnection = network.connect(host, `reader-${host}`);
+    this.#fetcher = new Fetcher(world, network.connect(host, `reader-${host}`));
+
+    this.#lastPollAt = network.now;
+    this.#nextCommitAt = network.now + AUTO_COMMIT_INTERVAL_SECONDS;
+    // The first consumers stand for ones that have run for long, so their next refresh may come at any time.
+    this.#nextMetadataAt = network.now === 0 ? dice.between(1, METADATA_REFRESH_SECONDS) : network.now + METADATA_REFRESH_SECONDS;
+    network.send(this.#fetcher.connection, metadataOf(story.topics));
+  }
+
+  get assignment(): readonly Partition[] {
+    return this.#member?.assignment ?? [];
+  }
+
+  tick(): void {
+    if (!this.#isRunning) return;
+
+    this.#refreshMetadataIfDue();
+    if (this.application.finishBatchIfDue()) this.#commit();
+    if (this.application.isPolling) this.#lastPollAt = this.#world.network.now;
+    if (this.application.isPolling && this.#joinReason !== null) this.#join();
+    if (this.#member && !this.#member.isJoining) this.#consume(this.#member);
+  }
+
+  /** Commits, leaves and exits. A process that is stuck in its work or in a rebalance is killed instead. */
+  close(): void {
+    if (this.application.isPolling && this.#member && !this.#member.isJoining) {
+      this.#commit();
+      this.#leave(this.#member, 'the consumer is being closed');
+      this.#fetcher.closeSession();
+    }
+    this.kill();
+  }
+
+  /** The kernel closes the connections. The coordinator keeps the member until its session expires. */
+  kill(): void {
+    if (!this.#isRunning) return;
+
+    if (this.#member) this.#member.isJoining = false;
+    this.#member = null;
+    this.#isRunning = false;
+    this.#world.network.close(this.#coordinatorConnection);
+    this.#world.network.close(this.#fetcher.connection);
+  }
+
+  #consume(member: Member): void {
+    const { network, story } = this.#world;
+    if (network.now - this.#lastPollAt >= MAX_POLL_INTERVAL_SECONDS) {
+      this.#leave(member, 'consumer poll timeout has expired.');
+      return;
+    }
+    if (this.#isJobDone(member)) {
+      this.close();
+      return;
+    }
+
+    this.#heartbeatIfDue(member);
+    if (!this.application.isPolling && !this.#model.worksInBackground) return;
+
+    if (story.workload.kind !== 'batches' && network.now >= this.#nextCommitAt) this.#commit();
+    if (this.#joinReason === null) this.#fetcher.fetch(member.assignment, this.application);
+    this.application.process(member.assignment);
+  }
+
+  #isJobDone({ assignment, assignedAt }: Member): boolean {
+    const { network, story } = this.#world;
+    if (story.workload.kind !== 'job' || network.now < assignedAt + MIN_JOB_SECONDS) return false;
+    return assignment.every(({ position, logEnd }) => position === logEnd);
+  }
+
+  #heartbeatIfDue(member: Member): void {
+    const { now } = this.#world.network;
+    if (now < Math.max(this.#lastHeartbeatAt, member.assignedAt) + HEARTBEAT_INTERVAL_SECONDS) return;
+
+    this.#coordinator.heartbeat(member);
+    this.#lastHeartbeatAt = now;
+    if (this.#coordinator.isRebalancing) this.#joinReason = 'group is already rebalancing';
+  }
+
+  #refreshMetadataIfDue(): void {
+    const { network, story } = this.#world;
+    // While the application doesn't poll, the Java client relies on its heartbeat thread, which runs only in a member.
+    const canSend = this.#model.worksInBackground || this.application.isPolling || this.#member !== null;
+    if (!canSend || network.now < this.#nextMetadataAt) return;
+
+    network.send(this.#fetcher.connection, metadataOf(story.topics));
+    this.#nextMetadataAt = network.now + METADATA_REFRESH_SECONDS;
+  }
+
+  #commit(): void {
+    const partitions = this.assignment.filter(({ position, committed }) => this.#model.commitsUnchangedOffsets || position > committed);
+    if (this.#member && partitions.length > 0) this.#coordinator.commit(this.#member, partitions);
+    this.#nextCommitAt = this.#world.network.now + AUTO_COMMIT_INTERVAL_SECONDS;
+  }
+
+  #join(): void {
+    const reason = this.#model.givesReasons ? this.#joinReason : null;
+    this.#joinReason = null;
+    this.#commit();
+    this.application.discardRecords();
+
+    if (this.#member) this.#coordinator.join(this.#member, reason);
+    else this.#member = this.#coordinator.joinAsNewMember(this.#coordinatorConnection, reason);
+  }
+
+  #leave(member: Member, reason: string): void {
+    this.#coordinator.leave(member, this.#model.givesReasons ? reason : null);
+    this.application.discardRecords();
+    this.#member = null;
+    this.#joinReason = 'consumer pro-actively leaving the group';
+  }
+}

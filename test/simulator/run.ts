@@ -1,0 +1,64 @@
+import { writeFileSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { captureOfView, endOf } from './capture.ts';
+import { checkSeed, failureOf, type Outcome } from './check.ts';
+import { play } from './play.ts';
+import { drawStory } from './plots.ts';
+import { properties } from './properties.ts';
+import { describeStory } from './story.ts';
+import { appliedCount, describeTally } from './tally.ts';
+
+const USAGE =
+  'Usage: node dist/test/simulator/run.js (SEED | FIRST-LAST).. [--dry-run]\n       node dist/test/simulator/run.js SEED --write FILE';
+
+function fail(message: string): never {
+  console.error(message);
+  process.exit(2);
+}
+
+function parseSeeds(text: string): number[] {
+  const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? fail(USAGE);
+  return Array.from({ length: Number(last) - Number(first) + 1 }, (_, index) => Number(first) + index);
+}
+
+function writeCapture(seed: number, path: string): void {
+  const world = play(drawStory(seed));
+  console.log(describeStory(world.story));
+
+  const { file, until } = captureOfView(world, endOf(world) ?? fail('This view has no packets.'));
+  writeFileSync(path, file);
+  console.log(`node bin/kafka-dissect.js summary ${path}${until ? ` --until ${until.time}` : ''}`);
+}
+
+async function countProperties(seeds: readonly number[]): Promise<void> {
+  const outcomes: Outcome[] = [];
+  for (const seed of seeds) outcomes.push(await checkSeed(seed, { isDryRun: true }));
+
+  for (const property of properties) console.log(`${String(appliedCount(outcomes, property)).padStart(7)}  ${property.name}`);
+}
+
+async function checkSeeds(seeds: readonly number[]): Promise<void> {
+  const outcomes: Outcome[] = [];
+  for (const seed of seeds) {
+    const outcome = await checkSeed(seed);
+    outcomes.push(outcome);
+    if (outcome.faults.size === 0) continue;
+
+    console.log(failureOf(outcome));
+    process.exitCode = 1;
+  }
+
+  console.log(describeTally(outcomes));
+}
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { write: { type: 'string' }, 'dry-run': { type: 'boolean' } },
+});
+const seeds = positionals.flatMap(parseSeeds);
+const firstSeed = seeds[0] ?? fail(USAGE);
+if (values.write !== undefined && seeds.length > 1) fail(USAGE);
+
+if (values.write !== undefined) writeCapture(firstSeed, values.write);
+else if (values['dry-run']) await countProperties(seeds);
+else await checkSeeds(seeds);

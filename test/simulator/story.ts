@@ -1,0 +1,59 @@
+import type { ClientName } from './client-models.ts';
+import type { View } from './view.ts';
+
+/** The simulation's step. It equals the default of fetch.max.wait.ms, so an idle consumer sends one Fetch in each tick. */
+export const TICK_SECONDS = 0.5;
+
+export interface Topic {
+  readonly name: string;
+  readonly partitionCount: number;
+  readonly writes: 'steady' | 'bursty' | 'rare';
+}
+
+/** How the application works while it is healthy. */
+export type Workload =
+  /** Processes records as they arrive, and commits automatically. */
+  | { readonly kind: 'stream' }
+  /** Starts on a schedule, reads everything, and leaves. */
+  | { readonly kind: 'job'; readonly everySeconds: number }
+  /** Takes all fetched records, works on them without polling, and then commits. */
+  | { readonly kind: 'batches'; readonly batchSeconds: number };
+
+/** What can happen to a member. events.ts defines each. */
+export type EventKind = 'hangs' | 'pauses' | 'recovers' | 'slows down' | 'speeds up' | 'exits' | 'is killed' | 'restarts';
+
+export interface StoryEvent {
+  readonly at: number;
+  readonly host: number;
+  readonly kind: EventKind;
+}
+
+/** What happens to one consumer group, and which part of it is captured. All times are seconds from the start of the story. */
+export interface Story {
+  readonly seed: number;
+  readonly client: ClientName;
+  readonly assignor: 'range' | 'roundrobin';
+  /** Each host runs one member. Hosts are numbered from 0. */
+  readonly hostCount: number;
+  readonly topics: readonly Topic[];
+  readonly workload: Workload;
+  readonly events: readonly StoryEvent[];
+  readonly view: View;
+}
+
+/** The story in one line. */
+export function describeStory({ client, assignor, hostCount, topics, workload, events, view }: Story): string {
+  const parts = [
+    `${hostCount} × ${client}, ${assignor}`,
+    topics.map(({ name, partitionCount, writes }) => `${name} (${partitionCount}, ${writes})`).join(' and '),
+  ];
+  if (workload.kind === 'job') parts.push(`a job every ${workload.everySeconds} s`);
+  if (workload.kind === 'batches') parts.push(`batches of ${workload.batchSeconds} s`);
+  parts.push(...events.map(({ at, host, kind }) => `host ${host} ${kind} at ${at}`));
+
+  const place = view.host === null ? 'the broker' : `host ${view.host}`;
+  parts.push(`captured at ${place} from ${view.from} to ${view.to}`);
+  if (view.break) parts.push(`break from ${view.break.from} to ${view.break.to}`);
+  if (view.until !== null) parts.push(`until ${view.until}`);
+  return parts.join('; ');
+}

@@ -1,0 +1,40 @@
+import type { Dice } from './dice.ts';
+
+export interface Period {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The part of a story that is captured. */
+export interface View extends Period {
+  /** The member's host on which the capture is taken, or null for the broker. */
+  readonly host: number | null;
+  /** A period in which nothing is captured. */
+  readonly break: Period | null;
+  /** The value of `--until`. */
+  readonly until: number | null;
+}
+
+/** Draws a view that is judged at the end of `period`, because either the capture ends there or `--until` says so. */
+export function drawView(dice: Dice, period: Period, host: number | null): View {
+  const hasUntil = dice.chance(0.25);
+  const breakFrom = dice.between(period.from + 10, period.to - 20);
+  const breakTo = Math.min(breakFrom + dice.between(5, 120), period.to - 3);
+
+  return {
+    from: period.from,
+    to: hasUntil ? period.to + dice.between(5, 90) : period.to,
+    host,
+    break: dice.chance(0.25) ? { from: breakFrom, to: breakTo } : null,
+    until: hasUntil ? period.to : null,
+  };
+}
+
+export function showsTime(view: View, at: number): boolean {
+  if (view.break && at >= view.break.from && at < view.break.to) return false;
+  return at >= view.from && at < view.to;
+}
+
+export function showsHost(view: View, host: number | null): boolean {
+  return view.host === null || view.host === host;
+}
