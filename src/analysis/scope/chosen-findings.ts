@@ -1,11 +1,14 @@
 import { hostOf } from '../../base/text/endpoint.ts';
+import type { Filter } from '../../filters/filter.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
 import { GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { isKnownBefore } from '../../request/instants.ts';
+import { affectedIn } from '../findings/affected.ts';
 import type { LinkedFinding } from '../findings/link.ts';
 import type { Finding } from '../findings/rule.ts';
 import { type ComparedNames, comparedNames, intersects, namesInMatchingExchanges, some } from './compared-names.ts';
 import { filterVerdict } from './filter-verdict.ts';
+import { statedNames } from './names.ts';
 import type { Scope } from './scope.ts';
 
 /**
@@ -29,6 +32,8 @@ export function chosenFindings(findings: readonly LinkedFinding[], scope: Scope)
     if (!scope.overlapsWindow(finding.first, endOf(finding))) continue;
 
     const names = comparedNames(finding, inExchanges, scope);
+    if (affectsUsedTopic(linked, names, scope, filter)) addWithCauses(keptFindings, linked);
+
     const verdict = filterVerdict(finding, names, scope, filter);
     if (verdict === 'mismatch') continue;
 
@@ -38,6 +43,17 @@ export function chosenFindings(findings: readonly LinkedFinding[], scope: Scope)
     if (isMatch || tookPartInMatch(names)) addWithCauses(keptFindings, linked);
   }
   return keptFindings;
+}
+
+/** A fault such as lost records concerns all users of its topic, so the clients and groups that the finding names don't rule it out. */
+function affectsUsedTopic(linked: LinkedFinding, names: ComparedNames, scope: Scope, filter: Filter): boolean {
+  if (affectedIn(linked).topics === undefined || !sharesTopic(names)) return false;
+
+  const stated = statedNames(linked.finding);
+  stated.clientIds.clear();
+  stated.clientAddresses.clear();
+  stated.ofType(GROUP).clear();
+  return filterVerdict(linked.finding, { ...names, stated }, scope, filter) !== 'mismatch';
 }
 
 function addWithCauses(findings: Set<LinkedFinding>, linked: LinkedFinding): void {

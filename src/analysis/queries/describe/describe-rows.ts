@@ -14,7 +14,7 @@ import { NO_STYLE } from '../shared/tables/section-style.ts';
 import { historyRows } from '../timeline/timeline.ts';
 import { TrafficQuery } from '../traffic/traffic.ts';
 import { chosenResources, isChosenResource } from './configs/chosen-resources.ts';
-import { findingsAbout } from './finding-section.ts';
+import { findingsAbout } from './subject-findings.ts';
 
 /** The rows that other commands have for the chosen subjects, and the last values of their configs. */
 export function* describeRows(options: DescribeOptions, choice: SubjectChoice): Generator<DescribeRow> {

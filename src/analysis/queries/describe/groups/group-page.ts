@@ -4,16 +4,14 @@ import { GROUP } from '../../../../protocol/schema/enums.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { DescribePage } from '../../../../wording/description.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
-import { type Broker, brokerAt, brokerWithId } from '../../../entities/brokers/brokers.ts';
-import { type Group, groupAt } from '../../../entities/groups/groups.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
 import { latestAssignor } from '../../../inference/groups/assignors.ts';
 import { clientsWithPollInterval } from '../../../inference/groups/poll-timeouts.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { configsOf } from '../../shared/configs/last-values.ts';
-import { serverOf } from '../../shared/consumers/offset-lag.ts';
-import { flowsAbout, indexedLookup, offsetsAbout } from '../../shared/lookups.ts';
+import { flowsAbout, offsetsAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { clientOption, NO_SUBJECTS, topicOption } from '../../shared/subjects.ts';
 import { name } from '../../shared/tables/cells.ts';
@@ -26,6 +24,7 @@ import { readSection } from '../consumers/read-section.ts';
 import { openingSections } from '../opening-sections.ts';
 import { writeSection } from '../producers/write-section.ts';
 import { topicsOfGroup } from '../subject-sections.ts';
+import { coordinatorsOf } from './coordinators.ts';
 import { memberActivitySection } from './member-activity-section.ts';
 import { groupMemberSections } from './member-sections.ts';
 import { rebalanceSection } from './rebalance-section.ts';
@@ -60,7 +59,7 @@ export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
     ]),
     sections: [
       ...(isConsuming ? [progressSection(facts, group)] : []),
-      ...openingSections(facts, { ...NO_SUBJECTS, groups: [group], clients }, group.clusterId, { topics, brokers: coordinators }),
+      ...openingSections(facts, { ...NO_SUBJECTS, groups: [group], clients }, group.clusterId, { topics }),
       ...(configured ? [configSection(facts, configured)] : []),
       ...groupMemberSections(facts, group),
       memberActivitySection(facts, group),
@@ -71,28 +70,6 @@ export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
     ],
     related: [...topics.map(topicOption), ...relatedClients.map(clientOption)],
   };
-}
-
-/** The coordinators that FindCoordinator responses named, by group. */
-const namedCoordinators = indexedLookup(
-  ({ details }) => [...details.coordinators.values()],
-  ({ group, server }, { model }) => [groupAt(model, group, server)],
-);
-
-/** The brokers that served the group's requests, or that FindCoordinator named. A coordinator may move, so there can be several. */
-function coordinatorsOf(facts: ScopeFacts, group: Group): Broker[] {
-  const { model } = facts;
-  const servers = [
-    ...facts.membersOf(group).map((member) => facts.requestOf(member).server),
-    ...offsetsAbout(facts, [group]).map(serverOf),
-  ];
-  const description = facts.descriptionOf(group);
-  if (description) servers.push(description.request.server);
-
-  return [
-    ...servers.map((server) => brokerAt(model, server)),
-    ...namedCoordinators(facts, [group]).map(({ nodeId, server }) => brokerWithId(model, nodeId, server)),
-  ];
 }
 
 /**

@@ -18,7 +18,7 @@ import { closeEvents } from '../connections/close-events.ts';
 import { tlsAlerts } from '../connections/tls-alert-events.ts';
 import { omittedSection } from '../empty-sections.ts';
 import { eventSection, type PageEvent } from '../events.ts';
-import { findingsAbout } from '../finding-section.ts';
+import { findingsAbout } from '../subject-findings.ts';
 import { errorSentences } from './error-sentences.ts';
 import { overdueRequests } from './overdue-events.ts';
 
