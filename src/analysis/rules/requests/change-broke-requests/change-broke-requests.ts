@@ -10,6 +10,7 @@ import * as say from '../../../names/say.ts';
 import { harmOf } from '../../../wording/requests/error-findings.ts';
 import { impactSentence } from '../../../wording/requests/error-impact.ts';
 import { type ErrorSummary, summarize } from '../../../wording/requests/error-summary.ts';
+import { joinSentences } from '../../../wording/sentences.ts';
 import { adviceAfterUndo, changeAdvice } from './change-advice.ts';
 import { type ChangeDescription, describeChange } from './change-description.ts';
 import { changeOutcome } from './change-outcome.ts';
@@ -36,8 +37,16 @@ function describe(model: Model, causingChange: SuspectChange, summary: ErrorSumm
   const author = request ? [request.client] : [];
   const isTopicDeletion = !isConfigChange(change) && change.kind === 'topic-deleted';
 
+  // A change to all brokers, or to an ACL with a prefix or wildcard, hurts topics that it doesn't name.
+  const changedTopics = description.about.topics ?? [];
+  const hurtTopics = summary.isOnlyThrottled ? [] : summary.resources.about.topics;
+  const otherTopics = hurtTopics.filter((topic) => !changedTopics.includes(topic));
+
   // The rule `throttled` reports the impact of throttling, so here that is only a detail.
-  const impact = impactSentence(summary, { hasCount: true });
+  const impact = joinSentences(
+    impactSentence(summary, { hasCount: true }),
+    otherTopics.length > 0 && message`the failed requests were for ${say.topics(hurtTopics)}`,
+  );
 
   return {
     title: message`${symptomMessage(summary)} after ${description.titleClause}`,
@@ -45,7 +54,12 @@ function describe(model: Model, causingChange: SuspectChange, summary: ErrorSumm
     impact: summary.isOnlyThrottled ? null : impact,
     outcome: outcome.sentence,
     more: [summary.isOnlyThrottled && impact, ...outcome.furtherSentences],
-    about: { ...description.about, clients: [...summary.clients, ...author, ...outcome.clients], errors: summary.codes },
+    about: {
+      ...description.about,
+      topics: [...changedTopics, ...otherTopics],
+      clients: [...summary.clients, ...author, ...outcome.clients],
+      errors: summary.codes,
+    },
     action: outcome.isUndone ? adviceAfterUndo(summary) : changeAdvice(model, causingChange, summary),
     count: summary.count,
     first: at,
