@@ -3,33 +3,16 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { allowCommand, KAFKA_COMMANDS, listAclsCommand } from '../../src/protocol/schema/kafka-commands.ts';
 import { type AclResourceType, operationsByApi } from '../../src/protocol/schema/required-acls.ts';
-import { type Broker, CLUSTER_ID, NODE_ID, SMALL_JAVA, startKafka4 } from './broker.ts';
+import { type Broker, CLUSTER_ID, NODE_ID, startKafka4 } from './broker.ts';
 import { RELEASE } from './cluster/cluster.ts';
-import { mavenLibraries } from './libraries.ts';
+import { runKafkaTool } from './kafka-tools.ts';
 import { whyNotLive } from './proof.ts';
-import { Running, stopAll } from './running.ts';
+import { stopAll } from './running.ts';
 
 // Runs each command line that kafka-dissect prints, with Kafka's own tools at a real broker.
 
 const TOPIC = 'documents';
 const GROUP = 'readers';
-
-/** The class that each script in Kafka's bin/ starts. */
-const MAIN_CLASSES: Readonly<Record<string, string>> = {
-  'kafka-acls': 'org.apache.kafka.tools.AclCommand',
-  'kafka-configs': 'kafka.admin.ConfigCommand',
-  'kafka-consumer-groups': 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand',
-  'kafka-dump-log': 'org.apache.kafka.tools.DumpLogSegments',
-  'kafka-get-offsets': 'org.apache.kafka.tools.GetOffsetShell',
-  'kafka-groups': 'org.apache.kafka.tools.GroupsCommand',
-  'kafka-log-dirs': 'org.apache.kafka.tools.LogDirsCommand',
-  'kafka-metadata-quorum': 'org.apache.kafka.tools.MetadataQuorumCommand',
-  'kafka-reassign-partitions': 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
-  'kafka-storage': 'kafka.tools.StorageTool',
-  'kafka-topics': 'org.apache.kafka.tools.TopicCommand',
-  'kafka-transactions': 'org.apache.kafka.tools.TransactionsCommand',
-};
-const OFFLINE_TOOLS = ['kafka-dump-log', 'kafka-storage'];
 
 /** What each command prints. The exit code is not enough, since some tools print an error and exit with 0. */
 const EXPECTED: Readonly<Record<keyof typeof KAFKA_COMMANDS, RegExp>> = {
@@ -141,22 +124,8 @@ async function prepare(): Promise<Setup> {
   return { broker, values: { ...values, TOPIC_ID, SEGMENT_FILE: join(partitionFolder, segment) } };
 }
 
-/** Does what a user does: fills in the placeholders, and appends the connection option unless the line has it. Returns the output. */
-async function run({ broker, values }: Setup, command: string): Promise<string> {
-  const [tool = '', ...words] = command.split(' ').map((word) => word.replace(/\b[A-Z_]+$/, (name) => values[name] ?? name));
-  const needsConnection = !OFFLINE_TOOLS.includes(tool) && !words.includes('--bootstrap-server');
-  const connection = needsConnection ? ['--bootstrap-server', broker.open] : [];
-
-  const libraries = mavenLibraries(
-    `kafka-tools-${RELEASE}`,
-    `org.apache.kafka:kafka-tools:${RELEASE}`,
-    `org.apache.kafka:kafka_2.13:${RELEASE}`,
-  );
-  const running = new Running('java', [...SMALL_JAVA, '-cp', libraries, MAIN_CLASSES[tool] ?? tool, ...words, ...connection]);
-  let output = '';
-  running.keepStdout().child.stdout?.on('data', (text: string) => {
-    output += text;
-  });
-  await running.succeeded();
-  return output.trim();
+/** Does what a user does: fills in the placeholders, and runs the line. Returns the output. */
+function run({ broker, values }: Setup, command: string): Promise<string> {
+  const words = command.split(' ').map((word) => word.replace(/\b[A-Z_]+$/, (name) => values[name] ?? name));
+  return runKafkaTool(broker.open, words);
 }

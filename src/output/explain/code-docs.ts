@@ -81,6 +81,8 @@ export function errorTitle(code: number): string {
 
 function exceptionText({ meaning, routineWhen, action, kind }: ErrorFacts, general: ErrorFacts): string | null {
   if (meaning === general.meaning) return null;
+  if (kind === 'failure' && general.kind !== 'failure') return `${meaning}. It is never routine. ${action}`;
+
   const routine = routineWhen === null || routineWhen === general.routineWhen ? '' : ` Routine: ${routineWhen}`;
   return `${meaning}.${routine}${kind === 'success' || action === general.action ? '' : ` ${action}`}`;
 }

@@ -213,3 +213,6 @@ export const topicMetadataApis = apiKeysOf('Metadata', 'DescribeTopicPartitions'
 
 /** The schemas of these APIs name the controller as their only listener. */
 export const controllerApis = apiKeysOf('Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', 'BrokerRegistration', 'BrokerHeartbeat');
+
+/** The APIs that delete a topic, or its records or offsets. Their senders have no use for a topic that is missing. */
+export const topicDataDeletionApis = apiKeysOf('DeleteTopics', 'DeleteRecords', 'OffsetDelete', 'DeleteShareGroupOffsets');

@@ -4,6 +4,7 @@
 
 const NOT_COORDINATOR = 16;
 export const NOT_ENOUGH_REPLICAS = 19;
+const TOPIC_ALREADY_EXISTS = 36;
 export const CONCURRENT_TRANSACTIONS = 51;
 
 const UNVERIFIED = 'Unable to verify the partition has been added to the transaction';
@@ -12,4 +13,12 @@ const UNVERIFIED = 'Unable to verify the partition has been added to the transac
 export function effectiveErrorCode(code: number, message: string | null): number {
   if (code !== NOT_ENOUGH_REPLICAS || !message?.startsWith(UNVERIFIED)) return code;
   return message.endsWith('CONCURRENT_TRANSACTIONS') ? CONCURRENT_TRANSACTIONS : NOT_COORDINATOR;
+}
+
+/**
+ * Whether a topic was not created because its deletion is still going on. A cluster with ZooKeeper then sends TOPIC_ALREADY_EXISTS,
+ * although the topic will not exist (`AdminZkClient.validateTopicCreate`).
+ */
+export function isRefusedDuringDeletion(code: number | null, message: string | null): boolean {
+  return code === TOPIC_ALREADY_EXISTS && message !== null && message.includes('marked for deletion');
 }

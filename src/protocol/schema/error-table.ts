@@ -52,13 +52,21 @@ const NEW_SESSION = 'It happens once, and the client opens a new session.';
 
 const CORRECT_REQUEST = "Correct what the broker's error message objects to. If there is no message, read the broker's log.";
 const READ_LOG = 'Look for the reason in the log of the broker or controller at that time.';
-const RESTART = 'restart the brokers one at a time';
+/** A broker that runs again may still be catching up. Stopping the next one then can take partitions offline. */
+export const RESTART_BROKERS = 'restart the brokers one at a time, letting each rejoin its ISRs';
+/**
+ * Two sentences, without the last full stop. With unclean elections enabled, the first replica that starts becomes the leader
+ * (`PartitionChangeBuilder.electAnyLeader`). The last leader stays in the ISR, unless the cluster has eligible leader replicas (KIP-966).
+ * It is then under LastKnownElr, while Elr may also list replicas that lack its last records with acks=1.
+ */
+export const START_LAST_LEADER_FIRST =
+  `For an offline partition, first start its last leader, which ${KAFKA_COMMANDS.listUnavailablePartitions} lists under Isr or ` +
+  'LastKnownElr. Start the other replicas only when that broker is up: if one is elected first, acknowledged records can be lost';
 /** In KRaft mode, only `ControllerApis` reads the key. */
 export const ENABLE_TOPIC_DELETION =
   'set delete.topic.enable=true on the controllers (with ZooKeeper, on the brokers), and restart them one at a time';
 const RESTART_PRODUCER =
   'Restart the producer. To avoid duplicates, resend only the records that a read_committed consumer does not find afterwards.';
-const OWN_INSTANCE_ID = 'If both consumers should run, give each its own group.instance.id. Otherwise stop one.';
 const CHECK_ACLS =
   'If the principal should have this access, allow it for exactly this resource with kafka-acls. If a DENY blocks it, first ask ' +
   'who set that. With allow.everyone.if.no.acl.found, a wildcard or prefixed ACL locks others out of the resources that had ' +
@@ -78,7 +86,8 @@ const CHECK_RECONNECTS = 'Look for timeouts and dropped connections of this clie
 
 const OLD_EPOCH = failure(
   "the producer's epoch is older than the current one",
-  'Look for a second producer with this transactional.id: stop it, or give it its own id if both should run. If there is none, ' +
+  'If a newer producer has this transactional.id, keep that one and close the fenced one, which cannot write again. If they do ' +
+    'different work, restart the fenced one with its own id. If there is no newer one, restart the producer if it still fails, and ' +
     'end transactions within transaction.timeout.ms.',
 );
 const UNKNOWN_CODE = failure('this error code is unknown to kafka-dissect', "Look it up in the protocol guide of the broker's release.");
@@ -107,7 +116,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   LEADER_NOT_AVAILABLE: retriable(
     'the partition has no leader',
     "It ends within seconds of a topic's creation or a leader election.",
-    `Run ${KAFKA_COMMANDS.listUnavailablePartitions}, and start the brokers that hold those replicas.`,
+    `${START_LAST_LEADER_FIRST}.`,
   ),
   NOT_LEADER_OR_FOLLOWER: retriable(
     "this broker is not the partition's leader",
@@ -132,7 +141,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   STALE_CONTROLLER_EPOCH: retriable('the request came from a former controller', CONTROLLER_MOVED, CHECK_CONTROLLER),
   OFFSET_METADATA_TOO_LARGE: failure(
     "the commit's metadata is larger than offset.metadata.max.bytes",
-    `Commit less metadata. Otherwise raise offset.metadata.max.bytes, and ${RESTART}.`,
+    `Commit less metadata. Otherwise raise offset.metadata.max.bytes, and ${RESTART_BROKERS}.`,
   ),
   NETWORK_EXCEPTION: retriable(
     'a connection closed before the response arrived',
@@ -157,14 +166,19 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     'Check the leaders of __consumer_offsets or __transaction_state, and that each advertised listener reaches its own broker.',
   ),
   INVALID_TOPIC_EXCEPTION: failure(
-    'the topic name is illegal, or the operation is not allowed on this topic',
-    'Correct the name, using at most 249 of the characters a-z, A-Z, 0-9, ".", "_" and "-". Clients cannot produce to internal topics.',
+    'the topic name is illegal or collides with another, or the operation is not allowed on this topic',
+    'Correct the name, using at most 249 of the characters a-z, A-Z, 0-9, ".", "_" and "-". It must differ from existing names in ' +
+      'more than "." and "_": a_b collides with a.b. Clients cannot produce to internal topics.',
   ),
   RECORD_LIST_TOO_LARGE: failure(
     "a batch is larger than the topic's segment.bytes",
     "Raise the topic's segment.bytes, or send smaller batches.",
   ),
-  NOT_ENOUGH_REPLICAS: retriable('the ISR is smaller than min.insync.replicas, so nothing was written', ISR_RECOVERS, CHECK_MIN_ISR),
+  NOT_ENOUGH_REPLICAS: retriable(
+    'the ISR is smaller than min.insync.replicas, so nothing was written',
+    ISR_RECOVERS,
+    `${CHECK_MIN_ISR} If the broker's message says that it could not verify a transaction, check the transaction coordinator instead.`,
+  ),
   NOT_ENOUGH_REPLICAS_AFTER_APPEND: retriable(
     'the records were written, but the ISR fell below min.insync.replicas',
     ISR_RECOVERS,
@@ -182,7 +196,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   UNKNOWN_MEMBER_ID: retriable('the coordinator does not know this member of the group', REJOINS, CHECK_MEMBER),
   INVALID_SESSION_TIMEOUT: failure(
     "session.timeout.ms is outside the broker's group.min.session.timeout.ms and group.max.session.timeout.ms",
-    `Set the consumer's session.timeout.ms within the broker's bounds. Otherwise widen the bounds, and ${RESTART}.`,
+    `Set the consumer's session.timeout.ms within the broker's bounds. Otherwise widen the bounds, and ${RESTART_BROKERS}.`,
   ),
   REBALANCE_IN_PROGRESS: retriable(
     'the group is rebalancing',
@@ -214,7 +228,13 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     "Remove any fixed protocol version from the client's config, or upgrade the older side. Before upgrading brokers, " +
       'check that they will still accept your oldest clients; before enabling a feature, whether it can be undone.',
   ),
-  TOPIC_ALREADY_EXISTS: success('the topic already exists', 'An application creates its topics at every start.'),
+  TOPIC_ALREADY_EXISTS: {
+    ...success(
+      'the topic already exists or, with ZooKeeper, is still being deleted',
+      'An application creates its topics at every start, and the topic is not being deleted.',
+    ),
+    action: `Nothing, unless the broker's message says "marked for deletion". Then wait until the topic is gone, and create it again.`,
+  },
   INVALID_PARTITIONS: failure(
     'the partition count is invalid',
     'Ask for at least one partition. The count of an existing topic can only grow, which sends keys to other partitions.',
@@ -250,8 +270,8 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
     `${RESTART_PRODUCER} Idle ids expire after transactional.id.expiration.ms.`,
   ),
   INVALID_TRANSACTION_TIMEOUT: failure(
-    "transaction.timeout.ms is above the broker's transaction.max.timeout.ms",
-    `Raise transaction.max.timeout.ms, and ${RESTART}. ` +
+    "transaction.timeout.ms is above the broker's transaction.max.timeout.ms, or is not positive",
+    `If the timeout is 0 or less, correct it in the producer. Otherwise raise transaction.max.timeout.ms, and ${RESTART_BROKERS}. ` +
       "Lower the producer's timeout instead only if its transactions and restarts are shorter than that: a sink such as Flink's " +
       'loses the records of a transaction that times out.',
   ),
@@ -293,7 +313,9 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   UNKNOWN_PRODUCER_ID: retriable(
     'the broker has no state for this producer id',
     'Retention deleted the last records of an idle producer.',
-    "Check the topic's retention and producer.id.expiration.ms.",
+
+    "Apache Kafka returns this only before 2.5, so upgrade such brokers. Until then, keep the topic's retention and " +
+      "transactional.id.expiration.ms above the producer's longest idle time.",
   ),
   REASSIGNMENT_IN_PROGRESS: failure(
     'a partition reassignment is in progress',
@@ -317,8 +339,8 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   INVALID_PRINCIPAL_TYPE: failure('the principal type is not supported', 'Write the principal as User:NAME.'),
   NON_EMPTY_GROUP: failure(
     'the group still has members',
-    `Delete this group only if it should lose its offsets. Save its offsets first (${KAFKA_COMMANDS.describeGroup}), then stop ` +
-      'its consumers.',
+    `The request would delete or change the group's offsets. If that is intended, save them (${KAFKA_COMMANDS.describeGroup}), then ` +
+      'stop all members of the group, and try again.',
   ),
   GROUP_ID_NOT_FOUND: failure(
     'there is no such group, or it is of another type',
@@ -328,7 +350,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   FETCH_SESSION_ID_NOT_FOUND: retriable(
     'the broker no longer has the fetch session',
     NEW_SESSION,
-    `Raise max.incremental.fetch.session.cache.slots, and ${RESTART}.`,
+    `Raise max.incremental.fetch.session.cache.slots, and ${RESTART_BROKERS}.`,
   ),
   INVALID_FETCH_SESSION_EPOCH: retriable("client and broker disagree on the fetch session's epoch", NEW_SESSION, CHECK_RECONNECTS),
   LISTENER_NOT_FOUND: retriable(
@@ -368,14 +390,17 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   GROUP_MAX_SIZE_REACHED: failure(
     'the group has reached its maximum size',
-    `Run fewer members. Otherwise raise group.max.size (group.consumer.max.size for the consumer protocol), and ${RESTART}.`,
+    `Run fewer members. Otherwise raise the limit for this type of group, and ${RESTART_BROKERS}. The limits are group.max.size, ` +
+      'group.consumer.max.size, group.share.max.size and group.streams.max.size.',
   ),
-  FENCED_INSTANCE_ID: failure('another member took over the group.instance.id', OWN_INSTANCE_ID),
+  FENCED_INSTANCE_ID: failure(
+    'another member took over the group.instance.id',
+    'Keep the member that took over, and close the fenced one. If both should run, restart the fenced one with its own group.instance.id.',
+  ),
   ELIGIBLE_LEADERS_NOT_AVAILABLE: retriable(
     'an unclean leader election found no replica online',
-    "A broker from the partition's last ISR is restarting, and then becomes the leader.",
-    "Start the partition's last leader, or a broker from its last ISR. Only if losing acknowledged records is acceptable, " +
-      'start another replica and repeat the election.',
+    "The partition's last leader is restarting, and then leads it again.",
+    `${START_LAST_LEADER_FIRST}. Only if that loss is acceptable, start another replica instead and repeat the election.`,
   ),
   ELECTION_NOT_NEEDED: success(
     'the partition needs no leader election',
@@ -384,7 +409,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   NO_REASSIGNMENT_IN_PROGRESS: success('there is no reassignment to cancel', 'The reassignment had already finished.'),
   GROUP_SUBSCRIBED_TO_TOPIC: failure(
     'the group is still subscribed to the topic',
-    `Only if this group should lose its offsets, save them (${KAFKA_COMMANDS.describeGroup}) and then stop its consumers. Without ` +
+    `Only if this group should lose its offsets, save them (${KAFKA_COMMANDS.describeGroup}) and stop its consumers of that topic. Then try again. Without ` +
       'offsets, the group starts at auto.offset.reset.',
   ),
   INVALID_RECORD: failure(
@@ -461,7 +486,8 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   FENCED_MEMBER_EPOCH: retriable('the member was fenced, and must give up its partitions and rejoin', REJOINS, CHECK_MEMBER),
   UNRELEASED_INSTANCE_ID: failure(
     'another member still uses the group.instance.id',
-    `${OWN_INSTANCE_ID} After a crash, wait for the old member's session to expire.`,
+    'The error is fatal, so the refused consumer must be started again. If it replaces a member that crashed, first wait until that ' +
+      "member's session has expired (45 s by default). If both should run, first give it its own group.instance.id.",
   ),
   UNSUPPORTED_ASSIGNOR: failure(
     'the broker does not have this assignor',
@@ -485,7 +511,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ),
   TELEMETRY_TOO_LARGE: failure(
     'the metrics are larger than telemetry.max.bytes',
-    `Subscribe to fewer metrics. Otherwise raise telemetry.max.bytes, and ${RESTART}.`,
+    `Subscribe to fewer metrics. Otherwise raise telemetry.max.bytes, and ${RESTART_BROKERS}.`,
   ),
   INVALID_REGISTRATION: failure(
     "the controller rejected the broker's registration",
@@ -521,7 +547,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   SHARE_SESSION_LIMIT_REACHED: retriable(
     'the broker has reached its limit of share sessions',
     ONCE,
-    `Run fewer share consumers. Otherwise raise group.share.max.share.sessions, and ${RESTART}.`,
+    `Run fewer share consumers. Otherwise raise group.share.max.share.sessions, and ${RESTART_BROKERS}.`,
   ),
   GROUP_DELETION_FAILED: failure('the group could not be deleted', READ_LOG),
   STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED: failure('the topology description could not be updated', READ_LOG),
@@ -533,6 +559,23 @@ const NO_SUCH_GROUP = success(
   'An admin client checks whether the group exists, or tries one group type after another.',
 );
 const TELEMETRY_TOO_SOON = retriable('the request came before the push interval was over', ONCE, 'Upgrade the client.');
+const TOPIC_IS_GONE = {
+  meaning: 'the topic to delete does not exist',
+  action:
+    'If the client asked for the right topic in the right cluster, the topic is already gone. Make the client treat that as a success.',
+};
+const NOTHING_TO_DELETE = {
+  meaning: 'the topic or partition does not exist, so nothing was deleted',
+  action: "Check the topic's name, the partition and the cluster. If they are right, there is nothing left to delete.",
+};
+const SHARE_GROUP_IN_USE = {
+  meaning: "a share group's offsets can be changed only while it has no members",
+  action: 'If the group should lose its present offsets, stop all its members. Then repeat the request, and only then start them again.',
+};
+const groupSizeLimit = (key: string) => ({
+  meaning: `the group has as many members as ${key} allows`,
+  action: `Run fewer members. Otherwise raise ${key}, and ${RESTART_BROKERS}.`,
+});
 const TRANSACTIONAL_ID = { fields: ['transactionalId'] };
 const INSTANCE_ID = { fields: ['groupInstanceId'] };
 
@@ -541,7 +584,9 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
   Produce: {
     REQUEST_TIMED_OUT: {
       meaning: 'the ISR did not replicate the records within the timeout',
-      action: CHECK_REPLICAS,
+      action:
+        "Check the load, disks and network of the partition's followers, including those in the ISR: the slow one was still in it. " +
+        'The leader has the records, so a retry without idempotence can duplicate them.',
       fields: ['acks', 'timeoutMs'],
     },
     INVALID_REQUIRED_ACKS: { fields: ['acks'] },
@@ -559,11 +604,11 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
     INVALID_TXN_STATE: TRANSACTIONAL_ID,
   },
   Fetch: {
-    CORRUPT_MESSAGE: {
-      meaning: "a record batch in the partition's log could not be read",
-      action:
-        "Search the broker's server.log for errors about this partition, and check its disk. A proxy that rewrites records may also return this error.",
-    },
+    // Java's consumer throws instead of retrying (`FetchCollector.handleInitializeErrors`).
+    CORRUPT_MESSAGE: failure(
+      "a record batch in the partition's log could not be read",
+      "Search the broker's server.log for errors about this partition, and check its disk. A proxy that rewrites records may also return this error.",
+    ),
     OFFSET_OUT_OF_RANGE: { fields: ['fetchOffset'] },
   },
   Metadata: {
@@ -577,6 +622,8 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
     INCONSISTENT_GROUP_PROTOCOL: { fields: ['protocolType', 'name'] },
     INVALID_GROUP_ID: { fields: ['groupId'] },
     INVALID_SESSION_TIMEOUT: { fields: ['sessionTimeoutMs'] },
+    // A classic member may also join a group that uses the consumer protocol, whose limit then applies.
+    GROUP_MAX_SIZE_REACHED: groupSizeLimit('group.max.size (or group.consumer.max.size in a migrated group)'),
     FENCED_INSTANCE_ID: INSTANCE_ID,
   },
   Heartbeat: {
@@ -599,9 +646,18 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
     INVALID_PARTITIONS: { fields: ['numPartitions'] },
     INVALID_REPLICATION_FACTOR: { fields: ['replicationFactor'] },
     INVALID_REPLICA_ASSIGNMENT: { fields: ['brokerIds'] },
-    POLICY_VIOLATION: { fields: ['numPartitions', 'replicationFactor'] },
+    // `ReplicationControlManager.validateTotalNumberOfPartitions`
+    POLICY_VIOLATION: {
+      meaning: 'a policy of the cluster forbids the topic, or the request has too many partitions',
+      action:
+        "Change the request to meet the policy (create.topic.policy.class.name), or ask the cluster's owner. Even without a policy, " +
+        'KRaft limits one request to about 10,000 partitions.',
+      fields: ['numPartitions', 'replicationFactor'],
+    },
   },
+  DeleteTopics: { UNKNOWN_TOPIC_OR_PARTITION: TOPIC_IS_GONE, UNKNOWN_TOPIC_ID: TOPIC_IS_GONE },
   DeleteRecords: {
+    UNKNOWN_TOPIC_OR_PARTITION: NOTHING_TO_DELETE,
     OFFSET_OUT_OF_RANGE: {
       ...failure(
         'the offset is negative or above the high watermark',
@@ -620,6 +676,13 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
     ),
   },
   InitProducerId: {
+    // `RPCProducerIdManager.generateProducerId`
+    COORDINATOR_LOAD_IN_PROGRESS: retriable(
+      'the broker is waiting for producer ids from the controller, or is still loading its transactions',
+      'The broker just started or became the coordinator, and the retry succeeds.',
+      'Check that the cluster has an active controller, and that this broker can reach it. Only if the producer has a transactional.id, ' +
+        'also check the size of __transaction_state.',
+    ),
     // KIP-679
     CLUSTER_AUTHORIZATION_FAILED: {
       meaning: 'an idempotent producer needs WRITE on at least one topic, or IDEMPOTENT_WRITE on the cluster',
@@ -633,8 +696,29 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
     SECURITY_DISABLED: success('the cluster has no authorizer, and so no ACLs', 'A console or MirrorMaker checks for ACLs.'),
   },
   AlterReplicaLogDirs: { LOG_DIR_NOT_FOUND: { fields: ['path'] } },
-  CreatePartitions: { INVALID_PARTITIONS: { meaning: 'the partition count can only grow', fields: ['count'] } },
+  CreatePartitions: {
+    INVALID_PARTITIONS: {
+      meaning: 'the topic already has that many partitions, or more',
+      action:
+        `Compare the count with ${KAFKA_COMMANDS.describeTopic}: it is the new total. If they are equal, nothing is left to do. ` +
+        'The count can only grow, which sends keys to other partitions.',
+      fields: ['count'],
+    },
+  },
+  DeleteGroups: {
+    NON_EMPTY_GROUP: {
+      meaning: 'a group can be deleted only while it has no members',
+      action:
+        `Delete this group only if it should lose its offsets. Save its offsets first (${KAFKA_COMMANDS.describeGroup}), then stop ` +
+        'its consumers, and try again.',
+    },
+  },
   AlterPartitionReassignments: { INVALID_REPLICA_ASSIGNMENT: { fields: ['replicas'] } },
+  OffsetDelete: {
+    UNKNOWN_TOPIC_OR_PARTITION: NOTHING_TO_DELETE,
+    // `ClassicGroup.validateOffsetDelete`
+    NON_EMPTY_GROUP: { meaning: 'the group has members that are not consumers, so none of its offsets can be deleted' },
+  },
   DescribeUserScramCredentials: {
     RESOURCE_NOT_FOUND: success('the user has no SCRAM credentials', 'kafka-configs asks for them whenever it describes a user.'),
   },
@@ -650,8 +734,18 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
     ),
   },
   UpdateFeatures: { INVALID_UPDATE_VERSION: { fields: ['feature', 'maxVersionLevel'] } },
-  BrokerRegistration: { DUPLICATE_BROKER_REGISTRATION: { fields: ['brokerId'] }, INCONSISTENT_CLUSTER_ID: { fields: ['clusterId'] } },
+  BrokerRegistration: {
+    DUPLICATE_BROKER_REGISTRATION: { fields: ['brokerId'] },
+    // `ClusterControlManager.registerBroker` of Kafka 3.8
+    BROKER_ID_NOT_REGISTERED: failure(
+      'the controller does not accept this kind of broker in its phase of a migration from ZooKeeper',
+      "Keep the broker's id. A ZooKeeper broker needs controllers with zookeeper.metadata.migration.enable=true, and a KRaft broker " +
+        "must wait until the metadata is migrated. The controller's log says which applies.",
+    ),
+    INCONSISTENT_CLUSTER_ID: { fields: ['clusterId'] },
+  },
   ConsumerGroupHeartbeat: {
+    GROUP_MAX_SIZE_REACHED: groupSizeLimit('group.consumer.max.size'),
     FENCED_INSTANCE_ID: { fields: ['instanceId'] },
     UNRELEASED_INSTANCE_ID: { fields: ['instanceId'] },
     UNSUPPORTED_ASSIGNOR: { fields: ['serverAssignor'] },
@@ -664,14 +758,23 @@ export const errorsByApi: Readonly<Record<string, Readonly<Record<string, Partia
   },
   GetTelemetrySubscriptions: { THROTTLING_QUOTA_EXCEEDED: TELEMETRY_TOO_SOON },
   PushTelemetry: {
+    // `ClientMetricsManager.processPushTelemetryRequest`
+    INVALID_RECORD: failure(
+      "the broker's metrics plugin failed to export the client's metrics",
+      "Look for the plugin's exception in the broker's log, and check its metric.reporters.",
+    ),
     UNSUPPORTED_COMPRESSION_TYPE: failure(
       'the broker does not accept this compression for metrics',
       'Upgrade the client, or set enable.metrics.push=false.',
     ),
     THROTTLING_QUOTA_EXCEEDED: TELEMETRY_TOO_SOON,
   },
+  ShareGroupHeartbeat: { GROUP_MAX_SIZE_REACHED: groupSizeLimit('group.share.max.size') },
   ShareGroupDescribe: { GROUP_ID_NOT_FOUND: NO_SUCH_GROUP },
+  StreamsGroupHeartbeat: { GROUP_MAX_SIZE_REACHED: groupSizeLimit('group.streams.max.size') },
   StreamsGroupDescribe: { GROUP_ID_NOT_FOUND: NO_SUCH_GROUP },
+  AlterShareGroupOffsets: { NON_EMPTY_GROUP: SHARE_GROUP_IN_USE },
+  DeleteShareGroupOffsets: { UNKNOWN_TOPIC_OR_PARTITION: NOTHING_TO_DELETE, NON_EMPTY_GROUP: SHARE_GROUP_IN_USE },
 };
 
 /** What `code` means in a response of this API. A code that no known release has counts as a failure. */

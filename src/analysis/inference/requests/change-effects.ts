@@ -1,5 +1,6 @@
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { isPseudonym } from '../../../contract/pseudonym.ts';
+import { DELETE_TOPICS } from '../../../protocol/schema/api-keys.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
@@ -118,6 +119,9 @@ export function operationCauses(model: Model, operation: AdminOperation, failure
 }
 
 function topicDeletionCauses(deletion: AdminOperation, { code, count, request }: Failure): boolean {
+  // Another deletion has got what it asked for.
+  if (request.apiKey === DELETE_TOPICS) return false;
+
   // Ignore the client that deleted the topic, which checks that it is gone, and followers, which fetch until they learn of the deletion.
   const isDeleter = request.client === deletion.request.client;
   const isBroker = request.client.nodeId !== null;

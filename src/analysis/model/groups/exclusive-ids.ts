@@ -1,6 +1,6 @@
 import { MAX_GROUP_MEMBERS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { PerClusterStore } from '../memory/per-cluster.ts';
 import type { Transaction } from '../producers/transactions/transaction.ts';
 
@@ -55,6 +55,11 @@ export class ExclusiveIds extends PerClusterStore {
     const isSameClient = holding !== undefined && holding.holder.client === holder.client;
     const since = isSameClient ? holding.since : holder.sentAt;
     this.#holders.set(holder.server, key, { holder, previousHolder: holding?.holder, since });
+  }
+
+  /** The client whose use of the id was accepted last, in the cluster that got `request`. */
+  lastHolder(request: RequestInfo, exclusiveId: ExclusiveId): Client | null {
+    return this.#holders.get(request.server, keyOf(exclusiveId))?.holder.client ?? null;
   }
 
   /** Records a fencing error. It is ignored if the sender is itself the last known holder, because then no takeover was seen. */

@@ -6,7 +6,7 @@ import type { Decoded } from '../../../protocol/decode/decoded.ts';
 import type { Result } from '../../../protocol/decode/mentions.ts';
 import { bodyEntry } from '../../../protocol/decode/walk.ts';
 import { DESCRIBE_CONFIGS, PRODUCE } from '../../../protocol/schema/api-keys.ts';
-import { effectiveErrorCode } from '../../../protocol/schema/effective-error.ts';
+import { effectiveErrorCode, isRefusedDuringDeletion } from '../../../protocol/schema/effective-error.ts';
 import { errorCodesOf, UNSUPPORTED_VERSION } from '../../../protocol/schema/error-codes.ts';
 import { isProtocolStep } from '../../../protocol/schema/error-table.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
@@ -33,7 +33,7 @@ export function readErrors(
   const { apiKey } = request;
   const statistics = counts.requests.ensureApi(apiKey);
   statistics.errors++;
-  if (failedResults.every(({ code }) => isProtocolStep(apiKey, code))) statistics.routineErrors++;
+  if (failedResults.every((result) => isNormalStep(apiKey, response, result))) statistics.routineErrors++;
 
   // Only its first failure counts the response, so that a sum over all failures gives the number of failed responses.
   let isFirstFailure = true;
@@ -43,10 +43,12 @@ export function readErrors(
     if (code === UNSUPPORTED_VERSION && isTopLevel)
       counts.requests.unsupported.push({ request, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
 
-    if (!countsAsFailure(apiKey, code)) continue;
+    // Outside DescribeConfigs, a normal step of the protocol, such as MEMBER_ID_REQUIRED, is no failure.
+    const refusedResults = resultsWithCode.filter((result) => apiKey === DESCRIBE_CONFIGS || !isNormalStep(apiKey, response, result));
+    if (refusedResults.length === 0) continue;
 
     const details = errorDetailsOf(exchange, response, code, isTopLevel);
-    for (const resultsOfFailure of groupByFields(resultsWithCode, (result) => failureKey(apiKey, response, result))) {
+    for (const resultsOfFailure of groupByFields(refusedResults, (result) => failureKey(apiKey, response, result))) {
       const failure = recordFailure(request, response, resultsOfFailure, details, counts);
       if (isFirstFailure) failure.responsesAsFirstFailure++;
       isFirstFailure = false;
@@ -55,9 +57,8 @@ export function readErrors(
   }
 }
 
-/** Outside DescribeConfigs, a normal step of the protocol, such as MEMBER_ID_REQUIRED, is no failure. */
-function countsAsFailure(apiKey: number, code: number): boolean {
-  return apiKey === DESCRIBE_CONFIGS || !isProtocolStep(apiKey, code);
+function isNormalStep(apiKey: number, response: Decoded, { code, struct }: Result): boolean {
+  return isProtocolStep(apiKey, code) && !isRefusedDuringDeletion(code, brokerMessageOf(response, struct));
 }
 
 function recordFailure(

@@ -84,5 +84,5 @@ function adviceFor(broker: Broker, isRepaired: boolean): Message {
 
   const warning = message`Do not wipe a failed disk until every partition has a leader elsewhere`;
   const newDisk = message`In KRaft mode, a new disk needs ${KAFKA_COMMANDS.formatNewLogDirs}, with this cluster's id`;
-  return message`fix the I/O error that ${say.broker(broker)} logged, and restart it. ${warning}. ${newDisk}`;
+  return message`fix the I/O error that ${say.broker(broker)} logged, and then restart that broker. ${warning}. ${newDisk}`;
 }

@@ -1,6 +1,7 @@
 import { unique } from '../../../base/collections.ts';
 import { DESCRIBE_CONFIGS, METADATA } from '../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { RESTART_BROKERS } from '../../../protocol/schema/error-table.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
@@ -28,7 +29,7 @@ export const addressShared: Rule = {
     routineWhen: 'The address is a load balancer that is used only in bootstrap.servers.',
     action:
       'Make each broker reachable at a host name or port of its own, which its certificate covers. Then put that address into its ' +
-      'advertised.listeners, and restart the brokers one at a time.',
+      `advertised.listeners, and ${RESTART_BROKERS}.`,
   },
   *find(model) {
     const { brokersAt, clustersAt } = model.bootstraps;

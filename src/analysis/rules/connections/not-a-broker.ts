@@ -67,7 +67,7 @@ function otherProtocols(model: Model): Finding[] {
 
 function addressAdvice(model: Model, server: Server): Message {
   return isAdvertised(model, server)
-    ? message`correct ${say.server(server)} in the broker's advertised.listeners, and restart the broker`
+    ? message`correct ${say.server(server)} in the advertised.listeners of the broker that advertises it, and then restart that broker`
     : message`give the client the address and port of a broker's listener instead of ${say.server(server)}`;
 }
 

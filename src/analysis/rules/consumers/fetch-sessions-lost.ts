@@ -1,6 +1,7 @@
 import { groupBy, isNonEmpty, type NonEmpty, sumOf } from '../../../base/collections.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../protocol/schema/deciding-configs.ts';
+import { RESTART_BROKERS } from '../../../protocol/schema/error-table.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
@@ -33,7 +34,7 @@ export const fetchSessionsLost: Rule = {
     routineWhen: 'A session is lost once, after a broker restart or a long pause of the consumer.',
     action:
       'If a client opens a new session with each Fetch, upgrade that client. ' +
-      'Otherwise raise max.incremental.fetch.session.cache.slots, and restart the brokers one at a time.',
+      `Otherwise raise max.incremental.fetch.session.cache.slots, and ${RESTART_BROKERS}.`,
   },
   *find(model) {
     for (const [broker, fetchers] of fetchersByBroker(model)) {

@@ -71,7 +71,7 @@ function explain(
     return {
       cause: message`${say.actor(election.request)} forced an unclean leader election for ${say.topic(election.topic)}`,
       seen: [continuationSentence],
-      prevention: message`next time, bring back an in-sync replica instead of forcing an election, if the partition can stay offline that long`,
+      prevention: message`next time, bring back the last leader instead of forcing an election, if the partition can stay offline that long`,
     };
   }
 

@@ -6,12 +6,13 @@ import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import { type Message, message, typed } from '../../../wording/message.ts';
 import { brokerKeyOf, type StaticChange } from '../../inference/configs/static-changes.ts';
 import * as say from '../../names/say.ts';
+import { ROLLING_RESTART } from '../connections/connection-advice.ts';
 import { joinSentences } from '../sentences.ts';
 
 /** How to undo a change in the brokers' properties files, as a clause for a piece of advice. */
 export function staticUndoMessage({ changes: [change], brokers }: StaticChange): Message {
   const value = valueMessage(change.key, change.from.value ?? '');
-  return message`set ${say.configKey(brokerKeyOf(change))} back to ${value} in the properties file of ${say.brokers(brokers)}, and restart one broker at a time`;
+  return message`set ${say.configKey(brokerKeyOf(change))} back to ${value} in the properties file of ${say.brokers(brokers)}, and ${ROLLING_RESTART}`;
 }
 
 /**
@@ -25,7 +26,7 @@ export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange)
   return joinSentences(
     message`if this was a mistake, override it at once, since deleted records cannot be restored (${override})`,
     message`that sets the value on all brokers, so use a higher one if any broker must keep records for longer`,
-    message`then correct the properties file of ${say.brokers(brokers)}, and restart one broker at a time`,
+    message`then correct the properties file of ${say.brokers(brokers)}, and ${ROLLING_RESTART}`,
     message`finally remove the override, since it hides the file's value (${removal})`,
   );
 }

@@ -1,5 +1,6 @@
+import { RESTART_BROKERS } from '../../../protocol/schema/error-table.ts';
 import type { Client } from '../../../request/request-info.ts';
-import { type Message, message } from '../../../wording/message.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { clientSetting, commonLibrary, lacksSetting } from '../client-settings.ts';
@@ -21,7 +22,7 @@ export function theClient(clients: readonly Client[]): Message {
   return named.length === 0 ? message`the client` : say.clients(named, maxListed);
 }
 
-export const ROLLING_RESTART = message`restart the brokers one at a time`;
+export const ROLLING_RESTART = literal(RESTART_BROKERS);
 
 export function useTlsAdvice(model: Model, clients: readonly Client[]): Message {
   const setting = (protocol: 'SSL' | 'SASL_SSL') => clientSetting(model, clients, `security.protocol=${protocol}`);

@@ -78,8 +78,10 @@ function adviceFor(model: Model, move: AddressMove, outcomes: readonly HostOutco
     ? dnsCacheAdvice(model, clients)
     : message`replace ${say.server(move.oldServer)} if it is among the client's bootstrap servers`;
 
-  const haveAllSwitched = outcomes.every(({ newConnection }) => newConnection !== null);
-  return haveAllSwitched ? message`to switch sooner next time, ${prevention}` : message`restart ${theClient(clients)}, and ${prevention}`;
+  const remainingHosts = outcomes.filter(({ newConnection }) => newConnection === null).map(({ host }) => host);
+  return remainingHosts.length === 0
+    ? message`to switch sooner next time, ${prevention}`
+    : message`${prevention}. Then restart ${theClient(clients)} on ${say.hosts(remainingHosts)}`;
 }
 
 function dnsCacheAdvice(model: Model, clients: readonly Client[]): Message {

@@ -1,4 +1,5 @@
 import { fallbackKeys } from '../../../configs/synonyms.ts';
+import { topicDataDeletionApis } from '../../../protocol/schema/api-keys.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../protocol/schema/error-codes.ts';
@@ -8,6 +9,7 @@ import { brokersWithoutListener } from '../../entities/failures.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { clientSetting } from '../client-settings.ts';
+import { ROLLING_RESTART } from '../connections/connection-advice.ts';
 import { reasonsOf } from './error-reasons.ts';
 import type { ErrorSummary } from './error-summary.ts';
 import { minIsrAdvice, sizeAdvice } from './topic-limit-advice.ts';
@@ -32,7 +34,17 @@ function specificAdvice(model: Model, summary: ErrorSummary): Message | null {
   switch (errorNames.get(failure.code)) {
     case 'UNKNOWN_TOPIC_OR_PARTITION':
       if (failure.topic === null || failure.isForUnnamedTopic || hasRecovered) return null;
+      if (topicDataDeletionApis.has(failure.request.apiKey)) return null;
       return message`if the ${say.plural(resources.count, 'name')} and the cluster are right, create ${resources.listed}. Otherwise correct the config of ${clients}`;
+    // This code counts as a failure only while the topic is being deleted.
+    case 'TOPIC_ALREADY_EXISTS':
+      return hasRecovered
+        ? message`a later attempt succeeded. To avoid the error, make ${clients} wait until a deletion has finished`
+        : message`wait until the deletion of ${resources.listed} has finished, and then repeat the creation. A deletion waits for any broker with a replica that is down`;
+    case 'INVALID_TRANSACTION_TIMEOUT':
+      return failure.details.fields.some(([name, value]) => name === 'transactionTimeoutMs' && Number(value) <= 0)
+        ? message`in ${clients}, set ${clientSetting(model, summary.clients, 'transaction.timeout.ms')} to a positive value`
+        : null;
     case 'MESSAGE_TOO_LARGE':
       if (failure.topic === null) return null;
       // A producer that split the refused batches and resent them lost nothing.
@@ -76,7 +88,7 @@ function staticKeyAdvice(brokerMessage: string): Message {
     return isDynamic ? [message`${say.configKey(keyInMillis)} instead of ${say.configKey(key)}`] : [];
   });
 
-  const inFile = message`in the broker's properties file, and restart one broker at a time`;
+  const inFile = message`in the broker's properties file, and ${ROLLING_RESTART}`;
   if (replacements.length === 0) return message`set ${keys.length > 1 ? 'these keys' : 'this key'} ${inFile}`;
 
   const withoutRestart = message`set ${say.list(replacements)}, with the value in milliseconds, which needs no restart`;

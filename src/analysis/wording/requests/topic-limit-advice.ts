@@ -8,6 +8,7 @@ import { shortIsrs } from '../../inference/replication/short-isrs.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { withMinIsrAdvice } from '../replication/min-isr-advice.ts';
+import { withStartOrder } from '../replication/start-order.ts';
 import type { ErrorSummary } from './error-summary.ts';
 
 // What to do about records that were refused because of a topic's size limits or its min.insync.replicas.
@@ -55,7 +56,8 @@ export function minIsrAdvice(model: Model, { failure, failures, resources, hasRe
     return message`to prevent this, give ${resources.brief} more replicas than min.insync.replicas, and stop a broker only while all replicas are in sync`;
 
   const outOfSync = failures.flatMap((each) => shortIsrs(model).get(each) ?? []);
-  if (outOfSync.length > 0) return withMinIsrAdvice(message`bring back ${say.brokers(outOfSync.map(({ broker }) => broker))}`, outOfSync);
+  const brokers = outOfSync.map(({ broker }) => broker);
+  if (brokers.length > 0) return withMinIsrAdvice(withStartOrder(model, brokers, message`bring back ${say.brokers(brokers)}`), outOfSync);
 
   const replicationFactor = topic.stateOf(0)?.replicas.length ?? 0;
   const isFactorKnown = replicationFactor > 0;

@@ -1,7 +1,6 @@
 import { groupBy } from '../../../../base/collections.ts';
 import type { Stage } from '../../../../contract/profile-row.ts';
 import { METADATA, SYNC_GROUP } from '../../../../protocol/schema/api-keys.ts';
-import { isProtocolStep } from '../../../../protocol/schema/error-table.ts';
 import { type Failure, failuresByClient } from '../../../entities/failures.ts';
 import { flowsByClient } from '../../../entities/topics/topics.ts';
 import { type Departure, departuresWithoutLeaving } from '../../../inference/connections/departures.ts';
@@ -47,7 +46,7 @@ export function factsOf(model: Model, profile: Profile): ClientFacts {
     replicates: usesInRole(flows, 'follower'),
     members,
     departures: departuresByClient(model).get(client) ?? [],
-    failures: failures.filter(({ code, request }) => code !== THROTTLED && !isProtocolStep(request.apiKey, code)),
+    failures: failures.filter(({ code }) => code !== THROTTLED),
     stages: stagesOf(profile, members, writes, reads),
   };
 }

@@ -1,5 +1,6 @@
 // An outage is a period in which a broker did not work. It has one entry in `stops` for each listener that closed all its connections.
 
+import { START_LAST_LEADER_FIRST } from '../../../../protocol/schema/error-table.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { connectionCount } from '../../../entities/connections/connection-counts.ts';
 import type { Finding, Rule } from '../../../findings/rule.ts';
@@ -12,6 +13,7 @@ import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { describeOutage, type OutageDescription } from '../../../wording/brokers/outage-finding.ts';
 import { underMinIsrPeriodsIn, withMinIsrAdvice } from '../../../wording/replication/min-isr-advice.ts';
+import { withStartOrder } from '../../../wording/replication/start-order.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { describeRollingRestart, withTimeoutAdvice } from './rolling-restart.ts';
 import { describeStop } from './stop-wording.ts';
@@ -29,7 +31,7 @@ export const brokerStopped: Rule = {
       'A proxy in front of the broker failed.',
     ],
     routineWhen: 'It is a controlled shutdown, as in a rolling restart, and clients reach the new leaders within seconds.',
-    action: "If the stop was not planned, read the broker's log at that time. Also check its host's kernel log for the OOM killer.",
+    action: `If the stop was not planned, read the broker's log at that time. Also check its host's kernel log for the OOM killer. ${START_LAST_LEADER_FIRST}.`,
   },
   *find(model) {
     for (const outage of outages(model)) {
@@ -53,7 +55,10 @@ function findingOf(model: Model, outage: Outage): Finding {
     ...stopFields,
     ...impactOf(model, outage, description),
     outcome: joinSentences(returnSentence(outage, description, isGone), description.newAddressSentence, description.successorSentence),
-    action: withMinIsrAdvice(advice, underMinIsrPeriodsIn(model, outage)),
+    action: withMinIsrAdvice(
+      isGone ? withStartOrder(model, description.fields.about.brokers, advice) : advice,
+      underMinIsrPeriodsIn(model, outage),
+    ),
     // The finding counts the closed connections. A stop that shows none counts as one event.
     count: Math.max(connectionCount(closedConnections), 1),
     ...(closedConnections[0] && { client: closedConnections[0].client }),
@@ -90,7 +95,7 @@ function returnSentence(outage: Outage, { theNode, millis }: OutageDescription, 
 function generalAdvice(model: Model, outage: Outage, broker: Message, isGone: boolean): Message {
   if (outage.kind === 'shutdown') {
     const advice = isGone
-      ? message`unless ${broker} is meant to stay down, start it again`
+      ? message`start ${broker} again, unless it is meant to stay down`
       : message`if the shutdown of ${broker} was not planned, find out who or what stopped it`;
     return withTimeoutAdvice(advice, longestWaitDuring(model, [outage]));
   }

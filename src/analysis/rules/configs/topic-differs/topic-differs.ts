@@ -1,6 +1,7 @@
 import { groupByFields, type NonEmpty, unique } from '../../../../base/collections.ts';
 import type { ConfigWrite } from '../../../../configs/facts.ts';
 import { isAccepted, isCreation } from '../../../../configs/writes.ts';
+import { isRefusedDuringDeletion } from '../../../../protocol/schema/effective-error.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
 import { inOrder } from '../../../../request/instants.ts';
@@ -52,7 +53,9 @@ export const topicDiffers: Rule = {
 
 function* mismatchesOf(model: Model): Generator<Mismatch> {
   for (const { writes } of model.configs.resources(TOPIC)) {
-    const creations = writes.filter((write) => isCreation(write) && (write.errorCode === TOPIC_ALREADY_EXISTS || isAccepted(write)));
+    const creations = writes
+      .filter(({ errorCode, errorMessage }) => !isRefusedDuringDeletion(errorCode, errorMessage))
+      .filter((write) => isCreation(write) && (write.errorCode === TOPIC_ALREADY_EXISTS || isAccepted(write)));
     const identicalRequests = groupByFields(creations, (write) => [
       write.client.serial,
       write.errorCode,

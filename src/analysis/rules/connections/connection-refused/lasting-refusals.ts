@@ -15,6 +15,7 @@ import { comparedConnections } from '../../../wording/connections/connection-pee
 import { hasRespondingBrokers, unlistedAddressAdvice } from '../../../wording/connections/listed-addresses.ts';
 import type { ConnectionWords } from '../../../wording/connections/per-server.ts';
 import { underMinIsrPeriods, withMinIsrAdvice } from '../../../wording/replication/min-isr-advice.ts';
+import { withStartOrder } from '../../../wording/replication/start-order.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { successesAt } from './connection-successes.ts';
 
@@ -82,9 +83,11 @@ function describeAtUnneededAddress(model: Model, refusals: Refusals): Partial<Fi
 
 /** `exits` are the partition states that show the broker leaving an ISR. */
 function describeWithIsrExits(model: Model, refusals: Refusals, exits: readonly ReplicationState[]): Partial<Finding> {
-  const { words, isListening } = refusals;
+  const { connections, words, isListening } = refusals;
   const periodsBelowMinIsr = [...underMinIsrPeriods(model)].filter(({ state }) => exits.includes(state));
-  const advice = isListening ? firewallAdvice(refusals) : message`start ${words.briefServer} if it is still down`;
+  const advice = isListening
+    ? firewallAdvice(refusals)
+    : withStartOrder(model, [connections[0].broker], message`start ${words.briefServer} if it is still down`);
   return {
     seen: [message`the broker also left the ISR`],
     probableCause: !isListening && message`the broker was down`,
@@ -122,7 +125,7 @@ function describeAtAdvertisedAddress(model: Model, refusals: Refusals): Partial<
     seen: [message`${advertisement}, and ${refuser} refused the connections`, comparison],
     action: isListening
       ? firewallAdvice(refusals)
-      : message`make ${say.server(server)} lead to the broker, for example by publishing that port. Or, if nothing else uses that address, correct it in advertised.listeners and restart the broker`,
+      : message`make ${say.server(server)} lead to the broker, for example by publishing that port. Or, if nothing else uses that address, correct it in advertised.listeners and restart ${say.broker(broker)}`,
   };
 }
 
@@ -137,7 +140,8 @@ function mayBeDown(model: Model, { broker, server }: CapturedConnection): boolea
 
 function notListeningAdvice(model: Model, { server, broker }: CapturedConnection): Message {
   const source = isAdvertised(model, server) ? 'its advertised.listeners' : "the client's bootstrap.servers";
-  return message`start ${broker.nodeId === null ? 'the broker' : say.broker(broker)} if it is down. If it runs, compare its listeners with ${say.server(server)} in ${source}`;
+  const advice = message`start ${broker.nodeId === null ? 'the broker' : say.broker(broker)} if it is down. If it runs, compare its listeners with ${say.server(server)} in ${source}`;
+  return withStartOrder(model, [broker], advice);
 }
 
 function firewallAdvice({ words, connections }: Refusals): Message {

@@ -29,5 +29,5 @@ function howToSkip(group: Group | null, record: PartitionOffset | undefined): Me
     ? message`partition ${record.partition.index} of ${say.topic(record.partition.topic)} to offset ${record.offset + 1}`
     : message`its topic and partition to the offset after it`;
   // Kafka resets the offsets of a group only while it is empty.
-  return message`save a copy, stop the group, and reset only ${target}`;
+  return message`save a copy, stop ${say.group(group)}, and reset only ${target}`;
 }

@@ -1,4 +1,4 @@
-import { groupByFields, type NonEmpty, sumOf } from '../../../../base/collections.ts';
+import { groupByFields, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { OFFSET_OUT_OF_RANGE } from '../../../../protocol/schema/error-codes.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
@@ -84,7 +84,8 @@ function adviceFor(model: Model, jumps: NonEmpty<Jump>): Message {
     case 'forward': {
       if (!jumps.some(isJumpToLogEnd)) return prevent;
 
-      const rewind = group ? message`stop the group and reset only these partitions of ${say.topic(topic)}` : 'make it seek';
+      const skipped = say.partitions(unique(jumps.filter(isJumpToLogEnd), ({ partition }) => partition));
+      const rewind = group ? message`stop ${say.group(group)} and reset only ${skipped}` : 'make it seek';
       return joinSentences(message`if the consumer can process records twice, ${rewind} to the earliest offset`, prevent);
     }
     case 'back':

@@ -36,7 +36,10 @@ export function idleMembersOf(model: Model, { group, members }: Membership): Idl
   if (topics.length === 0 && pattern === undefined) return null;
 
   // The capture shows only those matches of a pattern that were assigned, so their partitions can't be counted.
-  const surplus = pattern === undefined ? surplusAt(lastEmptyAssignment.since, admittedMembers, topics) : null;
+  const arePartitionsKnown = pattern === undefined;
+  // Several members of a share group can read one partition (KIP-932), so there are never too many.
+  const sharesPartitions = members.some(({ protocol }) => protocol === 'share');
+  const surplus = arePartitionsKnown && !sharesPartitions ? surplusAt(lastEmptyAssignment.since, admittedMembers, topics) : null;
 
   // If there may be enough partitions, a member may just be waiting for the others to revoke some.
   const mayHaveEnoughPartitions = surplus === null;

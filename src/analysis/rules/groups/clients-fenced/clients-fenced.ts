@@ -9,6 +9,7 @@ import { type Finding, type Rule, senderFields } from '../../../findings/rule.ts
 import { millisCapturedBefore } from '../../../inference/capture/captured-spans.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
+import { joinSentences } from '../../../wording/sentences.ts';
 import { describeRepeatedCommits } from './repeated-commit-finding.ts';
 
 /** With this error the coordinator refuses the newcomer, and the first client keeps the id (KIP-848). */
@@ -36,8 +37,8 @@ export const clientsFenced: Rule = {
     ],
     routineWhen: 'It happens once, when a new instance replaces one that is still shutting down.',
     action:
-      'If all instances should run, give each its own id, which stays the same across restarts. If they do the same work, stop all ' +
-      'but one: with separate transactional ids, they would write duplicates.',
+      'If all instances should run, give each its own id, which stays the same across restarts. If they do the same work, keep the ' +
+      'one that holds the id, and stop those that get the error: with separate transactional ids, they would write duplicates.',
   },
   *find(model) {
     for (const fencings of fencingsPerId(model)) {
@@ -87,9 +88,7 @@ function describeSharedId(model: Model, fencings: NonEmpty<Fencing>): Finding {
     title: message`${rivalsInBrief(clients)} use the same ${sharedId}`,
     seen: [message`the id is used by ${clients.length === 1 ? 'several instances of ' : ''}${say.list(clients.map(say.clientOnHost))}`],
     impact: message`the broker fenced ${whoWasFenced(fencedClients, clients)}, and refused ${refusals}`,
-    action: group
-      ? 'If all instances should run, give each its own stable group.instance.id. Otherwise stop all but one.'
-      : 'If the instances do different work, give each its own stable transactional.id. Otherwise stop all but one, since separate ids would let them write duplicates.',
+    action: wasTakenOver ? takeoverAdvice(model, fencings[0], clients) : unreleasedIdAdvice(fencedClients, clients),
     about: { groups: group ? [group] : [], clients, errors },
     count,
     ...spanOf(fencings.flatMap((each) => [each.request.answeredAt, each.last])),
@@ -98,6 +97,30 @@ function describeSharedId(model: Model, fencings: NonEmpty<Fencing>): Finding {
     harm: { kind: 'failed', count },
     subjects: group ? fencedClients : [...fencedClients, ...brokersRefusedFor(model, id)],
   };
+}
+
+/** Only the last holder of the id works. Stopping it doesn't make the fenced instances work again. */
+function takeoverAdvice(model: Model, { group, id, request }: Fencing, clients: readonly Client[]): Message {
+  const holder = model.exclusiveIds.lastHolder(request, { group: group?.id ?? null, id });
+  const keeper =
+    holder !== null && clients.length > 1
+      ? message`${say.clientOnHost(holder)}, which took the id last in the capture`
+      : message`the instance that started last`;
+  const keepOne = message`keep ${keeper}, and stop the fenced ones`;
+
+  if (group)
+    return message`if all instances should run, restart each fenced one with its own stable group.instance.id. Otherwise ${keepOne}`;
+  return message`if the instances do different work, restart each fenced one with its own stable transactional.id. Otherwise ${keepOne}: separate ids would let them write duplicates`;
+}
+
+/** The refused consumer doesn't retry, not even after the id has been released (`ConsumerHeartbeatRequestManager`). */
+function unreleasedIdAdvice(refusedClients: readonly Client[], clients: readonly Client[]): Message {
+  const refused = refusedClients.length < clients.length ? say.list(refusedClients.map(say.clientOnHost)) : message`the refused instance`;
+  return joinSentences(
+    message`the error is fatal, so start ${refused} again if it should run and has not joined since`,
+    message`if it replaces a member that crashed, first wait until that member's session has expired (45 s by default)`,
+    message`if both should run, first give it its own stable group.instance.id`,
+  );
 }
 
 function whoWasFenced(fencedClients: readonly Client[], clients: readonly Client[]): Message {

@@ -13,6 +13,7 @@ import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { underMinIsrPeriods, withMinIsrAdvice } from '../../../wording/replication/min-isr-advice.ts';
 import { shortIsrSentence } from '../../../wording/replication/short-isrs.ts';
+import { withStartOrder } from '../../../wording/replication/start-order.ts';
 import { isBeingReassigned } from './reassigned-replicas.ts';
 
 export const isrShrunk: Rule = {
@@ -66,7 +67,7 @@ function findingOf(model: Model, periods: NonEmpty<OutOfSyncPeriod>): Finding {
     ...titleAndObservations(model, periods, periodsBelowMinIsr),
     cause: isDown && message`${name} is down or fenced (no Metadata response lists it)`,
     outcome: rejoinSentence(stillOutCount, partitions.length),
-    action: withMinIsrAdvice(advice, periodsBelowMinIsr),
+    action: withMinIsrAdvice(stillOutCount > 0 ? withStartOrder(model, [broker], advice) : advice, periodsBelowMinIsr),
     about: { brokers: [broker], topics: unique(partitions, ({ topic }) => topic) },
     count: periods.length,
     ...spanOf(periods.map(({ state, lastSeen, rejoinedAt }) => ({ first: state.since, last: rejoinedAt ?? lastSeen }))),

@@ -2,6 +2,7 @@
 
 import { groupBy, groupByFields, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { topicMetadataApis } from '../../../../protocol/schema/api-keys.ts';
+import { START_LAST_LEADER_FIRST } from '../../../../protocol/schema/error-table.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import { message } from '../../../../wording/message.ts';
 import { type Finding, type PartialFinding, type Rule, resourceFields } from '../../../findings/rule.ts';
@@ -29,9 +30,7 @@ export const leaderChanged: Rule = {
       'A partition is offline while none of its in-sync replicas is available.',
     ],
     routineWhen: 'Clients reach the new leader within seconds, as in a rolling restart or a reassignment.',
-    action:
-      "If the change was not planned, read the old leader's log at that time. For an offline partition, bring back a broker that was " +
-      'in its ISR. An unclean election loses the records that the new leader lacks.',
+    action: `If the change was not planned, read the old leader's log at that time. ${START_LAST_LEADER_FIRST}.`,
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'cluster-changed', 'log-dir-offline'],
   *find(model) {

@@ -11,6 +11,7 @@ import { lastSeenOffline, type OfflinePeriod } from '../../../inference/replicat
 import { type Model, memoized } from '../../../model/model.ts';
 import type { ReplicationState } from '../../../model/replication/partition-states.ts';
 import * as say from '../../../names/say.ts';
+import { withStartOrder } from '../../../wording/replication/start-order.ts';
 
 /**
  * How long a partition is assumed to stay offline after a response last listed it without a leader. Clients that need the partition ask for
@@ -42,7 +43,7 @@ export function describeOffline(
       : stillOfflineSentence(model, periods),
     // These errors only repeat that there is no leader. With them as its subjects, this finding is shown as their cause.
     subjects: periods.flatMap((period) => errorsDuring(model, period)),
-    action: offlineAdvice(brokers, states, isOver),
+    action: offlineAdvice(model, brokers, states, isOver),
     about: { brokers, topics: unique(partitions, ({ topic }) => topic) },
     // Harm is ranked by clients times duration. The affected clients are not counted here, so with 1 the duration alone decides.
     harm: { kind: 'blocked', clients: 1, millis, effect: message`${partitionNames} went offline and had no leader` },
@@ -83,10 +84,10 @@ function errorsDuring(model: Model, period: OfflinePeriod): Failure[] {
   });
 }
 
-function offlineAdvice(brokers: readonly Broker[], states: readonly ReplicationState[], isOver: boolean): Message {
+function offlineAdvice(model: Model, brokers: readonly Broker[], states: readonly ReplicationState[], isOver: boolean): Message {
   const advice = isOver ? message`read the log of ${say.brokers(brokers)} at that time` : message`bring back ${say.brokers(brokers)}`;
   if (states.every(({ replicas }) => replicas.length === 1))
     return message`${advice}. Then add replicas with kafka-reassign-partitions, so that another broker can take over next time`;
   if (isOver) return advice;
-  return message`${advice}. An unclean election is the last resort, since it loses the records that the new leader lacks`;
+  return message`${withStartOrder(model, brokers, advice)}. An unclean election is the last resort, since it loses the records that the new leader lacks`;
 }

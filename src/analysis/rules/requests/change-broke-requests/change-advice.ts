@@ -21,7 +21,7 @@ export function changeAdvice(model: Model, { change }: SuspectChange, { clients,
       return message`${ifAllowed}, create the ACL again`;
     // A new ACL locks a client out if it is a DENY, or if it is the first ACL on a resource that was open to everyone until then.
     case 'acl-created':
-      return message`${ifAllowed}, ${aclEffect(model, change, failure) === 'first-acl' ? 'add an ACL that allows it' : 'delete the DENY'}`;
+      return message`${ifAllowed}, ${aclEffect(model, change, failure) === 'first-acl' ? 'add an ACL that allows it' : 'delete the DENY that this change created'}`;
     case 'credential-set':
     case 'credential-deleted': {
       const remedy = change.kind === 'credential-set' ? 'give it the new password' : 'create a credential with a new password for it';

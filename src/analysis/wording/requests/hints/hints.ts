@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
-import { DESCRIBE_CONFIGS, FIND_COORDINATOR, OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
+import { DESCRIBE_CONFIGS, FIND_COORDINATOR, OFFSET_COMMIT, topicDataDeletionApis } from '../../../../protocol/schema/api-keys.ts';
 import { NOT_ENOUGH_REPLICAS } from '../../../../protocol/schema/effective-error.ts';
 import { errorCodesOf, INVALID_REQUEST, INVALID_TOPIC, UNKNOWN_TOPIC } from '../../../../protocol/schema/error-codes.ts';
 import { message } from '../../../../wording/message.ts';
@@ -10,6 +10,7 @@ import { assignorOf } from '../../../inference/groups/assignors.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { missingCoordinatorSentence } from '../../brokers/coordinators.ts';
+import { withStartOrder } from '../../replication/start-order.ts';
 import { invalidDescribeConfigsHint, unknownKeyHint } from './config-hints.ts';
 import { coordinatorHint } from './coordinator-hint.ts';
 import { type Hint, hintWithSameRowText } from './hint.ts';
@@ -26,7 +27,8 @@ export function hintOf(model: Model, failure: Failure, last: PacketPosition): Hi
   const missing = missingCoordinator(model, failure);
   if (missing !== null) {
     const brokers = missing.replicas.length > 0 ? say.brokers(missing.replicas) : message`the brokers that hold its replicas`;
-    return { sentence: missingCoordinatorSentence(missing), action: message`to give that partition a leader, bring back ${brokers}` };
+    const action = withStartOrder(model, missing.replicas, message`bring back ${brokers} to give that partition a leader`);
+    return { sentence: missingCoordinatorSentence(missing), action };
   }
 
   if (code === COORDINATOR_NOT_AVAILABLE && request.apiKey === FIND_COORDINATOR) return coordinatorHint(model, failure);
@@ -38,7 +40,7 @@ export function hintOf(model: Model, failure: Failure, last: PacketPosition): Hi
 
   if (resource === null) return null;
   if (code === INVALID_TOPIC) return invalidNameHint(resource.name, request.apiKey);
-  if (code === UNKNOWN_TOPIC && topic !== null) {
+  if (code === UNKNOWN_TOPIC && topic !== null && !topicDataDeletionApis.has(request.apiKey)) {
     // If the request had only a topic id, use the topic that the client requested by name, with the same error, at about the same time.
     const namedTopic = failure.isForUnnamedTopic ? sameErrorsOfNamedTopics(model, failure)[0]?.topic : null;
     return unknownTopicHint(model, namedTopic ?? topic, failure, last);
@@ -53,7 +55,7 @@ function nonMemberHint({ fields }: Failure['details']): Hint | null {
   if (!fields.some(([name, value]) => name === 'generationIdOrMemberEpoch' && value === -1)) return null;
   return {
     sentence: message`the commit came from outside the group, and Kafka accepts such commits only while the group has no members`,
-    action: message`to move the group's offsets, stop its members first. If this is a consumer that assigns its own partitions, give it another group id, and copy its offsets there`,
+    action: message`to move the group's offsets, stop its members first. If this is a consumer that assigns its own partitions, copy its offsets to another group id, and only then restart it with that id`,
   };
 }
 
