@@ -19,6 +19,10 @@ export const decidingConfigs = {
   TOPIC_DELETION_DISABLED: ['delete.topic.enable'],
   DUPLICATE_BROKER_REGISTRATION: ['node.id'],
   TELEMETRY_TOO_LARGE: ['telemetry.max.bytes'],
+  'JoinGroup GROUP_MAX_SIZE_REACHED': ['group.max.size', 'group.consumer.max.size'],
+  'ConsumerGroupHeartbeat GROUP_MAX_SIZE_REACHED': ['group.consumer.max.size'],
+  'ShareGroupHeartbeat GROUP_MAX_SIZE_REACHED': ['group.share.max.size'],
+  'StreamsGroupHeartbeat GROUP_MAX_SIZE_REACHED': ['group.streams.max.size'],
   'DeleteRecords POLICY_VIOLATION': ['cleanup.policy'],
 
   // `UnifiedLog.deleteOldSegments` deletes whole segments, and `LogSegment.shouldRoll` decides when a new one begins.

@@ -400,7 +400,7 @@ export const errorTable: Readonly<Record<string, ErrorFacts>> = {
   ELIGIBLE_LEADERS_NOT_AVAILABLE: retriable(
     'an unclean leader election found no replica online',
     "The partition's last leader is restarting, and then leads it again.",
-    `${START_LAST_LEADER_FIRST}. Only if that loss is acceptable, start another replica instead and repeat the election.`,
+    `${START_LAST_LEADER_FIRST}. Only if losing acknowledged records is acceptable, start another replica instead and repeat the election.`,
   ),
   ELECTION_NOT_NEEDED: success(
     'the partition needs no leader election',

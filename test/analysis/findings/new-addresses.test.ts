@@ -101,7 +101,7 @@ const remedies: readonly (readonly [about: string, connections: readonly Scripte
   ["names the host's cache for librdkafka", [...beforeStop('rdkafka', '10.0.1.1'), ...healthy], /DNS caching on the client's host/],
   ['is conditional if the move is a guess', stuck, /^If broker 3 has a new address, restart client "stuck"/],
   ['has no restart for a client that switched', [...stuck, ...healthy, ...switches(62)], /^(?!.*restart).* DNS/i],
-  ['leaves out DNS if IP addresses are advertised', beforeStop('stuck', '10.0.1.1', byAddress({ 3: '10.0.0.33' })), /^Restart (?!.*DNS).* 10.0.0.3:9092/],
+  ['leaves out DNS if IP addresses are advertised', beforeStop('stuck', '10.0.1.1', byAddress({ 3: '10.0.0.33' })), /^Replace (?!.*DNS)10.0.0.3:9092.* then restart/],
 ];
 
 for (const [about, connections, advice] of remedies) {

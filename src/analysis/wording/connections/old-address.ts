@@ -78,10 +78,12 @@ function adviceFor(model: Model, move: AddressMove, outcomes: readonly HostOutco
     ? dnsCacheAdvice(model, clients)
     : message`replace ${say.server(move.oldServer)} if it is among the client's bootstrap servers`;
 
-  const remainingHosts = outcomes.filter(({ newConnection }) => newConnection === null).map(({ host }) => host);
-  return remainingHosts.length === 0
-    ? message`to switch sooner next time, ${prevention}`
-    : message`${prevention}. Then restart ${theClient(clients)} on ${say.hosts(remainingHosts)}`;
+  const remainingHosts = new Set(outcomes.filter(({ newConnection }) => newConnection === null).map(({ host }) => host));
+  if (remainingHosts.size === 0) return message`to switch sooner next time, ${prevention}`;
+
+  const restart = message`restart ${theClient(clients.filter(({ host }) => remainingHosts.has(host)))}`;
+  // A restart clears the client's DNS cache, but reads the same bootstrap servers again.
+  return move.isOldAddressFromDns ? message`${restart}, and ${prevention}` : message`${prevention}, and then ${restart}`;
 }
 
 function dnsCacheAdvice(model: Model, clients: readonly Client[]): Message {

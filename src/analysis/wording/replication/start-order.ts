@@ -10,13 +10,13 @@ const START_ORDER = literal(START_LAST_LEADER_FIRST);
 /** Puts the safe order before the advice to start `brokers`, if another broker may have records that they lack and is down too. */
 export function withStartOrder(model: Model, brokers: readonly Broker[], advice: Message): Message {
   if (brokers.some((broker) => replicasOfOfflinePartitions(model).has(broker)))
-    return joinSentences(START_ORDER, message`in that order, ${advice}`);
+    return joinSentences(START_ORDER, message`with that precaution, ${advice}`);
   if (!brokers.some((broker) => isAnotherBrokerDown(model, broker))) return advice;
 
   return joinSentences(
     message`another broker may be down too`,
     START_ORDER,
     message`if no broker is up, begin with the one that stopped last`,
-    message`in that order, ${advice}`,
+    message`with that precaution, ${advice}`,
   );
 }

@@ -3,6 +3,7 @@
 // doesn't reach the brokers. A "lookup" is a failed DNS query for an advertised name.
 
 import { groupBy, groupByFields } from '../../../../base/collections.ts';
+import { RESTART_BROKERS } from '../../../../protocol/schema/error-table.ts';
 import type { Rule } from '../../../findings/rule.ts';
 import { failedLookups, lookupOf } from '../../../inference/connections/failed-lookups.ts';
 import { isStuckAtBootstrap } from './stuck-bootstraps.ts';
@@ -22,8 +23,7 @@ export const advertisedUnreachable: Rule = {
     routineWhen: 'The client only wanted metadata, or its other connections are not in the capture.',
     action:
       'Point the client at another listener, whose advertised address it can reach, or add such a listener. Change the present ' +
-      'address in advertised.listeners only if no broker or other client relies on it. After a change, restart the brokers one at a ' +
-      'time.',
+      `address in advertised.listeners only if no broker or other client relies on it. After a change, ${RESTART_BROKERS}.`,
   },
   *find(model) {
     const bootstrapsByLookup = groupBy(model.bootstraps.unfinished.values(), (bootstrap) => {
