@@ -216,6 +216,11 @@ export interface FindingRow {
    * wrote.
    */
   readonly advice?: string | null;
+  /**
+   * True if a problem or its symptom was still going on at the end of the capture, or caused a symptom that was. Otherwise absent, which
+   * doesn't mean that it is over.
+   */
+  readonly isOngoing?: boolean;
 }
 
 /** Errors of one API and code, or failed connection attempts with one destination and outcome, that no finding reports. */

@@ -20,6 +20,7 @@ const LAST_COLUMNS = [
   /^capture (version|files|filter)$/,
   /^finding clusterId$/,
   /^finding (cause|probableCause|advice)$/,
+  /^finding isOngoing$/,
   /^group (isUnsubscribed|resumedAfter)$/,
   /^group (progress|isProgressPartial)$/,
   /^(value|change|history|difference) (.*isDefault|(left|right)\.isSensitive|brokers|clientId|principal)$/,

@@ -18,11 +18,34 @@ export interface FindingLine<Text = string> {
   readonly isSymptom?: boolean;
 }
 
+/** What is still going on at the end of the capture: the finding itself, or only a symptom of it. */
+export type Ongoing = 'itself' | 'symptom';
+
+export const ONGOING_MARKS: Readonly<Record<Ongoing, string>> = { itself: 'still going on', symptom: 'effects still going on' };
+
+/** For a list in which only some problems have one of the {@link ONGOING_MARKS}. It lacks its last full stop. */
+export const UNMARKED_NOTE = '"Still going on" means at the end of the capture. Problems without that mark are not necessarily over';
+
+/** Whether a list needs the {@link UNMARKED_NOTE}. */
+export function isPartlyMarked(findings: readonly Pick<FindingRow, 'severity' | 'isOngoing'>[]): boolean {
+  const problems = findings.filter(({ severity }) => severity === 'problem');
+  return problems.some(({ isOngoing }) => isOngoing) && problems.some(({ isOngoing }) => !isOngoing);
+}
+
+export function ongoingMarkOf({
+  isOngoing,
+  isOnlySymptomOngoing,
+}: Pick<LabelledFindingRow, 'isOngoing' | 'isOnlySymptomOngoing'>): string | null {
+  if (!isOngoing) return null;
+  return ONGOING_MARKS[isOnlySymptomOngoing ? 'symptom' : 'itself'];
+}
+
 /** Only the rows for tables have lines. */
 export interface LabelledFindingRow extends FindingRow {
   readonly lines?: readonly FindingLine[];
   /** It says what the heading of `summary` says about TLS connections that were not decrypted. */
   readonly isAboutKeys?: boolean;
+  readonly isOnlySymptomOngoing?: boolean;
   readonly isAboutGroups?: boolean;
   /** One request or connection failed, and nothing else came of it. */
   readonly isSingleFailure?: boolean;

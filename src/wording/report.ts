@@ -1,8 +1,7 @@
 import type { CapturePoint } from '../contract/capture-point.ts';
-import type { FindingRow } from '../contract/rows.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import type { DescribePage, Section } from './description.ts';
-import type { FindingLine } from './finding-lines.ts';
+import type { FindingLine, LabelledFindingRow } from './finding-lines.ts';
 
 // The data that the HTML report shows about the cluster. Times are milliseconds since 1970. Texts are ready to display, and already
 // redacted if that was requested.
@@ -103,7 +102,9 @@ export interface Claim {
   readonly at: PacketId | null;
 }
 
-export interface ReportFinding extends Pick<Claim, 'at'>, Pick<FindingRow, 'code' | 'severity' | 'see' | 'routine'> {
+export interface ReportFinding
+  extends Pick<Claim, 'at'>,
+    Pick<LabelledFindingRow, 'code' | 'severity' | 'see' | 'routine' | 'isOngoing' | 'isOnlySymptomOngoing'> {
   /** It says that TLS connections were not decrypted, and what to do. */
   readonly isAboutKeys?: true;
   /** It is a notice of config changes that their lanes show, so it needs no bar. */

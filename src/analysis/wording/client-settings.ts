@@ -84,10 +84,10 @@ export function clientSetting(model: Model, clients: readonly Client[], setting:
   return literal(name ?? `${setting} (or your library's equivalent)`);
 }
 
-/** Whether the clients' library is known not to have a setting, so that advice must not name it. */
+/** Whether the library of any of the clients is known not to have a setting, so that advice must not name it. */
 export function lacksSetting(model: Model, clients: readonly Client[], setting: ClientSetting): boolean {
-  const library = commonLibrary(model, clients);
-  return library !== null && nameIn(library, setting) === null;
+  const libraries = unique(clients, (client) => libraryOfClient(model, client)?.name);
+  return libraries.some((library) => library !== undefined && nameIn(library, setting) === null);
 }
 
 function nameIn(library: LibraryName, setting: ClientSetting): string | null {

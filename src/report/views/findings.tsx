@@ -5,6 +5,7 @@ import { isCaveat, isSecurityRisk } from '../../contract/findings.ts';
 import { hidesTraffic } from '../../contract/unread.ts';
 import type { Report } from '../../output/report/report.ts';
 import { OTHER_FAILURES } from '../../wording/description.ts';
+import { isPartlyMarked, ongoingMarkOf, UNMARKED_NOTE } from '../../wording/finding-lines.ts';
 import { literal, messageText } from '../../wording/message.ts';
 import { type ReportFailure, type ReportFinding, unlinked } from '../../wording/report.ts';
 import { routineLine } from '../../wording/routine.ts';
@@ -58,6 +59,7 @@ export function Findings() {
           <SectionLink id="more-findings">{alsoText(below)}</SectionLink>
         </p>
       )}
+      {isPartlyMarked(report.findings) && <p class="also">{UNMARKED_NOTE}.</p>}
       <Routine />
       {report.failures.length > 0 && <Failures />}
       <FindingList findings={risks} opened={opened} />
@@ -172,6 +174,7 @@ function Finding({ finding, isOpened }: { readonly finding: ReportFinding; reado
   // Closing a symptom selects its cause, so that the cause stays open.
   const selectionAfterClick = isChosen || isOpened ? (causedBy ?? NO_FINDING) : id;
 
+  const ongoingMark = ongoingMarkOf(finding);
   const symptomCount = chain.length - 1;
   const facts: string[] = [];
   if (!isOpen && symptomCount > 0) facts.push(pluralize(symptomCount, 'symptom'));
@@ -181,7 +184,8 @@ function Finding({ finding, isOpened }: { readonly finding: ReportFinding; reado
     <li id={`finding-${id}`} class={isSecurityRisk(finding) ? 'security' : severity} aria-current={isChosen}>
       <button type="button" class="text" aria-expanded={isOpen} onClick={() => browser?.setView({ finding: selectionAfterClick })}>
         <span>
-          <span class="severity">{kindOf(finding)}</span> <bdi>{title}</bdi>
+          <span class="severity">{kindOf(finding)}</span> {ongoingMark && <span class="ongoing">{ongoingMark} </span>}
+          <bdi>{title}</bdi>
         </span>{' '}
         <span class="when">{facts.join(' · ')}</span>
       </button>

@@ -46,7 +46,7 @@ test('the rows of summary are not folded, and plaintext passwords remain a probl
 
 test('the table of summary has one problem, and plaintext passwords under their own heading', async (t) => {
   const table = String((await runCli(['summary', '-q', '-f', 'table', PLAIN_CLIENT])).stdout);
-  t.regex(table, /What stands out\n {2}✖ {2}Brokers 1, 2 and 3 closed .*\n\nSecurity\n {2}! {2}Passwords or tokens/);
+  t.regex(table, /What stands out\n {2}✖ {2}\[still going on\] Brokers 1, 2 and 3 closed .*\n\nSecurity\n {2}! {2}Passwords or tokens/);
 });
 
 test('a folded finding is redacted', async (t) => {
@@ -57,8 +57,8 @@ test('a folded finding is redacted', async (t) => {
 
 test("a client's page folds its findings, and a broker's page has only its own", async (t) => {
   const findingsOn = async (...words: string[]) => textOf(await pageOf(words, PLAIN_CLIENT), 'Findings');
-  t.regex(await findingsOn('--client-id', 'meter-gateway'), /^[^✖]*✖ +Brokers 1, 2 and 3 closed 28 connections [^✖]*$/);
-  t.regex(await findingsOn('--resource', 'broker:1'), /^[^✖]*✖ +Broker 1 closed 9 connections [^✖;]*$/);
+  t.regex(await findingsOn('--client-id', 'meter-gateway'), /^[^✖]*✖ +\[still going on\] Brokers 1, 2 and 3 closed 28 connections [^✖]*$/);
+  t.regex(await findingsOn('--resource', 'broker:1'), /^[^✖]*✖ +\[still going on\] Broker 1 closed 9 connections [^✖;]*$/);
 });
 
 test('of many findings, two are quoted and the others are named', async (t) => {
@@ -116,6 +116,6 @@ test('refused connections to advertised loopback addresses are one symptom of th
 test('summary --full and describe --full list each finding separately', async (t) => {
   for (const words of [['summary'], ['describe', '--client-id', 'meter-gateway']]) {
     const table = String((await runCli([...words, '-q', '-f', 'table', '--full', PLAIN_CLIENT])).stdout);
-    t.is(table.match(/✖ +Broker \d closed/g)?.length, 3);
+    t.is(table.match(/✖ +\[still going on\] Broker \d closed/g)?.length, 3);
   }
 });

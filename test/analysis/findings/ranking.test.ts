@@ -33,7 +33,7 @@ test('the backlogs under one cause are one entry by service, and separate rows',
   const text = await screen([monitor, ...producers], 'summary', '-f', 'markdown');
   t.regex(
     text.replace(/\s+/g, ' '),
-    /└ 3 producers fell behind: .* grew by up to 9 s\. This affected cart-\\\* \(2 pods\) and "pricing"\./,
+    /└ \\\[still going on\\\] 3 producers fell behind: .* grew by up to 9 s\. This affected cart-\\\* \(2 pods\) and "pricing"\./,
   );
   t.is(text.match(/producer-backlog/g)?.length, 1);
   t.is((await findingsIn([monitor, ...producers])).filter(({ code }) => code === 'producer-backlog').length, 3);

@@ -16,6 +16,8 @@ export async function falseStatementsIn(truth: Truth, capture: Capture): Promise
   return [
     ...truth.logs.flatMap((log) => checkPartition(truth, log, traffic, capture)),
     ...findings.filter((row) => FOUNDED[row.code]?.(truth, row, findings) === false).map(({ code, title }) => `${code}: ${title}`),
+    // Every broker is back and in sync before a recording ends.
+    ...findings.filter(({ isOngoing }) => isOngoing && capture.hasFinalState).map(({ title }) => `not still going on: ${title}`),
     ...history.flatMap((row) => checkRetention(truth, row, capture)),
   ];
 }

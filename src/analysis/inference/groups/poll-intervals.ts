@@ -15,6 +15,8 @@ export const POLL_TOLERANCE_MILLIS = 750;
 export interface PollGap {
   /** The last Fetch that returned records, the last commit that advanced an offset, or the assignment. */
   readonly since: 'fetch' | 'commit' | 'assignment';
+  /** The packet of that event. */
+  readonly from: PacketPosition;
   readonly millis: number;
 }
 
@@ -23,12 +25,12 @@ export function pollGapsUntil({ fetchedAt, assignment, request: firstRequest, is
   const gaps: PollGap[] = [];
   if (fetchedAt !== null) {
     const belongsToPreviousMembership = isNew && isBefore(fetchedAt, firstRequest.sentAt);
-    if (!belongsToPreviousMembership) gaps.push({ since: 'fetch', millis: elapsed(fetchedAt, end) });
+    if (!belongsToPreviousMembership) gaps.push({ since: 'fetch', from: fetchedAt, millis: elapsed(fetchedAt, end) });
   }
 
   // If the assignment is unknown, the response to a new member's join stands in for it.
-  if (assignment !== null) gaps.push({ since: 'assignment', millis: elapsed(assignment.since, end) });
-  else if (isNew) gaps.push({ since: 'assignment', millis: elapsed(firstRequest.answeredAt, end) });
+  if (assignment !== null) gaps.push({ since: 'assignment', from: assignment.since, millis: elapsed(assignment.since, end) });
+  else if (isNew) gaps.push({ since: 'assignment', from: firstRequest.answeredAt, millis: elapsed(firstRequest.answeredAt, end) });
   return gaps;
 }
 
@@ -40,12 +42,12 @@ export function gapSinceCommit(member: Member, leftAt: PacketPosition): PollGap 
   const lastCommitTimes = [member.advancedAt, member.previouslyAdvancedAt].filter((at) => at !== null);
   for (const committedAt of lastCommitTimes) {
     const millis = elapsed(committedAt, leftAt);
-    if (millis > POLL_TOLERANCE_MILLIS) return { since: 'commit', millis };
+    if (millis > POLL_TOLERANCE_MILLIS) return { since: 'commit', from: committedAt, millis };
   }
 
   // Two commits just before the leave show that the member made progress until the end.
   const hasCommittedTwice = member.previouslyAdvancedAt !== null;
-  return hasCommittedTwice ? { since: 'commit', millis: 0 } : null;
+  return hasCommittedTwice ? { since: 'commit', from: leftAt, millis: 0 } : null;
 }
 
 /** Whether a gap is as long as the poll interval. The tolerance is smaller for very short intervals. */

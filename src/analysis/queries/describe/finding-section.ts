@@ -1,10 +1,11 @@
 import { isSecurityRisk } from '../../../contract/findings.ts';
 import type { Section } from '../../../wording/description.ts';
+import { isPartlyMarked, ONGOING_MARKS, UNMARKED_NOTE } from '../../../wording/finding-lines.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { routineLine } from '../../../wording/routine.ts';
 import * as say from '../../names/say.ts';
 import type { RenderedFinding } from '../shared/findings/finding-rows.ts';
-import { foldedFindings } from '../shared/findings/findings.ts';
+import { foldedFindings, ongoingFirst } from '../shared/findings/findings.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';
 import { table } from '../shared/tables/table.ts';
@@ -40,6 +41,7 @@ export function findingSection(facts: ScopeFacts, subjects: Subjects | null): Se
     ],
     {
       note: facts.scope.filter ? literal('each is judged on the whole capture') : literal('with the times at which the capture shows them'),
+      footnotes: [isPartlyMarked(findings.map(({ row }) => row)) && literal(UNMARKED_NOTE)],
       prose: true,
       weightOf: ({ mark }) => FINDING_WEIGHTS[mark],
       toneOf: ({ mark }) => (mark === '✖' ? 'bad' : undefined),
@@ -50,7 +52,9 @@ export function findingSection(facts: ScopeFacts, subjects: Subjects | null): Se
 function listedFindings(facts: ScopeFacts, subjects: Subjects | null): readonly RenderedFinding[] {
   const relevantFindings = subjects === null ? facts.findings : findingsAbout(facts, subjects);
   // Folding merges the findings of one kind into a single finding.
-  const findings = facts.style.listsAllFindings ? relevantFindings : foldedFindings(relevantFindings, facts.scope, facts.options.packets);
+  const findings = facts.style.listsAllFindings
+    ? ongoingFirst(relevantFindings)
+    : foldedFindings(relevantFindings, facts.scope, facts.options.packets);
   if (subjects === null) return findings;
 
   // A subject's page has a section on changes, which says more than the notice of a change does.
@@ -68,9 +72,9 @@ function linesOf(facts: ScopeFacts, findings: readonly RenderedFinding[]): Findi
   return lines;
 }
 
-function findingLine(facts: ScopeFacts, { row, wording, linked: { finding } }: RenderedFinding): FindingLine {
+function findingLine(facts: ScopeFacts, { row, wording, ongoing, linked: { finding } }: RenderedFinding): FindingLine {
   const time = finding.first && message`(${facts.timeText(finding.first, finding.last ?? finding.first)})`;
-  return { mark: markOf(row), words: say.joined(' ', wording.title, time) };
+  return { mark: markOf(row), words: say.joined(' ', ongoing && message`[${literal(ONGOING_MARKS[ongoing])}]`, wording.title, time) };
 }
 
 function markOf(row: RenderedFinding['row']): Mark {

@@ -26,7 +26,7 @@ function rank({ rule, cause }: LinkedFinding): number {
   return cause ? 2 : 1;
 }
 
-function findingOf(context: ReportContext, { linked: { finding }, wording, row }: RenderedFinding): ReportFinding {
+function findingOf(context: ReportContext, { linked: { finding }, wording, ongoing, row }: RenderedFinding): ReportFinding {
   const { id = '', causedBy = null, code, severity, see } = row;
   return {
     id,
@@ -39,6 +39,7 @@ function findingOf(context: ReportContext, { linked: { finding }, wording, row }
     lines: linesInForm(wording.lines, 'long').map(({ label, text }) => ({ label, text: context.linked(text) })),
     ...(wording.routine && { routine: context.text(wording.routine) }),
     ...(finding.isAboutKeys && { isAboutKeys: true }),
+    ...(ongoing && { isOngoing: true, isOnlySymptomOngoing: ongoing === 'symptom' }),
     at: evidencePacket(finding),
     span: timeSpanOf(finding),
     subjects: [...new Set(subjectsOf(context, finding.about))],

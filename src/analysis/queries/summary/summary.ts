@@ -15,7 +15,7 @@ import type { ConfigOptions } from '../shared/configs/config-fields.ts';
 import { alterationRows, createdRows } from '../shared/configs/config-writes.ts';
 import { openConnectionRows } from '../shared/connections/open-connections.ts';
 import { labelledRow } from '../shared/findings/finding-rows.ts';
-import { findingsIn, foldedFindings, withoutRedundant } from '../shared/findings/findings.ts';
+import { findingsIn, foldedFindings, ongoingFirst, withoutRedundant } from '../shared/findings/findings.ts';
 import { failureRow, otherFailures } from '../shared/findings/other-failures.ts';
 import { pathRows } from '../shared/paths.ts';
 import { TrafficQuery } from '../traffic/traffic.ts';
@@ -49,7 +49,7 @@ export function* summaryRows(model: Model, record: SummaryRecord, options: Summa
 
   const findings = findingsIn(scope, packets);
   const listedFindings = isFolded ? foldedFindings(findings, scope, packets) : findings;
-  if (options.hasLines) yield* withoutRedundant(listedFindings).map(labelledRow);
+  if (options.hasLines) yield* ongoingFirst(withoutRedundant(listedFindings)).map(labelledRow);
   else yield* listedFindings.map(({ row }) => row);
   yield* otherFailures(scope, findings).map((failure) => failureRow(failure, packets));
 

@@ -46,7 +46,7 @@ function describe(model: Model, summary: ErrorSummary): Finding {
   const isExplainedElsewhere = errors[0].cause !== undefined;
   const explanation = isOneSender && !isExplainedElsewhere ? explainThrottle(model, failure) : null;
 
-  return errorFinding(summary, {
+  return errorFinding(model, summary, {
     about: { clientIds: namesInQuotas(explanation?.quotas ?? [], 'client-id') },
     title: message`brokers throttled ${say.clientsInBrief(clients)} for up to ${say.duration(longestThrottleMillis)}`,
     text: [

@@ -57,6 +57,7 @@ function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): 
     about: { brokers: [broker], topics: unique(states, ({ partition }) => partition.topic), errors: [KAFKA_STORAGE_ERROR] },
     count: sumOf(dirs, ({ count }) => count),
     ...spanOf(dirs.map((dir) => ({ first: dir.request.answeredAt, last: dir.last }))),
+    unresolved: dirs.filter(({ recoveredAt }) => recoveredAt === null).map(({ last }) => ({ confirmedAt: last })),
     server: request.server,
     evidence: { view: 'lines', apis: apiKeysOf('DescribeLogDirs'), server: request.server },
     // The directory counts as one partition if the capture doesn't show which partitions it holds.

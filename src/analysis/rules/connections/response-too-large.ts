@@ -6,7 +6,7 @@ import type { LibraryName } from '../../../wording/client-libraries.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { connectionOf, mayLackCloses } from '../../entities/connections/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type Rule, repeatedCloses } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { commonLibrary } from '../../wording/client-settings.ts';
@@ -104,6 +104,7 @@ function describe(model: Model, responses: NonEmpty<LargeResponse>): Finding {
     probableCause: message`the response is too large for the client`,
     action: message`raise ${limitName(commonLibrary(model, [client]))} in ${say.client(client)} above ${say.number(bytes)} bytes, with room for the largest batch that the topic allows`,
     evidence: { view: 'trace', clients: [client], host: client.host },
+    unresolved: repeatedCloses(requests),
     harm: blockedDuring(requests),
     subjects: [client],
   });

@@ -89,6 +89,7 @@ function describeAlert(model: Model, handshakes: AlertedHandshakes): Finding {
     server,
     // A trace has only the servers that may carry Kafka.
     evidence: carriesKafka(model, server) ? { view: 'trace', server, host } : { view: 'summary', rows: 'tls', server },
+    unresolved: [{ first, last, count }],
     harm: { kind: 'failed', count },
   };
 }

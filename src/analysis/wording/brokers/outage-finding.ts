@@ -6,19 +6,21 @@ import { type Message, message } from '../../../wording/message.ts';
 import { committedOffsetsOf } from '../../entities/consumers/offsets.ts';
 import type { Topic } from '../../entities/topics/topics.ts';
 import { countClients } from '../../findings/harm.ts';
-import { lastRequestAt } from '../../findings/rule.ts';
+import { type LastingState, lastRequestAt, type RepeatedFailure } from '../../findings/rule.ts';
 import { successorOf } from '../../inference/brokers/outages/controllers.ts';
 import { brokerOf, type Outage } from '../../inference/brokers/outages/outage.ts';
 import { ISR_REMOVAL_MILLIS } from '../../inference/brokers/outages/outage-delays.ts';
 import { newAddressOf } from '../../inference/brokers/outages/outage-ends.ts';
 import { cutOffOnlyOneFetch, waitsByCause } from '../../inference/brokers/outages/outage-waits.ts';
 import { mayHost } from '../../inference/brokers/outages/outages.ts';
+import { isSeenAgain } from '../../inference/brokers/outages/stop-impact.ts';
 import { type ResponseWait, withQueued } from '../../inference/brokers/waits.ts';
 import { capturedUntil } from '../../inference/capture/captured-spans.ts';
 import { SILENCE_MILLIS } from '../../model/brokers/servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
-import { describeWaits } from './wait-finding.ts';
+import { unresolvedAttempts } from '../connections/per-server.ts';
+import { describeWaits, pendingWaits } from './wait-finding.ts';
 
 export type OutageDescription = ReturnType<typeof describeOutage>;
 
@@ -53,12 +55,24 @@ export function describeOutage(model: Model, outage: Outage) {
       last: recoveredAt ?? first,
       // A broker that stays down can cause other findings until it has been removed from the ISR.
       until: recoveredAt ?? isrRemovalAt,
+      unresolved: signsOfUnendedOutage(model, outage, waits),
       proof: provingPacket(outage, waits),
       ...(server && { server }),
       about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: harmedClients },
       subjects: [outage, ...outage.servers, ...affectedTopics(model, outage), ...waitingClients],
     },
   };
+}
+
+/** Only clients that still wait for the broker, or fail to connect to it, show that it has not come back unseen. */
+function signsOfUnendedOutage(model: Model, outage: Outage, waits: readonly ResponseWait[]): (LastingState | RepeatedFailure)[] {
+  if (outage.recoveredAt !== null) return [];
+  if (outage.kind === 'unresponsive') return pendingWaits(waits);
+  if (isSeenAgain(model, outage)) return [];
+  return unresolvedAttempts(
+    model,
+    outage.stops.flatMap(({ failedAttempts }) => failedAttempts),
+  );
 }
 
 function harmOfWaits(model: Model, outage: Outage, waits: readonly ResponseWait[]) {

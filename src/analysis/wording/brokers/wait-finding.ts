@@ -5,7 +5,7 @@ import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import { senderFields } from '../../findings/rule.ts';
+import { type LastingState, senderFields } from '../../findings/rule.ts';
 import type { DelayedResponse, ResponseWait } from '../../inference/brokers/waits.ts';
 import { lacksTcpEvidence } from '../../inference/capture/tcp-coverage.ts';
 import { hasFollowers } from '../../inference/replication/replica-counts.ts';
@@ -39,11 +39,17 @@ export function describeWaits(model: Model, waits: NonEmpty<ResponseWait>, allRe
     count: waits.length,
     ...spanOf(waits.map(({ request }) => request.sentAt)),
     ...senderFields(waits[0].request),
+    unresolved: pendingWaits(waits),
     about,
     evidence: evidenceOf(waits, allResponses),
     harm: longestOverdueMillis >= TIMEOUT_MILLIS ? harm : null,
   };
   return { words, fields };
+}
+
+/** The waits that had not ended when the capture of their server did. */
+export function pendingWaits(waits: readonly ResponseWait[]): LastingState[] {
+  return waits.filter(({ outcome }) => outcome === 'overdue').map(({ until }) => ({ confirmedAt: until }));
 }
 
 function partiesOf(waits: readonly ResponseWait[]) {

@@ -4,7 +4,7 @@ import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { connectionOf, mayLackCloses } from '../../entities/connections/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { aboutServers, type Finding, findingFromRequests, type Sentences } from '../../findings/rule.ts';
+import { aboutServers, type Finding, findingFromRequests, repeatedCloses, type Sentences } from '../../findings/rule.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/capture/tcp-coverage.ts';
 import { type CloseReason, NOT_CAUSED_BY_REQUEST } from '../../inference/connections/close-reasons.ts';
 import { closings, type UnansweredClose } from '../../inference/connections/closings.ts';
@@ -55,6 +55,7 @@ function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Expla
     variant: why,
     count: connectionCount,
     evidence: { view: 'trace', server, clients, since: why === 'idle' ? lastResponseAt : null },
+    unresolved: repeatedCloses(requests),
     harm: isHarmless(group) ? null : blockedDuring(requests),
   };
 

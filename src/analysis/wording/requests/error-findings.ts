@@ -3,9 +3,11 @@ import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import type { Harm } from '../../findings/harm.ts';
 import { type Finding, findingFromRequests } from '../../findings/rule.ts';
 import { dataPathApis } from '../../inference/requests/error-verdicts.ts';
+import type { Model } from '../../model/model.ts';
 import { THROTTLED } from '../../model/requests/errors.ts';
 import { effectSentence } from './error-impact.ts';
 import type { ErrorSummary } from './error-summary.ts';
+import { unresolvedFailures } from './recoveries.ts';
 
 // In an `ErrorSummary`, each of the `errors` adds a judgement, such as its cause, to one of the `failures`. `failure` is the earliest one.
 
@@ -24,7 +26,11 @@ export const membershipErrors = errorCodesOf(
 const MAX_LISTED_APIS = 6;
 
 /** A finding about errors. `fields.about` adds to their resources, clients and codes. */
-export function errorFinding(summary: ErrorSummary, { about, ...fields }: Parameters<typeof findingFromRequests>[1]): Finding {
+export function errorFinding(
+  model: Model,
+  summary: ErrorSummary,
+  { about, ...fields }: Parameters<typeof findingFromRequests>[1],
+): Finding {
   const { failure, clients, codes, resources, count, first, last } = summary;
   return findingFromRequests([failure.request], {
     about: { ...resources.about, clients, errors: codes, ...about },
@@ -32,6 +38,7 @@ export function errorFinding(summary: ErrorSummary, { about, ...fields }: Parame
     first,
     last,
     evidence: evidenceOf(summary),
+    unresolved: unresolvedFailures(model, summary.failures),
     harm: harmOf(summary),
     subjects: clients,
     ...linkToCause(summary),

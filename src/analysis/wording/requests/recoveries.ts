@@ -12,7 +12,9 @@ import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { brokerAt } from '../../entities/brokers/brokers.ts';
 import { brokersThatReturned, type Failure, groupEpisodesByError } from '../../entities/failures.ts';
+import { causingChanges } from '../../inference/requests/blame.ts';
 import { dataPathApis } from '../../inference/requests/error-verdicts.ts';
+import { fixesOfUnblamedFailures, fixOf } from '../../inference/requests/fixes.ts';
 import type { Model } from '../../model/model.ts';
 import { sizeErrors } from '../../model/requests/stored-failure.ts';
 import * as say from '../../names/say.ts';
@@ -56,6 +58,17 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
   const millis = Math.max(0, elapsed(last, spanOf(comparableSuccesses).last));
   const delay = Number.isNaN(millis) ? message`later` : message`${say.duration(millis)} later`;
   return message`the errors stopped, and a comparable request succeeded ${delay}`;
+}
+
+/** The last episode of each error, unless a comparable request succeeded afterwards, or a captured change removed its cause. */
+export function unresolvedFailures(model: Model, failures: readonly Failure[]): Failure[] {
+  const lastEpisodes = groupEpisodesByError(failures).map(latestOf);
+  return lastEpisodes.filter((failure) => failure.comparableSuccess === null && !failure.isResent && !isFixed(model, failure));
+}
+
+function isFixed(model: Model, failure: Failure): boolean {
+  const cause = causingChanges(model).get(failure);
+  return cause === undefined ? fixesOfUnblamedFailures(model).has(failure) : fixOf(cause, [failure]) !== undefined;
 }
 
 /** Null if all successes were at brokers that had returned the errors. */

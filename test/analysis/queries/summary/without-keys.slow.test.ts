@@ -112,7 +112,7 @@ for (const [what, end, expected] of CLOSES) {
 test('ClientHellos that the client gave up on are one finding, and no failed attempts besides', async (t) => {
   t.false((await summary(TIMEOUTS)).some((row) => row.type === 'failure'));
   const text = await printed(...TABLE, TIMEOUTS);
-  t.regex(text, /✖ +14 TLS handshakes .* 982 ms to 1 s/);
+  t.regex(text, /✖ +\[still going on\] 14 TLS handshakes .* 982 ms to 1 s/);
   t.regex(text, /handshakes that failed.*\n.*\n +13 × +10\.91\.0\.104 /);
   t.notRegex(text, /plain text|closed in the same way/);
 });

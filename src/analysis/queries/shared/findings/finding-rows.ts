@@ -2,12 +2,13 @@ import { argumentsOf, withCommand, withSuggestedPage } from '../../../../base/te
 import type { FindingRow } from '../../../../contract/rows.ts';
 import { isoEndTime, isoTime } from '../../../../contract/time.ts';
 import type { PacketNames } from '../../../../request/instants.ts';
-import type { FindingLabel, LabelledFindingRow } from '../../../../wording/finding-lines.ts';
+import type { FindingLabel, LabelledFindingRow, Ongoing } from '../../../../wording/finding-lines.ts';
 import { literal, type Message, messageText, withMessages } from '../../../../wording/message.ts';
 import { withPatternsAmong } from '../../../../wording/service-name.ts';
 import { isFolded } from '../../../findings/fold.ts';
 import type { LinkedFinding } from '../../../findings/link.ts';
 import { isSingleFailure } from '../../../findings/notice-order.ts';
+import { ongoingOf } from '../../../findings/ongoing.ts';
 import { render, type Wording } from '../../../findings/render.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import * as say from '../../../names/say.ts';
@@ -21,6 +22,7 @@ export interface RenderedFinding {
   /** The finding with its rule, its cause and its symptoms. */
   readonly linked: LinkedFinding;
   readonly wording: Wording;
+  readonly ongoing: Ongoing | null;
   readonly row: FindingRow;
 }
 
@@ -37,6 +39,7 @@ export function renderFinding(
   const probableCause = textUnder('Probably', lines);
   const advice = textUnder('Do', lines);
   const command = suggestion(finding, scope);
+  const ongoing = ongoingOf(linked, scope.model.capture.end);
 
   const row: FindingRow = {
     type: 'finding',
@@ -54,13 +57,14 @@ export function renderFinding(
     cause: cause && messageText(cause),
     probableCause: probableCause && messageText(probableCause),
     advice: advice && messageText(advice),
+    ...(ongoing && { isOngoing: true }),
   };
 
   // These calls attach non-enumerable properties to `row`, for the terminal and for `--redact`.
   withSuggestedPage(row, pageFor(linked, text, scope));
   withMessages(row, { title, text, routine, cause, probableCause, advice });
   withCommand(row, command);
-  return { linked, wording, row };
+  return { linked, wording, ongoing, row };
 }
 
 /** The page of `describe` to suggest, which is picked from the names in the finding's title. */
@@ -121,7 +125,7 @@ function optionalFields({ client, server, clusterId, clientId, principal, resour
  * Adds a finding's labelled lines ("Cause", "Do" and so on) to its row, and returns that same row. A copy would lose the messages and
  * commands that are attached to the row, since they are not enumerable.
  */
-export function labelledRow({ row, wording, linked }: RenderedFinding): LabelledFindingRow {
+export function labelledRow({ row, wording, linked, ongoing }: RenderedFinding): LabelledFindingRow {
   const lines = wording.lines.map(({ text, ...line }) => {
     const plainLine = { ...line, text: messageText(text) };
     return withMessages(plainLine, { label: literal(line.label), text });
@@ -130,6 +134,7 @@ export function labelledRow({ row, wording, linked }: RenderedFinding): Labelled
   return Object.assign(row, {
     lines,
     isAboutKeys: isAboutKeys === true,
+    isOnlySymptomOngoing: ongoing === 'symptom',
     isAboutGroups: Boolean(about.groups?.length),
     isSingleFailure: isSingleFailure(linked),
   });

@@ -4,7 +4,7 @@ import type { PacketNames } from '../../../../request/instants.ts';
 import { withCluster } from '../../../findings/clusters.ts';
 import { tryRule } from '../../../findings/failed-checks.ts';
 import { type Fold, fold, isFolded } from '../../../findings/fold.ts';
-import { type LinkedFinding, link } from '../../../findings/link.ts';
+import { type LinkedFinding, link, rootCauseOf } from '../../../findings/link.ts';
 import { costliestFirst } from '../../../findings/notice-order.ts';
 import type { Rule } from '../../../findings/rule.ts';
 import { type Model, memoized } from '../../../model/model.ts';
@@ -48,8 +48,8 @@ export function withoutRedundant(findings: readonly RenderedFinding[]): readonly
 }
 
 /**
- * The findings as people read them: notices in order of cost, and security risks last. Similar findings are merged into one,
- * which is called a fold and has them as its `members`. A finding that is merged with no other becomes a fold with one member.
+ * The findings as people read them: ongoing problems first, notices in order of cost, and security risks last. Similar findings are
+ * merged into one, which is called a fold and has them as its `members`. Any other finding becomes a fold with one member.
  */
 export function foldedFindings(findings: readonly RenderedFinding[], scope: Scope, packets: PacketNames): RenderedFinding[] {
   const renderedByFinding = new Map(withoutRedundant(findings).map((rendered) => [rendered.linked, rendered]));
@@ -65,7 +65,14 @@ export function foldedFindings(findings: readonly RenderedFinding[], scope: Scop
   const renderedFolds = folds.map((each) => (standsAlone(each) ? firstMemberOf(each) : renderFinding(each, idOf, scope, packets)));
   const securityRisks = renderedFolds.filter(({ row }) => isSecurityRisk(row));
   const others = renderedFolds.filter(({ row }) => !isSecurityRisk(row));
-  return [...others, ...securityRisks];
+  return [...ongoingFirst(others), ...securityRisks];
+}
+
+/** Moves the problems that are still going on to the front, each with its symptoms. This is for people; NDJSON keeps the order of harm. */
+export function ongoingFirst(findings: readonly RenderedFinding[]): RenderedFinding[] {
+  const ongoingFindings = new Set(findings.filter(({ ongoing }) => ongoing !== null).map(({ linked }) => linked));
+  const isOfOngoingProblem = ({ linked }: RenderedFinding) => ongoingFindings.has(rootCauseOf(linked));
+  return [...findings.filter(isOfOngoingProblem), ...findings.filter((each) => !isOfOngoingProblem(each))];
 }
 
 /** Whether a fold has just one member, without a cause or symptoms. It then reads the same as that member, which is already rendered. */

@@ -40,7 +40,7 @@ function describe(model: Model, summary: ErrorSummary): Finding {
   // The title names only the first client. The sentence about the credentials names all clients, so without it another sentence must.
   const hasUnnamedClients = credentials === null && clients.length > 1;
 
-  return errorFinding(summary, {
+  return errorFinding(model, summary, {
     title: message`the SASL login of ${say.clientsInBrief(clients)} failed ${say.times(count)}`,
     cause,
     seen: [credentials && message`${who} tried to log in ${credentials}`, joinSentences(...peerSentences(model, summary))],

@@ -73,7 +73,7 @@ function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const { principals, neededAcls, isGrantUseless, explanation } = diagnosis;
   const namedAcls = explanation?.acl ? [...neededAcls, explanation.acl] : neededAcls;
 
-  return errorFinding(summary, {
+  return errorFinding(model, summary, {
     title: aclTitle(diagnosis),
     ...causeAndObservations(model, diagnosis),
     impact: impactOf(summary),

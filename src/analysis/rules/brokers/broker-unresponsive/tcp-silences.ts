@@ -10,6 +10,7 @@ import { clientsOf, pathKey } from '../../../inference/network/paths.ts';
 import { splitAtGaps } from '../../../inference/statistics/episodes.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
+import { openStalls } from '../../../wording/network/fault-finding.ts';
 
 export function findingsFromTcpAlone(model: Model): Finding[] {
   return simultaneousStalls(model).map((stalls) => describeSilence(model, stalls));
@@ -46,6 +47,7 @@ function describeSilence(model: Model, stalls: NonEmpty<TcpStall>): Finding {
     about: { ...aboutServers(model, servers), clients, hosts: clientHosts },
     count: 1,
     ...spanOf(stalls),
+    unresolved: stalls.some(({ outcome }) => outcome === 'recovered') ? [] : openStalls(stalls),
     server,
     evidence: { view: 'trace', server },
     // Not all clients are known by their id, but each host has at least one.

@@ -1,4 +1,5 @@
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
+import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { abandonedFetchOf, clientOfStall } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
 import type { Model } from '../../../model/model.ts';
@@ -8,8 +9,8 @@ import type { CommitStall } from './combined-stalls.ts';
 
 export function stallAdvice(model: Model, stall: CommitStall): Message {
   const { state, isFetching } = stall;
-  const client = clientOfStall(stall);
-  const who = client ? say.client(client) : message`the group's consumer`;
+  const client = stalledClient(stall);
+  const who = client ? say.clientOnHost(client) : message`the consumer that had these partitions`;
   if (client && abandonedFetchOf(model, stall))
     return message`in ${who}, lower ${clientSetting(model, [client], 'fetch.max.wait.ms')} to well below the request timeout`;
 
@@ -30,4 +31,13 @@ export function stallAdvice(model: Model, stall: CommitStall): Message {
         ? message`check that ${who} still processes and commits the records that it fetches: read its log, or take a thread dump`
         : message`take a thread dump of ${who} to see where it waits. If it hangs, restart it; it then reads the uncommitted records again`;
   }
+}
+
+/** After a past stall, the partition may belong to a healthy member that took over. */
+function stalledClient(stall: CommitStall): Client | undefined {
+  const { pause } = stall;
+  if (pause === null) return clientOfStall(stall);
+
+  // Without an earlier commit, the capture doesn't show whether the member that ended the stall had the partition throughout.
+  return pause.before.lastCommit?.client;
 }

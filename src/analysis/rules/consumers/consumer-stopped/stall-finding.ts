@@ -1,6 +1,7 @@
 import { type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import type { Instant } from '../../../../contract/time.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import type { RequestInfo } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Harm } from '../../../findings/harm.ts';
 import { type Finding, lastRequestAt, resourceFields } from '../../../findings/rule.ts';
@@ -39,12 +40,12 @@ export function describeStalls(model: Model, stalls: NonEmpty<CommitStall>): Fin
   const { group, from, to, committedOffset } = stall;
   const partitions = partitionsOfStalls(stalls);
   const topics = unique(partitions, ({ topic }) => topic);
-  const members = possibleOwners(model, stalls);
+  const members = stall.state === 'resumed' ? [] : possibleOwners(model, stalls);
   const records = sumOf(stalls, (each) => each.records);
   const abandonedFetch = abandonedFetchOf(model, stall);
   const effect = stallSentence(stalls);
 
-  const requests = stalls.flatMap((each) => each.committedOffset.lastCommit ?? each.owner?.lastRequest ?? []);
+  const requests = stalls.flatMap((each) => requestOf(each) ?? []);
   const commitsResumedAt = stall.pause?.endedBy.sentAt;
   const proof = commitsResumedAt ?? lastRequestAt(requests) ?? committedOffset.committed.lastSeenAt;
 
@@ -70,6 +71,7 @@ export function describeStalls(model: Model, stalls: NonEmpty<CommitStall>): Fin
     first: instantAt(from),
     beganBy: instantAt(from + START_TOLERANCE_SECONDS),
     last: instantAt(to),
+    unresolved: stalls.filter(lastsToTheEnd).map((each) => ({ confirmedAt: instantAt(each.to) })),
     proof,
     ...resourceFields(group),
     evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },
@@ -78,6 +80,16 @@ export function describeStalls(model: Model, stalls: NonEmpty<CommitStall>): Fin
     subjects: [group, ...requests.map(({ client }) => client)],
     affectedThrough: topics,
   };
+}
+
+function lastsToTheEnd({ state, hiddenSince, isUnconfirmed }: CommitStall): boolean {
+  return state !== 'resumed' && hiddenSince === null && !isUnconfirmed;
+}
+
+/** A request of the client that stalled. The commits after a past stall may be those of a member that took over. */
+function requestOf({ pause, committedOffset, owner }: CommitStall): RequestInfo | null {
+  if (pause?.before.lastCommit) return pause.before.lastCommit;
+  return committedOffset.lastCommit ?? owner?.lastRequest ?? null;
 }
 
 function hasInexactLogEnd({ committedOffsets, to }: CommitStall): boolean {

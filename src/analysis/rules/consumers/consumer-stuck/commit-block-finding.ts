@@ -44,6 +44,7 @@ export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
     count: sumOf(blocks, (each) => each.position.furthestOffset - each.offset),
     first: instantAt(block.from),
     last: instantAt(block.to),
+    unresolved: blocks.map(({ to }) => ({ confirmedAt: instantAt(to) })),
     proof: committedOffset.committed.lastSeenAt,
     resource: topic,
     evidence: isRecordCaptured

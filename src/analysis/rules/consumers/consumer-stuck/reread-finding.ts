@@ -54,6 +54,7 @@ export function describeRereadLoops(model: Model, loops: NonEmpty<RereadLoop>, s
     about,
     count: loop.count,
     ...spanOf(loops),
+    unresolved: haveRereadsStopped ? [] : loops,
     resource: topic,
     evidence: evidenceOf(stuck),
     harm: harmOf(loop),

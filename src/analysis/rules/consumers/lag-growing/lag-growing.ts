@@ -76,6 +76,8 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
     count: peak.value,
     first: instantAt(from.time),
     last: instantAt((end ?? latest).time),
+    // The lag is still growing only if its peak is recent.
+    unresolved: end === null && !isTemporary ? [{ confirmedAt: instantAt(peak.time) }] : [],
     ...resourceAndEvidence(topicLag, growth),
     proof: lastRequestAt(requests),
     harm: isConsumerTooSlow ? { kind: 'blocked', clients: countClients(requests), millis: riseMillisOf(growth), effect: title } : null,

@@ -82,6 +82,7 @@ export function blockedByStatus(model: Model, membership: Membership): Finding |
     count: blockedMembers.length,
     first,
     last,
+    unresolved: hasRecovered || blockedMembers.every(({ end }) => end !== null) ? [] : [{ confirmedAt: last }],
     ...senderFields(firstHeartbeat),
     ...groupFields(membership, firstHeartbeat.sentAt),
     harm: isHarmless ? null : { kind: 'blocked', clients: blockedMembers.length, millis },

@@ -92,6 +92,7 @@ function describeSharedId(model: Model, fencings: NonEmpty<Fencing>): Finding {
     about: { groups: group ? [group] : [], clients, errors },
     count,
     ...spanOf(fencings.flatMap((each) => [each.request.answeredAt, each.last])),
+    unresolved: fencings.map((each) => ({ first: each.request.answeredAt, last: each.last, count: each.count })),
     ...senderFields(request),
     evidence: { view: 'trace', clients, resource: group ?? undefined, since: wasTakenOver ? takenAt : null },
     harm: { kind: 'failed', count },

@@ -1,5 +1,7 @@
-import { groupByFields, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
-import { elapsed, spanOf } from '../../../../request/instants.ts';
+import { groupByFields, isNonEmpty, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
+import type { Instant } from '../../../../contract/time.ts';
+import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
+import { elapsed, isKnownBefore, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Membership } from '../../../entities/groups/memberships.ts';
@@ -8,9 +10,13 @@ import { POLL_KEY } from '../../../inference/groups/member-libraries.ts';
 import type { PollGap } from '../../../inference/groups/poll-intervals.ts';
 import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
 import { kindOfMember, WORKER_POLL_KEY } from '../../../inference/groups/timeouts.ts';
+import { AUTO_COMMIT_MILLIS } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
+import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
+import { offsetsInPartitions } from '../../../wording/consumers/partition-offsets.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
+import { type MissingMember, missingMembers, unpassedOffsets } from './missing-members.ts';
 import { howOften, type LoopRebalances, latePollAdvice, timeoutFields } from './timeout-findings.ts';
 
 // The finding of `group-unsettled` about members that left their group because the application did not poll in time.
@@ -41,8 +47,8 @@ export function describePollTimeouts(
   timeouts: NonEmpty<PollTimeout>,
   loopRebalances: LoopRebalances | null,
 ): Finding {
-  // The time of a member's last poll is unknown, so the span starts at `steadySince`: the member's latest rebalance or reconnection.
-  const span = spanOf(timeouts.map(({ member, request }) => ({ first: member.steadySince, last: request.answeredAt })));
+  const span = spanOf(timeouts.map((timeout) => ({ first: lastSignOfPoll(timeout), last: timeout.request.answeredAt })));
+  const first = timeouts.map(lastPollAt).reduce((earliest, at) => (isKnownBefore(at, earliest) ? at : earliest));
   const fields = timeoutFields(model, membership, timeouts, span, loopRebalances);
   const { clients } = fields.about;
 
@@ -50,6 +56,8 @@ export function describePollTimeouts(
   const isProblem = isCertain || timeouts.length > 1;
   const isWorker = kindOfMember(model, timeouts[0].member) === 'connect';
   const knownIntervals = unique(timeouts, ({ intervalMillis }) => intervalMillis).filter((millis) => millis !== null);
+  const missing = isWorker ? [] : missingMembers(model, membership, timeouts);
+  const hung = missing.filter(({ fate }) => fate === 'hung');
 
   const who = oneOrCount(clients.length, isWorker ? 'Connect worker' : 'consumer');
   const verb = isCertain ? 'exceeded' : 'may have exceeded';
@@ -64,11 +72,71 @@ export function describePollTimeouts(
       joinSentences(gapSentence(timeouts), knownIntervals.length === 0 && message`the capture does not show the value of ${key}`),
     ],
     probableCause: !isCertain && message`the application exceeded ${key}`,
-    action: isWorker ? WORKER_ADVICE : latePollAdvice(model, clients),
+    action: isWorker ? WORKER_ADVICE : consumerAdvice(model, membership, clients, missing),
     ...fields,
+    first,
+    last: hung.reduce<Instant | null>(
+      (latest, { connectedUntil }) => (isKnownBefore(latest, connectedUntil) ? connectedUntil : latest),
+      fields.last,
+    ),
+    // A member that has left no longer holds up its group, however long it hangs.
+    until: fields.until ?? fields.last,
+    outcome: joinSentences(fields.outcome, isNonEmpty(hung) && absenceSentence(hung)),
+    unresolved: [...fields.unresolved, ...hung.map(({ connectedUntil }) => ({ confirmedAt: connectedUntil }))],
     proof: timeouts[0].request.sentAt,
-    harm: isProblem ? { kind: 'blocked', clients: clients.length, millis: elapsed(span.first, span.last), effect: title } : null,
+    harm: isProblem ? { kind: 'blocked', clients: clients.length, millis: elapsed(first, span.last), effect: title } : null,
   };
+}
+
+/** The packet that is closest to a member's last poll. Without one, it is the member's latest rebalance or reconnection. */
+function lastSignOfPoll({ member, gap }: PollTimeout): PacketPosition {
+  return gap?.from ?? member.steadySince;
+}
+
+/** A consumer leaves one poll interval after its last poll, which may be long after the last packet that suggests one. */
+function lastPollAt(timeout: PollTimeout): PacketPosition | Instant {
+  const { request, intervalMillis } = timeout;
+  const sign = lastSignOfPoll(timeout);
+  const isSignTooOld = intervalMillis !== null && elapsed(sign, request.sentAt) > intervalMillis + AUTO_COMMIT_MILLIS;
+  return isSignTooOld ? instantAt(secondsAt(request.sentAt) - intervalMillis / 1000) : sign;
+}
+
+function absenceSentence(hung: NonEmpty<MissingMember>): Message {
+  const [
+    {
+      timeout: { request },
+      connectedUntil,
+    },
+  ] = hung;
+  const sentence = message`${say.clientOnHost(request.client)} stayed connected for ${say.duration(elapsed(request.sentAt, connectedUntil))} after it left, but did not join again`;
+  return joinSentences(sentence, hung.length > 1 && message`${say.pluralize(hung.length - 1, 'other consumer')} did not join again either`);
+}
+
+/** Smaller batches don't help a consumer that hangs. */
+function consumerAdvice(model: Model, { group }: Membership, clients: readonly Client[], missing: MissingMember[]): Message {
+  if (!isNonEmpty(missing)) return latePollAdvice(model, clients);
+
+  // Members that hang in turn may have taken over the record of the first, while their own partitions are fine.
+  const offsets = unpassedOffsets(model, group, missing[0].timeout);
+  const recordAdvice =
+    offsets.length > 0 &&
+    message`no member has committed past ${offsetsInPartitions(offsets)}. Check the next records there, since a restarted consumer reads them again`;
+  const ifSlow = message`if it is only slow: ${latePollAdvice(model, clients)}`;
+
+  const { timeout, fate } = missing.find((each) => each.fate === 'hung') ?? missing.find((each) => each.fate === 'unknown') ?? missing[0];
+  const who = say.clientOnHost(timeout.request.client);
+  switch (fate) {
+    case 'hung':
+      return joinSentences(
+        message`take a thread dump of ${who} to see where it waits`,
+        recordAdvice,
+        message`then restart each consumer that hangs`,
+      );
+    case 'unknown':
+      return joinSentences(message`if ${who} has not joined again, take a thread dump to see whether it hangs`, recordAdvice, ifSlow);
+    case 'replaced':
+      return joinSentences(message`if ${who} stops polling again, take a thread dump before you restart it`, recordAdvice, ifSlow);
+  }
 }
 
 /** `a consumer`, `3 consumers` */

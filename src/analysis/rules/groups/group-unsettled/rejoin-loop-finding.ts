@@ -36,6 +36,7 @@ export function describeLoops(membership: Membership, loops: NonEmpty<RejoinLoop
     ...causeAndAdvice(kind, clients),
     about: { groups: [group], clients },
     ...span,
+    unresolved: [span],
     ...groupFields(membership, evidenceStart),
     harm: loops.every(isHarmless) ? null : { kind: 'blocked', clients: loops.length, millis, effect },
     subjects: [group, ...clients],

@@ -71,6 +71,7 @@ export function timeoutFields(
     ...spanOf(rejoinLoop ? [span, rejoinLoop.span.last] : [span]),
     // Without a commit, the group's lag goes on growing. So this finding can cause others until the capture ends.
     ...(isConsumerWithoutCommits && { until: model.capture.end }),
+    unresolved: rejoinLoop ? [rejoinLoop.span] : [],
     ...groupFields(membership),
     subjects: [group, ...clients],
   };

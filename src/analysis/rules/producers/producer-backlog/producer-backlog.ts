@@ -67,6 +67,7 @@ function describe(backlogs: NonEmpty<Backlog>): Finding {
     first: instantAt(from.time),
     beganBy: instantAt(onset.time),
     last: instantAt((end ?? latest).time),
+    unresolved: didAgeComeDown ? [] : [{ confirmedAt: instantAt(peak.time) }],
     proof: request.sentAt,
     evidence: { view: 'lines', apis: [PRODUCE], clients, since: instantAt(onset.time) },
     harm: isHarmless ? null : { kind: 'blocked', clients: backlogs.length, millis: growthMillis, effect },

@@ -43,6 +43,7 @@ function describe(model: Model, stops: NonEmpty<ProducerStop>): Finding {
     about: { topics, errors: [failure.code] },
     first: failure.last,
     last: model.capture.end,
+    unresolved: [{ confirmedAt: model.capture.end }],
     resource: topic,
     harm: { kind: 'blocked', clients: clients.length, millis: silentMillis, effect },
     subjects: clients,

@@ -6,7 +6,7 @@ import { type Message, message } from '../../../../wording/message.ts';
 import { connectionOf, mayLackCloses } from '../../../entities/connections/connections.ts';
 import { unacknowledgedWrites } from '../../../entities/producers/producers.ts';
 import { blockedDuring } from '../../../findings/harm.ts';
-import { aboutServers, type Finding, findingFromRequests } from '../../../findings/rule.ts';
+import { aboutServers, type Finding, findingFromRequests, repeatedCloses } from '../../../findings/rule.ts';
 import { outageConnections } from '../../../inference/brokers/outages/outage-connections.ts';
 import { type OversizedProduces, oversizedProduces } from '../../../inference/connections/oversized-produces.ts';
 import type { Model } from '../../../model/model.ts';
@@ -62,6 +62,7 @@ export function describeCloses(model: Model, closes: NonEmpty<UnacknowledgedWrit
     showValuesOf: oversized ? decidingConfigs.MESSAGE_TOO_LARGE : [],
     about: { brokers, servers, topics },
     evidence: { view: 'trace', clients },
+    unresolved: repeatedCloses(requests),
     harm: { ...blockedDuring(requests), kind: 'records-refused' },
   });
 }

@@ -58,7 +58,7 @@ function describeErrors(model: Model, summary: ErrorSummary): Finding {
   const evidenceOfCause = batchSizeSentence(failures) ?? shortIsrSentence(underReplicatedPeriods);
 
   const alreadyInTitle = { hasError: !isFromCoordinator(failure), hasCount: true };
-  const finding = errorFinding(summary, {
+  const finding = errorFinding(model, summary, {
     title: titleOf(summary),
     variant: String(failure.effectiveCode),
     ...refusalFields(model, summary, hint, evidenceOfCause),

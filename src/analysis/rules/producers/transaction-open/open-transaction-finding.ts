@@ -57,6 +57,7 @@ export function describeOpenTransaction(model: Model, consumers: NonEmpty<Blocke
     count: countWithheldOffsets(consumers),
     first: wait.first,
     last: wait.until.last,
+    unresolved: isPast ? [] : [{ confirmedAt: wait.until.last }],
     ...senderAndEvidence(longest),
     ...resourceFields(topic),
     harm: harmOf(consumers),

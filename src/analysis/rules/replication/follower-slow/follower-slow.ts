@@ -68,6 +68,7 @@ function slowFollower(periods: NonEmpty<SlowFollowerPeriod>, flows: NonEmpty<Flo
     },
     count: sumOf(periods, ({ count }) => count),
     ...spanOf(periods),
+    unresolved: periods,
     ...senderFields(link.request),
     evidence: { view: 'lines', apis: [FETCH], host: link.request.client.host, server: link.request.server },
     harm: delayMillis >= HARMFUL_MILLIS ? { kind: 'blocked', clients: clients.length, millis: delayMillis } : null,

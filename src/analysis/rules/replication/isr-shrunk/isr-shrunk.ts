@@ -2,7 +2,7 @@
 
 import { groupBy, isNonEmpty, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
-import { spanOf } from '../../../../request/instants.ts';
+import { isKnownBefore, spanOf } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type Broker, isNeverListed } from '../../../entities/brokers/brokers.ts';
 import { type Finding, type PartialFinding, type Rule, resourceFields } from '../../../findings/rule.ts';
@@ -71,6 +71,10 @@ function findingOf(model: Model, periods: NonEmpty<OutOfSyncPeriod>): Finding {
     about: { brokers: [broker], topics: unique(partitions, ({ topic }) => topic) },
     count: periods.length,
     ...spanOf(periods.map(({ state, lastSeen, rejoinedAt }) => ({ first: state.since, last: rejoinedAt ?? lastSeen }))),
+    // A broker that is back rejoins within moments, which clients learn only at their next Metadata request.
+    unresolved: unendedPeriods
+      .filter(({ lastSeen }) => !isKnownBefore(lastSeen, outage?.recoveredAt ?? null))
+      .map(({ lastSeen }) => ({ confirmedAt: lastSeen })),
     ...resourceFields(partition.topic),
     evidence: { view: 'lines', apis: apiKeysOf('AlterPartition', 'Metadata', 'DescribeTopicPartitions') },
     subjects: states,

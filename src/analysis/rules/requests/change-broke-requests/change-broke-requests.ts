@@ -10,6 +10,7 @@ import * as say from '../../../names/say.ts';
 import { harmOf } from '../../../wording/requests/error-findings.ts';
 import { impactSentence } from '../../../wording/requests/error-impact.ts';
 import { type ErrorSummary, summarize } from '../../../wording/requests/error-summary.ts';
+import { unresolvedFailures } from '../../../wording/requests/recoveries.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { adviceAfterUndo, changeAdvice } from './change-advice.ts';
 import { type ChangeDescription, describeChange } from './change-description.ts';
@@ -64,6 +65,7 @@ function describe(model: Model, causingChange: SuspectChange, summary: ErrorSumm
     count: summary.count,
     first: at,
     last: summary.last,
+    unresolved: unresolvedFailures(model, summary.failures),
     ...(request && senderFields(request)),
     ...description.resourceFields,
     evidence: description.evidence,

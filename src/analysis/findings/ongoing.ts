@@ -1,0 +1,44 @@
+// The only place that decides whether a problem is still going on at the end of the capture. A missing recovery doesn't show that: the
+// client may have exited, or moved to a broker outside the capture. So it takes a recent sign of the fault itself.
+
+import type { Instant } from '../../contract/time.ts';
+import { elapsed } from '../../request/instants.ts';
+import type { Ongoing } from '../../wording/finding-lines.ts';
+import type { Fold } from './fold.ts';
+import { type LinkedFinding, rootCauseOf } from './link.ts';
+import type { Finding, RepeatedFailure } from './rule.ts';
+
+/** How old the last sign of a state may be. It is twice the default interval of a consumer's commits and heartbeats (KIP-848). */
+const FRESH_MILLIS = 10_000;
+/** Fewer attempts, or a shorter burst, don't show that a client keeps trying. These are heuristics. */
+const MIN_ATTEMPTS = 3;
+const MIN_REPEATING_MILLIS = 1000;
+/** The bounds on the time since the last failed attempt. The lower one is twice the default of `retry.backoff.max.ms`. */
+const MIN_ALLOWED_QUIET_MILLIS = 2000;
+const MAX_ALLOWED_QUIET_MILLIS = 60_000;
+
+/** Null if the finding is over, if the capture can't tell, or if it is neither a problem nor a symptom of one. */
+export function ongoingOf(linked: LinkedFinding | Fold, end: Instant | null): Ongoing | null {
+  // The members of a fold have all their symptoms, including those that people are not shown.
+  const members = 'members' in linked ? linked.members : [linked];
+  const inProblems = members.filter((member) => rootCauseOf(member).finding.harm);
+
+  if (inProblems.some(({ finding }) => lastsUntil(finding, end))) return 'itself';
+  const hasOngoingSymptom = inProblems.some(({ symptoms }) => symptoms.some((symptom) => ongoingOf(symptom, end) !== null));
+  return hasOngoingSymptom ? 'symptom' : null;
+}
+
+function lastsUntil({ unresolved = [], doubt, harm }: Finding, end: Instant | null): boolean {
+  if (doubt && !harm) return false;
+  return unresolved.some((sign) => ('confirmedAt' in sign ? elapsed(sign.confirmedAt, end) <= FRESH_MILLIS : keepsFailing(sign, end)));
+}
+
+/** Whether at most one attempt is missing, at the pace of the earlier ones. */
+function keepsFailing({ first, last, count }: RepeatedFailure, end: Instant | null): boolean {
+  const repeatingMillis = elapsed(first, last);
+  if (count < MIN_ATTEMPTS || repeatingMillis < MIN_REPEATING_MILLIS) return false;
+
+  const meanIntervalMillis = repeatingMillis / (count - 1);
+  const allowedQuietMillis = Math.min(Math.max(2 * meanIntervalMillis, MIN_ALLOWED_QUIET_MILLIS), MAX_ALLOWED_QUIET_MILLIS);
+  return elapsed(last, end) <= allowedQuietMillis;
+}

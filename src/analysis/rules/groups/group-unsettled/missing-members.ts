@@ -1,0 +1,79 @@
+// Tells a hang from a slow batch. Both make a consumer leave its group, but a slow one joins again as soon as its batch is done.
+
+import { maxOf } from '../../../../base/collections.ts';
+import type { Instant } from '../../../../contract/time.ts';
+import { elapsed, isKnownBefore } from '../../../../request/instants.ts';
+import { connectionOf } from '../../../entities/connections/connections.ts';
+import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
+import type { Membership } from '../../../entities/groups/memberships.ts';
+import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
+import { wouldShowClosing } from '../../../inference/capture/tcp-coverage.ts';
+import { movedAt } from '../../../inference/consumers/commit-rhythm.ts';
+import { MAX_UNSEEN_MARKERS } from '../../../inference/consumers/consumers.ts';
+import { commitsHiddenSince } from '../../../inference/consumers/lag/lag-coverage.ts';
+import { hasRejoined } from '../../../inference/groups/poll-inactivity.ts';
+import { POLL_TOLERANCE_MILLIS } from '../../../inference/groups/poll-intervals.ts';
+import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
+import { successorOf } from '../../../inference/groups/successors.ts';
+import type { Model } from '../../../model/model.ts';
+import { secondsAt } from '../../../model/statistics/series.ts';
+import type { PartitionOffset } from '../../../wording/consumers/partition-offsets.ts';
+
+/** A consumer probably hangs once it has stayed away for this long, or for another poll interval if that is shorter. This is a heuristic. */
+const HANG_MILLIS = 60_000;
+
+/** A member whose process is not seen to join again after its poll timeout. */
+export interface MissingMember {
+  readonly timeout: PollTimeout;
+  /**
+   * - `hung`: it kept running, and stayed away for long.
+   * - `replaced`: its client joined on a new connection, as after a restart.
+   * - `unknown`: the capture shows too little of the time after it left.
+   */
+  readonly fate: 'hung' | 'replaced' | 'unknown';
+  /** Until when its connection to the coordinator stayed open. */
+  readonly connectedUntil: Instant | null;
+}
+
+/** In the order in which they left. If other members came back from a slow batch, it has only those that stayed away much longer. */
+export function missingMembers(model: Model, { members }: Membership, timeouts: readonly PollTimeout[]): MissingMember[] {
+  const returnsMillis = timeouts.flatMap(({ member, request }) => {
+    const successor = successorOf(model, member);
+    return successor ? elapsed(request.sentAt, successor.request.sentAt) : [];
+  });
+  const longestReturnMillis = maxOf(returnsMillis, (millis) => millis);
+  const lastJoins = new Map(members.map(({ request }) => [request.client, request.sentAt]));
+
+  const missing = timeouts
+    .filter(({ member }) => !hasRejoined(model, member))
+    .sort((one, other) => elapsed(other.request.sentAt, one.request.sentAt))
+    .map((timeout) => missingMember(model, timeout, lastJoins.get(timeout.request.client) ?? null, longestReturnMillis));
+  return returnsMillis.length === 0 ? missing : missing.filter(({ fate }) => fate === 'hung');
+}
+
+function missingMember(model: Model, timeout: PollTimeout, lastJoinAt: Instant | null, longestReturnMillis: number): MissingMember {
+  const { request, intervalMillis } = timeout;
+  const connectedUntil = connectionOf(model, request)?.ended ?? model.capture.end;
+  if (isKnownBefore(request.sentAt, lastJoinAt)) return { timeout, connectedUntil, fate: 'replaced' };
+
+  const minAbsentMillis = Math.max(Math.min(intervalMillis ?? HANG_MILLIS, HANG_MILLIS), 2 * longestReturnMillis);
+  const hasStayedAway = elapsed(request.sentAt, connectedUntil) >= minAbsentMillis;
+  const wouldShowReturn = wouldShowClosing(model) && wouldShowTraffic(model, request, request.answeredAt, connectedUntil);
+  return { timeout, connectedUntil, fate: hasStayedAway && wouldShowReturn ? 'hung' : 'unknown' };
+}
+
+/** The committed offsets at which a member stopped, if records wait there and no member has committed any of them since. */
+export function unpassedOffsets(model: Model, group: Group, { member, request }: PollTimeout): PartitionOffset[] {
+  const end = secondsAt(model.capture.end);
+  return (offsetsByGroup(model).get(group) ?? []).flatMap((committedOffset) => {
+    const { partition, committed, log } = committedOffset;
+    if (committed.value === null || committedOffset.member !== member) return [];
+
+    const hasWaitingRecords = (log?.highWatermark.value ?? 0) - committed.value > MAX_UNSEEN_MARKERS;
+    // A consumer may commit as it leaves.
+    const hasMovedSince = movedAt(committedOffset) > secondsAt(request.answeredAt) + POLL_TOLERANCE_MILLIS / 1000;
+    const wouldShowCommit = commitsHiddenSince(model, committedOffset, end) === null;
+    return hasWaitingRecords && !hasMovedSince && wouldShowCommit ? { partition, offset: committed.value } : [];
+  });
+}
