@@ -1,0 +1,99 @@
+import test from 'ava';
+import { apiKeyNamed } from '../../../src/protocol/schema/api-keys.ts';
+import { errorFacts } from '../../../src/protocol/schema/error-table.ts';
+import { connectionFrom, ordersMetadata } from '../../helpers/cluster-lab.ts';
+import { errorCodeOf } from '../../helpers/error-codes.ts';
+import { changed, connectionOnPort, endTxn, epoch, heartbeat, initProducerId, leave } from '../../helpers/group-lab.ts';
+import { findingsIn } from '../rules/scene.ts';
+
+const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
+
+async function adviceIn(capture: Parameters<typeof findingsIn>[0]): Promise<string> {
+  return (await findingsIn(capture)).flatMap(({ advice }) => advice ?? []).join('\n');
+}
+
+for (const [name, right, wrong] of [
+  ['which-replica-first', /first start its last leader.*Isr or LastKnownElr/, /^Bring back/],
+  ['partition-still-offline', /^Bring back broker/, /LastKnownElr/],
+  ['fenced-by-its-successor', /close the fenced one/, /stop it/],
+  ['no-producer-ids', /controller/, /__consumer_offsets/],
+  ['created-during-deletion', /until the deletion of topic "orders" has finished/, /Nothing/],
+  ['topic-is-already-deleted', /already gone/, /create/i],
+  ['share-group-reset', /stop all its members/, /delete|kafka-consumer-groups/i],
+  ['share-group-is-full', /group\.share\.max\.size/, /group\.max\.size|at most/],
+  ['members-hang-in-turn', /thread dump.* offset 702 in partition 0 of/, /max\.poll\.records/],
+  ['batch-outlasts-poll-interval', /max\.poll\.records/, /thread dump/],
+  ['taken-over', /10\.96\.13\.133/, /10\.96\.13\.134/],
+] as const)
+  test(`the advice for ${name} fits what happened`, async (t) => {
+    const advice = await adviceIn(recording(name));
+    t.regex(advice, right);
+    t.notRegex(advice, wrong);
+  });
+
+for (const [api, error, expected] of [
+  ['Metadata', 'LEADER_NOT_AVAILABLE', /LastKnownElr/],
+  ['ElectLeaders', 'ELIGIBLE_LEADERS_NOT_AVAILABLE', /LastKnownElr/],
+  ['StreamsGroupHeartbeat', 'GROUP_MAX_SIZE_REACHED', /raise group\.streams\.max\.size/],
+  ['OffsetDelete', 'NON_EMPTY_GROUP', /not consumers/],
+  ['Fetch', 'CORRUPT_MESSAGE', /^failure/],
+  ['CreateTopics', 'INVALID_TOPIC_EXCEPTION', /collides/],
+  ['CreateTopics', 'POLICY_VIOLATION', /10,000 partitions/],
+  ['CreatePartitions', 'INVALID_PARTITIONS', /already has that many/],
+  ['Produce', 'UNKNOWN_PRODUCER_ID', /before 2\.5/],
+  ['Produce', 'REQUEST_TIMED_OUT', /including those in the ISR/],
+  ['Produce', 'NOT_ENOUGH_REPLICAS', /transaction coordinator/],
+  ['BrokerRegistration', 'BROKER_ID_NOT_REGISTERED', /migration/],
+  ['PushTelemetry', 'INVALID_RECORD', /plugin/],
+  ['InitProducerId', 'INVALID_TRANSACTION_TIMEOUT', /0 or less/],
+] as const)
+  test(`${error} in ${api} is explained as Kafka uses it`, (t) => {
+    const { kind, meaning, action } = errorFacts(apiKeyNamed(api) as number, errorCodeOf(error));
+    t.regex(`${kind}: ${meaning}. ${action}`, expected);
+  });
+
+test('the advice for a replica that left the ISR has the start order if its partition went offline later', async (t) => {
+  const shrinks = [ordersMetadata(0), ordersMetadata(5, { isrNodes: [1, 3] })];
+  const offline = ordersMetadata(60, { leaderId: -1, leaderEpoch: 1, isrNodes: [1] });
+  const findings = await findingsIn([connectionFrom('shop', [...shrinks, offline])]);
+  t.regex(findings.find(({ code }) => code === 'isr-shrunk')?.advice ?? '', /LastKnownElr.* broker 2/);
+  t.notRegex(await adviceIn([connectionFrom('shop', shrinks)]), /LastKnownElr/);
+});
+
+test('of two producers with one id, the one to keep is the last that took it', async (t) => {
+  const fenced = connectionOnPort('a', 0, endTxn(3, 'pay', errorCodeOf('PRODUCER_FENCED')));
+  const rival = connectionOnPort('b', 1, initProducerId(2, 'pay'));
+  t.regex(await adviceIn([fenced, rival]), /keep client "b"/);
+  t.regex(await adviceIn([fenced, rival, connectionOnPort('a', 2, initProducerId(9, 'pay'))]), /keep client "a"/);
+});
+
+test('a member that got UNRELEASED_INSTANCE_ID must be started again', async (t) => {
+  const joins = (at: number, errorCode: number) =>
+    changed(epoch(at, { from: 0, to: 1, partitions: [0] }), { instanceId: 'pod-0' }, { errorCode });
+  const refused = connectionOnPort('new', 1, joins(5, errorCodeOf('UNRELEASED_INSTANCE_ID')));
+  t.regex(await adviceIn([connectionOnPort('old', 0, joins(1, 0)), refused]), /start client "new" on \S+ again/);
+  t.regex(await adviceIn([refused]), /must be started again/);
+});
+
+const timesOut = (clientId: string, port: number) =>
+  connectionOnPort(clientId, port, heartbeat(1, clientId), leave(20, clientId, 'consumer poll timeout has expired.'));
+
+test('a consumer that left just before the capture ended may hang or be slow', async (t) => {
+  t.regex(await adviceIn([timesOut('app', 0)]), /thread dump.* max\.poll\.records/);
+});
+
+test('max.poll.records is not advised if one of the consumers is librdkafka', async (t) => {
+  const advice = await adviceIn([timesOut('app', 0), timesOut('rdkafka', 1)]);
+  t.regex(advice, /fewer records between polls/);
+  t.notRegex(advice, /max\.poll\.records/);
+});
+
+test('a poll timeout begins when the consumer stopped polling', async (t) => {
+  const finding = (await findingsIn(recording('members-hang-in-turn'))).find(({ code }) => code === 'group-unsettled');
+  t.true(Math.abs(Date.parse(finding?.firstTime ?? '') - Date.parse('2027-01-01T23:40:52Z')) < 5000);
+});
+
+test('a change to all brokers names the topic that it hurt, and no other', async (t) => {
+  const [problem] = await findingsIn(recording('limit-of-all-brokers'));
+  t.deepEqual(problem?.text.match(/topics? "[^"]+"/g), ['topic "crash.reports"']);
+});
