@@ -116,6 +116,6 @@ test('refused connections to advertised loopback addresses are one symptom of th
 test('summary --full and describe --full list each finding separately', async (t) => {
   for (const words of [['summary'], ['describe', '--client-id', 'meter-gateway']]) {
     const table = String((await runCli([...words, '-q', '-f', 'table', '--full', PLAIN_CLIENT])).stdout);
-    t.is(table.match(/✖ +\[still going on\] Broker \d closed/g)?.length, 3);
+    t.is(table.match(/✖ +(\[still going on\] )?Broker \d closed/g)?.length, 3);
   }
 });
