@@ -16,10 +16,19 @@ export async function falseStatementsIn(truth: Truth, capture: Capture): Promise
   return [
     ...truth.logs.flatMap((log) => checkPartition(truth, log, traffic, capture)),
     ...findings.filter((row) => FOUNDED[row.code]?.(truth, row, findings) === false).map(({ code, title }) => `${code}: ${title}`),
-    // Every broker is back and in sync before a recording ends.
-    ...findings.filter(({ isOngoing }) => isOngoing && capture.hasFinalState).map(({ title }) => `not still going on: ${title}`),
+    ...(capture.hasFinalState ? checkOngoing(truth, findings) : []),
     ...history.flatMap((row) => checkRetention(truth, row, capture)),
   ];
+}
+
+/** Only the last fault can outlast a recording, by leaving its broker down. */
+function checkOngoing({ states, faults }: Truth, findings: readonly FindingRow[]): string[] {
+  const isBrokerDown = states.some(({ isr, replicas }) => isr.length < replicas.length);
+  const isOutageOfOtherBroker = ({ code, server }: FindingRow) =>
+    code.startsWith('broker-') && server !== undefined && hostOf(server) !== faults.at(-1)?.host;
+  return findings
+    .filter((row) => row.isOngoing && (!isBrokerDown || isOutageOfOtherBroker(row)))
+    .map(({ title }) => `not still going on: ${title}`);
 }
 
 function checkPartition(truth: Truth, log: FinalLog, rows: readonly Row[], { hasFinalState }: Capture): string[] {
