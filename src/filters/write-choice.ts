@@ -50,7 +50,7 @@ export class WriteChoice {
     return this.#typesInheritingFrom(resource).some((type) => this.#fallbacksOf(type).size > 0);
   }
 
-  /** A write with the resources and keys marked that can't change a selected config. Null if none can. */
+  /** Marks the resources and keys of a write that can't affect a selected config. Returns null if that holds for all of them. */
   narrow(write: DecodedExchange): DecodedExchange | null {
     const { exchange, request, response } = write;
     const isRequestWhole = request?.error === null;

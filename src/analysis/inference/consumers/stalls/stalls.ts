@@ -3,8 +3,8 @@ import { groupBy, groupByFields, maxBy } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
-import type { SecondsSpan } from '../commit-rhythm.ts';
 import { isGone } from '../../groups/presence.ts';
+import type { SecondsSpan } from '../commit-rhythm.ts';
 import { fixedDelay, lengthOf, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
 import { historyOf } from '../group-partitions.ts';
@@ -116,7 +116,7 @@ export function stoppedConsumerKind(model: Model, { consumed, consumer: { member
   return kindOfConsumer(model, history, { member, lastCommit: history.lastCommit });
 }
 
-/** Whether the consumer is known not to be just working on a long batch, or to commit rarely. */
+/** Whether the capture rules out both harmless reasons for a late commit: a long batch, and a long commit interval. */
 function rulesOutSlowCommit(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean): boolean {
   const { consumed, consumer, state, usualWait, isFetching } = stall;
   if (state === 'overtaken' && lengthOf(stall) < MIN_OVERTAKEN_SECONDS) return false;

@@ -93,7 +93,7 @@ function waitAtLastOffset(model: Model, consumed: ConsumedPartition, activity: A
   // A consumer with a backlog works through one partition at a time, so it is idle only while none of its offsets advances.
   const idleSince = Math.max(reachedAt, activity.advancedAt);
 
-  // Case 1: the consumer has stopped. The wait lasts to the end, unless another one took over after `hiddenSince`.
+  // Case 1: the consumer has stopped. The wait counts up to the end, although an unseen consumer may commit after `hiddenSince`.
   const spanToEnd = spanWithWaitingRecords(consumed, offset, { from: idleSince, to: end });
   const stop = spanToEnd && howConsumerStopped(model, consumed, activity, spanToEnd);
   if (stop !== null) return waitOf(stop, spanToEnd);

@@ -21,7 +21,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'share-group': 'a share group commits no offsets',
   'never-commits': 'it may be hung, or store its offsets outside Kafka',
   'no-members': 'no active consumer seen at the end',
-  'may-be-job': 'its consumer caught up and exited: it may be a job between two runs',
+  'may-be-job': 'it read its backlog and exited, so it may be a job between two runs',
   'transactions-unseen': 'needs a capture of its transaction coordinator too',
   'no-offset': 'none of its commits was seen to succeed',
   interrupted: 'no commit seen since the break in the capture',

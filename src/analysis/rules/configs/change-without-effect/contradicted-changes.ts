@@ -42,7 +42,7 @@ export function describeContradicted(changes: Changes, model: Model): PartialFin
     ...description,
     outcome: literal('the change is not confirmed. It may still apply, since a broker can lag behind the controller'),
     action:
-      'If the change was a mistake, undo it anyway. Otherwise read the value again. ' +
+      'If the change was a mistake, undo it now, before it applies. Otherwise read the value again. ' +
       "If it is still the old one, check the broker's metadata lag and log, and look for a reconciler or a managed service that restores it.",
   };
 }
