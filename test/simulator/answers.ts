@@ -8,6 +8,7 @@ import type { Capture } from './capture.ts';
 export interface Answer {
   readonly groupRows: readonly GroupRow[];
   readonly state: ProgressState | 'absent';
+  /** With the symptoms that are listed under them. */
   readonly problems: readonly FindingRow[];
 }
 
@@ -33,7 +34,8 @@ function answerOf(rows: readonly (SummaryRow | TrafficRow)[]): Answer {
   const findings = rows.filter((row) => row.type === 'finding');
   // A break is rightly a problem of the capture, but none of the group.
   const problems = findings.filter(({ severity, code }) => severity === 'problem' && code !== 'capture-incomplete');
-  return { groupRows, state: groupRows[0]?.progress ?? 'absent', problems };
+  const symptoms = findings.filter(({ causedBy }) => problems.some(({ id }) => id === causedBy));
+  return { groupRows, state: groupRows[0]?.progress ?? 'absent', problems: [...problems, ...symptoms] };
 }
 
 export type Verdict = 'healthy' | 'bad' | 'undecided';

@@ -46,7 +46,7 @@ export const properties: readonly Property[] = [
     name: 'a lasting consumer-stopped problem goes with no-progress',
     appliesTo: (truth) => truth.isStalled,
     faultOf({ cutSummary: { problems, state } }, truth) {
-      const stalls = problems.filter(({ code }) => code === 'consumer-stopped');
+      const stalls = problems.filter(({ code, severity }) => code === 'consumer-stopped' && severity === 'problem');
       const reportsLastingStall = stalls.some(({ lastTime }) => lastTime !== null && truth.isAfterPastStalls(storyTimeOf(lastTime)));
       return reportsLastingStall && state !== 'no-progress' ? state : null;
     },

@@ -1,7 +1,7 @@
 import { maxOf, sumOf } from '../../../../base/collections.ts';
 import { AUTO_COMMIT_MILLIS } from '../../../model/groups/members.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
-import { lengthOf, middleOf, type SecondsSpan } from '../commit-rhythm.ts';
+import { lengthOf, middleOf, overlaps, type SecondsSpan } from '../commit-rhythm.ts';
 import { FEW_OFFSETS } from '../consumers.ts';
 import { commitTimesFrom } from '../stalls/offset-changes.ts';
 import type { PartitionProgress } from './partitions.ts';
@@ -75,10 +75,13 @@ export function haveSimilarRates(one: Advance, other: Advance): boolean {
 }
 
 /** By how many offsets the largest burst of writes exceeds the average rate; 0 unless bursts recur. A single one is a change of load. */
-export function burstSize(partitions: readonly PartitionProgress[], span: SecondsSpan): number {
+export function burstSize(partitions: readonly PartitionProgress[], span: SecondsSpan, breaks: readonly SecondsSpan[]): number {
   const writes: number[] = [];
-  for (let to = span.to; to > span.from; to -= BURST_SLOT_SECONDS)
-    writes.push(advanceIn(partitions, { from: to - BURST_SLOT_SECONDS, to }).writtenAtLeast);
+  for (let to = span.to; to > span.from; to -= BURST_SLOT_SECONDS) {
+    const slot = { from: to - BURST_SLOT_SECONDS, to };
+    // A break in the capture would look like the time between two bursts.
+    if (!breaks.some((each) => overlaps(each, slot))) writes.push(advanceIn(partitions, slot).writtenAtLeast);
+  }
   const average = sumOf(writes, (count) => count) / writes.length;
 
   const bursts: number[] = [];

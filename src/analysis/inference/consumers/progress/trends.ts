@@ -26,11 +26,13 @@ export interface Trend {
 
 /** Null if the lag neither grows nor shrinks for certain. One consumer that falls behind decides, however fast the others catch up. */
 export function trendOf(model: Model, { members: [member], partitions, span, partitionCount }: GroupEvidence): Trend | null {
+  // Each break in the capture, widened by the time in which every offset is seen once.
+  const breaks = interruptions(model).map(({ period: [from, to] }) => ({ from: from - COMMIT_SECONDS, to: to + COMMIT_SECONDS }));
   // The lag that built up while the group had no members says nothing about the present ones.
   const run = member && runOf(model, member);
-  const spans = recentSpans(model, run?.firstMember.isNew ? { from: Math.max(span.from, run.from), to: span.to } : span);
+  const spans = recentSpans(run?.firstMember.isNew ? { from: Math.max(span.from, run.from), to: span.to } : span, breaks);
   const certainTrendOf = (some: readonly PartitionProgress[]) => {
-    const trend = latestTrend(some, spans, span);
+    const trend = latestTrend(some, spans, span, breaks);
     return trend === null || mayBeBalancedElsewhere(trend, partitions, partitionCount) ? null : trend;
   };
 
@@ -48,21 +50,25 @@ export function trendOf(model: Model, { members: [member], partitions, span, par
 }
 
 /** Ever longer spans that end with the window. The last one is the whole window. */
-function recentSpans(model: Model, window: SecondsSpan): SecondsSpan[] {
+function recentSpans(window: SecondsSpan, breaks: readonly SecondsSpan[]): SecondsSpan[] {
   const starts: number[] = [];
   const shortestSeconds = lengthOf(window) < SHORT_WINDOW_SECONDS ? RECENT_SECONDS / 2 : RECENT_SECONDS;
   for (let seconds = shortestSeconds; seconds < lengthOf(window); seconds *= 2) starts.push(window.to - seconds);
 
   // Right after a break in the capture, some offsets still have their values from before it, so no span may begin there.
-  const breaks = interruptions(model).map(({ period: [from, to] }) => ({ from: from - COMMIT_SECONDS, to: to + COMMIT_SECONDS }));
   const afterBreak = (start: number) => breaks.find(({ from, to }) => start > from && start < to)?.to ?? start;
   return [...starts, window.from].map((start) => ({ from: afterBreak(start), to: window.to }));
 }
 
 /** The trend of the first span that has one. A longer span with about the same rates is preferred, since it is more exact. */
-function latestTrend(partitions: readonly PartitionProgress[], spans: readonly SecondsSpan[], window: SecondsSpan): Trend | null {
+function latestTrend(
+  partitions: readonly PartitionProgress[],
+  spans: readonly SecondsSpan[],
+  window: SecondsSpan,
+  breaks: readonly SecondsSpan[],
+): Trend | null {
   const trends = spans.flatMap((span) => trendIn(partitions, span) ?? []);
-  const latest = trends.find(({ direction, advance }) => directionOf(advance, burstSize(advance.partitions, window)) === direction);
+  const latest = trends.find(({ direction, advance }) => directionOf(advance, burstSize(advance.partitions, window, breaks)) === direction);
   if (latest === undefined) return null;
 
   const hasRoughRates = lengthOf(latest.advance) <= RECENT_SECONDS / 2 && lengthOf(window) < SHORT_WINDOW_SECONDS;

@@ -85,7 +85,7 @@ function stallsInTopic(model: Model, consumer: Consumer, waits: NonEmpty<Wait>, 
   // A consumer that still fetches may commit each partition at its own pace, as a sink does when that partition's output file is full. Its
   // other partitions then say nothing about the usual wait.
   const comparableOffsets = isFetching ? waits.flatMap(({ consumed }) => historyOf(consumed) ?? []) : topicOffsets;
-  const usualWait = usualWaitOf(model, comparableOffsets, isOver ? longest : undefined);
+  const usualWait = usualWaitOf(model, comparableOffsets, longest, consumer);
 
   // A wait that has ended may have been the normal commit interval, or time spent on another partition.
   const hadBacklog = workedOnBacklog(isOver ? topicOffsets : consumer.offsets.filter(({ log }) => log), longest);

@@ -3,11 +3,12 @@ import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { Model } from '../../../model/model.ts';
 import { type GaugeInterval, MIN_PAUSE_SECONDS } from '../../../model/statistics/gauge-intervals.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
-import type { SecondsSpan } from '../commit-rhythm.ts';
-import { lengthOf, showsUsualInterval } from '../commit-rhythm.ts';
+import { lengthOf, overlaps, type SecondsSpan, showsUsualInterval } from '../commit-rhythm.ts';
 import { isBetweenRuns } from './batch-jobs.ts';
 import { commitWaitsOf } from './commit-waits.ts';
+import type { Consumer } from './consumer.ts';
 import { rareStalls } from './rare-stalls.ts';
+import type { Wait } from './waits.ts';
 
 // Estimates how long records usually wait until a consumer commits them. A stall is a wait that is far longer than the others.
 //
@@ -20,12 +21,15 @@ export interface UsualWait {
   readonly isReliable: boolean;
 }
 
-/** The longest usual wait in any of these partitions. A past wait that is being judged must not count itself, and is the `excludedSpan`. */
-export function usualWaitOf(model: Model, offsets: readonly CommittedOffset[], excludedSpan?: SecondsSpan): UsualWait {
-  const seconds = maxOf(offsets, (offset) =>
-    Math.max(longestUsualWait(offset, excludedSpan), longestTimeBetweenRuns(model, offset, excludedSpan)),
-  );
-  return { seconds, isReliable: offsets.some(showsUsualInterval) };
+/** The longest usual wait in any of these partitions, with which `wait` is compared. */
+export function usualWaitOf(model: Model, offsets: readonly CommittedOffset[], wait: Wait, { member }: Consumer): UsualWait {
+  // A wait that is over is itself an interval between two commits, and must not count as a usual one.
+  const excludedSpan = wait.state === 'resumed' ? wait : undefined;
+  const betweenCommits = maxOf(offsets, (offset) => longestUsualWait(offset, excludedSpan));
+
+  const isRunning = member !== null && (wait.state === 'present' || wait.state === 'overtaken');
+  const betweenRuns = isRunning ? 0 : maxOf(offsets, (offset) => longestTimeBetweenRuns(model, offset, excludedSpan));
+  return { seconds: Math.max(betweenCommits, betweenRuns), isReliable: offsets.some(showsUsualInterval) };
 }
 
 /** The time between two runs of a job is usual, however few runs the capture has. */
@@ -52,8 +56,4 @@ export function longestUsualWait(offset: CommittedOffset, excludedSpan?: Seconds
 /** An interval with dropped commits is never excluded, because it contains other waits too. */
 function isExcluded({ from, to, dropped }: GaugeInterval, excludedSpan: SecondsSpan | undefined): boolean {
   return dropped === null && overlaps({ from: from.time, to: to.time }, excludedSpan);
-}
-
-function overlaps(span: SecondsSpan, other: SecondsSpan | undefined): boolean {
-  return other !== undefined && span.from < other.to && span.to > other.from;
 }

@@ -29,9 +29,10 @@ function durationOf(stalls: NonEmpty<CommitStall>): Message {
 
 /** If one of several members owns all the partitions, its name says more than their topics do. */
 function partitionsInBrief(model: Model, stalls: NonEmpty<CommitStall>): Message {
-  const [{ owner, group }] = stalls;
+  const [{ owner, group, state }] = stalls;
   const partitions = partitionsOfStalls(stalls);
-  const hasOneActiveOwner = owner?.end === null && stalls.every((stall) => stall.owner === owner);
+  // After a past stall, the owner may be a healthy member that took over.
+  const hasOneActiveOwner = state !== 'resumed' && owner?.end === null && stalls.every((stall) => stall.owner === owner);
 
   if (hasOneActiveOwner && partitions.length > 1 && membersOf(model, group).length > 1)
     return message`${say.pluralize(partitions.length, 'partition')} of ${memberName(model, owner)}`;
