@@ -140,10 +140,11 @@ export class GroupPartitions {
     const offsets = this.subscribedOffsets(group);
     const committedTopics = unique(offsets, ({ topic }) => topic);
     // A topic that is known only by its id may be the same as one that is known only by its name (KIP-516).
-    const mayBeSame = (one: Topic, other: Topic) => (one.isUnnamed && other.id === null) || (other.isUnnamed && one.id === null);
-    const otherTopics = topicsOfMembers(this.#model, members, offsets, reads).filter(
-      (topic) => !committedTopics.some((each) => mayBeSame(topic, each)),
-    );
+    const lacksAnId = committedTopics.some(({ id }) => id === null);
+    const lacksAName = committedTopics.some(({ isUnnamed }) => isUnnamed);
+    const mayBeCommitted = ({ id, isUnnamed }: Topic) => (isUnnamed && lacksAnId) || (id === null && lacksAName);
+
+    const otherTopics = topicsOfMembers(this.#model, members, offsets, reads).filter((topic) => !mayBeCommitted(topic));
     return [...new Set([...committedTopics, ...otherTopics])];
   }
 }

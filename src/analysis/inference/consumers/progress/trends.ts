@@ -33,7 +33,7 @@ export function trendOf(model: Model, { members: [member], partitions, span, par
   const spans = recentSpans(run?.firstMember.isNew ? { from: Math.max(span.from, run.from), to: span.to } : span, breaks);
   const certainTrendOf = (some: readonly PartitionProgress[]) => {
     const trend = latestTrend(some, spans, span, breaks);
-    return trend === null || mayBeBalancedElsewhere(trend, partitions, partitionCount) ? null : trend;
+    return trend === null || mayBeBalancedElsewhere(trend, some, partitionCount - partitions.length) ? null : trend;
   };
 
   const groupTrend = certainTrendOf(partitions);
@@ -152,11 +152,14 @@ function timingErrorOf(advance: Advance): number {
  * Whether the partitions whose lag is unknown may cancel a trend. For example, the lag at the captured broker grows while a consumer
  * works off its backlog at another.
  */
-function mayBeBalancedElsewhere({ direction, advance }: Trend, partitions: readonly PartitionProgress[], partitionCount: number): boolean {
+function mayBeBalancedElsewhere(
+  { direction, advance }: Trend,
+  partitions: readonly PartitionProgress[],
+  uncommittedCount: number,
+): boolean {
   const consumers = new Set(advance.partitions.map(({ consumer }) => consumer));
   const partitionsWithUnknownLag = partitions.filter(({ status, consumer }) => status === 'unknown' && consumers.has(consumer));
   // The lag of a partition without any commit can only grow, so such a partition can cancel only `catches-up`.
-  const uncommittedCount = partitionCount - partitions.length;
   let unknownCount = partitionsWithUnknownLag.length;
   if (direction === 'catches-up') unknownCount += uncommittedCount;
   if (unknownCount === 0) return false;

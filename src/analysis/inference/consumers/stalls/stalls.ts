@@ -1,11 +1,11 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
-import { groupBy, groupByFields, maxBy } from '../../../../base/collections.ts';
+import { groupBy, groupByFields, isNonEmpty, maxBy } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import { isGone } from '../../groups/presence.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
-import { fixedDelay, lengthOf, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
+import { fixedDelay, lengthOf, STALL_FACTOR, showsUsualInterval, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
 import { historyOf } from '../group-partitions.ts';
 import { abandonedFetchOf } from './abandoned-fetches.ts';
@@ -41,6 +41,8 @@ const MIN_OVERTAKEN_SECONDS = 2 * MIN_STALL_SECONDS;
 
 export interface Stall extends Wait {
   readonly consumer: Consumer;
+  /** The consumer's offsets in all its partitions of the topic, stalled or not. */
+  readonly topicOffsets: readonly CommittedOffset[];
   readonly usualWait: UsualWait;
   /** The group still got records of the partition. False for a stall that is over. */
   readonly isFetching: boolean;
@@ -55,6 +57,9 @@ export function unresolvedStalls(model: Model, consumer: Consumer, end: number):
 
 /** The stalls after which the offset advanced again. */
 export function pastStalls(model: Model, consumer: Consumer): Stall[] {
+  // Without a usual interval, any wait that has ended may have been a normal one.
+  if (!consumer.offsets.some(showsUsualInterval)) return [];
+
   return stallsAmong(
     model,
     consumer,
@@ -67,17 +72,26 @@ export function isUnusuallyLong(wait: SecondsSpan, usualWait: UsualWait): boolea
   return lengthOf(wait) > STALL_FACTOR * usualWait.seconds;
 }
 
-function stallsAmong(model: Model, consumer: Consumer, waits: readonly Wait[]): Stall[] {
-  if (waits.length === 0) return [];
+function stallsAmong(model: Model, consumer: Consumer, waits: Wait[]): Stall[] {
+  if (!isNonEmpty(waits)) return [];
 
   const offsetsByTopic = groupBy(consumer.offsets, ({ topic }) => topic);
-  return groupByFields(waits, ({ consumed, state }) => [consumed.topic, state]).flatMap((similarWaits) =>
+  const stalls = groupByFields(waits, ({ consumed, state }) => [consumed.topic, state]).flatMap((similarWaits) =>
     stallsInTopic(model, consumer, similarWaits, offsetsByTopic.get(similarWaits[0].consumed.topic) ?? []),
   );
+
+  const withLogEnd = consumer.offsets.filter(({ log }) => log !== undefined);
+  const hadBacklog = workedOnBacklog(withLogEnd, maxBy(waits, lengthOf));
+  return stalls.map((stall) => ({ ...stall, doubt: doubtOf(model, stall, hadBacklog) }));
 }
 
-/** `waits` have the same `state`. `topicOffsets` are the consumer's offsets in all its partitions of the topic. */
-function stallsInTopic(model: Model, consumer: Consumer, waits: NonEmpty<Wait>, topicOffsets: readonly CommittedOffset[]): Stall[] {
+/** `waits` have the same `state`. */
+function stallsInTopic(
+  model: Model,
+  consumer: Consumer,
+  waits: NonEmpty<Wait>,
+  topicOffsets: readonly CommittedOffset[],
+): Omit<Stall, 'doubt'>[] {
   const longest = maxBy(waits, lengthOf);
   const isOver = longest.state === 'resumed';
   const isFetching = !isOver && isGroupFetching(model, longest.consumed, longest);
@@ -88,13 +102,11 @@ function stallsInTopic(model: Model, consumer: Consumer, waits: NonEmpty<Wait>, 
   const usualWait = usualWaitOf(model, comparableOffsets, longest, consumer);
 
   // A wait that has ended may have been the normal commit interval, or time spent on another partition.
-  const hadBacklog = workedOnBacklog(isOver ? topicOffsets : consumer.offsets.filter(({ log }) => log), longest);
-  if (isOver && (!usualWait.isReliable || hadBacklog)) return [];
+  if (isOver && (!usualWait.isReliable || workedOnBacklog(topicOffsets, longest))) return [];
 
   return waits
     .filter((wait) => wait.state === 'stuck' || isUnusuallyLong(wait, usualWait))
-    .map((wait) => ({ ...wait, consumer, usualWait, isFetching }))
-    .map((stall) => ({ ...stall, doubt: doubtOf(model, stall, hadBacklog) }));
+    .map((wait) => ({ ...wait, consumer, topicOffsets, usualWait, isFetching }));
 }
 
 function doubtOf(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean): Stall['doubt'] {

@@ -23,7 +23,8 @@ export interface CommitStall extends ProvenStall {
 
 export function combinedStalls(model: Model): CommitStall[] {
   const stalls = [...offsetsByGroup(model).values()].flatMap((offsets) => provenStalls(model, offsets));
-  return groupByFields(stalls, ({ consumer, owner, consumed, state }) => [consumer, owner, consumed.topic, state])
+  return [...groupBy(stalls, ({ consumer }) => consumer).values()]
+    .flatMap((itsStalls) => groupByFields(itsStalls, ({ owner, consumed, state }) => [owner?.id, consumed.topic, state]))
     .map(combine)
     .filter(({ records }) => records >= MIN_RECORDS);
 }
@@ -33,7 +34,7 @@ function combine(stalls: NonEmpty<ProvenStall>): CommitStall {
   const stallsByPartition = groupBy(stalls, ({ committedOffset }) => committedOffset);
   const longestOfEach = Array.from(stallsByPartition.values(), (each) => maxBy(each, lengthOf));
   const isOtherStall = (stall: ProvenStall) =>
-    stall !== longest && stall.consumed === longest.consumed && !workedOnBacklog(stall.consumer.offsets, stall);
+    stall !== longest && stall.consumed === longest.consumed && !workedOnBacklog(stall.topicOffsets, stall);
 
   return {
     ...longest,
