@@ -5,7 +5,7 @@ import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import { isGone } from '../../groups/presence.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
-import { fixedDelay, lengthOf, STALL_FACTOR, showsUsualInterval, workedOnBacklog } from '../commit-rhythm.ts';
+import { fixedDelay, lengthOf, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
 import { historyOf } from '../group-partitions.ts';
 import { abandonedFetchOf } from './abandoned-fetches.ts';
@@ -57,9 +57,6 @@ export function unresolvedStalls(model: Model, consumer: Consumer, end: number):
 
 /** The stalls after which the offset advanced again. */
 export function pastStalls(model: Model, consumer: Consumer): Stall[] {
-  // Without a usual interval, any wait that has ended may have been a normal one.
-  if (!consumer.offsets.some(showsUsualInterval)) return [];
-
   return stallsAmong(
     model,
     consumer,
