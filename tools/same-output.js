@@ -4,7 +4,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 
-const { runInProcess } = await import(pathToFileURL('dist/test/helpers/run-cli.js'));
+const { withStreams } = await import(pathToFileURL('dist/test/helpers/run-cli.js'));
+const { execute } = await import(pathToFileURL('dist/src/cli/execute.js'));
 
 const PIPE = null;
 const NARROW_TERMINAL = { columns: 80, rows: 50 };
@@ -65,7 +66,9 @@ async function runCommands(capture) {
 
 /** Runs a command line, prints one line about it, and returns its standard output. */
 async function printHash(args, terminal) {
-  const { code, stdout, stderr } = await runInProcess(args, terminal);
+  // A progress bar, which depends on timing, draws nothing on a stream that is not a TTY.
+  const errorTerminal = terminal && { ...terminal, isTTY: false, cursorTo() {}, clearLine() {} };
+  const { code, stdout, stderr } = await withStreams((streams) => execute(args, { ...streams, terminal, errorTerminal }));
   const output = args[0] === 'report' ? reportData(stdout.toString()) : stdout.toString();
   const hash = createHash('sha1').update(output).update(stderr).digest('hex').slice(0, 12);
 

@@ -1,18 +1,18 @@
 import test from 'ava';
-import { Reporter, type ReporterOptions } from '../../src/cli/run/reporter.ts';
+import { NOTE_PREFIX, Reporter, type ReporterOptions } from '../../src/cli/run/reporter.ts';
 import type { Diagnostic } from '../../src/diagnostics.ts';
 import { DIAGNOSTICS_SHOWN_PER_CODE } from '../../src/limits.ts';
 
 /** The lines of a run with these diagnostics, whose output is the line `ANSWER`. */
 function printed(diagnostics: readonly Diagnostic[], options: Partial<ReporterOptions> = {}): string[] {
-  const lines: string[] = [];
-  const write = (text: string) => lines.push(text.replace(/^kafka-dissect: (.*)\n$/, '$1'));
+  const texts: string[] = [];
+  const write = (text: string) => texts.push(text);
   const reporter = new Reporter({ captures: ['capture.pcap', 'b\u001b[31m.pcap'], quiet: false, verbose: false, write, ...options });
   for (const diagnostic of diagnostics) reporter.report(diagnostic);
-  lines.push('ANSWER');
-  reporter.closingLines = ['SUMMARY'];
-  reporter.close();
-  return lines;
+
+  const { buffered } = reporter;
+  texts.push('ANSWER\n', ...buffered.diagnostics.values(), ...Array.from(buffered.notices, ([code, count]) => `NOTICE ${code} ${count}\n`));
+  return texts.join('').replaceAll(NOTE_PREFIX, '').trimEnd().split('\n');
 }
 
 const connection = '10.0.0.2:9092 → 10.0.0.1:51234';
@@ -50,7 +50,7 @@ const lines: readonly (readonly [string, Diagnostic, string])[] = [
   ],
 ];
 
-for (const [title, diagnostic, line] of lines) test(title, (t) => t.deepEqual(printed([diagnostic]), ['ANSWER', line, 'SUMMARY']));
+for (const [title, diagnostic, line] of lines) test(title, (t) => t.deepEqual(printed([diagnostic]), ['ANSWER', line]));
 
 const mixed: readonly Diagnostic[] = [
   { code: 'capture-unreadable', message: 'no such file' },
@@ -65,7 +65,7 @@ const ERROR = 'error: capture-unreadable: no such file';
 const GAP = 'warning: tcp-gap: 5 bytes';
 const GAPS = `${GAP}; and 1 more (--verbose prints each)`;
 const FOREIGN = ['warning: not-kafka: HTTP', 'warning: not-kafka: SSH'];
-const END = ['hidden notices: api-versions-fallback 1 (--verbose prints each)', 'SUMMARY'];
+const END = ['NOTICE api-versions-fallback 1'];
 
 for (const [title, options, expected] of [
   ['repeats are one line below the answer, and edges have none', {}, [ERROR, 'ANSWER', GAPS, ...FOREIGN, ...END]],
@@ -87,7 +87,7 @@ test('verbose prints each diagnostic as it occurs', (t) => {
 for (const extra of [-1, 0, 1])
   test(`${DIAGNOSTICS_SHOWN_PER_CODE + extra} different messages of a code are all printed or counted`, (t) => {
     const length = DIAGNOSTICS_SHOWN_PER_CODE + extra;
-    const shown = printed(Array.from({ length }, (_, i) => ({ code: 'not-kafka', message: 'x'.repeat(i) }))).slice(1, -1);
+    const shown = printed(Array.from({ length }, (_, i) => ({ code: 'not-kafka', message: 'x'.repeat(i) }))).slice(1);
     t.is(shown.length, Math.min(length, DIAGNOSTICS_SHOWN_PER_CODE));
     t.is(shown.at(-1)?.includes('and 1 more'), extra === 1);
   });

@@ -54,7 +54,7 @@ export async function run(given: Parsed, streams: Streams): Promise<ExitCode> {
 async function printListRows(run: Run, parsed: Parsed, answer: DescribeAnswer, kind: SubjectKind): Promise<void> {
   const { type, omitted } = LIST_ROWS[kind];
   await printRows(run, { ...parsed, rows: type }, answer);
-  if (omitted && !run.records.some(isUnreadable)) run.note([`${omitted} have no rows; -f table lists them too`]);
+  if (omitted && !run.outcome.records.some(isUnreadable)) run.note([`${omitted} have no rows; -f table lists them too`]);
 }
 
 async function printRows(run: Run, parsed: Parsed, answer: DescribeAnswer & AnswerPass): Promise<void> {

@@ -30,7 +30,7 @@ export async function run(parsed: Arguments<typeof trafficOptions>, streams: Str
       return answer.query(record).tableRows(parsed.rows === undefined);
     };
     const showScreen: ShowRows<TrafficRow> = (shown, printer, cells) => {
-      if (shown.length > 0) run.markReported(unread.filter(hidesTraffic).map(({ diagnostic }) => diagnostic));
+      if (shown.length > 0) run.outcome.markReported(unread.filter(hidesTraffic).map(({ diagnostic }) => diagnostic));
       return showTraffic(shown, printer, cells, leftOut, unread);
     };
     function* inParts(all: Iterable<TrafficRow>, printer: TablePrinter, cells: Cells) {

@@ -9,7 +9,7 @@ import { wrapText } from '../../output/wrap.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
-import { inReadPart, unreadTexts } from '../../wording/unread.ts';
+import { inReadPart, oneWayAdvice, unreadTexts } from '../../wording/unread.ts';
 import { NOTE_PREFIX } from '../run/reporter.ts';
 import type { Run, RunPass } from '../run/run.ts';
 import { inputWords } from '../run/suggested-command.ts';
@@ -120,11 +120,11 @@ async function noMatchExplanation(
   return { result, hints: [...hints, `The capture also has ${apiList(otherApis)}. Try:`], commands: [LIST_ALL_APIS] };
 }
 
-/** The lines about the connections that were captured in one direction only. The closing note then doesn't repeat them. */
+/** The lines about the connections that were captured in one direction only. The closing text then doesn't repeat them. */
 function oneWayNote(run: Run): string[] {
   const oneWay = run.unread.filter(isOneWay);
-  run.markReported(oneWay.map(({ diagnostic }) => diagnostic));
-  return [...unreadTexts(oneWay).map((text) => `${text}.`), ...run.takeFilterAdvice()];
+  run.outcome.markReported([...oneWay.map(({ diagnostic }) => diagnostic), 'capture-filter-advice']);
+  return [...unreadTexts(oneWay), ...run.outcome.records.flatMap(oneWayAdvice)].map((text) => `${text}.`);
 }
 
 /** Reads the files again for other APIs. Returns the number of matches per API, largest first. */

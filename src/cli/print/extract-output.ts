@@ -41,14 +41,14 @@ async function extractTo(file: OutputFile, run: Run, pass: Pass): Promise<void> 
     onWait: () => writer.flush(),
   });
   const refusal = file.reasonNotToWrite(record);
-  if (refusal !== null) return run.conclude(refusal);
+  if (refusal !== null) return run.outcome.conclude({ text: refusal });
 
   const abort = new AbortController();
   const copy = () => writeExtract(inputs.names, chosen, begin(), abort.signal);
   const packets = redacted?.count ?? (await run.interruptible(() => abort.abort(), copy));
   if (abort.signal.aborted || !chosen.isComplete) {
     const reason = abort.signal.aborted ? 'interrupted' : 'a capture changed while it was read; copy it first';
-    return run.conclude(`error: ${file.name} was not written: ${reason}`, ExitCode.unreadable);
+    return run.outcome.conclude({ text: `error: ${file.name} was not written: ${reason}`, exitCode: ExitCode.unreadable });
   }
   file.commit();
   const { complete, partial, unanswered } = record.exchanges;
@@ -57,7 +57,7 @@ async function extractTo(file: OutputFile, run: Run, pass: Pass): Promise<void> 
     ...(run.isInterrupted ? ['reading was interrupted, so later ones are missing'] : []),
     ...(chosen.needKeyLog ? ['it holds no TLS secrets: a key log is needed to read it'] : []),
   ];
-  if (!run.isQuiet) run.conclude(clauses.join('; '));
+  if (!run.isQuiet) run.outcome.conclude({ text: clauses.join('; ') });
 }
 
 function pcapngWriter(writer: StdoutWriter, captures: readonly string[]): PcapngWriter {

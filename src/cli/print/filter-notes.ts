@@ -62,9 +62,9 @@ function spaceHints({ clientId, principal, group, resource, topic, key }: Filter
     .map(([option]) => `The value of ${option} was read as one name with spaces. In PowerShell, a list needs quotes: "a,b".`);
 }
 
-/** The line that an empty result must begin with if connections were not decrypted. The closing note then doesn't repeat it. */
+/** The line that an empty result must begin with if connections were not decrypted. The closing text then doesn't repeat it. */
 export function undecryptedNote(unread: readonly Unread[], run: Run): string[] {
   const lines = undecryptedLines(unread);
-  if (lines.length > 0) run.markReported(['not-kafka']);
+  if (lines.length > 0) run.outcome.markReported(['not-kafka']);
   return lines;
 }

@@ -5,7 +5,7 @@ import { provenanceText } from '../../wording/provenance.ts';
 import type { Run } from '../run/run.ts';
 
 /** The last paragraphs of Markdown output, whose reader sees neither the command line nor stderr. */
-export function markdownFooter({ records, hasSkippedDuplicates }: Run, printer: TablePrinter, cells: Cells): string {
+export function markdownFooter({ outcome: { records, hasSkippedDuplicates } }: Run, printer: TablePrinter, cells: Cells): string {
   const [first] = records;
   if (first === undefined) return '';
   const provenance = cells.plain(provenanceText({ ...first, files: records.flatMap(({ files }) => files) }));

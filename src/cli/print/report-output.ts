@@ -47,7 +47,7 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
 
   const { record, contents } = await readReport(source, sample);
   const refusal = file.reasonNotToWrite(record);
-  if (refusal !== null) return run.conclude(refusal);
+  if (refusal !== null) return run.outcome.conclude({ text: refusal });
 
   const caveats = interruptionCaveats(run, record, isAnalysisInterrupted);
   if (filter !== null) caveats.push(heading);
@@ -57,7 +57,8 @@ export async function writeReport(run: Run, filter: Filter | null, file: OutputF
   const facts = { record, checksums, caveats, inputArguments, isRedacted: redactor !== null, isFiltered: filter !== null };
   file.write(fittedReport((pages) => reportData(facts, { ...contents, pages }, sample), contents.pages, sample));
 
-  if (!run.isQuiet && run.streams.errorTerminal !== null) run.conclude(`wrote ${file.name}: ${findingsText(contents.findings)}`);
+  if (!run.isQuiet && run.streams.errorTerminal !== null)
+    run.outcome.conclude({ text: `wrote ${file.name}: ${findingsText(contents.findings)}` });
 }
 
 function interruptionCaveats(run: Run, { packets }: SummaryRecord, isAnalysisInterrupted: boolean): string[] {

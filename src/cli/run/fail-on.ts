@@ -1,4 +1,5 @@
 // The conditions of `--fail-on`. They are tested on the analysis, so that the format and `--rows` can't change the exit code.
+// Test them before printing, which a closed pipe may end.
 
 import * as say from '../../analysis/names/say.ts';
 import type { ConfigComparison } from '../../analysis/queries/diff/diff.ts';
@@ -18,7 +19,7 @@ import type { Run } from './run.ts';
 export function checkSummary(conditions: readonly ('problem' | 'lag' | 'incomplete')[], scope: Scope, run: Run): void {
   for (const condition of conditions) {
     if (condition === 'lag') checkLag(scope, run);
-    else run.failOn(condition, condition === 'problem' ? problemReasons(scope, run) : incompleteReasons(scope));
+    else failOn(run, condition, condition === 'problem' ? problemReasons(scope, run) : incompleteReasons(scope));
   }
 }
 
@@ -35,11 +36,15 @@ export function checkDiff(
     difference: rows.length === 0 ? [] : [`The two sides differ in ${pluralize(rows.length, 'config')}`],
     incomplete: difference.caveats({ ...comparison, compared }).map(({ explanation }) => explanation),
   };
-  for (const condition of conditions) run.failOn(condition, reasons[condition]);
+  for (const condition of conditions) failOn(run, condition, reasons[condition]);
   // A check for config drift must not pass without a comparison.
   if (compared > 0 || run.hasFailed) return;
   const reason = difference.emptySide === null ? 'no config was read on both sides' : 'a side has no matching DescribeConfigs response';
-  run.conclude(`nothing to compare: ${reason}`, ExitCode.usage);
+  run.outcome.conclude({ text: `nothing to compare: ${reason}`, exitCode: ExitCode.usage });
+}
+
+function failOn({ outcome }: Run, condition: string, reasons: readonly string[]): void {
+  if (reasons.length > 0) outcome.conclude({ condition, text: [...new Set(reasons)].join('. '), exitCode: ExitCode.conditionHolds });
 }
 
 /** The title of the worst problem, and the number of the others. */
@@ -56,21 +61,19 @@ function checkLag(scope: Scope, run: Run): void {
   const states = new TrafficQuery(scope).states();
   if (states.length === 0) {
     const reason = scope.filter === null ? 'the capture shows no consumer group' : 'no consumer group matches the filters';
-    run.noteOnCondition('lag', `Nothing was checked, because ${reason}`);
+    run.outcome.conclude({ condition: 'lag', text: `Nothing was checked, because ${reason}` });
   }
 
   const [first, ...others] = states.filter(({ progress }) => isTrouble(progress));
   if (first !== undefined) {
     const text = textOf(message`Group ${typed('group', first.group)} ${literal(stateText(first.progress))}`);
-    run.failOn('lag', [others.length === 0 ? text : `${text} (and ${pluralize(others.length, 'more group')})`]);
+    failOn(run, 'lag', [others.length === 0 ? text : `${text} (and ${pluralize(others.length, 'more group')})`]);
   }
 
   const unjudged = states.filter(({ progress }) => progress === 'unknown').map(({ group }) => message`${typed('group', group)}`);
   if (unjudged.length === 0) return;
 
   const groups = message`${say.plural(unjudged.length, 'group')} ${say.list(unjudged)}`;
-  run.noteOnCondition(
-    'lag',
-    textOf(message`Could not judge ${groups}, whose progress is unknown. For the reason, run describe group NAME`),
-  );
+  const text = textOf(message`Could not judge ${groups}, whose progress is unknown. For the reason, run describe group NAME`);
+  run.outcome.conclude({ condition: 'lag', text });
 }

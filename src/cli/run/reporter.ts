@@ -2,7 +2,6 @@ import { captureName } from '../../contract/capture-name.ts';
 import { type Diagnostic, type DiagnosticCode, type DiagnosticSink, diagnosticCodes } from '../../diagnostics.ts';
 import { DIAGNOSTICS_SHOWN_PER_CODE } from '../../limits.ts';
 import { safeText } from '../../output/safe-text.ts';
-import type { ClosingNote } from './closing-note.ts';
 
 /** Diagnostics about the inputs themselves. They are printed at once, so that the user doesn't learn of them only after a long run. */
 const URGENT: ReadonlySet<DiagnosticCode> = new Set(['capture-unreadable', 'key-log-unreadable', 'key-log-found']);
@@ -15,9 +14,6 @@ const IN_SUMMARY: ReadonlySet<DiagnosticCode> = new Set([
   'sensitive-value-exposed',
   'api-versions-fallback',
 ]);
-
-/** Warnings that say how to correct the command or its input. They are printed in full even on a terminal. */
-const ACTIONABLE: ReadonlySet<DiagnosticCode> = new Set(['topic-id-unnamed', 'topic-name-inferred', 'key-log-damaged', 'capture-unsorted']);
 
 /** Settings of a {@link Reporter}. */
 export interface ReporterOptions {
@@ -42,12 +38,16 @@ interface Kind {
   repeats: number;
 }
 
-/** Prints diagnostics on stderr after the output: one line per kind, with the position of the first occurrence and a count of the rest. */
+/** The diagnostics of a pass that wait for the end of the output. */
+export interface BufferedDiagnostics {
+  /** The lines for stderr: one per kind, with the first position and a count of the rest. Empty for a code if all have been printed. */
+  readonly diagnostics: ReadonlyMap<DiagnosticCode, string>;
+  /** The numbers of the diagnostics that only `--verbose` prints. */
+  readonly notices: ReadonlyMap<DiagnosticCode, number>;
+}
+
+/** Prints the diagnostics of a pass that can't wait, and buffers the others. */
 export class Reporter implements DiagnosticSink {
-  /** The closing summary; null if the pass ended too early to have one. */
-  closingLines: readonly string[] | null = null;
-  /** Set if the warnings explain why nothing was found. They are then printed in full even on a terminal. */
-  explainsResult = false;
   readonly #options: ReporterOptions;
   readonly #kinds = new Map<DiagnosticCode, Map<string, Kind>>();
   readonly #notices = new Map<DiagnosticCode, number>();
@@ -67,40 +67,9 @@ export class Reporter implements DiagnosticSink {
     else this.#collect(diagnostic);
   }
 
-  /** Prints the buffered diagnostics. */
-  flush(): void {
-    for (const [code, kinds] of this.#kinds) {
-      let unprinted = 0;
-      for (const { line, repeats } of kinds.values()) {
-        if (line === null) unprinted += repeats;
-        else this.#print(code, repeats === 0 ? line : `${line}; and ${repeats} more (--verbose prints each)`);
-      }
-      if (unprinted > 0) this.#print(code, `${code}: ${unprinted} more (--verbose prints each)`);
-    }
-    this.#kinds.clear();
-  }
-
-  /** Prints the buffered diagnostics, the count of hidden notices, and the closing summary. */
-  close(): void {
-    const { quiet, showsSummary, verbose, write } = this.#options;
-    this.flush();
-    if (quiet || this.closingLines === null) return;
-    const counts = [...this.#notices].map(([code, count]) => `${code} ${count}`);
-    if (counts.length > 0) write(noteText([`hidden notices: ${counts.join(', ')} (--verbose prints each)`]));
-    if (verbose || !showsSummary) write(noteText(this.closingLines));
-  }
-
-  /** Replaces {@link close} on a terminal: prints the errors, and leaves most warnings to `note`. Returns the codes that it printed. */
-  closeBriefly(note: ClosingNote): DiagnosticCode[] {
-    for (const code of [...this.#kinds.keys(), ...this.#notices.keys()]) {
-      const { severity, lost } = diagnosticCodes[code];
-      if (severity === 'error' || ACTIONABLE.has(code) || this.explainsResult) continue;
-      this.#kinds.delete(code);
-      if (severity === 'warning' && !lost) note.addWarning(code);
-    }
-    const printed = [...this.#kinds.keys()];
-    this.flush();
-    return printed;
+  get buffered(): BufferedDiagnostics {
+    const diagnostics = new Map(Array.from(this.#kinds, ([code, kinds]) => [code, kindsText(code, kinds.values())]));
+    return { diagnostics, notices: this.#notices };
   }
 
   #collect(diagnostic: Diagnostic): void {
@@ -124,8 +93,22 @@ export class Reporter implements DiagnosticSink {
   }
 
   #print(code: DiagnosticCode, text: string): void {
-    this.#options.write(`kafka-dissect: ${diagnosticCodes[code].severity}: ${safeText(text)}\n`, URGENT.has(code));
+    this.#options.write(diagnosticText(code, text), URGENT.has(code));
   }
+}
+
+function kindsText(code: DiagnosticCode, kinds: Iterable<Kind>): string {
+  let text = '';
+  let unprinted = 0;
+  for (const { line, repeats } of kinds) {
+    if (line === null) unprinted += repeats;
+    else text += diagnosticText(code, repeats === 0 ? line : `${line}; and ${repeats} more (--verbose prints each)`);
+  }
+  return unprinted === 0 ? text : text + diagnosticText(code, `${code}: ${unprinted} more (--verbose prints each)`);
+}
+
+function diagnosticText(code: DiagnosticCode, line: string): string {
+  return noteText([`${diagnosticCodes[code].severity}: ${line}`]);
 }
 
 /** Nearly every capture has requests and responses that its start, its end or a closed connection cut off. */
