@@ -16,6 +16,7 @@ export const RELEASES = [
   '4a1b81e',
   'e5e4d8e',
   'cb46791',
+  '4ea2a89',
 ];
 
 /** A line of NDJSON. */
