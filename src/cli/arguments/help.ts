@@ -139,7 +139,7 @@ export function operandForms({ operand, subjectKinds }: Command): string[] {
   return subjectKinds ? ['[NAME]', `${subjectKinds.join('|')} NAME`] : [operand?.name ?? ''];
 }
 
-function usageOf(command: Command): string {
+export function usageOf(command: Command): string {
   const lines = operandForms(command).map((form) =>
     ['kafka-dissect', command.name, form, '[options]', command.inputs].filter(Boolean).join(' '),
   );
