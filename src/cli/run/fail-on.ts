@@ -58,10 +58,12 @@ function problemReasons(scope: Scope, { inputs, redactor }: Run): string[] {
 /** A script takes the exit code 0 for health, so stderr says which groups that doesn't cover. */
 function checkLag(scope: Scope, run: Run): void {
   const textOf = (words: Message) => run.redactor?.message(words) ?? messageText(words);
+  const note = (words: Message) => run.outcome.conclude({ condition: 'lag', text: textOf(words) });
+
   const states = new TrafficQuery(scope).states();
   if (states.length === 0) {
     const reason = scope.filter === null ? 'the capture shows no consumer group' : 'no consumer group matches the filters';
-    run.outcome.conclude({ condition: 'lag', text: `Nothing was checked, because ${reason}` });
+    note(message`Nothing was checked, because ${literal(reason)}`);
   }
 
   const [first, ...others] = states.filter(({ progress }) => isTrouble(progress));
@@ -70,10 +72,16 @@ function checkLag(scope: Scope, run: Run): void {
     failOn(run, 'lag', [others.length === 0 ? text : `${text} (and ${pluralize(others.length, 'more group')})`]);
   }
 
-  const unjudged = states.filter(({ progress }) => progress === 'unknown').map(({ group }) => message`${typed('group', group)}`);
-  if (unjudged.length === 0) return;
+  const unjudged = states.filter(({ progress }) => progress === 'unknown');
+  if (unjudged.length > 0)
+    note(message`Could not judge ${groupList(unjudged)}, whose progress is unknown. For the reason, run describe group NAME`);
 
-  const groups = message`${say.plural(unjudged.length, 'group')} ${say.list(unjudged)}`;
-  const text = textOf(message`Could not judge ${groups}, whose progress is unknown. For the reason, run describe group NAME`);
-  run.outcome.conclude({ condition: 'lag', text });
+  const partlyJudged = states.filter(({ isProgressPartial }) => isProgressPartial);
+  if (partlyJudged.length > 0)
+    note(message`The capture may not show all partitions of ${groupList(partlyJudged)}. Lag in the others was not checked`);
+}
+
+function groupList(states: readonly { readonly group: string }[]): Message {
+  const names = states.map(({ group }) => message`${typed('group', group)}`);
+  return message`${say.plural(names.length, 'group')} ${say.list(names)}`;
 }

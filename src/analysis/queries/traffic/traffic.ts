@@ -140,10 +140,13 @@ export class TrafficQuery {
   }
 
   /** The state of each group that matches the filter. A group that sends only heartbeats has no row, and comes last. */
-  states(): Pick<GroupRow, 'group' | 'progress'>[] {
+  states(): Pick<GroupRow, 'group' | 'progress' | 'isProgressPartial'>[] {
     const listed = listedGroups(this.#model, { offsets: this.#offsets, flows: this.#flows }).map(({ group }) => group);
     const groups = new Set([...listed, ...chosenConsumerGroups(this.#scope)]);
-    return Array.from(groups, (group) => ({ group: group.id, progress: this.#lag.progressOf(group).state }));
+    return Array.from(groups, (group) => {
+      const { state, isPartial } = this.#lag.progressOf(group);
+      return { group: group.id, progress: state, isProgressPartial: isPartial };
+    });
   }
 
   lags(): Generator<LagRow> {

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { summary, traffic } from '../../../../../src/index.ts';
 import { range } from '../../../../helpers/group-lab.ts';
@@ -101,6 +102,11 @@ const notes: Record<string, [capture: Uint8Array, words: string[], stderr: RegEx
   'a group whose progress is unknown': [crowded, ['--group', 'old-1'], /Could not judge group "old-1"/],
   'a group that sends only heartbeats': [onlyHeartbeats, [], /Could not judge group "billing"/],
   'such a group with --redact': [onlyHeartbeats, ['--redact'], /Could not judge group "group-\w+"/],
+  'a group with a topic whose lag was not captured': [
+    readFileSync('test/data/progress/paused-topic-at-the-client.pcap.gz'),
+    [],
+    /may not show all partitions of groups "shipping" and "billing"/,
+  ],
   'a filter that matches no group': [healthy, ['--group', 'biling'], /no consumer group matches the filters/],
   'a capture without groups': [captureOf(...refused), [], /the capture shows no consumer group/],
 };
