@@ -30,19 +30,20 @@ export function isBetweenRuns(model: Model, offset: CommittedOffset, { before, e
   return hasExited && kindOfConsumer(model, offset, before) !== 'service';
 }
 
-/** When the run of `member` began, if an earlier run of a job advanced the offset; otherwise 0. Nobody was expected to commit in between. */
-export function nextRunStart(model: Model, consumed: ConsumedPartition, member: Member | null): number {
+/** When the run of `member` began, if an earlier run of a job advanced the offset; otherwise null. No commit was expected in between. */
+export function nextRunStart(model: Model, consumed: ConsumedPartition, member: Member | null): number | null {
   const offset = historyOf(consumed);
   const run = member && runOf(model, member);
-  if (!run || !offset?.advancingMember || run === runOf(model, offset.advancingMember)) return 0;
+  if (!run || !offset?.advancingMember || run === runOf(model, offset.advancingMember)) return null;
 
   const previousRun = { member: offset.advancingMember, lastCommit: offset.advancingCommit };
-  return kindOfConsumer(model, offset, previousRun) === 'service' ? 0 : run.from;
+  return kindOfConsumer(model, offset, previousRun) === 'service' ? null : run.from;
 }
 
 /**
  * What kind of consumer has stopped. A `job` read the records that it found at its start, and exited soon afterwards. The kind is
- * `unknown` if the consumer exited soon after the capture began, which shows neither its start nor a backlog.
+ * `unknown` if the consumer exited soon after the capture began, which shows neither its start nor a backlog. It is also
+ * `unknown` for a consumer that calls `assign()` and has not closed its connection, since that one may hang.
  */
 export function kindOfConsumer(model: Model, offset: CommittedOffset, { member, lastCommit }: Committer): ConsumerKind {
   const run = member && runOf(model, member);
@@ -67,7 +68,8 @@ export function kindOfConsumer(model: Model, offset: CommittedOffset, { member, 
   const maxUnreadCount = exitedAt - dueAt < MIN_STALL_SECONDS ? FEW_OFFSETS : MAX_UNSEEN_MARKERS;
   if (unreadCount > maxUnreadCount) return 'service';
 
-  return isStartCaptured || member === null || backlog > FEW_OFFSETS ? 'job' : 'unknown';
+  if (member === null) return lastCommit !== null && connectionOf(model, lastCommit)?.endedBy === 'client' ? 'job' : 'unknown';
+  return isStartCaptured || backlog > FEW_OFFSETS ? 'job' : 'unknown';
 }
 
 /** A script may exit without closing its consumer. That looks like a crash, so it counts only if the start of the run was captured. */

@@ -99,7 +99,7 @@ function waitAtLastOffset(model: Model, consumed: ConsumedPartition, activity: A
   if (stop !== null) return waitOf(stop, spanToEnd);
 
   // Case 2: this partition waits while the consumer commits much newer records of other partitions, so a backlog is not the reason.
-  const visibleSpan = { from: Math.max(reachedAt, nextRunStart(model, consumed, activity.member)), to: hiddenSince ?? end };
+  const visibleSpan = { from: Math.max(reachedAt, nextRunStart(model, consumed, activity.member) ?? reachedAt), to: hiddenSince ?? end };
   const partitionSpan = spanWithWaitingRecords(consumed, offset, visibleSpan);
   if (partitionSpan !== null && activity.newestWrittenAt > middleOf(partitionSpan)) return waitOf('overtaken', partitionSpan);
 

@@ -26,11 +26,13 @@ interface Life {
   readonly commitsAt?: number[];
   readonly offsetAt?: (second: number) => number;
   readonly end?: 'leaves' | 'dies';
+  /** It commits without joining the group, and sends no heartbeats. */
+  readonly callsAssign?: boolean;
 }
 
-function member({ from = 0, to, commitsAt = every5Seconds(from, to), offsetAt = logEndAt, end }: Life): ScriptedConnection {
-  const memberId = `member-${from}`;
-  const generation = { generationId: from + 1, generationIdOrMemberEpoch: from + 1 };
+function member({ from = 0, to, commitsAt = every5Seconds(from, to), offsetAt = logEndAt, end, callsAssign }: Life): ScriptedConnection {
+  const memberId = callsAssign ? '' : `member-${from}`;
+  const generation = { generationId: from + 1, generationIdOrMemberEpoch: callsAssign ? -1 : from + 1 };
   const work = commitsAt.flatMap((at) => [
     reads(at + 0.3, { offset: Math.max(0, offsetAt(at) - 10), count: 10, highWatermark: logEndAt(at) }),
     changed(commit(at + 0.5, 'billing', { 'orders-0': { committedOffset: offsetAt(at) } }), { memberId, ...generation }),
@@ -40,7 +42,7 @@ function member({ from = 0, to, commitsAt = every5Seconds(from, to), offsetAt = 
   const joins = from > 0 ? [join(from + 0.1, from + 1, memberId)] : [];
   const leaves = end === 'leaves' ? [leave(to + 1, memberId)] : [];
   const script = [...joins, ...work, ...heartbeats, ...leaves].sort((one, other) => one.at - other.at);
-  const connection = connectionOnPort('reader', from, script);
+  const connection = connectionOnPort('reader', from, callsAssign ? work : script);
   return end === undefined ? connection : { ...connection, closedBy: 'client', closedAt: to + 2 };
 }
 
@@ -67,6 +69,8 @@ const cases: Record<string, [seconds: number, members: Life[], state: string, fi
   'an exit soon after the capture began': [120, [{ to: 30, end: 'leaves' }], 'no-progress', ['notice']],
   'a job after its run': [200, [jobRun(50)], 'unknown', ['notice']],
   'a job that exits without leaving': [200, [{ ...jobRun(50), end: 'dies' }], 'unknown', ['notice']],
+  'a job that calls assign()': [200, [{ to: 40, callsAssign: true, end: 'dies' }], 'unknown', ['notice']],
+  'a consumer that calls assign(), and hangs': [200, [{ to: 40, callsAssign: true }], 'no-progress', ['notice']],
   'a job that ran three times': [400, [10, 150, 290].map(jobRun), 'unknown', []],
   'a job whose next run begins by repeating its offset': [
     150,
