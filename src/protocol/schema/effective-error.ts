@@ -4,7 +4,7 @@
 
 const NOT_COORDINATOR = 16;
 export const NOT_ENOUGH_REPLICAS = 19;
-const TOPIC_ALREADY_EXISTS = 36;
+export const TOPIC_ALREADY_EXISTS = 36;
 export const CONCURRENT_TRANSACTIONS = 51;
 
 const UNVERIFIED = 'Unable to verify the partition has been added to the transaction';

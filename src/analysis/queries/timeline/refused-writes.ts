@@ -1,10 +1,9 @@
 import { isCreation, mayBeApplied, replacesAll } from '../../../configs/writes.ts';
 import type { AlterationRow } from '../../../contract/rows.ts';
+import { TOPIC_ALREADY_EXISTS } from '../../../protocol/schema/effective-error.ts';
 import type { Model } from '../../model/model.ts';
 import { alterationRow } from '../shared/configs/config-writes.ts';
 import type { TimelineOptions } from './broker-values.ts';
-
-const TOPIC_ALREADY_EXISTS = 36;
 
 /** The refused writes that could have changed a selected config. These rows are passed only to the tables of `timeline`. */
 export function* refusedWriteRows(model: Model, options: TimelineOptions): Generator<AlterationRow> {

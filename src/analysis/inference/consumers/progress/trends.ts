@@ -16,8 +16,8 @@ import { type Advance, advanceIn, advanceWithKnownLogEnds, burstSize, COMMIT_SEC
 
 const MIN_TREND_SECONDS = 10;
 /** The shortest recent span, and the length of a window below which half of that is tried too. Both are heuristics. */
-const RECENT_SECONDS = 60;
-const SHORT_WINDOW_SECONDS = 2 * RECENT_SECONDS;
+const SHORTEST_SPAN_SECONDS = 60;
+const SHORT_WINDOW_SECONDS = 2 * SHORTEST_SPAN_SECONDS;
 
 export interface Trend {
   readonly direction: 'falls-behind' | 'catches-up';
@@ -55,7 +55,7 @@ export function trendOf(model: Model, { members: [member], partitions, span, par
 /** Ever longer spans that end with the window. The last one is the whole window. */
 function recentSpans(window: SecondsSpan, breaks: readonly SecondsSpan[]): SecondsSpan[] {
   const starts: number[] = [];
-  const shortestSeconds = lengthOf(window) < SHORT_WINDOW_SECONDS ? RECENT_SECONDS / 2 : RECENT_SECONDS;
+  const shortestSeconds = lengthOf(window) < SHORT_WINDOW_SECONDS ? SHORTEST_SPAN_SECONDS / 2 : SHORTEST_SPAN_SECONDS;
   for (let seconds = shortestSeconds; seconds < lengthOf(window); seconds *= 2) starts.push(window.to - seconds);
 
   // Right after a break in the capture, some offsets still have their values from before it, so no span may begin there.
@@ -74,7 +74,7 @@ function latestTrend(
   const latest = trends.find(({ direction, advance }) => directionOf(advance, burstSize(advance.partitions, window, breaks)) === direction);
   if (latest === undefined) return null;
 
-  const hasRoughRates = lengthOf(latest.advance) <= RECENT_SECONDS / 2 && lengthOf(window) < SHORT_WINDOW_SECONDS;
+  const hasRoughRates = lengthOf(latest.advance) <= SHORTEST_SPAN_SECONDS / 2 && lengthOf(window) < SHORT_WINDOW_SECONDS;
   const agreeing = trends.filter(({ direction }) => direction === latest.direction);
   return agreeing.findLast(({ advance }) => hasRoughRates || haveSimilarRates(advance, latest.advance)) ?? latest;
 }

@@ -1,7 +1,7 @@
 import { maxOf } from '../../../../base/collections.ts';
 import { type CommittedOffset, firstUncommittedOffset, offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
-import type { Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
 import { movedAt } from '../commit-rhythm.ts';
 import { MIN_RECORDS } from '../consumers.ts';
@@ -25,7 +25,9 @@ import { blockOf, type CommitBlock, type UncommittedFetch } from './partition-bl
 /** With more stuck partitions than this, bad records are an unlikely cause. The limit also keeps the search linear. */
 const MAX_BLOCKED_PARTITIONS = 32;
 
-export function* commitBlocksOf(model: Model): Generator<CommitBlock> {
+export const commitBlocksOf = memoized((model): readonly CommitBlock[] => [...findCommitBlocks(model)]);
+
+function* findCommitBlocks(model: Model): Generator<CommitBlock> {
   for (const groupOffsets of offsetsByGroup(model).values()) {
     if (!groupOffsets.some((committedOffset) => hasRecordsWaiting(model, committedOffset))) continue;
 

@@ -44,7 +44,7 @@ export const consumerStuck: Rule = {
 function blocksOutsideLoops(model: Model, loops: readonly RereadLoop[]): CommitBlock[] {
   const keyOf = (group: Group | null, { topic, index }: Partition) => `${group?.serial} ${topic.serial} ${index}`;
   const reportedKeys = new Set(loops.filter(({ isOver }) => !isOver).map(({ group, position }) => keyOf(group, position.partition)));
-  return [...commitBlocksOf(model)].filter(({ committedOffset: { group, partition } }) => !reportedKeys.has(keyOf(group, partition)));
+  return commitBlocksOf(model).filter(({ committedOffset: { group, partition } }) => !reportedKeys.has(keyOf(group, partition)));
 }
 
 function* loopFindings(model: Model, loops: readonly RereadLoop[]): Generator<Finding> {
