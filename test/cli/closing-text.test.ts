@@ -41,14 +41,16 @@ interface Events {
   readonly passes: PassResult[];
   readonly reported?: Subject[];
   readonly conclusions?: Conclusion[];
+  readonly hasPrintedNote?: boolean;
   readonly signalCode?: ExitCode;
 }
 
-function outcomeOf({ passes, reported = [], conclusions = [], signalCode }: Events) {
+function outcomeOf({ passes, reported = [], conclusions = [], hasPrintedNote = false, signalCode }: Events) {
   const outcome = new Outcome();
   outcome.passes.push(...passes);
   outcome.markReported(reported);
   for (const conclusion of conclusions) outcome.conclude(conclusion);
+  outcome.hasPrintedNote = hasPrintedNote;
   outcome.signalCode = signalCode ?? null;
   return outcome;
 }
@@ -80,7 +82,7 @@ const texts: [string, Events & Partial<ClosingSettings>, RegExp[], RegExp[]][] =
   ['an analysis has no status line', { passes: [{ ...clean, printsAtEnd: true }] }, [], [TOTALS]],
   ['the tables of summary replace the totals', { passes: [summary] }, [], []],
   ['--verbose gives the totals after summary too', { passes: [summary], detail: 'verbose' }, [TOTALS], [TOTALS]],
-  ['an earlier note replaces the status line', { passes: [clean], reported: ['any-note'] }, [], [TOTALS]],
+  ['an earlier note replaces the status line', { passes: [clean], hasPrintedNote: true }, [], [TOTALS]],
   ['a loss is reported', { passes: [gap] }, [INCOMPLETE], [GAP, TOTALS]],
   ['a loss in the first of two passes is reported', { passes: [gap, clean] }, [INCOMPLETE], [GAP, TOTALS, TOTALS]],
   ['a terminal is not told twice about a loss', { passes: [gap], reported: ['tcp-gap'] }, [STATUS], [GAP, TOTALS]],

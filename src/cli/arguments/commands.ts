@@ -10,7 +10,7 @@ export const DEFAULT_COMMAND = defineCommand({
   describe: 'Print the exchanges of captures',
   about:
     'CAPTURE is a pcap or pcapng file, plain, compressed by gzip or zstd, or in a zip or tar archive; a folder of them; ' +
-    'or - for standard input. Piped input is read without it too. Several captures are read as one, ' +
+    'or - for standard input. Without CAPTURE, piped input is read. Several captures are read as one, ' +
     'and a TLS key log among them is used. A file that is named like a command is given as ./NAME.',
   examples: [
     ['$0 capture.pcap', 'each DescribeConfigs: its configs and its tree'],

@@ -85,7 +85,7 @@ function briefText(outcome: Outcome, { ending }: ClosingSettings, columns: numbe
   const lossLines = losses.flatMap((loss) => wrapText(loss, columns - 2)).map(indented);
   if (losses.length > 0) return shownText + noteText(['warning: the output may be incomplete (details: --verbose)', ...lossLines]);
 
-  const hasOtherLines = shown.length > 0 || reported.has('any-note') || outcome.conclusions.length > 0;
+  const hasOtherLines = shown.length > 0 || outcome.hasPrintedNote || outcome.conclusions.length > 0;
   if (hasOtherLines || ending !== 'finished') return shownText;
   return statusText(outcome.passes.at(-1), outcome.passes.flatMap(warningsWithoutLoss).filter(isUnreported));
 }

@@ -77,8 +77,8 @@ function checkLag(scope: Scope, run: Run): void {
     note(message`Could not judge ${groupList(unjudged)}, whose progress is unknown. For the reason, run describe group NAME`);
 
   const partlyJudged = states.filter(({ isProgressPartial }) => isProgressPartial);
-  if (partlyJudged.length > 0)
-    note(message`The capture may not show all partitions of ${groupList(partlyJudged)}. Lag in the others was not checked`);
+  if (partlyJudged.length === 0) return;
+  note(message`Passed for ${groupList(partlyJudged)}, but only in the partitions whose lag the capture shows`);
 }
 
 function groupList(states: readonly { readonly group: string }[]): Message {

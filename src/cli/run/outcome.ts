@@ -18,7 +18,7 @@ export interface PassResult extends BufferedDiagnostics {
 }
 
 /** Something that the user can be told. `not-kafka` also covers the TLS connections that were not decrypted. */
-export type Subject = DiagnosticCode | 'capture-filter-advice' | 'any-note';
+export type Subject = DiagnosticCode | 'capture-filter-advice';
 
 /** One of the last lines on stderr. It is printed even with `--quiet`. */
 export interface Conclusion {
@@ -34,6 +34,7 @@ export class Outcome {
   readonly passes: PassResult[] = [];
   readonly reported = new Set<Subject>();
   readonly conclusions: Conclusion[] = [];
+  hasPrintedNote = false;
   /** The exit code of the signal that interrupted the run. */
   signalCode: ExitCode | null = null;
 
@@ -45,7 +46,7 @@ export class Outcome {
     return this.records.some(({ duplicatesSkipped }) => duplicatesSkipped !== undefined);
   }
 
-  /** In the order of precedence: a signal, an unreadable capture, the command's conclusion, and `--strict`. */
+  /** By precedence: a signal, an unreadable capture, the command's conclusion, `--strict`. Only the first failed pass counts. */
   get exitCode(): ExitCode {
     if (this.signalCode !== null) return this.signalCode;
 

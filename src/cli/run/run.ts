@@ -43,7 +43,7 @@ export interface RunPass extends Pass {
   readonly showsSummary?: boolean;
   /** Another pass reports the diagnostics of these captures. */
   readonly isRepeat?: boolean;
-  /** What rules have thrown by the end of the run, by their codes. */
+  /** The exceptions of rules that crashed, by finding code. The map is complete only at the end of the run. */
   readonly failedChecks?: ReadonlyMap<string, unknown>;
 }
 
@@ -175,11 +175,11 @@ export class Run {
   /** Prints lines on stderr now, unless `--quiet`. */
   note(lines: readonly string[]): void {
     if (this.isQuiet || lines.length === 0) return;
-    this.outcome.markReported(['any-note']);
+    this.outcome.hasPrintedNote = true;
     this.#writeStderr(noteText(lines));
   }
 
-  /** Marks what stdout has said as reported. A terminal is still told if stdout goes elsewhere. */
+  /** Marks diagnostics that stdout has covered, unless stdout is redirected and the user sees only stderr. */
   markPrinted(codes: readonly DiagnosticCode[]): void {
     if (this.streams.terminal !== null || this.streams.errorTerminal === null) this.outcome.markReported(codes);
   }

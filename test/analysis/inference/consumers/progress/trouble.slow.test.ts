@@ -105,7 +105,7 @@ const notes: Record<string, [capture: Uint8Array, words: string[], stderr: RegEx
   'a group with a topic whose lag was not captured': [
     readFileSync('test/data/progress/paused-topic-at-the-client.pcap.gz'),
     [],
-    /may not show all partitions of groups "shipping" and "billing"/,
+    /groups "shipping" and "billing", but only in the partitions/,
   ],
   'a filter that matches no group': [healthy, ['--group', 'biling'], /no consumer group matches the filters/],
   'a capture without groups': [captureOf(...refused), [], /the capture shows no consumer group/],
