@@ -1,13 +1,13 @@
 import test from 'ava';
 import { alter, captureOf, describeConfigs } from '../helpers/lab.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 
 const incident = 'captures/incident-orders-retention.pcap.gz';
 const WIDE = { COLUMNS: '200' };
 
 test('without a terminal, timeline prints NDJSON with the type as the first member', async (t) => {
-  const { stdout } = await runCli(['timeline', '-q', incident], { environment: WIDE });
+  const { stdout } = await spawnCli(['timeline', '-q', incident], { environment: WIDE });
   for (const line of stdout.trimEnd().split('\n')) t.regex(line, /^\{"type":"(value|change|history)",/);
 });
 
@@ -26,7 +26,7 @@ const zoned: readonly (readonly [title: string, words: readonly string[], shown:
 
 for (const [title, words, shown] of zoned) {
   test(`a table of ${title}`, async (t) => {
-    const { stdout, stderr } = await runCli([...words, '-q', '-f', 'table', incident], { environment: { TZ: 'Asia/Kolkata' } });
+    const { stdout, stderr } = await spawnCli([...words, '-q', '-f', 'table', incident], { environment: { TZ: 'Asia/Kolkata' } });
     t.regex(stdout, shown, stderr);
   });
 }

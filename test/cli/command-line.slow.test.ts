@@ -3,7 +3,7 @@ import { readCommandLine } from '../../src/cli/arguments/command-line.ts';
 import { COMMANDS } from '../../src/cli/arguments/commands.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
-import { runCli, runScript } from '../helpers/run-cli.ts';
+import { runCli, runScript, spawnCli } from '../helpers/run-cli.ts';
 import { sampleMessages } from '../helpers/sample-capture.ts';
 
 /** Command lines that mean the same. */
@@ -109,6 +109,6 @@ test('a capture without DescribeConfigs says which APIs it has, and how to print
   new DataView(request.buffer).setInt16(4, METADATA);
   const input = pcapFile(tcpConversation({ messages }));
   const hint = /^kafka-dissect: No DescribeConfigs in this capture\.\n {2}It has Metadata.*\n.* summary .*\n.* --api all -f line /;
-  t.regex((await runCli(['-'], { input })).stderr, hint);
-  for (const words of [['-q'], ['--api', 'all'], ['summary']]) t.notRegex((await runCli([...words, '-'], { input })).stderr, hint);
+  t.regex((await spawnCli(['-'], { input })).stderr, hint);
+  for (const words of [['-q'], ['--api', 'all'], ['summary']]) t.notRegex((await spawnCli([...words, '-'], { input })).stderr, hint);
 });

@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { completionScripts, shells } from '../../src/cli/arguments/completion-scripts.ts';
 import { linuxTest } from '../helpers/linux.ts';
-import { cliPath, runCli } from '../helpers/run-cli.ts';
+import { cliPath, runCli, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
 
 async function complete(...words: string[]): Promise<string[]> {
-  const { code, stdout, stderr } = await runCli(['--get-yargs-completions', 'kafka-dissect', ...words], { environment: { SHELL: 'bash' } });
+  const { code, stdout, stderr } = await spawnCli(['--get-yargs-completions', 'kafka-dissect', ...words], {
+    environment: { SHELL: 'bash' },
+  });
   if (code !== 0) throw new Error(stderr);
   return stdout.split('\n').filter((line) => line !== '');
 }

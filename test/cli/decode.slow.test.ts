@@ -17,7 +17,7 @@ import { request, response, frame as sized, string } from '../helpers/kafka-scri
 import { bigEndian, concat } from '../helpers/packets.ts';
 import { recordBatch } from '../helpers/record-batch.ts';
 import { firstMistake } from '../helpers/record-schema.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { fc } from '../helpers/seeded.ts';
 
@@ -114,7 +114,7 @@ test('raw bytes in a file or on standard input are the same as hex', async (t) =
   const { stdout } = await decode(REQUEST);
 
   t.is((await decode(scratchFile(t, 'frame', input))).stdout, stdout);
-  t.is((await runCli(['decode'], { input })).stdout, stdout);
+  t.is((await spawnCli(['decode'], { input })).stdout, stdout);
 });
 
 const AS_DESCRIBE_CONFIGS_RESPONSE = ['--response', '--api', 'DescribeConfigs'];

@@ -4,7 +4,7 @@ import test from 'ava';
 import { pageOf } from '../analysis/queries/describe/page.ts';
 import { apiVersions, captureOf, describeConfigs } from '../helpers/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
-import { runCli, runScript } from '../helpers/run-cli.ts';
+import { runCli, runScript, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 
 const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
@@ -47,8 +47,8 @@ test('a kind and a name may follow the capture, or go with a pipe', async (t) =>
   const { stdout } = await runCli(['describe', '--topic', 'invoices', INCIDENT]);
   t.is((await runCli(['describe', INCIDENT, 'topic', 'invoices'])).stdout, stdout);
   const input = readFileSync(INCIDENT);
-  t.regex((await runCli(['describe', '-f', 'table', 'topic', 'invoices', '-'], { input })).stdout, /^Topic "invoices"/);
-  const alone = await runCli(['describe', 'invoices', '-'], { input });
+  t.regex((await spawnCli(['describe', '-f', 'table', 'topic', 'invoices', '-'], { input })).stdout, /^Topic "invoices"/);
+  const alone = await spawnCli(['describe', 'invoices', '-'], { input });
   t.like(alone, { code: 1, stdout: '' });
   t.regex(alone.stderr, /give the kind too: describe topic invoices/);
 });

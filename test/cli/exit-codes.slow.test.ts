@@ -5,7 +5,7 @@ import test from 'ava';
 import { Run } from '../../src/cli/run/run.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
-import { runCli, runScript, withStreams } from '../helpers/run-cli.ts';
+import { runCli, runScript, spawnCli, withStreams } from '../helpers/run-cli.ts';
 import { sampleCapture, sampleMessages } from '../helpers/sample-capture.ts';
 import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
 
@@ -47,7 +47,7 @@ test('--quiet leaves stderr empty unless there is an error', async (t) => {
 });
 
 test('the file name - means standard input', async (t) => {
-  const { code, stdout } = await runCli(['-'], { input: sampleCapture(1) });
+  const { code, stdout } = await spawnCli(['-'], { input: sampleCapture(1) });
   t.is(code, 0);
   t.is(lines(stdout)[0]?.['capture'], '-');
 });
@@ -135,7 +135,7 @@ linuxTest('no output is lost when a non-blocking pipe is full', async (t) => {
   const [expected] = await Promise.all([runCli(['-q', path]), runScript(`mkfifo '${folder}/fifo'`)]);
   const fifo = openSync(`${folder}/fifo`, constants.O_RDWR | constants.O_NONBLOCK);
   const reading = runScript(`sleep 0.3; cat '${folder}/fifo' > '${folder}/out'`);
-  const { code, stderr } = await runCli(['-q', path], { stdout: fifo });
+  const { code, stderr } = await spawnCli(['-q', path], { stdout: fifo });
   closeSync(fifo);
   await reading;
   t.is(code, 0, stderr);

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, spawnCli } from '../helpers/run-cli.ts';
 
 const INCIDENT = 'captures/incident-orders-retention.pcap.gz';
 
@@ -69,8 +69,8 @@ test('the closing summary says how many exchanges filters left out', async (t) =
 
 test('with --local, --since is read as local time', async (t) => {
   const environment = { TZ: 'Europe/Helsinki' };
-  const local = await runCli(['-q', '-f', 'line', '--local', '--since', '2026-11-29T20:17:28', INCIDENT], { environment });
-  const utc = await runCli(['-q', '-f', 'line', '--since', '2026-11-29T18:17:28', INCIDENT], { environment });
+  const local = await spawnCli(['-q', '-f', 'line', '--local', '--since', '2026-11-29T20:17:28', INCIDENT], { environment });
+  const utc = await spawnCli(['-q', '-f', 'line', '--since', '2026-11-29T18:17:28', INCIDENT], { environment });
   t.regex(local.stdout, /2026-11-29T20:17:29\.682316 /);
   t.regex(utc.stdout, /2026-11-29T18:17:29\.682316Z/);
   t.is(local.stdout.split('\n').length, utc.stdout.split('\n').length);

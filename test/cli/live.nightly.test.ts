@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { linuxTest } from '../helpers/linux.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
-import { ended, runCli, runScript, startCli } from '../helpers/run-cli.ts';
+import { ended, runScript, spawnCli, startCli } from '../helpers/run-cli.ts';
 import { openCapture, sampleCapture, sampleMessages } from '../helpers/sample-capture.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
 import { onTerminal } from '../helpers/terminal.ts';
@@ -72,7 +72,7 @@ function fakeProgram(t: ExecutionContext, name: string, script: string, capture 
 
 linuxTest('--interface runs tcpdump with the filter and reads what it captures', async (t) => {
   const environment = fakeProgram(t, 'tcpdump', 'echo "$@" >&2; /bin/cat "$capture"; exec 1>&-; echo "2 packets dropped by kernel" >&2');
-  const { code, stdout, stderr } = await runCli(['-i', 'eth7', '--filter', 'port 9092', '--strict'], { environment });
+  const { code, stdout, stderr } = await spawnCli(['-i', 'eth7', '--filter', 'port 9092', '--strict'], { environment });
   t.is(code, 3, stderr);
   t.like(JSON.parse(stdout), { status: 'complete', capture: 'eth7' });
   t.regex(stderr, /eth7: packets-dropped: 2 packets dropped by the kernel or tcpdump/);
@@ -85,13 +85,13 @@ linuxTest('--interface says on a terminal that it is listening', async (t) => {
 
 linuxTest('--interface takes dumpcap where there is no tcpdump', async (t) => {
   const environment = fakeProgram(t, 'dumpcap', '[ "$*" = "-q -i eth7 -f port 9092 -w -" ] || exit 9; /bin/cat "$capture"');
-  const { code, stdout, stderr } = await runCli(['-i', 'eth7', '--filter', 'port 9092'], { environment });
+  const { code, stdout, stderr } = await spawnCli(['-i', 'eth7', '--filter', 'port 9092'], { environment });
   t.is(code, 0, stderr);
   t.like(JSON.parse(stdout), { status: 'complete', capture: 'eth7' });
 });
 
 linuxTest('--interface without a capturing program says what to install', async (t) => {
-  const { code, stderr } = await runCli(['-i', 'eth7'], { environment: fakeProgram(t, 'nothing', '') });
+  const { code, stderr } = await spawnCli(['-i', 'eth7'], { environment: fakeProgram(t, 'nothing', '') });
   t.is(code, 1);
   t.is(
     stderr,
@@ -101,7 +101,7 @@ linuxTest('--interface without a capturing program says what to install', async 
 
 linuxTest('--interface without permission to capture says how to get it', async (t) => {
   const complaint = "tcpdump: eth7: You don't have permission to capture on that device\\n(socket: Operation not permitted)\\n";
-  const { code, stderr } = await runCli(['-i', 'eth7'], { environment: fakeProgram(t, 'tcpdump', `printf "${complaint}" >&2; exit 1`) });
+  const { code, stderr } = await spawnCli(['-i', 'eth7'], { environment: fakeProgram(t, 'tcpdump', `printf "${complaint}" >&2; exit 1`) });
   t.is(code, 1);
   t.regex(
     stderr,
@@ -118,7 +118,7 @@ linuxTest("--interface uses dumpcap if tcpdump lacks permission to capture, or c
     const tcpdump = join(environment['PATH'] ?? '', 'tcpdump');
     writeFileSync(tcpdump, `#!/bin/sh\n${script}\n`);
     chmodSync(tcpdump, mode);
-    const { code, stdout, stderr } = await runCli(['-i', 'eth7'], { environment });
+    const { code, stdout, stderr } = await spawnCli(['-i', 'eth7'], { environment });
     t.is(code, 0, stderr);
     t.like(JSON.parse(stdout), { status: 'complete', capture: 'eth7' });
   }
@@ -126,7 +126,7 @@ linuxTest("--interface uses dumpcap if tcpdump lacks permission to capture, or c
 
 linuxTest('--count ends the capturing, and the program that captures', async (t) => {
   const environment = fakeProgram(t, 'tcpdump', '/bin/cat "$capture"; exec /bin/sleep 60', sampleCapture(3));
-  const { code, stdout, stderr } = await runCli(['-i', 'eth7', '-c', '1'], { environment });
+  const { code, stdout, stderr } = await spawnCli(['-i', 'eth7', '-c', '1'], { environment });
   t.is(code, 0, stderr);
   t.is(stdout.trimEnd().split('\n').length, 1);
 });
@@ -137,7 +137,7 @@ linuxTest('--interface: a capture that breaks off is exit 1', async (t) => {
     'tcpdump',
     '/bin/cat "$capture"; echo "tcpdump: pcap_loop: The interface disappeared" >&2; echo "0 packets dropped by kernel" >&2; exit 1',
   );
-  const { code, stdout, stderr } = await runCli(['-i', 'eth7'], { environment });
+  const { code, stdout, stderr } = await spawnCli(['-i', 'eth7'], { environment });
   t.is(code, 1);
   t.is(stdout.trimEnd().split('\n').length, 1);
   t.regex(stderr, /error: eth7: capture-unreadable: tcpdump stopped: pcap_loop: The interface disappeared/);
@@ -161,8 +161,8 @@ linuxTest('with --fail-on, the conditions decide the exit code after SIGINT ends
   const script = `trap 'exit 0' INT; /bin/cat "$capture"; /bin/sleep 1; kill -INT $PPID; while :; do /bin/sleep 0.05; done`;
   const environment = fakeProgram(t, 'tcpdump', script, sampleCapture(2));
   const args = ['summary', '-i', 'eth7', '--fail-on', 'incomplete'];
-  t.is((await runCli(args, { environment })).code, 0);
-  t.is((await runCli([...args, '--client-id', 'absent'], { environment })).code, 4);
+  t.is((await spawnCli(args, { environment })).code, 0);
+  t.is((await spawnCli([...args, '--client-id', 'absent'], { environment })).code, 4);
 });
 
 linuxTest('a second SIGINT ends a live capture at once', async (t) => {

@@ -62,7 +62,7 @@ linuxTest('a file is replaced through its link, and keeps its mode', async (t) =
 
 linuxTest('- and pipes are written directly', async (t) => {
   const { run, path } = evidence(t);
-  t.true((await run('report -o - @a.pcap')).stdout.includes('<title>'));
+  t.true((await run('kafka_dissect report -o - a.pcap')).stdout.includes('<title>'));
   t.true((await run('mkfifo pipe; cat pipe & kafka_dissect -w pipe a.pcap; wait')).stdout.includes('Extract by'));
   t.true(statSync(path('pipe')).isFIFO());
 });

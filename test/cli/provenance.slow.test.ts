@@ -5,7 +5,7 @@ import test from 'ava';
 import { fileSha256 } from '../../src/cli/io/file-digest.ts';
 import { summary } from '../../src/index.ts';
 import { provenanceText } from '../../src/wording/provenance.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { type Ended, runCli, spawnCli } from '../helpers/run-cli.ts';
 import { pageOf } from '../report/incident.ts';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
@@ -14,13 +14,13 @@ const COMPRESSED = 'captures/kafka4.1-kafkajs-v2.pcap.gz';
 
 const fileOf = (name: string) => ({ name, bytes: readFileSync(name).length });
 const sha256 = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex');
-const lastLine = async (...given: Parameters<typeof runCli>) => (await runCli(...given)).stdout.trimEnd().split('\n').at(-1) ?? '';
+const lastLine = ({ stdout }: Ended) => stdout.trimEnd().split('\n').at(-1) ?? '';
 
 for (const [what, command] of [
   ['the capture row', ['summary', '--rows', 'capture']],
   ['the summary record', ['--events']],
 ] as const) {
-  const recordOf = async (...args: string[]) => JSON.parse(await lastLine([...command, ...args]));
+  const recordOf = async (...args: string[]) => JSON.parse(lastLine(await runCli([...command, ...args])));
 
   test(`${what} has the version, the sizes on disk and the filter`, async (t) => {
     t.like(await recordOf(PLAIN, COMPRESSED), { version, files: [fileOf(PLAIN), fileOf(COMPRESSED)], filter: null });
@@ -37,7 +37,7 @@ for (const [what, command] of [
 }
 
 test('the summary record names standard input, --api and --count', async (t) => {
-  const line = await lastLine(['--events', '--api', '3,32', '-c', '1', '-'], { input: readFileSync(PLAIN) });
+  const line = lastLine(await spawnCli(['--events', '--api', '3,32', '-c', '1', '-'], { input: readFileSync(PLAIN) }));
   t.like(JSON.parse(line), { version, files: [{ name: '-', bytes: null }], filter: '--api Metadata,DescribeConfigs --count 1' });
 });
 
@@ -53,7 +53,7 @@ test('the version, files and filter are the last columns of the CSV', async (t) 
 for (const command of ['summary', 'describe', 'traffic', 'trace', 'timeline', 'diff']) {
   test(`the Markdown of ${command} ends with what made it`, async (t) => {
     const files = [PLAIN, COMPRESSED].map((name) => `${name} (${fileOf(name).bytes.toLocaleString('en-US')} bytes)`).join(', ');
-    const line = await lastLine([command, '-f', 'markdown', '--since', '+0s', PLAIN, COMPRESSED]);
+    const line = lastLine(await runCli([command, '-f', 'markdown', '--since', '+0s', PLAIN, COMPRESSED]));
     t.is(line, `Made by kafka-dissect ${version} from ${files}. Filter: --since +0s`);
   });
 }

@@ -11,7 +11,7 @@ import { errorCodeOf } from '../helpers/error-codes.ts';
 import { captureOf, frame, metadata, type ScriptedExchange, timeAt } from '../helpers/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { onTerminal } from '../helpers/terminal.ts';
 import { batch, commit, fetchExchange, idOf, produce, topicNames } from '../helpers/traffic-lab.ts';
@@ -91,7 +91,7 @@ test('a filter by name finds exchanges of a file before the name comes, and coun
 });
 
 test('in a pipe it names the id that would have matched', async (t) => {
-  const { stdout, stderr } = await runCli([...choose('topic:orders'), '-'], { input: lateName });
+  const { stdout, stderr } = await spawnCli([...choose('topic:orders'), '-'], { input: lateName });
   t.is(stdout.match(/Produce/g)?.length, 1);
   t.regex(stderr, new RegExp(`could not judge 2 exchanges.*topic:${idOf('orders')}`));
 });
@@ -105,7 +105,7 @@ test('a filter takes an id, which is explained once', async (t) => {
 test('the page does not call a producer unseen that the filter left out', async (t) => {
   const reads = fetchExchange(2, { 'orders-0': { fetchOffset: 120 } }, { 'orders-0': { records } });
   const input = captureOf({ script: [produce(1, { 'orders-0': { records } })] }, { client: '10.0.0.8:40000', script: [reads] });
-  const { stdout } = await runCli(['report', '--client', '10.0.0.8', '-'], { input });
+  const { stdout } = await spawnCli(['report', '--client', '10.0.0.8', '-'], { input });
   const topics = /<section id="topics">.*?<\/section>/s.exec(stdout)?.[0].replace(/<[^>]*>/g, ' ') ?? '';
   t.log(topics);
   t.regex(topics, /orders .*fetched 5 records/);

@@ -3,7 +3,7 @@ import { diff } from '../../src/library/diff.ts';
 import { summary } from '../../src/library/summary.ts';
 import { timeline } from '../../src/library/timeline.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { spawnCli } from '../helpers/run-cli.ts';
 import { sampleMessages } from '../helpers/sample-capture.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 
@@ -29,7 +29,7 @@ for (const [what, [after, addresses]] of Object.entries(translations)) {
   const capture = pcapFile(before.flatMap((packet, index) => [packet, after[index] as Uint8Array]));
 
   test(`where ${what} is translated in the capture, exchanges are printed twice and said to be the same`, async (t) => {
-    const { stdout, stderr } = await runCli(['-f', 'ndjson', '-'], { input: capture });
+    const { stdout, stderr } = await spawnCli(['-f', 'ndjson', '-'], { input: capture });
     t.is(stdout.trimEnd().split('\n').length, 2 * EXCHANGES);
     t.true(stderr.includes(`${EXCHANGES} exchanges are there twice, before and after address translation (NAT): ${addresses}`), stderr);
   });

@@ -10,7 +10,7 @@ import {
   type ScriptedConnection,
   type ScriptedExchange,
 } from '../helpers/lab.ts';
-import { runCli, runInProcess } from '../helpers/run-cli.ts';
+import { runInProcess, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { fc } from '../helpers/seeded.ts';
 import { batch, produce } from '../helpers/traffic-lab.ts';
@@ -193,7 +193,7 @@ const describeAlterDescribe = captureOf(
 );
 
 test('proxy legs: NDJSON and flat rows have both legs, and mark the forwarded one', async (t) => {
-  const printed = async (...args: string[]) => (await runCli(['-q', ...args, '-'], { input: describeAlterDescribe })).stdout.trimEnd();
+  const printed = async (...args: string[]) => (await spawnCli(['-q', ...args, '-'], { input: describeAlterDescribe })).stdout.trimEnd();
   const marks = (lines: string) => lines.split('\n').map((line) => JSON.parse(line).duplicateOf);
   t.deepEqual(marks(await printed()), [0, undefined, 0, undefined]);
   t.deepEqual(marks(await printed('--rows', 'config')), [0, null, 0, null]);
@@ -210,7 +210,7 @@ test('proxy legs: a terminal shows each exchange and each write once, with the r
 });
 
 test('proxy legs: --server with the real broker prints its leg', async (t) => {
-  const lines = async (...args: string[]) => (await runCli(['-q', '-f', 'line', ...args, '-'], { input: describeAlterDescribe })).stdout;
+  const lines = async (...args: string[]) => (await spawnCli(['-q', '-f', 'line', ...args, '-'], { input: describeAlterDescribe })).stdout;
   t.deepEqual((await lines()).match(/[\d.]+:9092/g), ['127.0.0.1:9092', '127.0.0.1:9092']);
   t.deepEqual((await lines('--server', BROKER)).match(/[\d.]+:9092/g), [BROKER, BROKER]);
 });

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { repeated, scripted } from '../helpers/tcp-script.ts';
 import { exchanges, lostSegment } from '../helpers/tcp-situations.ts';
 import { pageOf as writtenPage } from './incident.ts';
@@ -25,14 +25,14 @@ test('a redacted page names no host', async (t) => {
 test('a fault is red only where it did harm', async (t) => {
   const toneOfLoss = async (repairMillis: number) => {
     const input = scripted([...exchanges(12), ...repeated(5, 1000, (at) => lostSegment(1000 + at, repairMillis))]);
-    return /class="band (down|notice)"/.exec((await runCli(['report', '-'], { input })).stdout)?.[1];
+    return /class="band (down|notice)"/.exec((await spawnCli(['report', '-'], { input })).stdout)?.[1];
   };
   t.deepEqual([await toneOfLoss(120), await toneOfLoss(300)], ['notice', 'down']);
 });
 
 test('the lane of a lossy path says how many segments were retransmitted', async (t) => {
   const input = scripted([...exchanges(12), ...repeated(5, 1000, (at) => lostSegment(1000 + at, 300))]);
-  t.true((await runCli(['report', '-'], { input })).stdout.includes('>loss: 5 segments retransmitted<'));
+  t.true((await spawnCli(['report', '-'], { input })).stdout.includes('>loss: 5 segments retransmitted<'));
 });
 
 test("the network lane of a slow follower has its round trip beside another follower's", async (t) => {

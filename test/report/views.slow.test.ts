@@ -10,7 +10,7 @@ import { tarArchive, zipArchive } from '../helpers/archives.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { connectionOnPort, range } from '../helpers/group-lab.ts';
 import { captureOf } from '../helpers/lab.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { sameValue } from '../helpers/same-value.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { sweep } from '../helpers/sweep.ts';
@@ -176,7 +176,7 @@ inBrowser(`the table of rates does not call a producer unseen that the filter le
   const reads = fetchExchange(2, { 'orders-0': { fetchOffset: 120 } }, { 'orders-0': { records } });
   const input = captureOf({ script: [produce(1, { 'orders-0': { records } })] }, { client: '10.0.0.8:40000', script: [reads] });
   const path = join(folder, 'filtered.html');
-  await runCli(['report', '--client', '10.0.0.8', '-o', path, '-'], { input });
+  await spawnCli(['report', '--client', '10.0.0.8', '-o', path, '-'], { input });
   const { page } = await opened(`${path}#rates=1`);
   t.is(await textOf(page.locator('#topics td.producers')), 'none match');
 });

@@ -1,7 +1,7 @@
 import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import anyTest, { type Implementation } from 'ava';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { MISSING } from './needs.ts';
 import { COMMAND, unbroken, Wine } from './wine.ts';
 
@@ -35,7 +35,7 @@ test('Windows prints the same exchanges as Linux', async (t) => {
 test('Windows reads a capture from a pipe, and writes to one', async (t) => {
   // The `type` of Wine's cmd.exe damages binary files, so Node makes the pipes.
   const program = `fs.writeSync(1, child_process.execFileSync(process.execPath, [process.argv[1]], { input: fs.readFileSync('${SMALL}') }))`;
-  t.like(wine.node('-e', program, COMMAND), { code: 0, stdout: (await runCli(['-'], { input: readFileSync(SMALL) })).stdout });
+  t.like(wine.node('-e', program, COMMAND), { code: 0, stdout: (await spawnCli(['-'], { input: readFileSync(SMALL) })).stdout });
 });
 
 test('Windows finds captures by a pattern in any case, and in a folder with a stray quote', (t) => {

@@ -15,6 +15,7 @@ import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { describeConfigsRequest, describeConfigsResponse } from '../../helpers/kafka-script.ts';
 import { addressBytes, bigEndian, concat, hex, pcapFile, tcpConversation } from '../../helpers/packets.ts';
 import { runCli } from '../../helpers/run-cli.ts';
+import { scratchFile } from '../../helpers/scratch.ts';
 import { recordTls } from '../../helpers/tls-recording.ts';
 
 const text = (value: string) => Buffer.from(value, 'latin1');
@@ -48,6 +49,8 @@ const headers: readonly Pieces[] = [
   { title: 'version 1, unknown', header: text('PROXY UNKNOWN\r\n'), source: null },
   { title: 'version 2, IPv4', header: version2(0x21, 0x11, tcp4), source: '203.0.113.24:51544' },
   { title: 'version 2, IPv6 and a value behind', header: version2(0x21, 0x21, tcp6, [4, 0, 1, 0]), source: '[2001:db8::24]:51544' },
+  { title: 'version 2, too short for its IPv4 addresses', header: version2(0x21, 0x11, tcp4.slice(0, -1)), source: null },
+  { title: 'version 2, too short for its IPv6 addresses', header: version2(0x21, 0x21, tcp6.slice(0, -1)), source: null },
   { title: 'version 2, a Unix socket', header: version2(0x21, 0x31, new Array(216).fill(0x2f)), source: null },
   { title: "version 2, the balancer's own health check", header: version2(0x20, 0, []), source: null },
 ];
@@ -170,7 +173,8 @@ test('a PROXY header without a response from the server is reported', async (t) 
     [messages, false],
     [messages.slice(0, 2), true],
   ] as const) {
-    const { stdout, stderr } = await runCli(['-f', 'ndjson', '-'], { input: pcapFile(tcpConversation({ messages: said })) });
+    const capture = scratchFile(t, 'a.pcap', pcapFile(tcpConversation({ messages: said })));
+    const { stdout, stderr } = await runCli(['-f', 'ndjson', capture]);
     t.is(/packet 5: not-kafka: a PROXY protocol header, and no response/.test(stderr), isReported, stderr);
     t.is(JSON.parse(stdout).status, isReported ? 'unanswered' : 'complete');
   }

@@ -23,7 +23,7 @@ import {
 } from '../../../helpers/lab.ts';
 import { pcapFile, tcpConversation } from '../../../helpers/packets.ts';
 import { PROVENANCE } from '../../../helpers/provenance.ts';
-import { runCli } from '../../../helpers/run-cli.ts';
+import { spawnCli } from '../../../helpers/run-cli.ts';
 import { sampleMessages } from '../../../helpers/sample-capture.ts';
 import { produce } from '../../../helpers/traffic-lab.ts';
 
@@ -59,7 +59,7 @@ test('a connection that is there before and after address translation counts onc
   const requests = async (options: Options) => of(await summarise([translated], options), 'api').map((row) => row.requests);
   t.deepEqual(await requests({}), [6]);
   for (const server of ['192.0.2.2', '192.0.2.3']) t.deepEqual(await requests({ filter: { server } }), [3]);
-  const { stderr } = await runCli(['-'], { input: translated });
+  const { stderr } = await spawnCli(['-'], { input: translated });
   t.deepEqual(stderr.match(/3 exchanges are there twice.*/g), [
     '3 exchanges are there twice, before and after address translation (NAT): 192.0.2.2:9092 and 192.0.2.3:9092 are one server; in NDJSON and CSV, duplicateOf marks the copies',
   ]);

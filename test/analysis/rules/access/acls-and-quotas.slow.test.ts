@@ -5,7 +5,7 @@ import { quotaKeys } from '../../../../src/protocol/schema/quotas.ts';
 import { aclChange, connectionFrom, createTopic, exchange, OK, quota } from '../../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
 import { captureOf, describeConfigs, type ScriptedConnection, type ScriptedExchange } from '../../../helpers/lab.ts';
-import { runCli } from '../../../helpers/run-cli.ts';
+import { runCli, spawnCli } from '../../../helpers/run-cli.ts';
 import { scratchFile } from '../../../helpers/scratch.ts';
 import { batch, produce } from '../../../helpers/traffic-lab.ts';
 import { testAdvice } from '../advice-cases.ts';
@@ -259,7 +259,7 @@ const changes = captureOf(
     listedQuota(60, 'client-id', 'shop', 2048),
   ),
 );
-const timeline = async (...options: string[]) => String((await runCli(['timeline', '-q', ...options, '-'], { input: changes })).stdout);
+const timeline = async (...options: string[]) => String((await spawnCli(['timeline', '-q', ...options, '-'], { input: changes })).stdout);
 
 test('timeline shows the changes of ACLs and quotas, also between two listings', async (t) => {
   t.regex(
