@@ -58,6 +58,11 @@ const shutdown = connectionFrom(
 
 const leavesIsr = connectionFrom('monitor', [ordersMetadata(0), ordersMetadata(15, { isrNodes: [1, 2] })]);
 const ignored = ['a', 'b'].map((id) => connectionFrom(id, [unanswered(write(1))], { server: BROKER_3, closedBy: null }));
+const frozen = ['a', 'b'].map((id) =>
+  connectionFrom(id, [describeConfigs(9, 'topic:orders', []), describeConfigs(10, 'topic:orders', [], { takes: 30 })], {
+    server: BROKER_3,
+  }),
+);
 
 const compact = set(2, 'cleanup.policy', 'compact');
 const keyless = (at: number) => shop(write(1, 0, BY_ID), write(at, INVALID_RECORD, BY_ID));
@@ -92,6 +97,21 @@ const cases: Readonly<Record<string, readonly [readonly ScriptedConnection[], ..
   'a broker that froze before the capture is silent and leaves the ISR': [[leavesIsr, ...ignored], /^broker-unresponsive: .* broker 3/],
   'not if it stays in the ISR': [[monitor, ...ignored], /^answer-overdue/],
   'a broker that follows again is back': [[monitor, ...stopped, follower(1, 10), follower(30, 60)], /back within 20 s\.$/],
+  'a frozen broker that follows again is unresponsive until it responds': [
+    [monitor, ...frozen, follower(1, 10), follower(25, 60)],
+    /^broker-unresponsive: No response came from broker 3 for 30 s/,
+  ],
+  'NOT_ENOUGH_REPLICAS from two brokers is a symptom of a short ISR at one of them': [
+    [
+      leavesIsr,
+      shop(write(16, TOO_FEW_REPLICAS)),
+      connectionFrom('shop', [produce(17, { 'orders-1': { records: [batch(1)], errorCode: TOO_FEW_REPLICAS } })], {
+        server: '10.0.0.2:9092',
+        handshake: false,
+      }),
+    ],
+    /^isr-shrunk/,
+  ],
   'a broker with a host name is the follower that vanished': [[byName(), ...stopped, follower(1, 10)], /^broker-stopped: Broker 3 /],
   'a broker with a host name is the replica that left the ISR': [
     [byName(ordersMetadata(20, { host: 'kafka-N', isrNodes: [1, 2] })), ...stopped],

@@ -133,6 +133,18 @@ scenes('restarts', /^(restarted|connected again|opened).*/, [
   ['it still knows its broker', [run(0, 1), closing(1, write(5))], 'opened a connection', AGAIN('2nd', '3.8 s'), 'opened a connection'],
 ]);
 
+const httpRequestTo = (server: string): ScriptedConnection => ({
+  client: '10.0.0.8:50000',
+  server,
+  script: [{ from: 'client', at: 2, bytes: Buffer.from('GET / HTTP/1.1\r\nHost: example.org\r\n\r\n') }],
+});
+
+// biome-ignore format: a table
+scenes('unreadable connections', /.*no readable request.*/, [
+  ['one to a broker is shown', [app(write(1)), httpRequestTo('10.0.0.1:9092')], 'opened a connection (no readable request)'],
+  ['one to a web server is left out', [app(write(1)), httpRequestTo('10.0.0.5:80')]],
+]);
+
 // biome-ignore format: a table
 scenes('records', /(?<=^Fetch.*→ ).*/, [
   ['a Fetch in the middle of a batch gets all of it', [app(fetchExchange(1, { 'a-0': { fetchOffset: 95 } }, { 'a-0': { records: [batch(100)] } }))],
