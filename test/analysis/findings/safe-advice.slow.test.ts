@@ -2,6 +2,7 @@ import test from 'ava';
 import { apiKeyNamed } from '../../../src/protocol/schema/api-keys.ts';
 import { errorFacts } from '../../../src/protocol/schema/error-table.ts';
 import { connectionFrom, ordersMetadata } from '../../helpers/cluster-lab.ts';
+import { commits, everySecond, writes } from '../../helpers/consumer-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
 import { changed, connectionOnPort, endTxn, epoch, heartbeat, initProducerId, leave } from '../../helpers/group-lab.ts';
 import { findingsIn } from '../rules/scene.ts';
@@ -35,6 +36,11 @@ for (const [api, error, expected] of [
   ['Metadata', 'LEADER_NOT_AVAILABLE', /LastKnownElr/],
   ['ElectLeaders', 'ELIGIBLE_LEADERS_NOT_AVAILABLE', /LastKnownElr/],
   ['StreamsGroupHeartbeat', 'GROUP_MAX_SIZE_REACHED', /raise group\.streams\.max\.size/],
+  ['Produce', 'INVALID_PRODUCER_EPOCH', /close the fenced one/],
+  ['Heartbeat', 'FENCED_INSTANCE_ID', /Keep the member that took over/],
+  ['OffsetDelete', 'GROUP_SUBSCRIBED_TO_TOPIC', /stop its consumers of that topic/],
+  ['DeleteRecords', 'UNKNOWN_TOPIC_OR_PARTITION', /nothing left to delete/],
+  ['JoinGroup', 'INVALID_SESSION_TIMEOUT', /one at a time, letting each rejoin its ISRs/],
   ['OffsetDelete', 'NON_EMPTY_GROUP', /not consumers/],
   ['Fetch', 'CORRUPT_MESSAGE', /^failure/],
   ['CreateTopics', 'INVALID_TOPIC_EXCEPTION', /collides/],
@@ -87,6 +93,32 @@ test('max.poll.records is not advised if one of the consumers is librdkafka', as
   t.regex(advice, /fewer records between polls/);
   t.notRegex(advice, /max\.poll\.records/);
 });
+
+const commitBy = (memberId: string, at: number, offset: number) => changed(commits(at, offset), { memberId });
+
+// The member "app" commits offset 10 at 5 s, and leaves at 20 s. The records from offset 10 are written at `writtenAt`.
+for (const [situation, writtenAt, otherCommits, isNamed] of [
+  ['no other member commits', 6, [], true],
+  ['a successor repeats it', 6, [commitBy('other', 30, 10), commitBy('other', 90, 10)], true],
+  ['a predecessor committed it first', 6, [commitBy('other', 0.5, 10)], true],
+  ['a successor gets past it', 6, [commitBy('other', 30, 10), commitBy('other', 90, 12)], false],
+  ['a successor repeats it with nothing to read', 99, [commitBy('other', 30, 10), commitBy('other', 90, 10)], false],
+  ['its records were written after the member left', 99, [], false],
+] as const)
+  test(`the offset of a hung member is ${isNamed ? '' : 'not '}named if ${situation}`, async (t) => {
+    const advice = await adviceIn([
+      { ...connectionOnPort('writer', 9, writes(0, 0), writes(writtenAt, 10)), client: '10.0.0.8:40000' },
+      connectionOnPort('app', 0, heartbeat(1, 'app'), commitBy('app', 5, 10), leave(20, 'app', 'consumer poll timeout has expired.')),
+      connectionOnPort(
+        'other',
+        1,
+        [...otherCommits, ...everySecond(100, (at) => heartbeat(at + 0.2, 'other'))].sort((one, other) => one.at - other.at),
+      ),
+    ]);
+
+    t.regex(advice, /thread dump/);
+    t.is(advice.includes('committed past offset'), isNamed, advice);
+  });
 
 test('a poll timeout begins when the consumer stopped polling', async (t) => {
   const finding = (await findingsIn(recording('members-hang-in-turn'))).find(({ code }) => code === 'group-unsettled');

@@ -65,14 +65,21 @@ function missingMember(model: Model, timeout: PollTimeout, lastJoinAt: Instant |
 
 /** The committed offsets at which a member stopped, if records wait there and no member has committed any of them since. */
 export function unpassedOffsets(model: Model, group: Group, { member, request }: PollTimeout): PartitionOffset[] {
+  const leftAt = secondsAt(request.answeredAt);
   const end = secondsAt(model.capture.end);
   return (offsetsByGroup(model).get(group) ?? []).flatMap((committedOffset) => {
     const { partition, committed, log } = committedOffset;
-    if (committed.value === null || committedOffset.member !== member) return [];
+    // A successor may repeat the member's offset, just as the member may have repeated that of a predecessor.
+    const isOfMember = committedOffset.advancingMember === member || committedOffset.member === member;
+    if (committed.value === null || !isOfMember) return [];
+
+    // Records that were written after the member left cannot have made it hang.
+    const logEndAtLeave = log?.highWatermark.at(leftAt) ?? null;
+    if (logEndAtLeave !== null && logEndAtLeave <= committed.value) return [];
 
     const hasWaitingRecords = (log?.highWatermark.value ?? 0) - committed.value > MAX_UNSEEN_MARKERS;
     // A consumer may commit as it leaves.
-    const hasMovedSince = movedAt(committedOffset) > secondsAt(request.answeredAt) + POLL_TOLERANCE_MILLIS / 1000;
+    const hasMovedSince = movedAt(committedOffset) > leftAt + POLL_TOLERANCE_MILLIS / 1000;
     const wouldShowCommit = commitsHiddenSince(model, committedOffset, end) === null;
     return hasWaitingRecords && !hasMovedSince && wouldShowCommit ? { partition, offset: committed.value } : [];
   });
