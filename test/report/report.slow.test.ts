@@ -87,6 +87,17 @@ test('a write that a lagging broker has not applied is marked as not confirmed',
   t.notRegex(JSON.stringify([report.marks, report.findings]), /no effect/);
 });
 
+test('the report has the ongoing problem first, and marks no other problem', async (t) => {
+  const { report } = await pageOf('test/data/findings/ongoing-and-over.pcap.gz');
+  const problems = report.findings.filter(({ severity }) => severity === 'problem');
+
+  t.regex(problems[0]?.title ?? '', /exports-worker/);
+  t.deepEqual(
+    problems.map(({ isOngoing }) => isOngoing),
+    [true, undefined],
+  );
+});
+
 test('a frozen broker is down in its lane, and slow in its chart', async (t) => {
   const { report } = await pageOf('test/data/cluster/broker-frozen.pcap.gz');
   const [lane, ...others] = report.brokers.filter(({ bands }) => bands.some(({ tone }) => tone === 'down'));

@@ -40,12 +40,12 @@ test("a group's page leads from the group to the broker that has its partition",
   t.regex((await pageOf(['--group', 'dispatch'], NO_COORDINATOR)).replace(/\s+/g, ' '), CHAIN);
 });
 
-/** Lists two partitions of a topic. The only replica of partition 1 is on broker 2, which is down. */
-function listing(name: string) {
+/** Lists two partitions of a topic. Partition 1 is on the brokers `replicaNodes`, which are down. */
+function listing(name: string, replicaNodes = [2]) {
   const scripted = metadata(1, [[1, '10.0.0.1', 9092]]);
   const partitions = [
     { errorCode: 0, partitionIndex: 0, leaderId: 1, leaderEpoch: 0, replicaNodes: [1], isrNodes: [1], offlineReplicas: [] },
-    { errorCode: 5, partitionIndex: 1, leaderId: -1, leaderEpoch: 1, replicaNodes: [2], isrNodes: [2], offlineReplicas: [2] },
+    { errorCode: 5, partitionIndex: 1, leaderId: -1, leaderEpoch: 1, replicaNodes, isrNodes: [2], offlineReplicas: replicaNodes },
   ];
   const topics = [{ errorCode: 0, name, topicId: idOf(name), isInternal: true, topicAuthorizedOperations: 0, partitions }];
   return connectionFrom('ops', [{ ...scripted, response: { ...scripted.response, topics } }]);
@@ -77,6 +77,11 @@ for (const [about, topic, key, keyType, isSymptom] of [
     t.is(refused?.causedBy, isSymptom ? offline?.id : null);
     t.is(offline?.title?.endsWith('has no coordinator'), isSymptom);
   });
+
+test('the advice for a missing coordinator with two replicas has the start order', async (t) => {
+  const rows = await findingsIn([listing('__consumer_offsets', [2, 3]), lookups('a', 0)]);
+  t.regex(rows.flatMap(({ advice }) => advice ?? []).join('\n'), /LastKnownElr.* bring back brokers 2 and 3/);
+});
 
 test('an offline log directory explains the ISR and the storage error', async (t) => {
   const [problem, ...others] = await findingsIn(OFFLINE_DIR);

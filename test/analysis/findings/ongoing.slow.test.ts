@@ -1,10 +1,17 @@
 import test from 'ava';
+import { Chalk } from 'chalk';
 import { newestFindingRows } from '../../../src/analysis/queries/traffic/newest-findings.ts';
 import type { FindingRow } from '../../../src/contract/rows.ts';
+import type { SummaryRecord, Unread } from '../../../src/index.ts';
+import { Cells } from '../../../src/output/tables/cells.ts';
+import { LiveView } from '../../../src/output/tables/live-view.ts';
+import { RowTimes } from '../../../src/output/tables/row-times.ts';
+import { TablePrinter } from '../../../src/output/tables/table.ts';
+import { createTheme } from '../../../src/output/theme.ts';
 import { connectionFrom, ordersMetadata } from '../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
 import { endTxn, range } from '../../helpers/group-lab.ts';
-import { captureOf } from '../../helpers/lab.ts';
+import { captureOf, timeAt } from '../../helpers/lab.ts';
 import { runInProcess } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { worsened } from '../../helpers/worsened.ts';
@@ -66,6 +73,17 @@ test('rows stay in order of harm, whichever is ongoing', async (t) => {
     { clientId: 'shop', isOngoing: undefined },
     { clientId: 'till', isOngoing: true },
   ]);
+});
+
+test('the live screen marks the ongoing problem, and does not call the other one over', async (t) => {
+  const theme = createTheme(new Chalk({ level: 0 }));
+  const times = new RowTimes('utc', { firstTime: timeAt(0), lastTime: timeAt(105) });
+  const cells = new Cells(theme, times, { captures: [], keyLogs: [], isRedacted: false });
+  const record = { packets: 1, unread: [] as readonly Unread[] } as SummaryRecord;
+  const rows = { flows: [], groups: [], recentFindings: newestFindingRows(await modelOf(worseThenOngoing())) };
+
+  const screen = new LiveView().lines(rows, record, new TablePrinter(200, theme), cells, 50).join('\n');
+  t.regex(screen, /may not be over.*✖ +\[still going on\].*INVALID_TXN_STATE.*✖[^[]*INVALID_PRODUCER_ID_MAPPING/s);
 });
 
 for (const words of ['summary', 'summary --full', 'summary --redact', 'describe', 'describe --full'])

@@ -21,6 +21,8 @@ function belowMinIsr(replicaNodes: number[], { rejoins = false } = {}) {
   ];
 }
 
+const offlineLater = connectionFrom('monitor', [ordersMetadata(60, { leaderId: -1, leaderEpoch: 1, isrNodes: [1] })]);
+
 test('the title of a shrunken ISR names min.insync.replicas if that made writes fail', async (t) => {
   const [first] = await findingsIn(belowMinIsr([1, 2, 3]));
   t.like(first, { code: 'isr-shrunk', severity: 'problem', cause: null });
@@ -34,6 +36,7 @@ testAdvice([
   ['isr-shrunk', 'adds a replica once the broker is back', belowMinIsr([1, 3], { rejoins: true }), /"orders" a third replica/, /=1|bring/i],
   ['isr-shrunk', 'keeps min.insync.replicas if no write failed', /count is exact/, /broker 3 back/, /min\.insync/],
   ['broker-stopped', 'includes min.insync.replicas if writes failed', [...belowMinIsr([1, 2, 3]), follower([1, 2, 3, 4, 5], { closedAt: 5.5 })], /broker 3.* min\.insync\.replicas=2/],
+  ['broker-stopped', 'has the start order if a partition is offline', [...belowMinIsr([1, 2, 3]), follower([1, 2, 3, 4, 5], { closedAt: 5.5 }), offlineLater], /LastKnownElr.* start broker 3/],
   ['broker-stopped', 'starts a broker that stayed down', /stays down/, /^Start broker 3/],
   ['broker-stopped', 'looks for the reason once it is back', /refuses the next/, /why broker 3/, /start/i],
   ['broker-stopped', 'suspects no crash after a controlled shutdown', /shutdown is a notice/, /not planned/, /OOM/],
@@ -42,6 +45,7 @@ testAdvice([
   ['leader-changed', 'warns of an unclean election', /no leader is/, /back broker 1.* unclean .* loses/],
   ['leader-changed', 'adds replicas where there is only one', recording('group-has-no-coordinator'), /back broker 2.* add replicas/, /unclean/],
   ['log-dir-offline', 'keeps the disk, and formats a new one', /storage error/, /Do not wipe a failed disk.* --ignore-formatted/],
+  ['log-dir-offline', 'restarts the broker after the repair', /storage error/, /and then restart that broker/],
   ['log-dir-offline', 'has no restart once it works', /works again/, /I\/O error/, /restart/],
   ['answers-slow', 'includes the followers for acks=all', /five late/, /follower/],
   ['answers-slow', 'leaves out followers that do not exist', recording('slow-broker-without-followers'), /disks/, /follower/],

@@ -1,6 +1,6 @@
 import { connectionFrom, ordersMetadata, unanswered } from '../../../helpers/cluster-lab.ts';
 import { testAdvice } from '../advice-cases.ts';
-import { alert, clientHello, closedAfter, read } from './connection-lab.ts';
+import { alert, attempt, clientHello, closedAfter, read } from './connection-lab.ts';
 
 const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
 const place = (name: string) => `test/data/answers/places/${name}.pcap.gz`;
@@ -14,6 +14,7 @@ const nameWithWrongPort = [
   ),
   connectionFrom('', [], { syn: 'refused', closedAt: 2 }),
 ];
+const offlinePartition = connectionFrom('app', [ordersMetadata(0, { leaderId: -1, isrNodes: [3], replicaNodes: [2, 3] }), read(9)]);
 const idleSarama = [connectionFrom('sarama', [read(1), unanswered(read(700))], { closedBy: 'server' })];
 
 // biome-ignore format: a table
@@ -23,6 +24,7 @@ testAdvice([
   ['advertised-unreachable', 'names both ports', place('compose-published-port-differs'), /port 9092 .* 19092/, /resolve/],
   ['advertised-unreachable', 'blames the port if the name led to the right host', nameWithWrongPort, /port 9092 .* 19092/, /resolve/],
   ['advertised-unreachable', 'mentions DNS if that failed', place('compose-name-does-not-resolve'), /resolve on host 192.168.1.23/],
+  ['connection-refused', 'has the start order if a partition is offline', [offlinePartition, attempt('10.0.0.2:9092', 'refused')], /LastKnownElr.* start broker 2/],
   ['connection-refused', 'waits for a starting broker', /was starting/, /wait/, /advertised/],
   ['connection-refused', 'starts no broker that accepts others', /accepts other connections/, /firewall/, /start/i],
   ['connection-refused', 'questions an address that Metadata lacks', /unlike a database/, /10.0.0.5:9092 .* bootstrap\.servers/],
@@ -52,6 +54,7 @@ testAdvice([
   ['version-refused', 'upgrades an old client', /Kafka 4 removed/, /^Upgrade/],
   ['version-refused', 'does not upgrade a client that is too new', /does not offer/, /broker's Kafka version/, /upgrade/i],
   ['not-a-broker', 'corrects an advertised address', /at an advertised address/, /advertised\.listeners.* restart/],
+  ['not-a-broker', 'says which broker to restart', /at an advertised address/, /the broker that advertises it.* restart that broker/],
   ['not-a-broker', 'corrects the client', /a controller/, /bootstrap/, /advertised/],
   ['proxy-header', 'keeps a header that the server expects', /no probable cause/, /reach its broker/, /turn off/],
   ['response-too-large', 'names the limit and the size', recording('answer-too-large-for-client'), /receive\.message\.max\.bytes in client "log-shipper" above 40,1\d\d/],

@@ -1,4 +1,4 @@
-import { commitsAll, consumerConnection, everySecond, keepsUp, writes } from '../../../helpers/consumer-lab.ts';
+import { commits, commitsAll, consumerConnection, everySecond, keepsUp, outOfRange, reads, writes } from '../../../helpers/consumer-lab.ts';
 import { connectionOnPort, heartbeat, leave, offsetFetch } from '../../../helpers/group-lab.ts';
 import type { ScriptedExchange } from '../../../helpers/lab.ts';
 import { testAdvice } from '../advice-cases.ts';
@@ -14,6 +14,13 @@ const stalls = (afterwards: (second: number) => ScriptedExchange[]) => [
   ),
   consumerConnection(everySecond(200, (n) => (n < 100 ? [heartbeat(n), keepsUp(n), commitsAll(n)] : afterwards(n)))),
 ];
+
+const resetToEnd = consumerConnection(
+  heartbeat(0),
+  commits(1, 10),
+  outOfRange(2, 10),
+  reads(3, { offset: 1000, highWatermark: 1000, logStartOffset: 20 }),
+);
 
 testAdvice([
   ['consumer-stopped', 'is a longer capture if a member may only be slow', /^a member hangs/, /capture .* 5 min/, /thread dump|restart/],
@@ -53,6 +60,7 @@ testAdvice([
   ['lock-expired', 'is a longer lock', /^the same records/, /share.record.lock.duration.ms of group "workers"/, /renew/],
   ['records-passed-over', 'resets nothing if the records are gone', /^records were deleted/, /retention of topic "orders"/, /earliest/],
   ['records-passed-over', 'recovers the records that are left', /^a reset to/, /^If.* twice.* earliest/],
+  ['records-passed-over', 'names the group and the partition to reset', [resetToEnd], /stop group "billing" and reset only partition 0/],
   ['records-passed-over', 'does not blame retention after a reset backwards', /^a recreated topic/, /created again/, /retention/],
   ['records-passed-over', 'is a check if the cause is unknown', /^beside 20 kB/, /^Compare/],
   ['records-passed-over', 'does not blame retention beyond the end', /^an offset beyond/, /offset 126.* stored offset/, /retention/],

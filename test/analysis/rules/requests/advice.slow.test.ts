@@ -2,6 +2,7 @@ import { deleteTopic, ordersMetadata } from '../../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
 import { changed, join } from '../../../helpers/group-lab.ts';
 import { alter, apiVersions, saslAuthenticate, saslHandshake } from '../../../helpers/lab.ts';
+import { commit } from '../../../helpers/traffic-lab.ts';
 import { testAdvice } from '../advice-cases.ts';
 import { adminRequest, coordinator, eachSecond, ops, ordersConfig, shop, TOO_FEW_REPLICAS, write } from './request-lab.ts';
 
@@ -25,6 +26,11 @@ const refusedWith = (errorMessage: string) => [
 ];
 const TOO_LARGE = errorCodeOf('MESSAGE_TOO_LARGE');
 const undeletable = changed(deleteTopic(1), {}, { responses: [{ name: 'orders', errorCode: errorCodeOf('TOPIC_DELETION_DISABLED') }] });
+const nonMemberCommit = (at: number) =>
+  changed(commit(at, 'billing', { 'orders-0': { committedOffset: 5, errorCode: errorCodeOf('UNKNOWN_MEMBER_ID') } }), {
+    memberId: '',
+    generationIdOrMemberEpoch: -1,
+  });
 const notDynamic = (keys: string) => {
   const errorMessage = `Cannot update these configs dynamically: ${keys}`;
   const result = { errorCode: errorCodeOf('INVALID_REQUEST'), errorMessage, resourceType: 4, resourceName: '1' };
@@ -105,6 +111,12 @@ testAdvice([
   ['records-refused', 'does not raise a limit twice', [shop(write(3, TOO_LARGE), write(9))], /accepted later/, /Raise/],
   ['request-refused', 'names the broker without the listener', recording('broker-lacks-the-listener'), /10.91.0.11:9098 to broker 2,/],
   ['request-refused', 'does not doubt a topic that was created', recording('topic-created-meanwhile'), /exists now/, /kafka-topics/],
+  [
+    'request-refused',
+    'copies offsets before a change of group id',
+    [ops(...eachSecond(40, nonMemberCommit))],
+    /copy its offsets.* only then restart/,
+  ],
   ['request-refused', 'enables deletion on the controllers', [ops(undeletable)], /topic "orders".* on the controllers/],
   [
     'request-refused',
@@ -128,7 +140,7 @@ testAdvice([
   ],
   ['change-broke-requests', 'states the cost of ending compaction', /^compaction, unless it/, /a key.* deletes old records/],
   ['change-broke-requests', 'asks before an ACL is restored', 'test/data/cluster/acl-deleted.pcap.gz', /^Ask why.* create the ACL again/],
-  ['change-broke-requests', 'asks before a DENY is deleted', /^a DENY on/, /^Ask why.* delete the DENY/],
+  ['change-broke-requests', 'asks before a DENY is deleted', /^a DENY on/, /^Ask why.* delete the DENY that this change created/],
   ['change-broke-requests', 'keeps the first ACL of a topic', /^the first ACL/, /add an ACL/, /delete/],
   ['change-broke-requests', 'does not restore a password', /^a password, unlike/, /leaked.* new password/],
   ['change-broke-requests', "says that a deleted topic's records are gone", /^a deleted topic/, /create it again.* cannot be restored/],

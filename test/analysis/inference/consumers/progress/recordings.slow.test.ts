@@ -125,6 +125,16 @@ test('--until does not hide a consumer that repeats its commit without fetching'
   t.like(await runCli(words), { code: 4 });
 });
 
+test('traffic knows the same lags as summary in the pod of a healthy consumer', async (t) => {
+  const file = 'test/data/answers/places/k8s-healthy-in-the-pod.pcap.gz';
+  const rows = (await traffic(file)).filter((row) => row.type === 'group');
+  t.like(rows[0], { measuredLag: { latest: 0 } });
+  t.deepEqual(
+    (await summary(file)).filter((row) => row.type === 'group'),
+    rows,
+  );
+});
+
 test('traffic has the group of consumers that call assign()', async (t) => {
   const rows = await traffic('test/data/findings/flink-restored-from-savepoint.pcap.gz', { filter: { group: 'fraud-check' } });
   t.deepEqual(

@@ -48,6 +48,11 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
     'falls-behind',
     /offsets in partition 1: 4\/s committed/,
   ],
+  'a hung member beside one that catches up': [
+    { partitions: [FAST, { ...STUCK, member: 1 }], commitsOnlyChanges: true },
+    'unknown',
+    /no commit seen in partition 1/,
+  ],
   'a repair in the last tenth of the capture': [
     { partitions: [{ handled: (second) => 2 * second + 18 * Math.max(0, second - 810) }], seconds: 900 },
     'catches-up',
