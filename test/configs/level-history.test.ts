@@ -182,6 +182,24 @@ const cases: readonly (readonly [title: string, facts: readonly Fact[], changes:
     ['a → b: changed; accepted, described; SET'],
     'b',
   ],
+  [
+    'an unexplained state just after a request to the same broker is a change, even in another capture',
+    [read(0, 'a'), set(20, 'b'), read(20.05, 'c', broker1, { at: at(20.05, 1) })],
+    ['a → b: changed; accepted; SET', 'b → c: changed; described'],
+    'c',
+  ],
+  [
+    'another state at a broker that has confirmed a request is a later change',
+    [set(20, 'b'), read(21, 'b'), read(40, 'c')],
+    ['unknown → b: unknown; accepted, described; SET', 'b → c: changed; described'],
+    'c',
+  ],
+  [
+    'a broker that shows the old state for another resource may be stuck, if a second broker confirmed the request',
+    [read(0, 'a', broker2), set(20, 'b'), read(21, 'b'), read(90, 'a', broker2, INFERRED)],
+    ['a → b: changed; accepted, described; SET'],
+    'unknown',
+  ],
 
   // Several requests
   [
@@ -237,6 +255,18 @@ const cases: readonly (readonly [title: string, facts: readonly Fact[], changes:
     [read(0, 'a'), append(20, 'b'), set(20.005, 'c'), read(40, 'c'), read(90, 'c,b')],
     ['a → a,b: changed; accepted; APPEND', 'a,b → c: changed; accepted, described; SET', 'c → c,b: changed; described'],
     'c,b',
+  ],
+  [
+    'an APPEND whose result was seen is not moved after a concurrent SET',
+    [read(0, 'a'), append(20, 'b'), set(20.005, 'c'), read(21, 'a,b', broker2), read(90, 'c,b')],
+    ['a → a,b: changed; accepted, described; APPEND', 'a,b → c: changed; accepted; SET', 'c → c,b: changed; described'],
+    'c,b',
+  ],
+  [
+    'requests to two brokers that are 50 ms apart on two clocks may have taken effect in the other order',
+    [read(0, 'a'), set(20, 'b'), set(20.05, 'c', { server: broker2, sentAt: at(20.05, 1), answeredAt: at(20.06, 1) }), read(40, 'b')],
+    ['a → c: changed; accepted; SET', 'c → b: changed; accepted, described; SET'],
+    'b',
   ],
 
   // A request without a response
@@ -314,6 +344,18 @@ test('history of a level: a replication throttle that a broker does not list is 
   const history = new LevelHistory({ type: BROKER, name: '1' }, 'leader.replication.throttled.rate', DYNAMIC_TOPIC_CONFIG, servers);
   t.is(outcomeOf(history, [set(20, '1000'), read(90, null, broker1, { isAbsent: true })]).lastState, 'unknown');
 });
+
+for (const [title, members, isInferred] of [
+  ['is not inferred if two responses state it', {}, false],
+  ['is inferred if the new state is from a response for another resource', INFERRED, true],
+  ['is inferred if the new value has no source', { state: { ...UNKNOWN, value: 'b' } }, true],
+] as const) {
+  test(`history of a level: a change ${title}`, (t) => {
+    const history = new LevelHistory(topic, KEY, DYNAMIC_TOPIC_CONFIG, servers);
+    for (const fact of [read(0, 'a'), read(20, 'b', broker1, members)]) fact(history);
+    t.like(history.finish().changes, [{ isInferred }]);
+  });
+}
 
 function outcomeOf(history: LevelHistory, facts: readonly Fact[]) {
   for (const fact of facts) fact(history);

@@ -75,6 +75,12 @@ const screens: readonly (readonly [about: string, command: string[], connections
     [broker(1, created), broker(2, hours(9, 2, '24'))],
     /retention.ms 86400000/,
   ],
+  [
+    'a new topic follows a later default for all brokers',
+    PAGE,
+    [broker(1, created, write(20, 'broker:', BROKER_KEY, DAY))],
+    /retention.ms 86400000/,
+  ],
   ["the controller's default is called so", PAGE, [broker(1, created)], /the defaults are the controller's .*retention.ms 604800000/],
   [
     'a new topic does not differ from an old one by the defaults of the controller',

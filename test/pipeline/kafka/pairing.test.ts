@@ -27,6 +27,9 @@ function produceFlexible(id: number, acks: number, transaction = 0): Uint8Array 
   return request({ apiKey: PRODUCE, version: 9, correlationId: id }, [0, ...transactionalId, 0, acks, 0, 0, 0, 9]);
 }
 
+/** The first bytes of a response of 1 GiB. */
+const hugeHeader = (id: number) => Uint8Array.of(0x40, 0, 0, 0, 0, 0, 0, id);
+
 /** A step whose packet stands so many places further on in the capture. */
 const later =
   (places: number, step: Step): Step =>
@@ -229,6 +232,18 @@ const rows: Row[] = [
     steps: [client(describeConfigsRequest(1, 'a')), server(describeConfigsResponse(1, 'a').subarray(0, 2))],
     exchanges: ['1 unanswered capture-ended 1-1/'],
     told: ['server frame-incomplete 2 2'],
+  },
+  {
+    title: 'a response of 1 GiB is accepted if it has the id of a request',
+    steps: [client(describeConfigsRequest(1, 'a')), server(hugeHeader(1).subarray(0, 4)), server(hugeHeader(1).subarray(4))],
+    exchanges: ['1 partial frame-too-large 1-1/2-'],
+    told: ['server frame-size-invalid 2 1073741828', 'server frame-incomplete 2 8'],
+  },
+  {
+    title: 'a size of 1 GiB with an unknown id does not hide the next response',
+    steps: [client(describeConfigsRequest(1, 'a')), server(hugeHeader(9)), server(describeConfigsResponse(1, 'a'))],
+    exchanges: ['1 complete 1-1/3-3'],
+    told: ['server frame-size-invalid 2', 'server frames-skipped 3 8'],
   },
 ];
 

@@ -161,6 +161,23 @@ const rows: Row[] = [
     tokens: ['\0bob\0secret'],
     told: ['server tcp-gap 4 4'],
   },
+  {
+    title: 'a reply that was lost after its size does not cost the next token its reply',
+    steps: [
+      client(handshake(1)),
+      server(agreed(1)),
+      client(frame(text('n,,n=bob,r=abc'))),
+      server(frame(text('r=abcdef')).subarray(0, 4)),
+      serverGap(8),
+      client(frame(text('c=biws,r=abcdef,p=proof'))),
+      server(frame(text('v=signature'))),
+      client(describeConfigsRequest(2, 'a')),
+      server(describeConfigsResponse(2, 'a')),
+    ],
+    exchanges: ['2 complete 8-8/9-9'],
+    tokens: ['n,,n=bob,r=abc', 'c=biws,r=abcdef,p=proof'],
+    told: ['server tcp-gap 5 8'],
+  },
 ];
 
 for (const { title, steps, exchanges, tokens, told = [] } of rows) {
