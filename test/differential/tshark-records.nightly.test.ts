@@ -12,7 +12,7 @@ function fieldsOf(capture: string, filter: string, ...fields: string[]): string[
   return lines.split('\n').map((line) => line.split('\t'));
 }
 
-/** `VALUE OFFSET` of each record in these versions of an API. tshark 4.0 decodes Produce up to version 8, and Fetch up to version 11. */
+/** `VALUE OFFSET` of each record in these versions of an API. */
 async function rowsOf(capture: string, isWritten: boolean, apiVersion: string): Promise<string[]> {
   const found: string[] = [];
   for await (const { role, value, valueEncoding, offset } of records(capture, { showRecords: true, filter: { apiVersion } }))
@@ -34,12 +34,14 @@ withTshark('written records have the values that tshark shows, and the offsets t
 });
 
 withTshark('fetched records have the values that tshark shows', async (t) => {
-  const expected = fieldsOf(FETCHED, 'kafka.api_key == 1 && kafka.message_value', 'kafka.message_value').flatMap(([all = '']) =>
-    all.split(','),
-  );
+  const responses = fieldsOf(FETCHED, 'kafka.api_key == 1 && kafka.message_value', 'kafka.message_value', 'kafka.response.version');
+  const expected = responses.flatMap(([values = '']) => values.split(','));
+  // tshark 4.0 decodes Fetch up to version 11, and 4.4 up to version 16 (`kafka_apis` in packet-kafka.c).
+  const newestVersion = Math.max(...responses.map(([, version = '']) => Number.parseInt(version, 10)));
+
   t.true(expected.length > 100);
   t.deepEqual(
-    (await rowsOf(FETCHED, false, '0-11')).map((row) => row.split(' ')[0]),
+    (await rowsOf(FETCHED, false, `0-${newestVersion}`)).map((row) => row.split(' ')[0]),
     expected.sort(),
   );
 });

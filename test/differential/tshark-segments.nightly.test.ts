@@ -23,9 +23,26 @@ const preferences = [
   'ipv6.defragment:TRUE',
   'udp.check_checksum:FALSE',
 ];
-const fields = ['frame.number', 'tcp.srcport', 'tcp.dstport', 'tcp.seq_raw', 'tcp.len', 'tcp.checksum.status', 'icmp.type', 'icmpv6.type'];
-/** Values of tcp.checksum.status. */
-const checksumStates: Record<string, string> = { 0: 'wrong', 1: 'right' };
+const fields = [
+  'frame.number',
+  'tcp.srcport',
+  'tcp.dstport',
+  'tcp.seq_raw',
+  'tcp.len',
+  'tcp.checksum',
+  'tcp.checksum_calculated',
+  'icmp.type',
+  'icmpv6.type',
+];
+
+/**
+ * `tcp.checksum.status` depends on the version: an offloaded checksum that covers only the pseudo-header is bad in tshark 4.0 and good in
+ * 4.4 (`partial_cksum` in packet-tcp.c). Both calculate the same full checksum.
+ */
+function checksumState(captured: string, calculated: string): string {
+  if (calculated === '') return 'unknown';
+  return captured === calculated ? 'right' : 'wrong';
+}
 
 /** The segments by tshark, and the number of the last packet it read: of a damaged capture it reads the beginning. */
 async function byTshark(path: string): Promise<{ lines: SegmentLine[]; lastPacket: number }> {
@@ -35,16 +52,14 @@ async function byTshark(path: string): Promise<{ lines: SegmentLine[]; lastPacke
     execFile('tshark', command, { maxBuffer: 1 << 30 }, (_error, stdout) => resolve(stdout));
   });
   const rows = output.split('\n').flatMap((row) => (row === '' ? [] : [row.split('\t')]));
-  const lines = rows.flatMap(([number, source, destination, seq, length, checksum = '', icmp, icmp6]) => {
+  const lines = rows.flatMap(([number, source, destination, seq, length, checksum = '', calculated = '', icmp, icmp6]) => {
     if (source === '' || length === '' || icmp !== '' || icmp6 !== '') return [];
-    return [
-      `packet ${number}: ${source} to ${destination}, seq ${seq}, ${length} bytes, checksum ${checksumStates[checksum] ?? 'unknown'}`,
-    ];
+    return [`packet ${number}: ${source} to ${destination}, seq ${seq}, ${length} bytes, checksum ${checksumState(checksum, calculated)}`];
   });
   return { lines, lastPacket: Number(rows.at(-1)?.[0] ?? 0) };
 }
 
-/** The same by the capture and net stages. What they call offloaded is wrong for tshark. */
+/** The same by the capture and net stages. An offloaded checksum counts as wrong, since it isn't the full checksum. */
 async function byNetStage(path: string, lastPacket: number): Promise<SegmentLine[]> {
   const lines: SegmentLine[] = [];
   const diagnostics = { report: () => {} };

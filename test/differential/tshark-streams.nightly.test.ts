@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import test from 'ava';
 import { describeConfigsRequest, describeConfigsResponse } from '../helpers/kafka-script.ts';
 import { type CapturedPacket, ethernet, Flag, ipv4, pcapFile, tcp } from '../helpers/packets.ts';
@@ -67,13 +67,32 @@ async function rowsOf(...words: string[]): Promise<Record<string, unknown>[]> {
   return ((await runCli([...words, '-q', '-f', 'ndjson'])).stdout.match(/.+/g) ?? []).map((line) => JSON.parse(line));
 }
 
+/**
+ * tshark's stream number for each request, not counting the streams that begin with a SYN-ACK. tshark 4.4 begins one at a SYN-ACK with a new
+ * sequence number, on the assumption that its SYN wasn't captured (`dissect_tcp` in packet-tcp.c). tshark 4.0 doesn't, and neither do we.
+ */
+function streamsByTshark(path: string): number[] {
+  const words = ['-n', '-r', path, '-T', 'fields', '-e', 'tcp.stream', '-e', 'tcp.flags', '-e', 'tcp.len'];
+  const packets = execFileSync('tshark', words, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] })
+    .trimEnd()
+    .split('\n')
+    .map((line) => line.split('\t'))
+    .map(([stream, flags, length]) => ({ stream: Number(stream), flags: Number(flags), length: Number(length) }));
+
+  const firstPackets = packets.filter((packet) => packet === packets.find(({ stream }) => stream === packet.stream));
+  const begunBySynAck = firstPackets.filter(({ flags }) => flags === (Flag.syn | Flag.ack));
+  const requests = packets.filter(({ length }) => length === REQUEST.length);
+  return requests.map(({ stream }) => stream - begunBySynAck.filter((first) => first.stream <= stream).length);
+}
+
 for (const [title, steps] of Object.entries(scenes)) {
-  (hasTshark ? test : test.skip)(`numbers the streams as tshark does after ${title}`, async (t) => {
+  (hasTshark ? test : test.skip)(`numbers the streams as tshark 4.0 does after ${title}`, async (t) => {
     const path = scratchFile(t, 'streams.pcap', captureOf(steps));
-    const { stdout } = spawnSync('tshark', ['-n', '-r', path, '-Y', `tcp.len == ${REQUEST.length}`, '-T', 'fields', '-e', 'tcp.stream']);
+    const streams = streamsByTshark(path);
+    t.true(streams.length >= 2);
     t.deepEqual(
       (await rowsOf(path)).map(({ stream, status }) => `${stream} ${status}`),
-      (stdout.toString().match(/\d+/g) ?? ['none']).map((stream) => `${stream} complete`),
+      streams.map((stream) => `${stream} complete`),
     );
   });
 
