@@ -1,14 +1,14 @@
 import { isIP } from '../base/platform/node.ts';
 import { hostOf, portOf } from '../base/text/endpoint.ts';
 
-/** A Wireshark display filter for an exchange, if only one capture was read. */
+/** A Wireshark display filter for an exchange, if only one capture was read and Wireshark numbers its streams as we do. */
 export function streamFilter(stream: number, correlationId: number): string {
   return `tcp.stream eq ${stream} and kafka.correlation_id == ${correlationId}`;
 }
 
 /**
- * A filter for an exchange if several captures were read. It can't use `tcp.stream`: Wireshark numbers streams per file, and we number them
- * across all files.
+ * A filter for an exchange that doesn't depend on stream numbers. Wireshark's numbers vary with its version and start again in each file,
+ * while ours continue across all files.
  */
 export function endpointsFilter({ client, server }: { readonly client: string; readonly server: string }, correlationId: number): string {
   return `${endpointFilter(client)} and ${endpointFilter(server)} and kafka.correlation_id == ${correlationId}`;

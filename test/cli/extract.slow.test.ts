@@ -3,7 +3,7 @@ import { copyFileSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import type { ExchangeRecord } from '../../src/contract/records.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
 
 const INCIDENT = 'captures/incident-orders-retention.pcap.gz';
@@ -72,7 +72,7 @@ test('TLS connections are taken whole, and read with the same key log', async (t
 });
 
 test('-w - writes to standard output', async (t) => {
-  const { code, stdout } = await runCli(['-q', '-w', '-', SMALL]);
+  const { code, stdout } = await spawnCli(['-q', '-w', '-', SMALL]);
   t.is(code, 0);
   t.true(stdout.includes('Extract by kafka-dissect'));
 });
@@ -102,7 +102,7 @@ test('where the file cannot be written, the exit code is 74', async (t) => {
 
 test('--redact -w rebuilds the packets, and so works on standard input', async (t) => {
   const file = join(scratchFolder(t), 'extract.pcapng');
-  const { code } = await runCli(['-q', '--redact=key', '-w', file, '-'], { input: readFileSync(SMALL) });
+  const { code } = await spawnCli(['-q', '--redact=key', '-w', file, '-'], { input: readFileSync(SMALL) });
   t.is(code, 0);
   t.false(readFileSync(file).includes('orders'));
   const [printed, read] = await Promise.all([runCli(['-q', '--redact=key', SMALL]), runCli(['-q', file])]);
@@ -121,7 +121,7 @@ test('with --redact only the name of the file is written, not its folder', async
 });
 
 test('standard input is refused, since it can be read only once', async (t) => {
-  const { code, stderr } = await runCli(['-w', 'extract.pcapng', '-'], { input: readFileSync(SMALL) });
+  const { code, stderr } = await spawnCli(['-w', 'extract.pcapng', '-'], { input: readFileSync(SMALL) });
   t.is(code, 2);
   t.regex(stderr, /standard input can't be: save it to a file first/);
 });

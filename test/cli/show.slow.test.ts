@@ -4,8 +4,9 @@ import { gunzipSync } from 'node:zlib';
 import test from 'ava';
 import type { ExchangeDetailRecord } from '../../src/contract/exchange-detail.ts';
 import type { ExchangeRecord } from '../../src/contract/records.ts';
-import { pcapFile, tcpConversation } from '../helpers/packets.ts';
-import { runCli, runInProcess } from '../helpers/run-cli.ts';
+import { linuxTest } from '../helpers/linux.ts';
+import { ethernet, Flag, ipv4, pcapFile, tcp, tcpConversation } from '../helpers/packets.ts';
+import { runCli, runInProcess, runScript, spawnCli } from '../helpers/run-cli.ts';
 import { redirectedCapture, sampleFrame } from '../helpers/sample-capture.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 
@@ -174,7 +175,7 @@ test('show marks the latency and throttle time of an unanswered request as unkno
 
 test('standard input is read once: the packets between are not looked for', async (t) => {
   const input = readFileSync(PLAIN_V2);
-  const { code, stdout } = await runCli(['show', '-f', 'tree', '1', '-'], { input });
+  const { code, stdout } = await spawnCli(['show', '-f', 'tree', '1', '-'], { input });
   t.is(code, 0);
   t.regex(stdout, /request {15}first \d+, last \d+; those between are unknown/);
 });
@@ -232,6 +233,41 @@ withTshark('Wireshark finds the packets by either filter', async (t) => {
     t.true(found.includes(requestPackets?.at(-1)?.packet as number), `exchange ${number}`);
     t.true(found.includes(responsePackets?.at(-1)?.packet as number), `exchange ${number}`);
   }
+});
+
+/** A handshake with two different SYN-ACKs, which tshark 4.4 counts as two streams, and then a connection with one exchange. */
+function captureAfterTwoSynAcks(): Uint8Array {
+  const synAcks = [1000, 2000].map((seq) => ethernet(ipv4(tcp(undefined, { sourcePort: 80, flags: Flag.syn | Flag.ack, seq, ack: 1 }))));
+  const messages = [
+    { from: 'client' as const, bytes: sampleFrame('request', 1) },
+    { from: 'server' as const, bytes: sampleFrame('response', 1) },
+  ];
+  return pcapFile([...synAcks, ...tcpConversation({ messages })]);
+}
+
+for (const { title, capture, options, packets } of [
+  { title: 'an exchange after two different SYN-ACKs', capture: captureAfterTwoSynAcks(), options: [], packets: [6, 7] },
+  { title: 'an exchange whose addresses are redacted', capture: captureOf([1, 2]), options: ['--redact'], packets: [4, 5] },
+  { title: 'the request on a redirected connection', capture: redirectedCapture(2), options: [], packets: [4] },
+]) {
+  (hasTshark ? linuxTest : test.skip)(`show's tshark command fits 80 columns, and finds ${title}`, async (t) => {
+    const path = scratchFile(t, 'shown.pcap', capture);
+    const shown = await runInProcess(['show', '1', '--no-color', ...options, path], { columns: 80, rows: 24 });
+    const [command = ''] = /^ *tshark (.*\\\n)*.*/m.exec(shown.stdout.toString()) ?? [];
+    t.notRegex(command, /.{81}/);
+
+    const { stdout, stderr } = await runScript(`${command.replace('CAPTURE', '"$CAPTURE"')} -T fields -e frame.number`, { CAPTURE: path });
+    t.deepEqual(stdout.match(/\d+/g)?.map(Number), packets, stderr);
+  });
+}
+
+test('show filters by addresses and ports for people, and by the stream number in NDJSON', async (t) => {
+  const capture = scratchFile(t, 'two-syn-acks.pcap', captureAfterTwoSynAcks());
+  const { stdout } = await runCli(['show', '-f', 'tree', '1', capture]);
+  t.regex(stdout, /display filter +(ip\.addr == [\d.]+ and tcp\.port == \d+ and ){2}kafka\.correlation_id == 1\n/);
+
+  const [shown] = await show('1', capture);
+  t.is(shown?.detail.wireshark.displayFilter, 'tcp.stream eq 1 and kafka.correlation_id == 1');
 });
 
 const mistakes: readonly (readonly [words: readonly string[], message: RegExp])[] = [
