@@ -74,8 +74,8 @@ export interface FrameCounts {
 
 /**
  * A client that sends its FIN after this long a wait, with data still unacknowledged, is taken to have timed out. After a shorter wait, it
- * may only have half-closed, and responses may follow. The value is a heuristic, the same as `TIMEOUT_MILLIS`: far above a round trip, and
- * below the default `request.timeout.ms` of 30 s, which applications may lower.
+ * may only have half-closed, and responses may follow. The value is a heuristic: far above a round trip, and below the default
+ * `request.timeout.ms` of 30 s, which applications may lower.
  */
 const CLIENT_TIMEOUT_NANOS = 5e9;
 /** The memory that a `Frame` takes beside its bytes, measured on Node 24. */
