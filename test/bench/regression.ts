@@ -7,7 +7,7 @@ const MARGIN = 1.8;
 /** An extra allowance for latency figures, which include the time spent waiting for a processor. */
 const SCHEDULING_MILLIS = 50;
 
-/** The figures of a `--short` run, keyed by row and figure name. */
+/** The figures of a `--short` run, keyed by row and figure name. A ratio to tshark must hold with both tshark 4.0 and 4.4. */
 type Baselines = Readonly<Record<string, number>>;
 
 export function readBaselines(): Baselines {

@@ -224,17 +224,18 @@ export interface GivenCapture {
   readonly port: number;
 }
 
-/** Measures the commands of an investigation. tshark runs only once, since it can take minutes on the traffic of a busy broker. */
+/** Measures the commands of an investigation. Use tshark 4.4 or later: 4.0 can take minutes on the traffic of a busy broker. */
 export async function investigation({ file, topic, port }: GivenCapture, runs: number): Promise<Figure[]> {
   const command = (...words: string[]): Command => [...DISSECT, ...words, '--quiet', file];
   const commands = {
     tcpdump: tcpdump(file),
+    tshark: tshark(file, port),
     default: command(),
     summary: command('summary', '--format', 'table'),
     'describe topic': command('describe', 'topic', topic, '--format', 'table'),
     report: command('report', '--output', '/dev/null'),
   };
-  const costs = { ...(await measure(commands, runs)), ...(await measure({ tshark: tshark(file, port) }, 1)) };
+  const costs = await measure(commands, runs);
   return [
     ...Object.entries(costs).flatMap(([name, cost]) => [
       figure('capture', `${name}, wall`, cost.wallSeconds, 's', null),
