@@ -5,7 +5,7 @@ import type { RequestDigest } from './request-digest.ts';
 
 /** What identifies a connection in the output. */
 export interface ConnectionName {
-  /** The connection's number from 0, equal to Wireshark's `tcp.stream`. */
+  /** The connection's number from 0, equal to `tcp.stream` in Wireshark 4.0. */
   readonly stream: number;
   /** `192.0.2.1:51234`, `[2001:db8::1]:9092`. */
   readonly client: string;

@@ -10,7 +10,7 @@ export type SinkOpener = (entry: FlowEntry) => StreamSink;
 
 /** A connection in the reassembler's flow table, with its addresses, its links to related entries, and counters for the limits. */
 export class FlowEntry implements DeliveryOwner {
-  /** The connection's number, equal to Wireshark's `tcp.stream`. */
+  /** The connection's number, equal to `tcp.stream` in Wireshark 4.0. */
   readonly stream: number;
   readonly key: FlowKey;
   readonly connection: Connection;

@@ -48,7 +48,7 @@ export interface Suspension extends StreamSinkFactory {
 
 /** A TCP connection as the next stage sees it. */
 export interface TcpConnection {
-  /** The connection's number from 0, equal to Wireshark's `tcp.stream`. */
+  /** The connection's number from 0, equal to `tcp.stream` in Wireshark 4.0. */
   readonly stream: number;
   /** The endpoint that sends direction 0 or 1: `192.0.2.1:51234`. */
   endpoint(direction: Direction): string;
