@@ -78,7 +78,7 @@ function checkLag(scope: Scope, run: Run): void {
 
   const partlyJudged = states.filter(({ isProgressPartial }) => isProgressPartial);
   if (partlyJudged.length === 0) return;
-  note(message`Passed for ${groupList(partlyJudged)}, but only in the partitions whose lag the capture shows`);
+  note(message`Passed for ${groupList(partlyJudged)}, but only in the partitions whose lag could be measured`);
 }
 
 function groupList(states: readonly { readonly group: string }[]): Message {
