@@ -62,7 +62,8 @@ export class DecodeReports {
   }
 
   #reportError(exchange: Exchange, frame: Frame, side: MessageSide, { error, plan }: Decoded): void {
-    if (error === null) return;
+    // The Kafka stage has reported a wrong client id as `request-header-malformed`.
+    if (error === null || error.path === 'header.clientId') return;
     const where = error.path === '' ? '' : ` at ${error.path}`;
     const message = `${plan.name}${where}, offset ${error.offset + (frame.omittedBytes ?? 0)}: ${error.message}`;
     const bytes = frame.size + 4;

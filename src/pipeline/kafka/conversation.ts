@@ -226,12 +226,20 @@ export class Conversation implements BufferOwner, LegTransport {
   /** The frame of a wanted request ended, or was damaged. */
   requestFrame(request: PendingRequest, frame: Frame): void {
     request.frame = frame;
-    if (!request.expectsNoResponse && request.response === null) this.#keepFrame(request, frame);
-    if (request.response !== null) this.#emit(request, frame, request.response, stateWithResponse(request.response.damage), null);
+    if (request.earlyOutcome === null) {
+      if (!request.expectsNoResponse) this.#keepFrame(request, frame);
+      return;
+    }
+
+    const { response, responseState, reason, queue } = request.earlyOutcome;
+    this.#emit(request, frame, response, responseState, reason, null, queue);
   }
 
   /** A response ended with the packet `last`, or is incomplete because of `damage`. `frame` has its bytes if the exchange is wanted. */
   answered(request: PendingRequest, response: FrameFacts, last: PacketPosition | null, frame: Frame | null, damage: Reason | null): void {
+    // A request that was dropped at a limit while its response arrived already has its exchange.
+    if (!request.isWaiting) return;
+
     this.pending.answered(request);
     if (this.#firstAnswered < 0) this.#firstAnswered = request.ordinal;
     this.#ended(request, response.first, damage);
@@ -247,7 +255,7 @@ export class Conversation implements BufferOwner, LegTransport {
     }
     if (frame === null) return;
     this.#updateBudget();
-    if (request.frame === null) request.response = frame;
+    if (request.frame === null) request.earlyOutcome = { response: frame, responseState: state, reason: null };
     else {
       this.#emit(request, request.frame, frame, state, null, waited);
       // No receiver keeps the frame of a Produce or Fetch beyond its exchange.
@@ -296,7 +304,8 @@ export class Conversation implements BufferOwner, LegTransport {
     const state = this.#stateWithoutResponse(request, reason);
     this.#ended(request, null, reason);
     this.#call(request, null, state, reason);
-    if (request.frame !== null) this.#emit(request, request.frame, null, state, request.frame.damage ?? reason, null, queue);
+    if (request.frame !== null) this.#emit(request, request.frame, null, state, reason, null, queue);
+    else if (request.isWanted) request.earlyOutcome = { response: null, responseState: state, reason, queue };
   }
 
   #stateWithoutResponse(request: PendingRequest, reason: Reason): ResponseState {
@@ -329,7 +338,7 @@ export class Conversation implements BufferOwner, LegTransport {
       responseState,
       waited,
       queue,
-      reason: reason ?? response?.damage ?? frame.damage,
+      reason: response?.damage ?? frame.damage ?? reason,
     });
   }
 

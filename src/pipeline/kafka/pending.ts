@@ -1,7 +1,7 @@
 import { recordApis } from '../../protocol/schema/api-keys.ts';
 import type { PacketPosition } from '../capture/packet.ts';
 import type { PositionTest } from '../tcp/stream-sink.ts';
-import type { Frame } from './exchange.ts';
+import type { Exchange, Frame } from './exchange.ts';
 import { Queue, type ReadonlyList } from './queue.ts';
 import type { RequestDigest } from './request-digest.ts';
 import { FIXED_HEAD_BYTES } from './request-head.ts';
@@ -35,8 +35,8 @@ export interface PendingRequest {
   readonly digest: RequestDigest | null;
   /** Set for a wanted API, once the request's frame has ended or was damaged. */
   frame: Frame | null;
-  /** The response, if it arrived before the request's frame ended. */
-  response: Frame | null;
+  /** Set if the response came, or the server closed the connection, before the request's frame ended. The exchange waits for that frame. */
+  earlyOutcome: Pick<Exchange, 'response' | 'responseState' | 'reason' | 'queue'> | null;
   /** A Produce with acks=0. */
   readonly expectsNoResponse: boolean;
 }

@@ -129,10 +129,9 @@ export class RequestSide extends ConversationSide {
     return this.isTooLarge(frame) ? FrameUse.skip : FrameUse.collect;
   }
 
-  /** Parses the header and registers the request. Returns null, with a diagnostic, if the header is malformed. */
+  /** Parses the header and registers the request. Returns null, with a diagnostic, if the frame is not recognisably a request. */
   #begin(bytes: Uint8Array, start: number, available: number, frame: FrameFacts): PendingRequest | null {
     this.conversation.tokensFollow = false;
-    this.conversation.counts.requests++;
     if (frame.size < PAIRING_HEAD_BYTES - 4) {
       this.reportFrame('request-header-malformed', frame, `a request of ${frame.size} bytes can't hold a header`);
       return null;
@@ -142,12 +141,16 @@ export class RequestSide extends ConversationSide {
       return null;
     }
     const { apiKey, apiVersion, correlationId, clientIdLength } = readRequestHead(bytes, start, start + available);
-    if (clientIdLength < -1 || FIXED_HEAD_BYTES + clientIdLength > 4 + frame.size) {
+    const hasValidClientId = clientIdLength >= -1 && FIXED_HEAD_BYTES + Math.max(0, clientIdLength) <= 4 + frame.size;
+    if (!hasValidClientId) {
       this.reportFrame('request-header-malformed', frame, `client id length ${clientIdLength} exceeds the frame of ${frame.size} bytes`);
-      return null;
+      const isKnownVersion = apiVersion >= 0 && apiVersion <= (apiFacts(apiKey)?.lastVersion ?? -1);
+      if (!isKnownVersion) return null;
     }
+
     const { conversation } = this;
-    const clientId = this.#readClientId(bytes, start, available, clientIdLength);
+    conversation.counts.requests++;
+    const clientId = hasValidClientId ? this.#readClientId(bytes, start, available, clientIdLength) : null;
     const isCompared = conversation.options.legs?.compares(conversation.connection, this.#requests, apiKey);
     const request: PendingRequest = {
       correlationId,
@@ -170,8 +173,8 @@ export class RequestSide extends ConversationSide {
       bytes: 4 + frame.size,
       digest: isCompared ? new RequestDigest(apiKey, 4 + frame.size) : null,
       frame: null,
-      response: null,
-      expectsNoResponse: expectsNoResponse(bytes, start, available),
+      earlyOutcome: null,
+      expectsNoResponse: hasValidClientId && expectsNoResponse(bytes, start, available),
     };
     this.#request = request;
     request.digest?.add(0, bytes, start, start + available);
@@ -256,7 +259,7 @@ const tokenRequest = {
   last: null,
   digest: null,
   frame: null,
-  response: null,
+  earlyOutcome: null,
   isWanted: false,
   expectsNoResponse: false,
   ...notWaiting,

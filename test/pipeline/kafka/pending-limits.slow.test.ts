@@ -18,7 +18,7 @@ function requestOf(correlationId: number, clientId: Uint8Array | null = null): P
     last: null,
     digest: null,
     frame: null,
-    response: null,
+    earlyOutcome: null,
     gapsBefore: 0,
     ordinal: correlationId,
     isWanted: true,

@@ -14,7 +14,7 @@ function requestOf(correlationId: number, isToken: boolean, ordinal: number): Pe
     last: null,
     digest: null,
     frame: null,
-    response: null,
+    earlyOutcome: null,
     gapsBefore: 0,
     ordinal,
     isWanted: true,
