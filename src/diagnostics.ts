@@ -125,6 +125,7 @@ export function isLossCode(code: DiagnosticCode): code is LossCode {
 const OTHER_UNREAD_CODES = [
   'capture-unsorted',
   'not-kafka',
+  'trailing-bytes',
   'tunnel-unreadable',
   'version-unsupported',
 ] as const satisfies DiagnosticCode[];

@@ -47,7 +47,7 @@ const LAYERS = {
     PACKET,
     STREAM,
     'protocol/schema/',
-    ...['decoded', 'forwarded', 'message-context'].map((name) => `protocol/decode/${name}.ts`),
+    ...['decoded', 'encoding-hint', 'forwarded', 'message-context'].map((name) => `protocol/decode/${name}.ts`),
   ],
   'paste/': [...DECODING, 'pipeline/capture/'],
   'contract/': [...CONTRACT, ...FACTS, ADDRESS, 'paste/pasted-frame.ts'],

@@ -2,6 +2,7 @@ import { nanosBetween } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Waited } from '../pipeline/kafka/exchange.ts';
 import { allowedWaitMillis } from '../protocol/decode/allowed-wait.ts';
+import { isMalformed } from '../protocol/decode/malformed.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../protocol/decode/walk.ts';
 import type { ExchangeTiming } from './exchange-detail.ts';
 import { millisBetween } from './time.ts';
@@ -46,7 +47,8 @@ function withoutQueueTime(millis: number | null, waited: Waited | null | undefin
   return millis === null || !waited ? millis : millis - waited.nanos / 1e6;
 }
 
+/** Null if the response has no throttle time, or is malformed. */
 export function throttleMillis(response: NonNullable<DecodedExchange['response']>): number | null {
   const entry = memberEntry(response, bodyEntry(response), 'throttleTimeMs');
-  return entry === NO_ENTRY ? null : auxAt(response, entry);
+  return entry === NO_ENTRY || isMalformed(response) ? null : auxAt(response, entry);
 }

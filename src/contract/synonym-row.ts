@@ -11,6 +11,8 @@ export interface SynonymRow extends ResourceMembers {
   readonly broker: string | null;
   /** Null unless several clusters have the resource. */
   readonly clusterId: string | null;
+  /** A response disagrees with the last accepted change, so it is unknown which value the brokers use. */
+  readonly isDisputed: boolean;
   /** In order of precedence: the first one wins. */
   readonly synonyms: readonly (KnownValue & { readonly key: string })[];
 }

@@ -4,10 +4,12 @@ import { packetDiagnosticFields } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange, SaslFacts } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange, Frame } from '../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
+import { isMalformed } from '../protocol/decode/malformed.ts';
 import type { MessageContext } from '../protocol/decode/message-context.ts';
 import { forEachSecretField, type SecretField } from '../protocol/decode/secret-fields.ts';
 import { API_VERSIONS, apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../protocol/schema/api-keys.ts';
 import type { MessageSide } from '../protocol/schema/schemas.ts';
+import { excessSizeText } from '../wording/encoding-notes.ts';
 import { knownVersionsText } from '../wording/reasons.ts';
 
 /** Reports what decoding finds wrong with an exchange, as diagnostics with its packet and offset. */
@@ -20,11 +22,17 @@ export class DecodeReports {
     this.#diagnostics = diagnostics;
   }
 
-  /** A frame that lacks bytes was reported by the Kafka stage, so its decoding error is not reported again. */
   frameFaults(exchange: Exchange, frame: Frame, side: MessageSide, decoded: Decoded): void {
-    if (frame.damage === null) this.#reportError(exchange, frame, side, decoded);
-    const bytes = decoded.trailingBytes;
-    if (bytes > 0) this.#report(exchange, frame, side, 'trailing-bytes', `${pluralizeRaw(bytes, 'byte')} after the body`, { bytes });
+    const { error, trailingBytes: bytes } = decoded;
+    if (error !== null) {
+      // The Kafka stage has reported the bytes that a frame lacks.
+      if (frame.damage === null || isMalformed(decoded)) this.#reportError(exchange, frame, side, decoded);
+    } else if (bytes > 0) {
+      const details = isMalformed(decoded) ? ({ bytes, unreadReason: 'undecodable' } as const) : { bytes };
+      this.#report(exchange, frame, side, 'trailing-bytes', `${pluralizeRaw(bytes, 'byte')} after the body`, details);
+    } else if (isMalformed(decoded)) {
+      this.#report(exchange, frame, side, 'body-malformed', `${decoded.plan.name}: ${excessSizeText(decoded)}`);
+    }
   }
 
   /** Reports secrets that crossed the wire unencrypted, whether or not they are printed. */
@@ -37,8 +45,9 @@ export class DecodeReports {
   #reportSecrets(exchange: Exchange, request: Decoded | null, response: Decoded | null): void {
     const { request: asked, response: answered } = exchange;
     if (request !== null) this.#reportSecretsIn(exchange, asked, 'request', request);
-    // In a response that didn't decode completely, a value may be masked only because its `isSensitive` flag wasn't reached.
-    if (response?.error === null && answered !== null) this.#reportSecretsIn(exchange, answered, 'response', response);
+    // In a response that didn't decode completely, a value may be masked only because its `isSensitive` flag wasn't reached, or was misread.
+    if (response?.error === null && !isMalformed(response) && answered !== null)
+      this.#reportSecretsIn(exchange, answered, 'response', response);
   }
 
   #reportSecretsIn(exchange: Exchange, frame: Frame, side: MessageSide, decoded: Decoded): void {
@@ -66,7 +75,8 @@ export class DecodeReports {
     if (error === null || error.path === 'header.clientId') return;
     const where = error.path === '' ? '' : ` at ${error.path}`;
     const message = `${plan.name}${where}, offset ${error.offset + (frame.omittedBytes ?? 0)}: ${error.message}`;
-    const bytes = frame.size + 4;
+    // The bytes of a damaged frame are already counted.
+    const bytes = frame.damage === null ? frame.size + 4 : 0;
     const { limit } = error;
     if (limit === undefined) this.#report(exchange, frame, side, 'body-malformed', message, { bytes });
     else this.#report(exchange, frame, side, 'frame-size-invalid', message, { bytes, limit, unreadReason: 'limit' });

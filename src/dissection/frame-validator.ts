@@ -3,6 +3,7 @@ import { type FrameValidator, ResponseMatch } from '../pipeline/kafka/frame-find
 import type { PendingRequest } from '../pipeline/kafka/pending.ts';
 import { type BodyEvidence, EVIDENCE_BYTES } from '../pipeline/kafka/request-evidence.ts';
 import { FrameDecoder } from '../protocol/decode/decode-frame.ts';
+import { isMalformed } from '../protocol/decode/malformed.ts';
 import { hasPlausibleValues, namesSubjectPlausibly } from '../protocol/decode/plausibility.ts';
 import { resourcesOf } from '../protocol/decode/resources.ts';
 import type { Schemas } from '../protocol/schema/schemas.ts';
@@ -13,7 +14,7 @@ export class SchemaValidator implements FrameValidator {
   readonly #allSchemas: Schemas;
   readonly #decoder = new FrameDecoder();
 
-  /** Only {@link bodyEvidence} and {@link fitsSchema} use `allSchemas`. They are called for few frames, and for any API. */
+  /** `allSchemas` serves the methods that are called for few frames, and for any API. */
   constructor(schemas: Schemas, allSchemas = schemas) {
     this.#schemas = schemas;
     this.#allSchemas = allSchemas;
@@ -53,6 +54,11 @@ export class SchemaValidator implements FrameValidator {
     const answered = resourcesOf(decoded).map(({ type, name }) => `${type} ${name}`);
     const asked = this.#resourcesAsked(request);
     return asked === null || answered.every((resource) => asked.has(resource)) ? ResponseMatch.yes : ResponseMatch.no;
+  }
+
+  isMalformedResponse(bytes: Uint8Array, start: number, end: number, { apiKey, apiVersion }: PendingRequest): boolean {
+    const plan = this.#allSchemas.plan(apiKey, apiVersion, 'response');
+    return plan !== null && isMalformed(this.#decoder.decode(plan, bytes, start, end));
   }
 
   /** The resources that the request names; null if the request isn't available or doesn't decode. */

@@ -5,6 +5,7 @@ import { exchangeId } from '../contract/exchange-id.ts';
 import { isoTime } from '../contract/time.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import { principalOf } from '../pipeline/kafka/exchange.ts';
+import { isMalformed } from '../protocol/decode/malformed.ts';
 import { DESCRIBE_CONFIGS } from '../protocol/schema/api-keys.ts';
 import { codeName, resourceTypes } from '../protocol/schema/enums.ts';
 import type { ByteBuffer } from './byte-buffer.ts';
@@ -22,6 +23,8 @@ const COLUMNS: readonly (keyof ConfigRecord)[] = [
 export class ConfigRecordPrinter {
   /** What has no rows although it was asked for: resources with an error, and exchanges without a whole response. */
   readonly missing = { errors: 0, incomplete: 0 };
+  /** The responses whose rows may be misread or missing; null if there is none. */
+  malformed: { count: number; readonly firstNumber: number } | null = null;
   readonly #out: ByteBuffer;
   readonly #isCsv: boolean;
   readonly #showSecrets: boolean;
@@ -37,7 +40,14 @@ export class ConfigRecordPrinter {
     const { exchange, number, response } = decoded;
     const { connection, apiKey, apiVersion } = exchange;
     if (apiKey !== DESCRIBE_CONFIGS) return;
-    if (response?.error !== null) this.missing.incomplete++;
+
+    if (isMalformed(response)) {
+      this.malformed ??= { count: 0, firstNumber: number };
+      this.malformed.count++;
+    } else if (response?.error !== null) {
+      this.missing.incomplete++;
+    }
+
     const { server, client } = connection;
     const time = isoTime(exchange.request.first);
     const id = exchangeId(exchange);
@@ -45,7 +55,7 @@ export class ConfigRecordPrinter {
     const duplicateOf = connection.duplicateOf?.stream ?? null;
     const principal = principalOf(connection, apiKey);
     for (const { type, name: resourceName, error, configs } of shownResources(decoded, this.#showSecrets)) {
-      if (error !== null) this.missing.errors++;
+      if (error !== null && !isMalformed(response)) this.missing.errors++;
       const resourceTypeName = codeName(resourceTypes, type);
       for (const config of configs) {
         if (!config.isChosen) continue;

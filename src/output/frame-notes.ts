@@ -1,7 +1,13 @@
-import { plural, pluralizeRaw } from '../base/text/quantities.ts';
-import { isWhole, matchesSizePrefix, type PastedFrame } from '../paste/pasted-frame.ts';
+import { pluralizeRaw } from '../base/text/quantities.ts';
+import { isWhole, matchesSizePrefix, mayHaveSizePrefix, type PastedFrame } from '../paste/pasted-frame.ts';
+import { encodingHint } from '../protocol/decode/encoding-hint.ts';
 import { apiNames } from '../protocol/schema/api-keys.ts';
 import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
+import { encodingNotes, versionsText } from '../wording/encoding-notes.ts';
+
+const TWO_READINGS_NOTE =
+  'there are two readings: it is shown as having no size prefix, but its first 4 bytes are also the length of the rest. ' +
+  'If they are a size prefix, the message is malformed, and may lack a field';
 
 /** `Metadata v12 request` */
 export function frameTitle({ apiKey, apiVersion, side }: PastedFrame): string {
@@ -11,21 +17,19 @@ export function frameTitle({ apiKey, apiVersion, side }: PastedFrame): string {
 /** Describes the problems of a frame given to `decode`, and the versions that fit it. Empty if there is nothing to report. */
 export function frameNotes(frame: PastedFrame): string {
   const { decoded, size, bytes } = frame;
+  const hint = decoded && encodingHint(decoded, frame.followingBytes);
   const notes: string[] = [];
 
   if (frame.correlationId === null) notes.push('read as a body without its response header, so the correlation id is unknown');
   notes.push(...versionNotes(frame));
   if (size === null && !isWhole(frame)) notes.push('read as having no size prefix');
+  if (isWhole(frame) && mayHaveSizePrefix(frame)) notes.push(TWO_READINGS_NOTE);
   if (decoded === null) notes.push('no schema for this version');
-  if (size !== null && !matchesSizePrefix(frame)) {
+  if (size !== null && !matchesSizePrefix(frame) && hint?.kind !== 'size-too-large') {
     notes.push(`the size prefix says ${size}, but is followed by ${pluralizeRaw(bytes.length - SIZE_PREFIX_BYTES, 'byte')}`);
   }
 
-  if (decoded?.error) {
-    const { offset, path, message } = decoded.error;
-    notes.push(`decoding stopped at offset ${offset}${path === '' ? '' : `, in ${path}`}: ${message}`);
-  }
-  if (decoded?.trailingBytes) notes.push(`${pluralizeRaw(decoded.trailingBytes, 'byte')} after the end of the body`);
+  if (decoded !== null) notes.push(...encodingNotes(decoded, hint));
 
   return notes.join('; ');
 }
@@ -39,9 +43,4 @@ function versionNotes(frame: PastedFrame): string[] {
     ? `it fits ${isUnambiguous ? 'only ' : ''}${versionsText(fittingVersions)}`
     : `no version fits, and the values are most plausible in ${versionsText(closestVersions)}`;
   return isUnambiguous ? [verdict] : [verdict, '--api-version chooses another'];
-}
-
-/** `versions 3, 4` */
-function versionsText(versions: readonly number[]): string {
-  return `${plural(versions.length, 'version')} ${versions.join(', ')}`;
 }

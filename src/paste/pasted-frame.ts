@@ -1,3 +1,4 @@
+import { int32 } from '../base/wire/bytes.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { Forwarded } from '../protocol/decode/forwarded.ts';
 import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
@@ -16,6 +17,8 @@ export interface PastedFrame {
   readonly bytes: Uint8Array;
   /** The value of the size prefix; null if there is none. */
   readonly size: number | null;
+  /** How many bytes follow the frame in the same piece of the paste. */
+  readonly followingBytes?: number;
   /** Null if the version has no schema. */
   readonly decoded: Decoded | null;
   /** For a response of unknown version: the versions in which it decodes to its last byte. */
@@ -33,4 +36,9 @@ export function isWhole(frame: PastedFrame): boolean {
 
 export function matchesSizePrefix({ size, bytes }: Pick<PastedFrame, 'size' | 'bytes'>): boolean {
   return size === bytes.length - SIZE_PREFIX_BYTES;
+}
+
+/** Whether a frame that was read as having no size prefix begins with four bytes that would be the right one. */
+export function mayHaveSizePrefix({ size, bytes }: PastedFrame): boolean {
+  return size === null && bytes.length > SIZE_PREFIX_BYTES && matchesSizePrefix({ size: int32(bytes, 0), bytes });
 }

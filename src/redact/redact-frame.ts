@@ -1,6 +1,7 @@
 import { FrameDecoder } from '../protocol/decode/decode-frame.ts';
 import { type Decoded, ENTRY_WORDS, Word } from '../protocol/decode/decoded.ts';
 import type { MessageContext } from '../protocol/decode/message-context.ts';
+import { maskQuotedNumbers } from '../protocol/decode/secret-lengths.ts';
 import { nextAt, nodeAt } from '../protocol/decode/walk.ts';
 import { FETCH_SNAPSHOT } from '../protocol/schema/api-keys.ts';
 import { Kind } from '../protocol/schema/plan.ts';
@@ -132,7 +133,12 @@ class FrameRewriter {
     if (error === null) return new FrameDecoder().decodeInside(plan, bytes, 0, start, bytes.length);
     // The bytes from the error on are now zeros, which would decode as fields.
     const offset = error.offset + growth;
-    return { ...new FrameDecoder().decodeInside(plan, bytes, 0, start, offset), length: bytes.length, error: { ...error, offset } };
+    const message = maskQuotedNumbers(error.message);
+    return {
+      ...new FrameDecoder().decodeInside(plan, bytes, 0, start, offset),
+      length: bytes.length,
+      error: { ...error, offset, message },
+    };
   }
 
   /** Applies the edits to the decoded fields in `[start, end)`. The rest, such as the Envelope around them, becomes zeros. */

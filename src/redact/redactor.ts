@@ -11,7 +11,9 @@ import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Frame, KafkaConnection } from '../pipeline/kafka/exchange.ts';
 import { brokerDefaultsIn } from '../protocol/decode/configs.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
+import { encodingHint } from '../protocol/decode/encoding-hint.ts';
 import type { Forwarded } from '../protocol/decode/forwarded.ts';
+import { maskQuotedNumbers } from '../protocol/decode/secret-lengths.ts';
 import { DESCRIBE_CONFIGS } from '../protocol/schema/api-keys.ts';
 import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
 import type { Message } from '../wording/message.ts';
@@ -50,6 +52,10 @@ export class Redactor {
       request,
       response,
       ...(exchange.apiKey === DESCRIBE_CONFIGS && decoded.response && { brokerDefaults: new Set(brokerDefaultsIn(decoded.response)) }),
+      encodingHints: {
+        request: decoded.request && encodingHint(decoded.request, exchange.request.followingBytes),
+        response: decoded.response && encodingHint(decoded.response, exchange.response?.followingBytes),
+      },
       sasl: sasl && { ...sasl, user: sasl.user && this.#pseudonyms.of('user', sasl.user) },
       forwarded: forwarded && this.#forwarded(forwarded),
       // The records are now zeroed, and the context would reveal the real names of topic ids.
@@ -59,7 +65,8 @@ export class Redactor {
 
   diagnostic(diagnostic: Diagnostic): Diagnostic {
     const { connection } = diagnostic;
-    const message = redactMessage(diagnostic.message, this.#pseudonyms);
+    const text = diagnostic.code === 'body-malformed' ? maskQuotedNumbers(diagnostic.message) : diagnostic.message;
+    const message = redactMessage(text, this.#pseudonyms);
     return { ...diagnostic, message, ...(connection === undefined ? {} : { connection: redactMessage(connection, this.#pseudonyms) }) };
   }
 

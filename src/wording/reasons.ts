@@ -2,6 +2,7 @@ import { durationText } from '../base/text/quantities.ts';
 import type { SummaryRecord } from '../contract/records.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Frame, Reason } from '../pipeline/kafka/exchange.ts';
+import { isMalformed } from '../protocol/decode/malformed.ts';
 import { apiFacts } from '../protocol/schema/api-keys.ts';
 
 const reasonWords: Readonly<Record<Reason, string>> = {
@@ -37,7 +38,9 @@ export function missingResponseText({ exchange, reason, overdueMillis }: Decoded
   if (overdueMillis !== undefined) return `no ${response} for ${durationText(overdueMillis)}: capture ended`;
   // Damage to the request, or its version, doesn't explain a missing response.
   const isExplained = reason !== null && reason !== 'version-unsupported' && exchange.request.damage === null;
-  const why = isExplained ? `: ${reasonWords[reason]}` : '';
+  const isRequestMalformed = reason === 'malformed' && exchange.reason !== 'malformed';
+  const cause = isExplained ? `: ${reasonWords[reason]}` : '';
+  const why = isRequestMalformed ? ' (the request is malformed)' : cause;
   switch (exchange.responseState) {
     case 'in-flight':
       return 'in flight when the capture ended';
@@ -71,6 +74,12 @@ export function withoutResponseCounts({ exchanges, withoutFault }: SummaryRecord
 /** What to say of the part of a message that decoding didn't reach. */
 export function absenceText({ damage }: Frame): string {
   return damage === null || damage === 'frame-too-large' || damage === 'malformed' ? 'not decoded' : 'not captured';
+}
+
+/** What to say of a requested resource or config that was not found in a response. */
+export function absentResultText({ exchange, response }: DecodedExchange): string {
+  if (isMalformed(response)) return 'not decoded';
+  return response?.error && exchange.response ? absenceText(exchange.response) : 'not in the response';
 }
 
 /** Stands in for the fields of a message. */

@@ -3,10 +3,9 @@ import { addressOf } from '../../contract/address.ts';
 import type { NotKafkaRow } from '../../contract/rows.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import type { Call, Closing, Frame, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import type { Call, Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
-import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { type Outline, outlineOf } from '../../protocol/decode/outline.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import { apiNames, FETCH, PRODUCE, SHARE_FETCH } from '../../protocol/schema/api-keys.ts';
@@ -67,15 +66,6 @@ export class ReadExchange<Name extends Api = Api> {
 export function followerIdOf(requestOutline: Outline | null): number | null {
   const replicaId = requestOutline?.replicaId ?? null;
   return replicaId !== null && replicaId >= 0 ? replicaId : null;
-}
-
-/**
- * Whether a message doesn't match its schema: some bytes could not be decoded, though none is missing from the capture. Any of its fields
- * may then have been read at a wrong position.
- */
-export function isMalformed(message: Decoded | null, frame: Frame | null): boolean {
-  if (message === null || frame?.damage) return false;
-  return message.error !== null || message.trailingBytes > 0;
 }
 
 /**

@@ -1,8 +1,9 @@
 import { getOrCreate } from '../../base/collections.ts';
+import { withoutMalformed } from '../../contract/exchange-status.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { CountingStores } from '../model/counts.ts';
 import type { Model } from '../model/model.ts';
-import { type ExchangeHook, type Handler, isMalformed, type PartitionHandler, type PartitionHook, ReadExchange } from './handler.ts';
+import { type ExchangeHook, type Handler, type PartitionHandler, type PartitionHook, ReadExchange } from './handler.ts';
 
 /**
  * Calls the hooks of a list of handlers. The hooks are collected once, so that an exchange costs no search. A message that doesn't match
@@ -41,7 +42,7 @@ export class Hooks {
   }
 
   exchange(exchange: ReadExchange): void {
-    const wellFormed = withoutMalformed(exchange);
+    const wellFormed = wellFormedPart(exchange);
     const hasMalformedMessage = wellFormed !== exchange;
     if (exchange.decoded.isOfMetadataLog) for (const hook of this.#metadataLog) hook(wellFormed, this.#model);
 
@@ -81,18 +82,7 @@ function hooksByApi(handlers: readonly Handler[]): Map<number, ExchangeHook[]> {
   return byApi;
 }
 
-/**
- * Replaces the messages that don't match their schema with null. A request that only has extra bytes after its body is kept: brokers ignore
- * those bytes, and act on the same fields (`RequestContext.parseRequest`).
- */
-function withoutMalformed(exchange: ReadExchange): ReadExchange {
-  const { decoded } = exchange;
-  const frames = decoded.exchange;
-  const hasRequestDecodingError = Boolean(decoded.request?.error);
-  const dropsRequest = hasRequestDecodingError && isMalformed(decoded.request, frames.request);
-  const dropsResponse = isMalformed(decoded.response, frames.response);
-  if (!dropsRequest && !dropsResponse) return exchange;
-
-  const wellFormed = { ...decoded, request: dropsRequest ? null : decoded.request, response: dropsResponse ? null : decoded.response };
-  return new ReadExchange(exchange.request, wellFormed, exchange.connectionState);
+function wellFormedPart(exchange: ReadExchange): ReadExchange {
+  const decoded = withoutMalformed(exchange.decoded);
+  return decoded === exchange.decoded ? exchange : new ReadExchange(exchange.request, decoded, exchange.connectionState);
 }

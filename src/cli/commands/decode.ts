@@ -7,7 +7,6 @@ import { FrameReader, type UnknownBytes } from '../../paste/frame-reader.ts';
 import { isWhole } from '../../paste/pasted-frame.ts';
 import { MessageContext } from '../../protocol/decode/message-context.ts';
 import { wrongChecksums } from '../../protocol/decode/records/wrong-checksums.ts';
-import { mayHoldSecrets } from '../../protocol/decode/secrets.ts';
 import { messages } from '../../protocol/schema/generated/messages.ts';
 import { Schemas } from '../../protocol/schema/schemas.ts';
 import { chosenFormat } from '../arguments/chosen-format.ts';
@@ -68,8 +67,6 @@ export async function run(parsed: Arguments<typeof decodeOptions>, streams: Stre
     number++;
     isLossy ||= !isWhole(frame) || problems.size > 0;
     for (const text of [frameNotes(frame), ...problems]) if (text !== '') note(`frame ${number}, ${frameTitle(frame)}: ${text}`);
-    const isMasked = mayHoldSecrets(frame.apiKey, style.showSecrets) && !mayHoldSecrets(frame.apiKey, true);
-    if (isMasked && printer instanceof TreePrinter && !isWhole(frame)) note('bytes shown as ** may be secret: --show-secrets prints them');
   }
   writer.flush();
   const later = unknown?.laterBytes ? `  Nor could ${pluralize(unknown.laterBytes, 'later byte')} be decoded.` : '';

@@ -135,6 +135,11 @@ async function rowPrinter(format: 'ndjson' | 'csv', parsed: PrintArguments, run:
         incomplete > 0 && `the missing parts of ${pluralize(incomplete, 'exchange')} (see --status partial,unanswered)`,
       ].filter(Boolean);
       if (causes.length > 0) run.note([`there are no rows for ${causes.join(' and ')}`]);
+      if (printer.malformed === null) return;
+
+      const { count, firstNumber } = printer.malformed;
+      const which = `${count === 1 ? 'in' : 'the first in'} exchange ${firstNumber}`;
+      run.outcome.conclude({ text: `rows may be misread or missing because of ${pluralize(count, 'malformed response')}, ${which}` });
     },
   };
 }

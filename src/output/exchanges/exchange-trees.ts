@@ -1,5 +1,6 @@
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
+import { hasEncodingFault } from '../../protocol/decode/malformed.ts';
 import { NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { ByteBuffer } from '../byte-buffer.ts';
@@ -106,7 +107,7 @@ function printersFor(out: ByteBuffer, given: TreeOptions): Printers {
 }
 
 /** Equal for the exchanges that share a tree. */
-function outcomeOf({ exchange, status, reason, response }: DecodedExchange): string {
+function outcomeOf({ exchange, status, reason, request, response }: DecodedExchange): string {
   const hasError = response !== null && firstError(response) !== NO_ENTRY;
-  return [exchange.apiVersion, status, reason, hasError].join();
+  return [exchange.apiVersion, status, reason, hasError, hasEncodingFault(request), hasEncodingFault(response)].join();
 }

@@ -3,15 +3,18 @@ import { millisText } from '../../base/text/quantities.ts';
 import { isDefective } from '../../contract/exchange-status.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { isMalformed } from '../../protocol/decode/malformed.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
+import type { MessageSide } from '../../protocol/schema/schemas.ts';
+import { encodingNotesOf } from '../../wording/encoding-notes.ts';
 import { statusText } from '../../wording/reasons.ts';
 import { waitOf } from '../latency.ts';
 import { readableTime } from '../time.ts';
 import { clientIdText, loginText } from '../tree/headline.ts';
-import { type ExchangeView, INDENT, textLines } from './view.ts';
+import { type ExchangeView, INDENT, STEP, textLines } from './view.ts';
 
-/** The heading of an exchange: its number, time, API and latency; then client and server, any delays, and why it is incomplete. */
+/** The heading of an exchange: its number, time, API and latency; then client and server, any delays, and why it is incomplete or malformed. */
 export function headingLines(decoded: DecodedExchange, view: ExchangeView): string[] {
   const { theme } = view;
   const { latencyMs, throttleMs } = exchangeTiming(decoded);
@@ -31,7 +34,18 @@ export function headingLines(decoded: DecodedExchange, view: ExchangeView): stri
     const style = isDefective(decoded) ? theme.bad : theme.about;
     lines.push(...textLines(statusText(decoded), style, view, INDENT));
   }
-  return lines;
+  return [...lines, ...encodingLines(decoded, 'request', view), ...encodingLines(decoded, 'response', view)];
+}
+
+function encodingLines(decoded: DecodedExchange, side: MessageSide, view: ExchangeView): string[] {
+  const notes = encodingNotesOf(decoded, side);
+  if (notes.length === 0) return [];
+
+  const { theme } = view;
+  const title = isMalformed(decoded[side])
+    ? textLines(`the ${side} is malformed, so its values may be misread:`, theme.bad, view, INDENT)
+    : textLines(`the ${side} has extra bytes:`, theme.about, view, INDENT);
+  return [...title, ...notes.flatMap((note) => textLines(note, theme.name, view, INDENT + STEP))];
 }
 
 function titleText({ number, exchange, start }: DecodedExchange, latencyMs: number | null, { times = 'utc' }: ExchangeView): string {

@@ -10,6 +10,7 @@ import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { firstError } from '../../protocol/decode/first-error.ts';
+import { isMalformed } from '../../protocol/decode/malformed.ts';
 import { bodyEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { ALTER_CONFIGS, apiNames, DESCRIBE_CONFIGS, INCREMENTAL_ALTER_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { configKey } from '../../protocol/schema/config-keys.ts';
@@ -164,7 +165,7 @@ export class PrintedExchanges {
     const { news, hasUnknown } = resources;
     if (status !== 'complete' || request === null || response === null) return { ...news, kind: 'new' };
 
-    const hasError = firstError(response) !== NO_ENTRY;
+    const hasError = !isMalformed(response) && firstError(response) !== NO_ENTRY;
     const currentResponse = { digest: bodyDigest(response), hasError };
     const precedents = this.#recordExchange(decoded, request, currentResponse);
     const { firstWithRequest, firstWithResponse } = precedents;
@@ -219,7 +220,7 @@ export class PrintedExchanges {
     const unconfirmed = new Map<string, readonly UnconfirmedEdit[]>();
     const withNewSynonyms: string[] = [];
     let hasUnknown = false;
-    let areAllKnown = true;
+    let areAllKnown = !isMalformed(decoded.response);
     let hasNewError = false;
     let isNewAtServer = false;
     for (const description of this.#descriptions(decoded)) {
@@ -253,7 +254,7 @@ export class PrintedExchanges {
 
   *#descriptions(decoded: DecodedExchange): Generator<ResourceResult & { readonly resource: ShownResource }> {
     const { apiKey, connection, request, response } = decoded.exchange;
-    if (apiKey !== DESCRIBE_CONFIGS || response === null) return;
+    if (apiKey !== DESCRIBE_CONFIGS || response === null || isMalformed(decoded.response)) return;
     const { server, stream } = connection;
     const serverId = serverIdOf(decoded);
     const cluster = decoded.cluster?.number ?? null;

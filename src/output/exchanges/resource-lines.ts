@@ -43,11 +43,13 @@ export interface ResourceFacts {
   /** The keys whose value is the one that a request wrote to this resource. */
   readonly writtenKeys: ReadonlySet<string>;
   readonly unconfirmed: readonly UnconfirmedEdit[];
+  /** The response is malformed. */
+  readonly mayBeMisread: boolean;
 }
 
 /** Whether {@link BROKER_DEFAULT_NOTE} applies. Some servers, such as Tansu, also call a topic's own values defaults. */
-export function mayBeFromBrokerFile({ key, origin }: ShownValue, { writtenKeys }: ResourceFacts): boolean {
-  return origin === 'broker-default' && !writtenKeys.has(key);
+export function mayBeFromBrokerFile({ key, origin }: ShownValue, { writtenKeys, mayBeMisread }: ResourceFacts): boolean {
+  return origin === 'broker-default' && !writtenKeys.has(key) && !mayBeMisread;
 }
 
 /** What the table of one resource has, and what it leaves out. */
@@ -119,7 +121,7 @@ function noteLines(facts: ResourceFacts, contents: TableContents, listing: Listi
 
   if (!isWhole(resource)) {
     addNote(missingText(resource, absence), theme.bad);
-  } else if (listsUnchanged && keys !== null) {
+  } else if (listsUnchanged && keys !== null && !facts.mayBeMisread) {
     const unchangedKeys = keys.filter((key) => !differencesByKey.has(key));
     addNote(absentKeysText(unchangedKeys, resource), theme.code);
   }

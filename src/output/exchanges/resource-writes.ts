@@ -2,10 +2,12 @@ import { getOrCreate } from '../../base/collections.ts';
 import { crc32c } from '../../base/wire/crc32c.ts';
 import type { ShownEdit } from '../../configs/recent/shown-config.ts';
 import { REQUEST_TIMED_OUT } from '../../configs/writes.ts';
+import { withoutMalformed } from '../../contract/exchange-status.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { configEntries } from '../../protocol/decode/configs.ts';
 import { redactedText, textAt } from '../../protocol/decode/content.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
+import { isMalformed } from '../../protocol/decode/malformed.ts';
 import { affectedResources, type Resource, type ResourceEntry } from '../../protocol/decode/resources.ts';
 import { isSecretConfig } from '../../protocol/decode/secret-keys.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../../protocol/decode/walk.ts';
@@ -13,6 +15,7 @@ import { DELETE_TOPICS } from '../../protocol/schema/api-keys.ts';
 import { codeName, configOperations } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
+import { encodingNotesOf } from '../../wording/encoding-notes.ts';
 import { missingResponseText, reasonText } from '../../wording/reasons.ts';
 import { titleOf } from '../shown-configs.ts';
 
@@ -35,6 +38,8 @@ export interface WriteError {
   /** The name of the error code, or why the result is unknown. */
   readonly name: string;
   readonly message: string | null;
+  /** Where and why a message is malformed. */
+  readonly notes?: readonly string[];
 }
 
 type RequestedWrite = Omit<ResourceWrite, 'isCutShort' | 'error'>;
@@ -43,23 +48,32 @@ const UNREAD_WRITE: RequestedWrite = { type: 0, name: '', title: 'unknown resour
 
 /** The writes of a request that match the filter, with their results. A validation is left out unless it failed. */
 export function resourceWrites(decoded: DecodedExchange, showSecrets: boolean): ResourceWrite[] {
-  const { exchange, request, response } = decoded;
+  const wellFormed = withoutMalformed(decoded);
+  const { exchange, request, response } = wellFormed;
   const isCutShort = request === null || request.error !== null;
   const isValidation = request !== null && Boolean(numberIn(request, bodyEntry(request), 'validateOnly'));
   // `validateOnly` is the last field, and DeleteTopics doesn't have it.
   const mayBeValidation = isCutShort && exchange.apiKey !== DELETE_TOPICS;
   const results = resultsByTitle(response, isValidation);
 
-  const requested = requestedWrites(decoded, isCutShort, showSecrets);
+  const requested = requestedWrites(wellFormed, isCutShort, showSecrets);
   if (isCutShort && requested.length === 0) requested.push(UNREAD_WRITE);
 
+  const malformed = malformedError(decoded);
   return requested.flatMap((write) => {
     const result = results.get(write.title);
     if (result) return { ...write, isCutShort, error: result };
     if (isValidation) return [];
+    if (malformed !== null) return { ...write, isCutShort, error: malformed };
     if (result === undefined) return { ...write, isCutShort, error: uncertain(missingResultText(decoded)) };
     return { ...write, isCutShort, error: mayBeValidation ? uncertain('accepted, but perhaps only as a validation') : null };
   });
+}
+
+function malformedError(decoded: DecodedExchange): WriteError | null {
+  const side = (['request', 'response'] as const).find((each) => isMalformed(decoded[each]));
+  if (side === undefined) return null;
+  return { ...uncertain(`the ${side} is malformed`), notes: encodingNotesOf(decoded, side) };
 }
 
 function uncertain(reason: string): WriteError {

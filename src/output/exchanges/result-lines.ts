@@ -2,11 +2,12 @@ import { getOrCreate, groupBy } from '../../base/collections.ts';
 import { pluralize } from '../../base/text/quantities.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { isMalformed } from '../../protocol/decode/malformed.ts';
 import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { Describer } from '../../wording/exchanges/describer.ts';
 import { phraseText } from '../../wording/exchanges/description.ts';
 import { joined } from '../../wording/exchanges/words.ts';
-import { absenceText, missingResponseText, NO_SCHEMA } from '../../wording/reasons.ts';
+import { absentResultText, missingResponseText, NO_SCHEMA } from '../../wording/reasons.ts';
 import { askedKeys, resourcesWithoutResult, type ShownResource, shownResources } from '../shown-configs.ts';
 import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import type { News } from './repeats.ts';
@@ -25,7 +26,7 @@ export function resultLines(decoded: DecodedExchange, listing: Listing, news: Ne
   const lines = isGrouped ? groupedLines(resources, listing, view) : Array.from(resources, (facts) => linesOf(facts, listing, view)).flat();
   const missing = resourcesWithoutResult(decoded);
   for (const titles of isGrouped && missing.length > 0 ? [namesText(missing, view)] : missing)
-    for (const line of textLines(`${titles}: ${absenceOf(decoded)}`, view.theme.bad, view, INDENT)) lines.push(line);
+    for (const line of textLines(`${titles}: ${absentResultText(decoded)}`, view.theme.bad, view, INDENT)) lines.push(line);
   const others = otherResources?.response?.size ?? 0;
   if (others > 0 && listing !== 'differences')
     lines.push(...textLines(`The filter leaves out ${pluralize(others, 'other resource')}.`, view.theme.about, view, INDENT));
@@ -36,7 +37,8 @@ export function resultLines(decoded: DecodedExchange, listing: Listing, news: Ne
 export function* resourceFacts(decoded: DecodedExchange, news: News, showSecrets: boolean): Generator<ResourceFacts> {
   const asked = askedKeys(decoded);
   const differencesOf = groupBy(news.differences, ({ resource }) => resource);
-  const absence = absenceOf(decoded);
+  const absence = absentResultText(decoded);
+  const mayBeMisread = isMalformed(decoded.response);
   for (const resource of shownResources(decoded, showSecrets)) {
     const { title } = resource;
     const differences = differencesOf.get(title) ?? [];
@@ -44,7 +46,7 @@ export function* resourceFacts(decoded: DecodedExchange, news: News, showSecrets
     const writtenKeys = news.writtenKeys.get(title) ?? NO_KEYS;
     const unconfirmed = news.unconfirmed.get(title) ?? [];
     const keys = asked.get(title) ?? null;
-    yield { resource, keys, differences, endedError, absence, isKnown: news.known.has(title), writtenKeys, unconfirmed };
+    yield { resource, keys, differences, endedError, absence, isKnown: news.known.has(title), writtenKeys, unconfirmed, mayBeMisread };
   }
 }
 
@@ -52,7 +54,7 @@ export function* resourceFacts(decoded: DecodedExchange, news: News, showSecrets
 export function hasOnlyResults(decoded: DecodedExchange): boolean {
   const { exchange, status, cluster } = decoded;
   if (exchange.apiKey !== DESCRIBE_CONFIGS || status !== 'complete' || cluster?.isFirstAtAddress === false) return false;
-  return !exchangeTiming(decoded).throttleMs && resourcesWithoutResult(decoded).length === 0;
+  return !isMalformed(decoded.response) && !exchangeTiming(decoded).throttleMs && resourcesWithoutResult(decoded).length === 0;
 }
 
 /** Whether an exchange has nothing to report but the values of topics. */
@@ -60,10 +62,6 @@ export function hasOnlyPlainTopics(decoded: DecodedExchange, news: News): boolea
   if (!hasOnlyResults(decoded)) return false;
   for (const facts of resourceFacts(decoded, news, false)) if (!isPlainTopic(facts)) return false;
   return true;
-}
-
-function absenceOf({ exchange, response }: DecodedExchange): string {
-  return response?.error && exchange.response ? absenceText(exchange.response) : 'not in the response';
 }
 
 /** After the end of an error, a resource's values are listed even if they haven't changed. */

@@ -9,7 +9,7 @@ import { clientOf, type NamedClient } from './client-list.ts';
 import { settingText } from './config-rows.ts';
 import { MANY_RESOURCES, namesText } from './name-lists.ts';
 import type { ResourceWrite, WriteError } from './resource-writes.ts';
-import { type ExchangeView, INDENT, textLines } from './view.ts';
+import { type ExchangeView, INDENT, STEP, textLines } from './view.ts';
 
 /** The values of a write that are printed without `--full`. */
 const LISTED_EDITS = 12;
@@ -79,7 +79,10 @@ export class WriteRun {
       INDENT,
     );
     const { error } = this.#first;
-    return error === null ? lines : [...lines, ...textLines(this.#errorText(error), view.theme.bad, view, INDENT)];
+    if (error === null) return lines;
+
+    const notes = (error.notes ?? []).flatMap((note) => textLines(note, view.theme.name, view, INDENT + STEP));
+    return [...lines, ...textLines(this.#errorText(error), view.theme.bad, view, INDENT), ...notes];
   }
 
   #actionText(): string {

@@ -221,7 +221,8 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
   'trailing-bytes': {
     what: "Bytes follow the end of a message's body.",
     routineWhen: 'A client pads its requests, which brokers accept.',
-    action: 'Nothing.',
+    action:
+      'For a request, nothing. A response may have been misread, so the analysis ignores it: look at it with kafka-dissect show packet:N.',
   },
   'version-unsupported': {
     what: "This release has no schema for the message's API version.",

@@ -16,8 +16,8 @@ export class SynonymChains {
   #leftOut = 0;
 
   add(row: SynonymRow): void {
-    const { key, synonyms, broker, clusterId } = row;
-    const id = JSON.stringify([key, synonyms]);
+    const { key, synonyms, broker, clusterId, isDisputed } = row;
+    const id = JSON.stringify([key, synonyms, isDisputed]);
     if (!this.#chains.has(id) && this.#chains.size < MAX_CHAINS) this.#chains.set(id, { row, names: [] });
     const where = (broker ? ` on broker ${broker}` : '') + (clusterId ? ` of cluster ${clusterId}` : '');
     if (!this.#chains.get(id)?.names.push(listedResource(row, where))) this.#leftOut++;
@@ -26,11 +26,12 @@ export class SynonymChains {
   /** `noted` are the configs whose value may not count. */
   tables(noted: ReadonlySet<string>, list: ResourceLister, cells: Cells): Table[] {
     return Array.from(this.#chains.values(), ({ row, names }, index) => {
-      const { key, synonyms, resourceType } = row;
+      const { key, synonyms, resourceType, isDisputed } = row;
       const fallback = synonyms.at(-1)?.sourceName === 'DYNAMIC_TOPIC_CONFIG' ? configKey(resourceType, key)?.fallbacks[0] : undefined;
       const isCut = this.#leftOut > 0 && index === MAX_CHAINS - 1;
       const hasNote = names.some((name) => noted.has(configId({ ...name, key })));
-      const stateOfFirst = hasNote ? 'see the note' : 'in effect';
+      const certainty = isDisputed ? 'uncertain' : 'in effect';
+      const stateOfFirst = hasNote ? 'see the note' : certainty;
       return {
         title: `Where the value of ${key} comes from`,
         note: list(names),
@@ -40,7 +41,7 @@ export class SynonymChains {
           ...synonyms.map(({ key: name, value, source, isDefault }, rank) => {
             const origin = sourceText({ key: name, source, isDefault });
             const texts = [rank === 0 ? stateOfFirst : 'overridden', name, configValueText(name, visibleText(value ?? '')), origin];
-            return texts.map((text) => (rank === 0 && !hasNote ? cells.good(text) : cells.plain(text)));
+            return texts.map((text) => (rank === 0 && stateOfFirst === 'in effect' ? cells.good(text) : cells.plain(text)));
           }),
           ...(fallback
             ? [
@@ -50,7 +51,10 @@ export class SynonymChains {
               ]
             : []),
         ],
-        footers: isCut ? [cells.muted(`${this.#leftOut} more have other values: choose one with --resource.`)] : [],
+        footers: [
+          ...(isDisputed ? [cells.notable('The last change is not confirmed: each broker may use the old value or the new one.')] : []),
+          ...(isCut ? [cells.muted(`${this.#leftOut} more have other values: choose one with --resource.`)] : []),
+        ],
       };
     });
   }

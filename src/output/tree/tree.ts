@@ -22,6 +22,8 @@ import { byteLayout } from './hex.ts';
 import type { MessageFacts } from './message-rows.ts';
 import { MessageTree } from './message-tree.ts';
 
+const MASKED_BYTES_NOTE = 'Bytes shown as ** may be secret: --show-secrets prints them.';
+
 type Kind = 'Request' | 'Response';
 type Api = Pick<Exchange, 'apiKey' | 'apiVersion'>;
 type FrameBytes = Pick<Frame, 'bytes' | 'size' | 'damage'>;
@@ -134,6 +136,10 @@ export class TreePrinter {
     const hasToken = decoded === null ? findToken(bytes) >= 0 : mayLeaveTokenUndecoded(decoded);
     const hideUndecoded = mayHoldSecrets(exchange.apiKey, showSecrets) || hideRecords || hasToken;
     for (const line of byteLayout({ bytes, origin, length, decoded, redacted, hideUndecoded, hideRecords }, theme)) this.line(line);
+
+    const hasUndecodedBytes = decoded === null || decoded.trailingBytes > 0 || (decoded.error?.offset ?? length) < length;
+    const isMaskOptional = mayHoldSecrets(exchange.apiKey, showSecrets) && !mayHoldSecrets(exchange.apiKey, true);
+    if (isMaskOptional && !hasToken && (hasUndecodedBytes || redacted !== null)) this.line(paint(theme.about, MASKED_BYTES_NOTE));
   }
 
   /** Prints the message inside an Envelope. Its bytes are already part of the Envelope's hex dump. */

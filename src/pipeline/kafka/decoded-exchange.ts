@@ -1,4 +1,5 @@
 import type { Decoded } from '../../protocol/decode/decoded.ts';
+import type { EncodingHint } from '../../protocol/decode/encoding-hint.ts';
 import type { Forwarded } from '../../protocol/decode/forwarded.ts';
 import type { MessageContext } from '../../protocol/decode/message-context.ts';
 import type { PacketPosition } from '../capture/packet.ts';
@@ -14,6 +15,8 @@ export interface DecodedExchange {
   readonly reason: Reason | null;
   /** Null where the version has no schema. */
   readonly request: Decoded | null;
+  /** True if `request` is null because `withoutMalformed` removed it. */
+  readonly hadMalformedRequest?: boolean;
   /** Null where there was no response, or the version has no schema. */
   readonly response: Decoded | null;
   /** A Fetch or FetchSnapshot of KRaft's metadata log. */
@@ -30,6 +33,8 @@ export interface DecodedExchange {
   readonly otherResources?: Omit<LeftOut, 'count'>;
   /** Present in a redacted exchange, whose values no longer show this: the tape entries of the response's `broker-default` configs. */
   readonly brokerDefaults?: ReadonlySet<number>;
+  /** Present in a redacted exchange, whose bytes no longer show this: the hints for the original messages. */
+  readonly encodingHints?: { readonly request: EncodingHint | null; readonly response: EncodingHint | null };
   /** The server's cluster; null if the capture doesn't show it. Present only with the option `readsClusterIds`. */
   cluster?: KnownCluster | null;
   /** For a request that was left waiting: how long after its first byte the response was due. Infinite if that isn't known. */

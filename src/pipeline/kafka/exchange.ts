@@ -126,6 +126,8 @@ export interface Frame {
    * lengths are adjusted (`record-scan.ts`). Frames that are printed are never scanned.
    */
   readonly omittedBytes?: number;
+  /** How many bytes follow the frame in its last packet. They begin the next frame, unless the size prefix is too small. */
+  readonly followingBytes?: number;
   /** Value of the size prefix: bytes of the frame without it. */
   readonly size: number;
   /** Packet with the first byte. */

@@ -27,6 +27,8 @@ export interface FrameFacts {
   readonly ownsBytes: boolean;
   /** Bytes of records that a scan removed from the bytes passed with the frame. */
   readonly omittedBytes: number;
+  /** Once the frame has ended: how many more bytes arrived together with its last one. */
+  readonly followingBytes: number;
 }
 
 /**
@@ -71,6 +73,7 @@ export class FrameSplitter implements FrameFacts {
   streamOffset = 0;
   ownsBytes = false;
   omittedBytes = 0;
+  followingBytes = 0;
   #scan: RecordScan | null = null;
   /** Bytes of the current frame that are still to come; 0 until its header is complete. */
   #remaining = 0;
@@ -182,7 +185,7 @@ export class FrameSplitter implements FrameFacts {
 
     this.#remaining -= taken;
     this.streamOffset += taken;
-    if (this.#remaining === 0) this.#finish(this.#latest);
+    if (this.#remaining === 0) this.#finish(end - at - taken);
     else if (this.#scan?.isTooLarge) this.#abandonFrame(0, 'frame-too-large');
     return at + taken;
   }
@@ -212,6 +215,7 @@ export class FrameSplitter implements FrameFacts {
     const until = Math.min(end, frameEnd);
     this.streamOffset += until - at;
     if (frameEnd <= end) {
+      this.followingBytes = end - frameEnd;
       this.#consumer.onFrame(bytes, at, use === FrameUse.collect ? frameEnd : at, this, position);
       return frameEnd;
     }
@@ -237,7 +241,7 @@ export class FrameSplitter implements FrameFacts {
       const length = this.#headerLength;
       const needed = length < 4 ? 4 : this.#consumer.headerBytes(this.#header, 0, length, int32(this.#header, 0));
       if (needed < 0) return this.#desync(at);
-      if (length >= 4 && needed <= length) return this.#completeHeader(at);
+      if (length >= 4 && needed <= length) return this.#completeHeader(at, end);
       if (at === end) return at;
 
       const until = Math.min(end, at + needed - length);
@@ -246,7 +250,7 @@ export class FrameSplitter implements FrameFacts {
     }
   }
 
-  #completeHeader(at: number): number {
+  #completeHeader(at: number, end: number): number {
     const length = this.#headerLength;
     const size = int32(this.#header, 0);
     this.size = size;
@@ -261,7 +265,7 @@ export class FrameSplitter implements FrameFacts {
     }
 
     if (this.#header.length > FIRST_HEADER_BYTES) this.#header = NOTHING;
-    if (this.#remaining === 0) this.#finish(this.#latest);
+    if (this.#remaining === 0) this.#finish(end - at);
     return at;
   }
 
@@ -311,7 +315,8 @@ export class FrameSplitter implements FrameFacts {
     this.omittedBytes = scan.omittedBytes;
   }
 
-  #finish(position: PacketPosition): void {
+  #finish(followingBytes: number): void {
+    this.followingBytes = followingBytes;
     if (this.#scan !== null) this.#endScan(this.#scan);
     const collected = this.#collected;
     const length = this.#collectedLength;
@@ -319,7 +324,7 @@ export class FrameSplitter implements FrameFacts {
     this.#collectedLength = 0;
 
     this.ownsBytes = collected !== null && collected.length === length;
-    this.#consumer.onFrame(collected ?? NOTHING, 0, length, this, position);
+    this.#consumer.onFrame(collected ?? NOTHING, 0, length, this, this.#latest);
     if (collected !== null && !this.ownsBytes) this.#pool.give(collected);
     this.ownsBytes = false;
     this.omittedBytes = 0;

@@ -125,6 +125,10 @@ export class ResponseSide extends ConversationSide {
     if (request.last !== null && nanosBetween(request.last, position) < 0) {
       conversation.report('server', position, { code: 'response-before-request', message: 'a response was recorded before its request' });
     }
+    // The throttle time was read before the rest of the response could show that it is something else.
+    if (conversation.queueDelay.throttleMs > 0 && conversation.options.validator.isMalformedResponse(bytes, start, end, request))
+      conversation.queueDelay.throttleMs = 0;
+
     const kept = request.isWanted ? this.#wholeFrame(request, bytes, start, end, frame, copyPosition(position)) : null;
     conversation.answered(request, frame, position, kept, null);
   }

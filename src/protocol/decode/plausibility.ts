@@ -3,7 +3,7 @@
 import { int16, int32 } from '../../base/wire/bytes.ts';
 import { hasNoControls } from '../../base/wire/text.ts';
 import { batchProblem, LENGTH_OFFSET, MAGIC_OFFSET } from '../schema/batch-layout.ts';
-import { Kind, type MessagePlan, type PlanNode } from '../schema/plan.ts';
+import { Kind, nodeOfPath, type PlanNode } from '../schema/plan.ts';
 import type { Role } from '../schema/roles.ts';
 import { contentBuffer, numberAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
@@ -14,6 +14,8 @@ const MAX_COUNT = 1 << 20;
 /** A string is seldom longer. Two bytes of text, read as its length, give at least 0x2020. */
 const MAX_STRING_BYTES = 0x2000;
 const MAX_THROTTLE_MILLIS = 3_600_000;
+/** Judging a value takes far longer than decoding it, and a wrong layout shows in the first elements of each array. */
+const MAX_JUDGED_ENTRIES = 512;
 
 /** The usual values of numbers, by role or else by field name. Small negative values have special meanings, such as "none" or "earliest". */
 const RANGES: readonly (readonly [field: RegExp, min: number, max: number])[] = [
@@ -40,6 +42,13 @@ export function namesSubjectPlausibly(decoded: Decoded): boolean {
 /** Whether all values of the body that were decoded are plausible. */
 export function hasPlausibleValues(decoded: Decoded): boolean {
   return [...bodyEntries(decoded)].every((index) => isPlausible(decoded, index));
+}
+
+/** The tape index of the first value that is not plausible, in the beginning of a message; {@link NO_ENTRY} if there is none. */
+export function firstImplausibleEntry(decoded: Decoded): number {
+  const end = Math.min(decoded.tapeLength, MAX_JUDGED_ENTRIES * ENTRY_WORDS);
+  for (let index = 0; index < end; index += ENTRY_WORDS) if (!isPlausible(decoded, index)) return index;
+  return NO_ENTRY;
 }
 
 /** How many bytes of a frame belong to fields with plausible values. This includes the start of a field that is truncated. */
@@ -101,7 +110,8 @@ function isInRange({ role, jsonName }: PlanNode, value: number): boolean {
 
 /** Whether the bytes end inside a field, and the part of it that is there suits its type. */
 function isPlausiblyTruncated({ error, plan, bytes, origin, length }: Decoded): boolean {
-  const node = error?.code === 'truncated' ? nodeOfPath(plan, error.path) : undefined;
+  const endsInBody = error?.code === 'truncated' && !error.path.startsWith('header.');
+  const node = endsInBody ? nodeOfPath(plan, error.path) : undefined;
   if (error === null || node === undefined) return false;
   const field = bytes.subarray(origin + error.offset, origin + length);
   const fixedPrefixBytes = node.kind === Kind.string ? 2 : 4;
@@ -118,12 +128,4 @@ function isPlausiblyTruncated({ error, plan, bytes, origin, length }: Decoded): 
 function varintBytes(bytes: Uint8Array): number {
   const last = bytes.findIndex((byte) => byte < 0x80);
   return (last < 0 ? bytes.length : last) + 1;
-}
-
-/** The field of the body at a path such as `brokers[0].host`; undefined for a field of the header, or a tagged one. */
-function nodeOfPath({ body }: MessagePlan, path: string): PlanNode | undefined {
-  let node: PlanNode | undefined = body;
-  for (const step of path.match(/\w+|\[\d+\]/g) ?? [])
-    node = step.startsWith('[') ? (node?.element ?? undefined) : node?.fields.find(({ jsonName }) => jsonName === step);
-  return node;
 }

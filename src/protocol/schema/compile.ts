@@ -218,6 +218,7 @@ export function compileMessage(
   });
   return {
     name: definition.name,
+    definition,
     apiKey,
     version,
     side,

@@ -1,3 +1,4 @@
+import type { MessageDefinition } from './definition.ts';
 import type { Role } from './roles.ts';
 
 /** The wire type of a field. It determines the meaning of the `aux` word on the tape (`decode/decoded.ts`). */
@@ -71,6 +72,7 @@ export interface PlanNode {
 export interface MessagePlan {
   /** `DescribeConfigsRequest`. */
   readonly name: string;
+  readonly definition: MessageDefinition;
   readonly apiKey: number;
   readonly version: number;
   readonly side: 'request' | 'response';
@@ -86,4 +88,14 @@ export interface MessagePlan {
   readonly nodes: readonly PlanNode[];
   /** The message has `records`, `bytes` or `uuid` fields, which `MessageContext` may be able to interpret. */
   readonly hasContext: boolean;
+}
+
+/** The field at a path such as `brokers[0].host` or `header.clientId`; undefined for the size prefix, or a tagged field. */
+export function nodeOfPath({ header, body }: MessagePlan, path: string): PlanNode | undefined {
+  const steps = path.match(/\w+|\[\d+\]/g) ?? [];
+  const isInHeader = steps[0] === 'header';
+  let node: PlanNode | undefined = isInHeader ? header : body;
+  for (const step of steps.slice(isInHeader ? 1 : 0))
+    node = step.startsWith('[') ? (node?.element ?? undefined) : node?.fields.find(({ jsonName }) => jsonName === step);
+  return node;
 }

@@ -3,10 +3,11 @@
 
 import { utf8Text } from '../../base/wire/text.ts';
 import { clientHostOf, clientIdentity } from '../../contract/client-identity.ts';
-import { isDefective } from '../../contract/exchange-status.ts';
+import { isDefective, withoutMalformed } from '../../contract/exchange-status.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
+import { isMalformed } from '../../protocol/decode/malformed.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
 import { apiNames, DESCRIBE_CONFIGS, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
@@ -54,16 +55,17 @@ export class Describer {
   /** The first half of {@link describe}: summarizes a Produce, Fetch or commit without formatting it. Null for other APIs. */
   transfer(decoded: DecodedExchange, clientKey?: string): Transfer | null {
     this.#say.topicNames = decoded.context?.topics;
-    const transfer = transferOf(decoded, this.#say);
+    const wellFormed = withoutMalformed(decoded);
+    const transfer = transferOf(wellFormed, this.#say);
     if (transfer === null) return null;
     const peer = this.#peerOf(decoded.exchange, clientKey);
-    this.#repeats.mark(transfer, decoded, peer);
-    if (decoded.response?.hasErrorCode) transfer.errors = errorsPhrase(this.#context(decoded, decoded.response, peer));
+    this.#repeats.mark(transfer, wellFormed, peer);
+    if (wellFormed.response?.hasErrorCode) transfer.errors = errorsPhrase(this.#context(decoded, wellFormed.response, peer));
     return transfer;
   }
 
   describe(decoded: DecodedExchange, transfer = this.transfer(decoded), clientKey?: string): ExchangePhrases {
-    const { exchange, forwarded, reason } = decoded;
+    const { exchange, forwarded } = decoded;
     const peer = this.#peerOf(exchange, clientKey);
     const api = forwarded === null ? codeName(apiNames, exchange.apiKey) : `Envelope: ${codeName(apiNames, forwarded.apiKey)}`;
     const request = transfer ? transferRequest(transfer) : this.#requestPhrase(decoded, peer);
@@ -77,9 +79,9 @@ export class Describer {
     const errors = transfer ? transfer.errors : errorsPhrase(context);
     let response = transfer ? transferPhrase(transfer) : (errors ?? phraseOf(context));
     if (errors !== null && exchange.apiKey === SASL_HANDSHAKE) response = { ...errors, detail: phraseOf(context).text };
-    const shortfall = reason === null ? '' : `partial: ${reasonText(reason)}`;
-    if (reason !== null) response = { text: clauses(response.text, shortfall) };
-    return { api, request, response, shortfall, isBad: errors !== null || reason !== null };
+    const shortfall = shortfallText(decoded);
+    if (shortfall !== '') response = { text: clauses(response.text, shortfall) };
+    return { api, request, response, shortfall, isBad: errors !== null || shortfall !== '' };
   }
 
   #requestPhrase(decoded: DecodedExchange, peer: Peer): Phrase {
@@ -116,8 +118,14 @@ function phraseOf(context: Context): Phrase {
   const { plan, error } = context.message;
   if (plan.apiKey === DESCRIBE_CONFIGS) return plan.side === 'request' ? requestedConfigsPhrase(context) : describedConfigsPhrase(context);
   const own = phrases[plan.name as keyof Bodies] as ((body: unknown, context: Context) => Phrase | string) | undefined;
-  const phrase = own === undefined || error !== null ? fieldsText(context) : own(viewOf(context.message), context);
+  const phrase =
+    own === undefined || error !== null || isMalformed(context.message) ? fieldsText(context) : own(viewOf(context.message), context);
   return typeof phrase === 'string' ? { text: phrase } : phrase;
+}
+
+function shortfallText({ reason, response }: DecodedExchange): string {
+  if (reason !== null) return `partial: ${reasonText(reason)}`;
+  return isMalformed(response) ? 'malformed: bytes after the body' : '';
 }
 
 function missingText(decoded: DecodedExchange): string {

@@ -24,6 +24,7 @@ export type CloseReason =
   | 'login-missing'
   | 'login-expired'
   | 'too-large'
+  | 'malformed'
   // The server never responded to any Kafka request.
   | 'not-kafka'
   | 'idle'
@@ -49,11 +50,15 @@ export function whyClosed(model: Model, unanswered: Unanswered, connection: Capt
   // A broker closes the connection as soon as it has read an excessive size (`NetworkReceive`).
   if (bytes > MAX_REQUEST_BYTES || (isLarge && !isSentWhole)) return 'too-large';
 
+  // A broker reads one request at a time, and closes the connection if it can't parse it (`Processor.processCompletedReceives`).
+  const isOldestPendingRequest = unanswered.queuedBehind === null;
+  if (unanswered.isMalformed && isOldestPendingRequest) return 'malformed';
+  if (unanswered.isMalformed || unanswered.queuedBehind?.isMalformed) return 'unknown';
+
   const areServerVersionsUnknown = server.offer === null;
   if (unanswered.isUnnegotiated && areServerVersionsUnknown && request.apiKey !== API_VERSIONS) return 'unnegotiated';
   if (unanswered.loginProblem === 'missing' && !server.servesWithoutLogin) return 'login-missing';
 
-  const isOldestPendingRequest = unanswered.queuedBehind === null;
   const workedUntilThisRequest = lastResponseAt !== null && isOldestPendingRequest;
   if (isLarge && workedUntilThisRequest) return 'too-large';
 

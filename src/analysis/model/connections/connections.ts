@@ -30,6 +30,8 @@ export interface Unanswered {
   readonly isEndedByClose: boolean;
   readonly bytes: number;
   readonly isSentWhole: boolean;
+  /** The request violates its schema or its size prefix. */
+  isMalformed: boolean;
   allowedWait: AllowedWait;
   /** How long after the request its response was due: see `OverdueRequests`. */
   dueAfterMillis: number;

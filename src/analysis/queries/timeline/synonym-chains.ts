@@ -1,14 +1,16 @@
-import { groupByFields } from '../../../base/collections.ts';
-import type { ConfigResource, ResourceDescription } from '../../../configs/facts.ts';
+import { groupBy, groupByFields } from '../../../base/collections.ts';
+import type { ConfigChange, ConfigResource, ResourceDescription } from '../../../configs/facts.ts';
 import type { IsBeforeMoment } from '../../../configs/level.ts';
 import type { Synonym } from '../../../configs/synonyms.ts';
 import { fallbackKeys } from '../../../configs/synonyms.ts';
-import { isClusterDefault } from '../../../configs/values.ts';
+import { isClusterDefault, ownSource } from '../../../configs/values.ts';
 import { allDescriptions } from '../../../configs/writes.ts';
 import type { SynonymRow } from '../../../contract/synonym-row.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
 import { isDefaultConfig } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Server } from '../../../request/server.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { type ConfigOptions, resourceRowFields, sourcedValue } from '../shared/configs/config-fields.ts';
 
@@ -56,10 +58,30 @@ function* rowsOf(resourceInAnyCluster: ConfigResource, key: string, { scope, onl
         key,
         broker: isSameOnAllBrokers ? null : servers.of(server).name,
         clusterId: resourcesByCluster.size > 1 ? servers.clusterIdOf(server) : null,
+        isDisputed: hasUnconfirmedChange(resource, key, valueInEffect, server, scope),
         synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourcedValue(resource.type, synonym, isRedacted) })),
       };
     }
   }
+}
+
+/** Whether a response contradicts the last change of the config, or of the default for all brokers that it would inherit. */
+function hasUnconfirmedChange(resource: ConfigResource, key: string, value: Synonym, server: Server, scope: Scope): boolean {
+  const isUnconfirmed = (changed: Resource, changedKey: string) => {
+    const changes = changesByConfig(scope.model).get(configIdOf(scope.model, { resource: changed, key: changedKey, server }));
+    const last = changes?.findLast(({ at, effect }) => effect !== 'none' && scope.isBeforeWindowEnd(at));
+    return last !== undefined && (last.contradictedAt !== null || last.conflictingRead !== undefined);
+  };
+  if (isUnconfirmed(resource, key)) return true;
+
+  const isInherited = value.source !== ownSource(resource);
+  return isInherited && fallbackKeys(resource.type, key).some((fallback) => isUnconfirmed({ type: BROKER, name: '' }, fallback));
+}
+
+const changesByConfig = memoized((model) => groupBy(model.configs.changes(), (change) => configIdOf(model, change)));
+
+function configIdOf({ configs }: Model, { resource, key, server }: Pick<ConfigChange, 'resource' | 'key' | 'server'>): string {
+  return JSON.stringify([configs.history.servers.clusterOf(server), resource.type, resource.name, key]);
 }
 
 /** The chain at each broker that described the key. */

@@ -60,6 +60,7 @@ export function noteUnanswered(call: Call, connectionState: ConnectionState, mod
     isUnnegotiated,
     bytes: call.requestBytes,
     isSentWhole: call.last !== null,
+    isMalformed: false,
     allowedWait: allowedWaitOf(apiKey, NOT_DECODED),
     dueAfterMillis: allowedWaitMillis(apiKey, NOT_DECODED),
     isOverdue: false,
@@ -77,6 +78,7 @@ export function completeUnanswered(exchange: ReadExchange): void {
   const isSameRequest = unanswered?.request.sentAt.number === request.sentAt.number;
   if (!isSameRequest) return;
 
+  unanswered.isMalformed = decoded.hadMalformedRequest === true;
   unanswered.allowedWait = allowedWaitOf(request.apiKey, exchange);
   unanswered.dueAfterMillis = decoded.dueAfterMillis ?? unanswered.allowedWait.allowedMillis;
   unanswered.isOverdue = decoded.overdueMillis !== undefined;

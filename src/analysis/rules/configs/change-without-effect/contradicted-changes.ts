@@ -1,4 +1,5 @@
 import type { ConfigChange } from '../../../../configs/facts.ts';
+import { isOneBroker } from '../../../../configs/values.ts';
 import { valueMessage } from '../../../../configs/wording.ts';
 import { isSameValue } from '../../../../protocol/schema/config-verdicts.ts';
 import { elapsed, isKnownBefore } from '../../../../request/instants.ts';
@@ -6,6 +7,8 @@ import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { PartialFinding } from '../../../findings/rule.ts';
 import { interruptionAfter } from '../../../inference/capture/uncaptured-periods.ts';
 import type { Changes } from '../../../inference/configs/batches.ts';
+import { riskOf } from '../../../inference/configs/config-harm.ts';
+import { cutsRetention } from '../../../inference/configs/retention-cuts.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { valueWithSourceMessage } from '../../../wording/configs/config-at-incident.ts';
@@ -28,23 +31,42 @@ export function describeContradicted(changes: Changes, model: Model): PartialFin
     ],
   };
 
+  const consequence = consequenceOf(changes, model);
   const stateAtEnd = isSecret ? null : model.configs.valueAt(resource, key, /* at: the end of the capture */ undefined, server);
   const hasChangedSince = stateAtEnd !== null && !isSameValue(stateAtEnd.value, from.value);
   if (hasChangedSince) {
     const isOneResource = changes.every((change) => change.resource.name === resource.name);
     return {
       ...description,
+      impact: consequence && joinSentences(literal('brokers may still have applied the change'), consequence),
       outcome: isOneResource && message`at the end of the capture, the value was ${valueMessage(key, stateAtEnd.value)}`,
       action: 'Check that the last value is the intended one.',
     };
   }
+
+  const reach = isOneBroker(resource)
+    ? literal('the broker may use the new value by now')
+    : literal('other brokers may already use the new value');
   return {
     ...description,
+    impact: consequence && joinSentences(reach, consequence),
     outcome: literal('the change is not confirmed. It may still apply, since a broker can lag behind the controller'),
     action:
-      'If the change was a mistake, undo it now, before it applies. Otherwise read the value again. ' +
+      'If the change was a mistake, undo it now. Otherwise read the value again. ' +
       "If it is still the old one, check the broker's metadata lag and log, and look for a reconciler or a managed service that restores it.",
   };
+}
+
+/** How the changes endanger records wherever they apply; null if they don't. */
+function consequenceOf(changes: Changes, model: Model): Message | null {
+  for (const change of changes) {
+    if (cutsRetention(change, model))
+      return literal('records beyond the new limit are then deleted at the next retention check, and cannot be restored');
+
+    const risk = riskOf(change, model);
+    if (risk !== null) return risk.consequence;
+  }
+  return null;
 }
 
 /** Names the new value, if all changes set the same visible one. */

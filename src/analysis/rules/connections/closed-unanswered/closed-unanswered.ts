@@ -35,6 +35,7 @@ export const closedUnanswered: Rule = {
   *find(model) {
     yield* closedByProxies(model);
     yield* closedAtLargeRequest(model);
+    yield* closedAtMalformedRequest(model);
     yield* closedBySilentServer(model);
     yield* closedAfterIdling(model);
     yield* closedOldConnections(model);
@@ -49,6 +50,14 @@ function closedAtLargeRequest(model: Model): Finding[] {
     probableCause: message`the request of ${requestSizeMessage(group)} is too large for the broker (socket.request.max.bytes)`,
     action: smallerRequestsAdvice(clients, group),
     showValuesOf: decidingConfigs.requestTooLarge,
+  }));
+}
+
+function closedAtMalformedRequest(model: Model): Finding[] {
+  return closedFor(model, 'malformed', ([{ request }]) => ({
+    occasion: message`after a malformed request`,
+    cause: [message`the request is malformed: its bytes don't match the schema of its API version, or its size prefix`],
+    action: message`update or correct the client's library, or any proxy that rewrites its requests. To see the wrong field, run kafka-dissect with --api ${say.api(request.apiKey)} --status partial`,
   }));
 }
 
