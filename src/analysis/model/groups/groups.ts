@@ -157,6 +157,15 @@ export class Groups extends PerClusterStore {
     member.fetchedAt = this.#fetchers.lastRecordsAt(member.lastRequest.client);
   }
 
+  /**
+   * Call this when a coordinator accepts the member's latest request. A broker that resumes after a pause may expire sessions before it
+   * learns that it is no longer the coordinator. If its successor still knows the member, that removal never took effect.
+   */
+  undoRemovalByFormerCoordinator(member: Member): void {
+    const { end, lastRequest } = member;
+    if (end?.how === 'removed' && end.request.server !== lastRequest.server) member.end = null;
+  }
+
   endMembership(member: Member, how: Ending, reason?: string | null): void {
     // Leaving counts as the member's last accepted request. It must be recorded before `end` is set.
     if (how === 'left') this.recordAcceptedRequest(member);

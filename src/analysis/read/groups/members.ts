@@ -16,7 +16,10 @@ const [FENCED_INSTANCE_ID] = errorCodesOf('FENCED_INSTANCE_ID');
  */
 export function recordMemberResponse(groups: Groups, member: Member, errorCode: number | undefined, instanceId?: string | null): void {
   if (errorCode === undefined) return;
-  if (errorCode === 0) groups.recordAcceptedRequest(member);
+  if (errorCode === 0) {
+    groups.undoRemovalByFormerCoordinator(member);
+    groups.recordAcceptedRequest(member);
+  }
 
   if (errorCode === FENCED_INSTANCE_ID) member.fencedAt ??= member.lastRequest.answeredAt;
   else if (instanceId) groups.recordInstanceId(member, instanceId);

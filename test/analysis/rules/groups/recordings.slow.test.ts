@@ -59,3 +59,12 @@ test("a group's page says that a member was removed before its heartbeat gap", a
   t.like(tableOf(page, 'Last requests of the members'), [{ heartbeat: '13:29:41 (refused)' }]);
   t.regex(page, /Gaps this long make a session expire, which is probably why client "transcoder" had been removed/);
 });
+
+test('a member that a former coordinator refused and the new one accepted was not removed', async (t) => {
+  const capture = 'test/data/cluster/broker-frozen.pcap.gz';
+  t.false((await findingsIn(capture)).some(({ code }) => code === 'group-unsettled'));
+
+  const page = await pageOf(['--group', 'auctions'], capture, 200);
+  t.notRegex(page, /removed/);
+  t.like(tableOf(page, 'Last requests of the members'), [{ heartbeat: '00:26:41' }]);
+});
