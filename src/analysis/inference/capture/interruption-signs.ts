@@ -23,8 +23,18 @@ const MAX_QUIET_MILLIS = RECOVERY_MILLIS;
 
 /** Whether some server is known to have had traffic during the pause. */
 export function hasMissedTraffic(model: Model, pause: EpochInterval): boolean {
-  return innerSilencesByTime(model).hasOverlap(middleOf(pause));
+  return innerSilencesByTime(model).hasOverlap(middleOf(pause)) && !isOnlyCutBySnapshotLength(model);
 }
+
+/** The snapshot length leaves holes too, but their packets were captured, so none of them was sent during a pause. */
+const isOnlyCutBySnapshotLength = memoized((model) => {
+  const reasons = new Set(
+    unreadData(model)
+      .filter(hidesTraffic)
+      .map(({ reason }) => reason),
+  );
+  return reasons.size === 1 && reasons.has('snaplen');
+});
 
 const innerSilencesByTime = memoized((model) => new IntervalIndex([...innerSilences(model).values()].flat(), (period) => period));
 

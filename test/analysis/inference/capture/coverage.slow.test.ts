@@ -133,3 +133,13 @@ test('a reset whose SYN is missing does not show that a stopped broker was back'
   const withoutSyn = await worsened(capture, ({ share, isRequest }) => !(isRequest && share > 0.4 && share < 0.6));
   t.regex((await problemsIn(withoutSyn)).join(), /does not show the broker coming back/);
 });
+
+test('in a capture of headers, a stall ends at a pause only if packets are missing', async (t) => {
+  const stallIn = async (keeps: Keeps) => {
+    const findings = await findingsIn(await worsened('test/data/network/reader-stopped-headers.pcap.gz', keeps));
+    return findings.find(({ code }) => code === 'zero-window')?.text ?? '';
+  };
+
+  t.regex(await stallIn(() => true), /for 11\.4 s/);
+  t.regex(await stallIn(({ share }) => share < 0.45 || share > 0.85), / 3\.4 s/);
+});
