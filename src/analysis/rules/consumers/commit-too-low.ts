@@ -1,4 +1,5 @@
-import { groupBy, sumOf } from '../../../base/collections.ts';
+import { groupBy, sumOf, unique } from '../../../base/collections.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { message } from '../../../wording/message.ts';
 import { type CommittedOffset, offsetsByGroup } from '../../entities/consumers/offsets.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
@@ -55,23 +56,25 @@ function lowCommitsAmong(model: Model, topicOffsets: readonly CommittedOffset[])
   if (hasTransactions || topicOffsets.some(everCaughtUp)) return null;
 
   const lowOffsets = oneShortOffsets.filter((each) => hasFetchedLastRecord(model, each) && wouldShowAllCommits(model, each));
-  const restarts = sumOf(lowOffsets, (each) => countRestartsAtLastRecord(model, each));
-  const occurrences = restarts + sumOf(lowOffsets, (each) => countUncorrectedCommits(model, each));
+  const restarts = lowOffsets.flatMap((each) => restartsAtLastRecord(model, each));
+  const occurrences = restarts.length + sumOf(lowOffsets, (each) => countUncorrectedCommits(model, each));
   return occurrences >= MIN_OCCURRENCES ? describe(lowOffsets, occurrences, restarts) : null;
 }
 
-function describe(lowOffsets: readonly CommittedOffset[], occurrences: number, restarts: number): Finding | null {
+function describe(lowOffsets: readonly CommittedOffset[], occurrences: number, restarts: readonly RequestInfo[]): Finding | null {
   const [example, ...others] = lowOffsets;
   if (!example?.lastCommit) return null;
 
   const { group, topic, partition, committed, lastCommit } = example;
   const lastReadOffset = committed.value ?? 0;
+  const connectionCount = unique(restarts, ({ endpoint, server }) => `${endpoint} ${server}`).length;
   return findingFromRequests([lastCommit], {
     title: message`${say.group(group)} commits the last read offset of ${say.topic(topic)}, not the next`,
     text: [
       message`${fullNames([{ request: lastCommit, group }])} read ${say.partitions([partition])} up to offset ${lastReadOffset} and committed ${lastReadOffset}, not ${lastReadOffset + 1}`,
       others.length > 0 && message`the same happened in ${say.partitions(others.map((each) => each.partition))}`,
-      restarts > 0 && message`the client fetched the last record again at the start of ${say.pluralize(restarts, 'connection')}`,
+      connectionCount > 0 &&
+        message`the client fetched the last record again at the start of ${say.pluralize(connectionCount, 'connection')}`,
     ],
     probableCause: message`the client commits the offset that it last processed, which is one too low`,
     about: { groups: [group], topics: [topic] },
@@ -141,10 +144,10 @@ function countUncorrectedCommits(model: Model, groupOffset: CommittedOffset): nu
   return uncorrectedCommits.length;
 }
 
-/** Counts the connections that began fetching at the committed offset, after which the same offset was committed again. */
-function countRestartsAtLastRecord(model: Model, groupOffset: CommittedOffset): number {
+/** A Fetch of each connection that began fetching at the committed offset, after which the same offset was committed again. */
+function restartsAtLastRecord(model: Model, groupOffset: CommittedOffset): RequestInfo[] {
   const { committed, lastCommit } = groupOffset;
   const restarts = positionsOfGroup(model, groupOffset).filter(({ firstOffset }) => firstOffset === committed.value);
   const lastCommitTime = secondsAt(lastCommit?.sentAt);
-  return restarts.filter(({ request: fetch }) => secondsAt(fetch.answeredAt) < lastCommitTime).length;
+  return restarts.map(({ request }) => request).filter(({ answeredAt }) => secondsAt(answeredAt) < lastCommitTime);
 }
