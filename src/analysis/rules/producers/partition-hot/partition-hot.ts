@@ -41,9 +41,7 @@ function describe(hotPartition: HotPartition): Finding {
       message`${name} took ${say.number(records)} of the ${say.pluralize(topicRecords, 'record')} written to ${allPartitions}`,
       flows.length === 1 ? message`all came from ${say.clients(clients)}` : message`its producers include ${say.clients(clients)}`,
     ],
-    doubt: mayBeSticky
-      ? message`this can be normal for records without a key, which stick to one partition for batch.size bytes; the keys were not examined`
-      : null,
+    doubt: mayBeSticky ? message`this can be normal for records without a key, which stick to one partition for batch.size bytes` : null,
     about: { topics: [topic], clients },
     count: records,
     ...span,
