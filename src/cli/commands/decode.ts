@@ -17,6 +17,7 @@ import { ExitCode } from '../exit-code.ts';
 import { StdoutWriter } from '../io/stdout-writer.ts';
 import type { Streams } from '../io/streams.ts';
 import { treeOptions } from '../print/printer.ts';
+import { wrapped } from '../run/closing-text.ts';
 import { InputError } from '../run/input-error.ts';
 import { readPastes } from '../run/pastes.ts';
 import { noteText } from '../run/reporter.ts';
@@ -37,7 +38,7 @@ export async function run(parsed: Arguments<typeof decodeOptions>, streams: Stre
   if (failure) streams.stderr(noteText([`error: ${failure}`]), true);
   const note = (text: string) => {
     writer.flush();
-    if (!parsed.quiet) streams.stderr(noteText([text]));
+    if (!parsed.quiet) streams.stderr(noteText(wrapped([text], streams.errorTerminal?.columns || Number.POSITIVE_INFINITY)));
   };
   notes.forEach(note);
 

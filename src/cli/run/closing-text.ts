@@ -156,7 +156,7 @@ function hasUndecrypted({ unread }: SummaryRecord): boolean {
   return undecryptedConnections(unread).length > 0;
 }
 
-function wrapped(sentences: readonly string[], columns: number): string[] {
+export function wrapped(sentences: readonly string[], columns: number): string[] {
   const lines = sentences.flatMap((sentence) => wrapText(sentence, columns - NOTE_PREFIX.length));
   return lines.map((line, at) => (at === 0 ? line : indented(line)));
 }

@@ -48,9 +48,10 @@ function* inOtherVersions(plan: MessagePlan): Generator<MistakenPlan> {
 }
 
 function* withoutOneField(plan: MessagePlan): Generator<MistakenPlan> {
+  // The fields that chose the plan are there: a request's API key and version, and a response's correlation id.
+  const presentFields = plan.side === 'request' ? ['requestApiKey', 'requestApiVersion'] : ['correlationId'];
   for (const [name, header] of reducedStructs(plan.header)) {
-    // These two chose the plan, so they are there.
-    if (/^(request)?api(Key|Version)$/i.test(name)) continue;
+    if (presentFields.includes(name)) continue;
     yield { mistake: { kind: 'omitted', path: `header.${name}` }, plan: { ...plan, header } };
   }
   for (const [path, body] of reducedStructs(plan.body)) yield { mistake: { kind: 'omitted', path }, plan: { ...plan, body } };

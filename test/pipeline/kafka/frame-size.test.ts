@@ -13,8 +13,8 @@ function claiming(size: number): Uint8Array {
 }
 
 for (const { size, codes } of [
-  { size: MAX_FRAME_BYTES - 1, codes: ['frame-incomplete'] },
-  { size: MAX_FRAME_BYTES, codes: ['frame-incomplete'] },
+  { size: MAX_FRAME_BYTES - 1, codes: ['frame-incomplete', 'body-malformed'] },
+  { size: MAX_FRAME_BYTES, codes: ['frame-incomplete', 'body-malformed'] },
   { size: MAX_FRAME_BYTES + 1, codes: ['not-kafka'] },
 ]) {
   test(`a first request of ${size} bytes is ${codes[0] === 'not-kafka' ? 'not taken' : 'taken'} for Kafka`, async (t) => {
