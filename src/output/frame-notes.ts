@@ -17,7 +17,6 @@ export function frameTitle({ apiKey, apiVersion, side }: PastedFrame): string {
 /** Describes the problems of a frame given to `decode`, and the versions that fit it. Empty if there is nothing to report. */
 export function frameNotes(frame: PastedFrame): string {
   const { decoded, size, bytes } = frame;
-  const hint = decoded && encodingHint(decoded, frame.followingBytes);
   const notes: string[] = [];
 
   if (frame.correlationId === null) notes.push('read as a body without its response header, so the correlation id is unknown');
@@ -25,11 +24,11 @@ export function frameNotes(frame: PastedFrame): string {
   if (size === null && !isWhole(frame)) notes.push('read as having no size prefix');
   if (isWhole(frame) && mayHaveSizePrefix(frame)) notes.push(TWO_READINGS_NOTE);
   if (decoded === null) notes.push('no schema for this version');
-  if (size !== null && !matchesSizePrefix(frame) && hint?.kind !== 'size-too-large') {
+  if (size !== null && !matchesSizePrefix(frame)) {
     notes.push(`the size prefix says ${size}, but is followed by ${pluralizeRaw(bytes.length - SIZE_PREFIX_BYTES, 'byte')}`);
   }
 
-  if (decoded !== null) notes.push(...encodingNotes(decoded, hint));
+  if (decoded !== null) notes.push(...encodingNotes(decoded, encodingHint(decoded, frame.followingBytes)));
 
   return notes.join('; ');
 }

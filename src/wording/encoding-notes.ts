@@ -83,11 +83,10 @@ function layoutText(mistakes: NonEmpty<LayoutMistake>, plan: MessagePlan): strin
   }
 }
 
-/** `the size prefix is 4 too large: it says 38, but the header and body have 34 bytes` */
+/** `the size prefix is 4 too large: the header and body have 34 bytes` */
 export function excessSizeText(message: Decoded): string {
-  const excess = excessSize(message);
-  const actual = message.length - message.trailingBytes - SIZE_PREFIX_BYTES;
-  return `the size prefix is ${excess} too large: it says ${actual + excess}, but the header and body have ${pluralizeRaw(actual, 'byte')}`;
+  const messageBytes = message.length - message.trailingBytes - SIZE_PREFIX_BYTES;
+  return `the size prefix is ${excessSize(message)} too large: the header and body have ${pluralizeRaw(messageBytes, 'byte')}`;
 }
 
 /** `versions 3, 4` */

@@ -3,7 +3,7 @@
 
 import { utf8Text } from '../../base/wire/text.ts';
 import { clientHostOf, clientIdentity } from '../../contract/client-identity.ts';
-import { isDefective, withoutMalformed } from '../../contract/exchange-status.ts';
+import { isDefective } from '../../contract/exchange-status.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
@@ -55,12 +55,12 @@ export class Describer {
   /** The first half of {@link describe}: summarizes a Produce, Fetch or commit without formatting it. Null for other APIs. */
   transfer(decoded: DecodedExchange, clientKey?: string): Transfer | null {
     this.#say.topicNames = decoded.context?.topics;
-    const wellFormed = withoutMalformed(decoded);
-    const transfer = transferOf(wellFormed, this.#say);
+    const transfer = transferOf(decoded, this.#say);
     if (transfer === null) return null;
     const peer = this.#peerOf(decoded.exchange, clientKey);
-    this.#repeats.mark(transfer, wellFormed, peer);
-    if (wellFormed.response?.hasErrorCode) transfer.errors = errorsPhrase(this.#context(decoded, wellFormed.response, peer));
+    if (isMalformed(decoded.response)) transfer.throttleMillis = 0;
+    else if (!isMalformed(decoded.request)) this.#repeats.mark(transfer, decoded, peer);
+    if (decoded.response?.hasErrorCode) transfer.errors = errorsPhrase(this.#context(decoded, decoded.response, peer));
     return transfer;
   }
 
@@ -96,7 +96,8 @@ export class Describer {
       client,
       say: this.#say,
       showSecrets: this.#showSecrets,
-      topicStates: this.#topicStates,
+      // The topics of a malformed message are compared with no others.
+      topicStates: isMalformed(message) ? Recent.ofBytes<TopicState>(1) : this.#topicStates,
       writtenKeys: this.#writtenKeys,
     };
   }
@@ -118,8 +119,7 @@ function phraseOf(context: Context): Phrase {
   const { plan, error } = context.message;
   if (plan.apiKey === DESCRIBE_CONFIGS) return plan.side === 'request' ? requestedConfigsPhrase(context) : describedConfigsPhrase(context);
   const own = phrases[plan.name as keyof Bodies] as ((body: unknown, context: Context) => Phrase | string) | undefined;
-  const phrase =
-    own === undefined || error !== null || isMalformed(context.message) ? fieldsText(context) : own(viewOf(context.message), context);
+  const phrase = own === undefined || error !== null ? fieldsText(context) : own(viewOf(context.message), context);
   return typeof phrase === 'string' ? { text: phrase } : phrase;
 }
 
