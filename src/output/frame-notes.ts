@@ -1,13 +1,10 @@
 import { pluralizeRaw } from '../base/text/quantities.ts';
-import { isWhole, matchesSizePrefix, mayHaveSizePrefix, type PastedFrame } from '../paste/pasted-frame.ts';
+import { isWhole, matchesSizePrefix, type PastedFrame } from '../paste/pasted-frame.ts';
+import type { Decoded } from '../protocol/decode/decoded.ts';
 import { encodingHint } from '../protocol/decode/encoding-hint.ts';
 import { apiNames } from '../protocol/schema/api-keys.ts';
 import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
 import { encodingNotes, versionsText } from '../wording/encoding-notes.ts';
-
-const TWO_READINGS_NOTE =
-  'there are two readings: it is shown as having no size prefix, but its first 4 bytes are also the length of the rest. ' +
-  'If they are a size prefix, the message is malformed, and may lack a field';
 
 /** `Metadata v12 request` */
 export function frameTitle({ apiKey, apiVersion, side }: PastedFrame): string {
@@ -22,7 +19,7 @@ export function frameNotes(frame: PastedFrame): string {
   if (frame.correlationId === null) notes.push('read as a body without its response header, so the correlation id is unknown');
   notes.push(...versionNotes(frame));
   if (size === null && !isWhole(frame)) notes.push('read as having no size prefix');
-  if (isWhole(frame) && mayHaveSizePrefix(frame)) notes.push(TWO_READINGS_NOTE);
+  if (frame.withSizePrefix) notes.push(twoReadingsNote(frame.withSizePrefix));
   if (decoded === null) notes.push('no schema for this version');
   if (size !== null && !matchesSizePrefix(frame)) {
     notes.push(`the size prefix says ${size}, but is followed by ${pluralizeRaw(bytes.length - SIZE_PREFIX_BYTES, 'byte')}`);
@@ -31,6 +28,14 @@ export function frameNotes(frame: PastedFrame): string {
   if (decoded !== null) notes.push(...encodingNotes(decoded, encodingHint(decoded, frame.followingBytes)));
 
   return notes.join('; ');
+}
+
+function twoReadingsNote(withSizePrefix: Decoded): string {
+  const notes = encodingNotes(withSizePrefix, encodingHint(withSizePrefix));
+  return (
+    'the paste has two readings. It is shown as having no size prefix, although its first 4 bytes equal the length of the rest. ' +
+    `If they are the size prefix, the message is malformed: ${notes.join('; ')}`
+  );
 }
 
 function versionNotes(frame: PastedFrame): string[] {

@@ -1,4 +1,3 @@
-import { int32 } from '../base/wire/bytes.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { Forwarded } from '../protocol/decode/forwarded.ts';
 import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
@@ -21,6 +20,8 @@ export interface PastedFrame {
   readonly followingBytes?: number;
   /** Null if the version has no schema. */
   readonly decoded: Decoded | null;
+  /** For a frame that was read as having no size prefix, but begins with the length of its rest: the malformed message with that prefix. */
+  readonly withSizePrefix?: Decoded | null;
   /** For a response of unknown version: the versions in which it decodes to its last byte. */
   readonly fittingVersions?: readonly number[];
   /** If there are none: the versions in which the most bytes have plausible values. */
@@ -36,9 +37,4 @@ export function isWhole(frame: PastedFrame): boolean {
 
 export function matchesSizePrefix({ size, bytes }: Pick<PastedFrame, 'size' | 'bytes'>): boolean {
   return size === bytes.length - SIZE_PREFIX_BYTES;
-}
-
-/** Whether a frame that was read as having no size prefix begins with four bytes that would be the right one. */
-export function mayHaveSizePrefix({ size, bytes }: PastedFrame): boolean {
-  return size === null && bytes.length > SIZE_PREFIX_BYTES && matchesSizePrefix({ size: int32(bytes, 0), bytes });
 }

@@ -144,7 +144,7 @@ test('decode says if the correlation id may be a size prefix', async (t) => {
   const whole = bytesOf(retention(0, '1', 4), 'response');
   const notesOn = async (bytes: Buffer) =>
     (await runCli(['decode', '--response', '--api', 'DescribeConfigs', bytes.toString('hex')])).stderr;
-  t.regex(await notesOn(sized([whole.subarray(0, 9), whole.subarray(13)])), /two readings/);
+  t.regex(await notesOn(sized([whole.subarray(0, 9), whole.subarray(13)])), /two readings.*without throttleTimeMs/);
   t.notRegex(await notesOn(whole.subarray(4)), /two readings/);
 });
 
@@ -174,3 +174,13 @@ for (const [title, exchange, side, prefixBytes] of [
     t.is(await revealsNumber('-f', 'table', '--show-secrets'), title !== 'SASL token');
   });
 }
+
+test('a password is not printed as a number if decoding lost its place before the key', async (t) => {
+  const exchange = alter(0, 'broker:1', [['ssl.key.password', 0, SECRET]], { version: 0 });
+  const resourceNameUpToSecret: Edit = (bytes) => {
+    const name = bytes.indexOf('\x04\x00\x011') + 3;
+    bytes.writeInt16BE(bytes.indexOf(SECRET) - name, name - 2);
+    return bytes;
+  };
+  t.regex(await listOf(t, edited(exchange, 'request', resourceNameUpToSecret)), /configs: array count \*\* exceeds/);
+});

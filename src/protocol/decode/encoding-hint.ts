@@ -1,4 +1,4 @@
-// Decoding often stops far behind an encoder's mistake. This file looks for the mistake itself.
+// Decoding often stops long after an encoder's mistake. This file looks for the mistake itself.
 
 import type { NonEmpty } from '../../base/collections.ts';
 import { SIZE_PREFIX_BYTES } from '../schema/headers.ts';
@@ -16,13 +16,13 @@ export type EncodingHint =
   | { readonly kind: 'size-too-large' }
   /** The frame ends inside the message, and is followed by too few bytes for another frame. */
   | { readonly kind: 'stray-bytes'; readonly count: number }
-  /** `entry` is the tape index of the first such value. */
+  /** A value that no real message has, such as a boolean of 7, was probably read at a wrong position. `entry` is the first one's tape index. */
   | { readonly kind: 'implausible-value'; readonly entry: number };
 
 /** A larger frame gets no hint about its layout, since each trial needs a second tape. */
 const MAX_SEARCHED_BYTES = 1 << 20;
 /** The trials of one frame end once they have read it this many times, plus SPARE_BYTES. Most fail within their first few fields. */
-const MAX_READINGS = 4;
+const MAX_PASSES = 4;
 const SPARE_BYTES = 32 << 10;
 /** A size prefix and a correlation id. */
 const MIN_FRAME_BYTES = 8;
@@ -65,7 +65,7 @@ function fittingMistakes({ plan: ownPlan, bytes, origin, length }: Decoded): Set
   if (length > MAX_SEARCHED_BYTES) return fitting;
 
   const decoder = new FrameDecoder();
-  let bytesLeft = MAX_READINGS * length + SPARE_BYTES;
+  let bytesLeft = MAX_PASSES * length + SPARE_BYTES;
   let fittingKind: LayoutMistake['kind'] | null = null;
 
   for (const { mistake, plan } of mistakenPlans(ownPlan)) {

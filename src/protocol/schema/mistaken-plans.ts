@@ -73,6 +73,6 @@ function otherHeaderVersion({ side, headerVersion }: MessagePlan): number {
 }
 
 function recompile({ definition, side, frame }: MessagePlan, version: number, headerVersion: number): MessagePlan {
-  const isEmbedded = frame === null;
-  return compileMessage(definition, version, side === 'request' ? requestHeader : responseHeader, headerVersion, isEmbedded);
+  const lacksSizePrefix = frame === null;
+  return compileMessage(definition, version, side === 'request' ? requestHeader : responseHeader, headerVersion, lacksSizePrefix);
 }
