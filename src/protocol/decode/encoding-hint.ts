@@ -3,8 +3,9 @@
 import type { NonEmpty } from '../../base/collections.ts';
 import { SIZE_PREFIX_BYTES } from '../schema/headers.ts';
 import { type LayoutMistake, mistakenPlans } from '../schema/mistaken-plans.ts';
+import { nodeOfPath } from '../schema/plan.ts';
 import { FrameDecoder } from './decode-frame.ts';
-import type { Decoded } from './decoded.ts';
+import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
 import { excessSize, hasEncodingFault, isMalformed } from './malformed.ts';
 import { firstImplausibleEntry } from './plausibility.ts';
 import { NO_ENTRY } from './walk.ts';
@@ -24,6 +25,8 @@ const MAX_SEARCHED_BYTES = 1 << 20;
 /** The trials of one frame end once they have read it this many times, plus SPARE_BYTES. Most fail within their first few fields. */
 const MAX_PASSES = 4;
 const SPARE_BYTES = 32 << 10;
+/** A trial reads the rest of a frame only if this much of it has plausible values. */
+const PREVIEW_BYTES = 512;
 /** A size prefix and a correlation id. */
 const MIN_FRAME_BYTES = 8;
 
@@ -60,23 +63,39 @@ function mayContinueIn(followingBytes: number, { plan, error, bytes, origin, len
 }
 
 /** The mistakes of the first kind that makes the whole frame decode with plausible values. */
-function fittingMistakes({ plan: ownPlan, bytes, origin, length }: Decoded): Set<LayoutMistake> {
+function fittingMistakes(message: Decoded): Set<LayoutMistake> {
+  const { bytes, origin, length } = message;
   const fitting = new Set<LayoutMistake>();
   if (length > MAX_SEARCHED_BYTES) return fitting;
 
   const decoder = new FrameDecoder();
+  const isReached = reachedFields(message);
   let bytesLeft = MAX_PASSES * length + SPARE_BYTES;
   let fittingKind: LayoutMistake['kind'] | null = null;
 
-  for (const { mistake, plan } of mistakenPlans(ownPlan)) {
+  for (const { mistake, plan } of mistakenPlans(message.plan)) {
     if (bytesLeft <= 0 || (fittingKind !== null && mistake.kind !== fittingKind)) break;
+    if (mistake.kind === 'omitted' && !isReached[mistake.field.id]) continue;
+
+    const preview = decoder.decode(plan, bytes, origin, origin + Math.min(length, PREVIEW_BYTES));
+    if (firstImplausibleEntry(preview) !== NO_ENTRY) continue;
 
     const trial = decoder.decode(plan, bytes, origin, origin + length);
     bytesLeft -= trial.error?.offset ?? length - trial.trailingBytes;
-    if (trial.error !== null || hasEncodingFault(trial) || firstImplausibleEntry(trial) !== NO_ENTRY) continue;
+    if (trial.error !== null || hasEncodingFault(trial)) continue;
 
     fitting.add(mistake);
     fittingKind = mistake.kind;
   }
   return fitting;
+}
+
+/** By node id: 1 if decoding got to that field. Omitting any other field would change nothing. */
+function reachedFields({ plan, tape, tapeLength, error }: Decoded): Uint8Array {
+  const isReached = new Uint8Array(plan.nodes.length);
+  for (let index = 0; index < tapeLength; index += ENTRY_WORDS) isReached[tape[index + Word.node] as number] = 1;
+
+  const failedField = error && nodeOfPath(plan, error.path);
+  if (failedField) isReached[failedField.id] = 1;
+  return isReached;
 }

@@ -10,7 +10,7 @@ export type LayoutMistake =
   /** The header has a tagged fields section although it must not, or lacks it (KIP-482). */
   | { readonly kind: 'header'; readonly headerVersion: number }
   /** `path` is like `results[].errorMessage`. The field is missing from every element. */
-  | { readonly kind: 'omitted'; readonly path: string };
+  | { readonly kind: 'omitted'; readonly path: string; readonly field: PlanNode };
 
 export interface MistakenPlan {
   readonly mistake: LayoutMistake;
@@ -50,21 +50,21 @@ function* inOtherVersions(plan: MessagePlan): Generator<MistakenPlan> {
 function* withoutOneField(plan: MessagePlan): Generator<MistakenPlan> {
   // The fields that chose the plan are there: a request's API key and version, and a response's correlation id.
   const presentFields = plan.side === 'request' ? ['requestApiKey', 'requestApiVersion'] : ['correlationId'];
-  for (const [name, header] of reducedStructs(plan.header)) {
+  for (const [name, field, header] of reducedStructs(plan.header)) {
     if (presentFields.includes(name)) continue;
-    yield { mistake: { kind: 'omitted', path: `header.${name}` }, plan: { ...plan, header } };
+    yield { mistake: { kind: 'omitted', path: `header.${name}`, field }, plan: { ...plan, header } };
   }
-  for (const [path, body] of reducedStructs(plan.body)) yield { mistake: { kind: 'omitted', path }, plan: { ...plan, body } };
+  for (const [path, field, body] of reducedStructs(plan.body)) yield { mistake: { kind: 'omitted', path, field }, plan: { ...plan, body } };
 }
 
-/** For each field of a struct, and of the elements of its arrays: its path, and the struct without it. */
-function* reducedStructs(struct: PlanNode): Generator<[path: string, struct: PlanNode]> {
+/** For each field of a struct, and of the elements of its arrays: its path, the field, and the struct without it. */
+function* reducedStructs(struct: PlanNode): Generator<[path: string, field: PlanNode, struct: PlanNode]> {
   for (const [index, field] of struct.fields.entries()) {
-    yield [field.jsonName, { ...struct, fields: struct.fields.toSpliced(index, 1) }];
+    yield [field.jsonName, field, { ...struct, fields: struct.fields.toSpliced(index, 1) }];
     if (field.element === null) continue;
 
-    for (const [path, element] of reducedStructs(field.element))
-      yield [`${field.jsonName}[].${path}`, { ...struct, fields: struct.fields.with(index, { ...field, element }) }];
+    for (const [path, omitted, element] of reducedStructs(field.element))
+      yield [`${field.jsonName}[].${path}`, omitted, { ...struct, fields: struct.fields.with(index, { ...field, element }) }];
   }
 }
 
