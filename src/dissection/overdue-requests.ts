@@ -12,6 +12,8 @@ interface Deadline {
   readonly millis: number;
 }
 
+export type Deadlines = WeakMap<KafkaConnection, Deadline>;
+
 /**
  * Says when the missing response to a request was due, and whether it was overdue at the end of the capture. A broker processes one request
  * per connection at a time (`SocketServer`), so a response is due after the earlier ones, their throttle time, and its own allowed wait.
@@ -32,8 +34,11 @@ export class OverdueRequests {
     else if (nanosBetween(end, packet) > 0) assignPosition(end, packet);
   }
 
-  /** Sets `dueAfterMillis` and `overdueMillis` of a request that was left waiting. The exchanges of a connection must be passed in order. */
-  exchange(decoded: DecodedExchange): void {
+  /**
+   * Sets `dueAfterMillis` and `overdueMillis` of a request that was left waiting. The exchanges of a connection must be passed in order.
+   * Requests that may still be answered need an `oldestDue` of their own.
+   */
+  exchange(decoded: DecodedExchange, oldestDue = this.#oldestDue): void {
     const { apiKey, connection, request, response, responseState, queue } = decoded.exchange;
     if (apiKey === PRODUCE && response !== null && decoded.response !== null) {
       const millis = throttleMillis(decoded.response);
@@ -44,10 +49,10 @@ export class OverdueRequests {
     const millisUntil = (deadline?: Deadline) => deadline && deadline.millis - nanosBetween(deadline.from, sent) / 1e6;
     // This method never gets the oldest request if its API isn't decoded.
     const oldestMillis =
-      queue.oldestApi === null ? 0 : (millisUntil(this.#oldestDue.get(connection)) ?? allowedWaitMillis(queue.oldestApi, null));
+      queue.oldestApi === null ? 0 : (millisUntil(oldestDue.get(connection)) ?? allowedWaitMillis(queue.oldestApi, null));
     const queuedMillis = Math.max(queue.nanos / 1e6, oldestMillis, millisUntil(this.#mutedUntil.get(connection)) ?? 0);
     const millis = queuedMillis + allowedWaitMillis(apiKey, decoded.request);
-    if (queue.oldestApi === null) this.#oldestDue.set(connection, { from: sent, millis });
+    if (queue.oldestApi === null) oldestDue.set(connection, { from: sent, millis });
     decoded.dueAfterMillis = millis;
     const waitedMillis = nanosBetween(sent, this.#ends[this.#tapByCapture[sent.capture] ?? 0] ?? sent) / 1e6;
     if (responseState === 'in-flight' && request.last !== null && waitedMillis - millis >= TIMEOUT_MILLIS)

@@ -27,8 +27,10 @@ export async function traffic(captures: GivenCapture | readonly GivenCapture[], 
 }
 
 export interface TrafficAnswer extends Answer<TrafficRow> {
-  /** A query over the traffic that has been read so far. */
+  /** A query over the traffic, after the captures have been read. */
   query(record: SummaryRecord): TrafficQuery;
+  /** Queries the traffic so far, while reading is in progress. The query and the scope may be used only until `use` returns. */
+  queryLive<Result>(record: SummaryRecord, use: (query: TrafficQuery) => Result): Result;
   /** In place of `rows`, for a terminal. */
   screenRows(record: SummaryRecord): Iterable<TrafficRow>;
 }
@@ -45,6 +47,12 @@ export function trafficAnswer({ filter: options = {} }: Pick<ReadSettings, 'filt
     query(record) {
       pass.observer.snapshot(record);
       return new TrafficQuery(scope);
+    },
+    queryLive(record, use) {
+      return pass.observer.withLiveSnapshot(record, (model) => {
+        withInferredNodeIds(model);
+        return use(new TrafficQuery(scope));
+      });
     },
     screenRows(record) {
       withInferredNodeIds(pass.observer.finish(record));

@@ -7,6 +7,7 @@ import type { Server } from '../../request/server.ts';
 import { Store, textLength, UNREPORTED } from './memory/bounded.ts';
 import { BoundedMap } from './memory/bounded-map.ts';
 import { Limits } from './memory/store-limits.ts';
+import type { TemporaryChanges } from './memory/temporary-changes.ts';
 import { Counter } from './statistics/counter.ts';
 import { PRECISION_SECONDS, Resolution } from './statistics/resolution.ts';
 import { secondsOf } from './statistics/series.ts';
@@ -112,6 +113,11 @@ export class Network extends Store {
     if (shouldList && this.#listedText.take(textLength(client.id))) path.clients = path.clients.concat(client);
 
     return this.byStream.ensure(stream, () => ({ client, path, produces: 0 }));
+  }
+
+  /** Like {@link recordConnection}, for a pending request. */
+  previewConnection(stream: number, { client, endpoint, server }: RequestInfo, changes: TemporaryChanges): void {
+    changes.ensure(this.byStream, stream, () => ({ client, path: this.useOf(hostOf(endpoint), server) ?? new PathUse(), produces: 0 }));
   }
 
   /** `host` is the TCP peer, which may be a proxy. */

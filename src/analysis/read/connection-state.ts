@@ -111,11 +111,16 @@ export class ConnectionState {
    * Describes a request that begins in the packet `sentAt`, and registers its sender with {@link ensureClient}. Without a response,
    * `answeredAt` equals `sentAt`.
    */
-  requestInfo(clients: Clients, { clientId, apiKey, response, responseState }: Call | Exchange, sentAt: PacketPosition): RequestInfo {
+  requestInfo(clients: Clients, call: Call | Exchange, sentAt: PacketPosition): RequestInfo {
+    return this.requestInfoOf(this.ensureClient(clients, call.clientId), call, sentAt);
+  }
+
+  /** The same without registering the sender. */
+  requestInfoOf(client: Client, { apiKey, response, responseState }: Call | Exchange, sentAt: PacketPosition): RequestInfo {
     const answeredAt = response?.last ?? sentAt;
     const { server, connection } = this;
     const { client: endpoint, principal = null } = connection;
-    return { client: this.ensureClient(clients, clientId), endpoint, principal, server, apiKey, sentAt, answeredAt, responseState };
+    return { client, endpoint, principal, server, apiKey, sentAt, answeredAt, responseState };
   }
 
   /**
@@ -173,6 +178,10 @@ export class ConnectionStates {
 
   constructor(directory: ServerDirectory) {
     this.#directory = directory;
+  }
+
+  find(connection: KafkaConnection): ConnectionState | undefined {
+    return this.#connectionStates.get(connection);
   }
 
   ensure(connection: KafkaConnection): ConnectionState {

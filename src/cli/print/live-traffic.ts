@@ -25,15 +25,16 @@ export async function liveTraffic(settings: ReadSettings, parsed: AnswerArgument
   }
   const display = new LiveScreen(streams, parsed.interface === undefined, (record, columns, height) => {
     answer.scope.model.forgetReplacedConnections();
-    const query = answer.query(record);
-    const rows = {
-      flows: redacted(query.flows()),
-      groups: [...redacted(query.groups())],
-      recentFindings: [...redacted(newestFindingRows(answer.scope))],
-    };
-    const cells = new Cells(theme, new RowTimes(times, record), { captures: [], keyLogs: [], isRedacted: redactor !== null });
-    const filter = answer.scope.filter && filterHeading(answer.scope.filter, countHiddenProblems(answer.scope), run);
-    return view.lines({ ...rows, filter }, record, new TablePrinter(columns, theme), cells, height);
+    return answer.queryLive(record, (query) => {
+      const rows = {
+        flows: redacted(query.flows()),
+        groups: [...redacted(query.groups())],
+        recentFindings: [...redacted(newestFindingRows(answer.scope))],
+      };
+      const cells = new Cells(theme, new RowTimes(times, record), { captures: [], keyLogs: [], isRedacted: redactor !== null });
+      const filter = answer.scope.filter && filterHeading(answer.scope.filter, countHiddenProblems(answer.scope), run);
+      return view.lines({ ...rows, filter }, record, new TablePrinter(columns, theme), cells, height);
+    });
   });
   return { ...answer, display };
 }

@@ -23,11 +23,13 @@ import {
   type LegSink,
   type LegTransport,
   type LoginSink,
+  type PendingCall,
   type PlaceInQueue,
   type Reason,
   type ResponseState,
   type TrafficSink,
   type Waited,
+  wasLeftWaiting,
 } from './exchange.ts';
 import type { FrameValidator } from './frame-finder.ts';
 import type { FrameFacts } from './frame-splitter.ts';
@@ -404,6 +406,29 @@ export class Conversation implements BufferOwner, LegTransport {
       if (reason === 'capture-ended' || isClosed(reason)) oldestApi ??= request.apiKey;
     }
     this.#updateBudget();
+  }
+
+  /** The requests that {@link failPending} would report as left waiting if the capture ended now. They stay pending. */
+  pendingCalls(serverSeen: boolean, isResponseArriving: boolean): PendingCall[] {
+    const calls: PendingCall[] = [];
+    let oldestApi: number | null = null;
+    for (let request = this.pending.next; request !== null; request = request.after) {
+      const reason = this.#whyUnanswered(request, 'capture-ended', serverSeen);
+      const responseState = this.#stateWithoutResponse(request, reason);
+      if (request.isToken || !wasLeftWaiting(responseState)) continue;
+
+      const isAwaited = reason === 'capture-ended' || isClosed(reason);
+      // The arriving response belongs to one of these requests, and the others are queued behind it.
+      if (isAwaited && isResponseArriving) break;
+
+      const { connection } = this;
+      const { apiKey, apiVersion, correlationId, ordinal, clientId, bytes: requestBytes, first, last, frame } = request;
+      const queue = { nanos: this.queueDelay.nanosUntilRead(first), oldestApi };
+      const shared = { connection, apiKey, apiVersion, correlationId, clientId, response: null, responseState, reason };
+      calls.push({ call: { ordinal, requestBytes, first, last, ...shared }, exchange: frame && { request: frame, queue, ...shared } });
+      if (isAwaited) oldestApi ??= apiKey;
+    }
+    return calls;
   }
 
   #whyUnanswered(request: PendingRequest, cause: CloseCause, serverSeen: boolean): Reason {

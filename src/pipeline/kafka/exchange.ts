@@ -221,6 +221,13 @@ export interface Call {
   readonly reason: Reason | null;
 }
 
+/** A request that is waiting for its response, as the sinks would get it if the capture ended now. */
+export interface PendingCall {
+  readonly call: Call;
+  /** Null if the API isn't wanted, or the request is incomplete. */
+  readonly exchange: Exchange | null;
+}
+
 /** The facts in a request's header. */
 export interface RequestHead {
   /** How many requests came before it on its connection, since that was last evicted. */

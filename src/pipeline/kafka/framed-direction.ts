@@ -66,6 +66,11 @@ export class FramedDirection implements BufferOwner {
     return this.#unframed === null && !this.splitter.isInFrame;
   }
 
+  /** Some bytes have arrived in which no frame was found so far. */
+  get hasUnframedBytes(): boolean {
+    return this.#unframed !== null && this.#unframed.streamEnd > this.#unframed.streamOffset;
+  }
+
   get keptBytes(): number {
     return (this.#unframed?.keptBytes ?? 0) + this.splitter.keptBytes;
   }

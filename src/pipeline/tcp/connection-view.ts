@@ -62,6 +62,10 @@ class ConnectionView implements TcpConnection {
     return this.#entry.connection.half(direction).hasPackets;
   }
 
+  hasUndelivered(direction: Direction): boolean {
+    return this.#entry.connection.delivery.hasUndelivered(direction);
+  }
+
   acknowledgedBytes(direction: Direction): number {
     const { acked, lowestAck } = this.#entry.connection.half(direction);
     return seqDiff(acked, lowestAck);

@@ -107,6 +107,14 @@ export class Delivery {
     return isHeld || this.sink?.hasOpen(matches) === true;
   }
 
+  /** Whether a direction has bytes that are buffered, or were acknowledged but are not in the capture so far. */
+  hasUndelivered(direction: Direction): boolean {
+    const half = this.half(direction);
+    if (half.held.length > 0) return true;
+    // One byte may be a FIN that wasn't captured.
+    return half.ackSeen && seqDiff(this.#trustedAck(half), half.hasNextSeq ? half.next : half.lowestAck) > 1;
+  }
+
   /** Delivers what is ready, and declares gaps for holes that have timed out. `arrival` is the connection's packet count so far. */
   deliverReady(now: PacketPosition, arrival: number): void {
     if (!this.isWaiting) return;

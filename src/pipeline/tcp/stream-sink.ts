@@ -67,6 +67,8 @@ export interface TcpConnection {
   readonly lifetime?: LifetimeFacts | undefined;
   /** Segments are being held back, because they wait for bytes that the capture may lack. */
   readonly isWaiting?: boolean;
+  /** Whether bytes of a direction are known to have been sent, but the sink has got neither them nor a gap for them yet. */
+  hasUndelivered?(direction: Direction): boolean;
   /** The direction that the capturing host itself sends; null if it sends neither or both, or if the link layer doesn't show it. */
   readonly outgoingDirection?: Direction | null;
   /** Set if the delivered bytes were decrypted. */
@@ -111,6 +113,7 @@ export function innerConnection(
     ...(tcp.proxiedFor === undefined ? {} : { proxiedFor: tcp.proxiedFor }),
     endpoint: (direction) => tcp.endpoint(direction),
     hasPackets: (direction) => tcp.hasPackets(direction),
+    hasUndelivered: (direction) => tcp.hasUndelivered?.(direction) === true,
     acknowledgedBytes: (direction) => tcp.acknowledgedBytes?.(direction) ?? 0,
     ...own,
   };
@@ -169,6 +172,8 @@ export interface StreamSink {
   close(cause: CloseCause): void;
   /** Whether a request that began in a packet that `matches` may still be found, completed or answered. */
   hasOpen(matches: PositionTest): boolean;
+  /** For a sink that only transforms the bytes: the sink to which it passes them, if it has one now. */
+  readonly inner?: StreamSink | null;
   /** The sink has no further interest in this connection, so the reassembler may stop reassembling it. */
   readonly ignoring: boolean;
 }

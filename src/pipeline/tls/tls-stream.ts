@@ -124,6 +124,10 @@ export class TlsStream implements StreamSink {
     return { stream: this.#tcp.stream, client: this.#tcp.endpoint(client), server: this.#tcp.endpoint(opposite(client)) };
   }
 
+  get inner(): StreamSink | null {
+    return this.ignoring ? null : this.#inner;
+  }
+
   wants(): boolean {
     return !this.ignoring;
   }
@@ -415,6 +419,8 @@ export class TlsStream implements StreamSink {
         const streamOffset = this.#sides[direction].offsets.streamOffset(offset);
         return streamOffset === null ? null : tcp.seqAt(direction, streamOffset);
       },
+      hasUndelivered: (direction) =>
+        this.#deferred !== null || this.#sides[direction].skippedBytes > 0 || tcp.hasUndelivered?.(direction) === true,
       hasKnownStart: (direction) => lacksOnlySyn || (isWhole && tcp.hasKnownStart(direction)),
     });
   }

@@ -7,6 +7,7 @@ import type { Server } from '../../../request/server.ts';
 import { senderTextLength } from '../clients/clients.ts';
 import { UNREPORTED } from '../memory/bounded.ts';
 import { PerClusterStore } from '../memory/per-cluster.ts';
+import type { TemporaryChanges } from '../memory/temporary-changes.ts';
 
 /**
  * A "silence" is a period of at least this length in which a server sends no response, or a follower no Fetch. Healthy followers fetch
@@ -126,6 +127,11 @@ export class Servers extends PerClusterStore {
     return this.states.ensure(server, newState);
   }
 
+  /** Like {@link ensure}, for the server of a pending request. */
+  preview(server: Server, changes: TemporaryChanges): void {
+    changes.ensure(this.states, server, newState);
+  }
+
   /** For the first request of a connection. */
   recordClientHost(server: Server, host: string): void {
     const hosts = this.#clientHosts.ensure(server, () => []);
@@ -188,6 +194,16 @@ export class Servers extends PerClusterStore {
     const { lastFetch } = follower;
     if (isSilence(lastFetch.answeredAt, request.sentAt)) this.#followerSilences.push({ nodeId, lastFetch, to: request.sentAt });
     if (isKnownBefore(lastFetch.answeredAt, request.answeredAt)) follower.lastFetch = request;
+  }
+
+  /** Like {@link recordFollowerFetch}, for a pending request. */
+  previewFollowerFetch(nodeId: number, request: RequestInfo, changes: TemporaryChanges): void {
+    const follower = this.#sinceLastFetch.get(request.server, nodeId);
+    if (follower === undefined || !isKnownBefore(follower.lastFetch.answeredAt, request.sentAt)) return;
+
+    if (isSilence(follower.lastFetch.answeredAt, request.sentAt)) changes.push(this.#followerSilences, { ...follower, to: request.sentAt });
+    changes.saveFields(follower);
+    follower.lastFetch = request;
   }
 
   /**

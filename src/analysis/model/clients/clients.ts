@@ -6,6 +6,7 @@ import { foldedId } from '../../../wording/variable-parts.ts';
 import { Store, textLength } from '../memory/bounded.ts';
 import { isConnected } from '../memory/bounded-map.ts';
 import type { Limits } from '../memory/store-limits.ts';
+import type { TemporaryChanges } from '../memory/temporary-changes.ts';
 import { secondsOf } from '../statistics/series.ts';
 
 /**
@@ -65,16 +66,14 @@ export class Clients extends Store {
     return this.#clients.get(clientIdentity(id, host)) ?? this.#tryToFold(id, host) ?? this.#ensureExactId(id, host);
   }
 
+  /** Like {@link ensure}, for the sender of a pending request. */
+  preview(id: string | null, host: string, changes: TemporaryChanges): Client {
+    const unusedSerial = this.#createdCount + this.#clients.size;
+    return changes.ensure(this.#clients, clientIdentity(id, host), () => ({ ...newClient(unusedSerial, id, host), openConnections: 1 }));
+  }
+
   #ensureExactId(id: string | null, host: string): Client {
-    return this.#clients.ensure(clientIdentity(id, host), () => ({
-      serial: this.#createdCount++,
-      id,
-      host,
-      nodeId: null,
-      isBootstrapped: false,
-      openConnections: 0,
-      connectedPeriods: 0,
-    }));
+    return this.#clients.ensure(clientIdentity(id, host), () => newClient(this.#createdCount++, id, host));
   }
 
   /** The folded client that stands for a new id; undefined if the id should get a client of its own. */
@@ -109,4 +108,8 @@ export class Clients extends Store {
     if (!hasDroppedConnections && this.limits.dropped.size === 0) return;
     for (const client of this.all()) if (!isLongLived(client)) client.hasUncountedPeers = true;
   }
+}
+
+function newClient(serial: number, id: string | null, host: string): Client {
+  return { serial, id, host, nodeId: null, isBootstrapped: false, openConnections: 0, connectedPeriods: 0 };
 }

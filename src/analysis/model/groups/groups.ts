@@ -9,6 +9,7 @@ import type { Fetchers } from '../consumers/fetchers.ts';
 import { PerClusterStore } from '../memory/per-cluster.ts';
 import type { Limits } from '../memory/store-limits.ts';
 import { STORE_NAMES } from '../memory/store-names.ts';
+import type { TemporaryChanges } from '../memory/temporary-changes.ts';
 import type { Topics } from '../topics/topics.ts';
 import { GroupClients, type Subscription } from './group-clients.ts';
 import { GroupGenerations } from './group-generations.ts';
@@ -70,7 +71,7 @@ export class Groups extends PerClusterStore {
     const isOutOfOrder = isBefore(request.answeredAt, member.lastRequest.answeredAt);
     if (isOutOfOrder) return member;
 
-    const hasReconnected = member.hasLostCoordinator || request.endpoint !== member.lastRequest.endpoint;
+    const hasReconnected = isReconnection(member, request);
     const hasNewGeneration = generation > member.generation;
     if (hasReconnected || hasNewGeneration) {
       member.steadySince = request.answeredAt;
@@ -87,13 +88,32 @@ export class Groups extends PerClusterStore {
     return member;
   }
 
+  /** Like {@link recordRequest}, for a pending request. The caller may assign to further fields of the member. */
+  previewRequest(request: RequestInfo, groupId: string, memberId: string, changes: TemporaryChanges): Member {
+    const member = this.member(groupId, memberId, request.server);
+    if (member === undefined) {
+      const unseenMember = new Member(request, groupId, memberId, false);
+      changes.push(this.#members, unseenMember);
+      this.#byMemberId.setTemporarily(request.server, memberKey(groupId, memberId), unseenMember, changes);
+      return unseenMember;
+    }
+
+    changes.saveFields(member);
+    if (isBefore(request.sentAt, member.lastRequest.answeredAt)) return member;
+
+    if (isReconnection(member, request)) {
+      member.steadySince = request.sentAt;
+      markReconnected(member, request);
+    }
+    recordSilence(member, request);
+    member.lastRequest = request;
+    return member;
+  }
+
   #recordReconnection(member: Member, request: RequestInfo): void {
-    member.connectedSince = request.answeredAt;
     this.#byEndpoint.delete(member.lastRequest.endpoint);
     this.#byEndpoint.set(request.endpoint, member);
-
-    if (member.hasLostCoordinator) recordCoordinatorGap(member, request);
-    member.hasLostCoordinator = false;
+    markReconnected(member, request);
   }
 
   /** Records that a connection, which may be a member's, was closed. */
@@ -214,6 +234,16 @@ export class Groups extends PerClusterStore {
     this.#clients.recordMembership(request, groupId);
     return member;
   }
+}
+
+function isReconnection(member: Member, { endpoint }: RequestInfo): boolean {
+  return member.hasLostCoordinator || endpoint !== member.lastRequest.endpoint;
+}
+
+function markReconnected(member: Member, request: RequestInfo): void {
+  member.connectedSince = request.answeredAt;
+  if (member.hasLostCoordinator) recordCoordinatorGap(member, request);
+  member.hasLostCoordinator = false;
 }
 
 /** The length keeps the keys of ("ab", "c") and ("a", "bc") apart. A separator would not, because ids may contain any character. */

@@ -5,6 +5,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { senderTextLength } from '../clients/clients.ts';
 import { textLength } from '../memory/bounded.ts';
 import { PerClusterStore } from '../memory/per-cluster.ts';
+import type { TemporaryChanges } from '../memory/temporary-changes.ts';
 import { isActive, type Member } from './members.ts';
 
 /** Stands for the unknown generation of a JoinGroup that the coordinator had not answered when the capture ended. */
@@ -97,6 +98,16 @@ export class Participants extends PerClusterStore {
       participant.sync = firstSent(existing.sync, facts.sync);
     }
     this.#participants.set(request.server, key, participant);
+  }
+
+  /** Like {@link record}, for a pending request. */
+  preview(request: RequestInfo, member: Member, generation: number, facts: ParticipantFacts, changes: TemporaryChanges): void {
+    const { groupId, id: memberId } = member;
+    const key = keyOf(groupId, generation, memberId);
+    const existing = this.#participants.get(request.server, key);
+    const sync = firstSent(existing?.sync, facts.sync);
+    const participant = { groupId, generation, memberId, request, ...existing, ...facts, member, sync };
+    this.#participants.setTemporarily(request.server, key, participant, changes);
   }
 
   #internTopics(topics: readonly string[], key: string): readonly string[] {

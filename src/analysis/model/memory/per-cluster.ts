@@ -5,6 +5,7 @@ import type { Brokers } from '../brokers/brokers.ts';
 import { CHARACTERS_PER_ENTRY, Store } from './bounded.ts';
 import { BoundedMap } from './bounded-map.ts';
 import type { Limits } from './store-limits.ts';
+import type { TemporaryChanges } from './temporary-changes.ts';
 
 interface Entry<Value> {
   readonly value: Value;
@@ -67,6 +68,11 @@ export class PerCluster<Key, Value> {
     const replacedEntry = this.#find(server, key);
     const assumedClusterId = replacedEntry ? this.#clusterOfEntry(replacedEntry) : null;
     this.#store(key, { value, server, assumedClusterId }, replacedEntry);
+  }
+
+  setTemporarily(server: Server, key: Key, value: Value, changes: TemporaryChanges): void {
+    const others = this.#entriesExcept(key, this.#find(server, key));
+    changes.set(this.#entries, key, [...others, { value, server, assumedClusterId: this.clusterOf(server, key) }]);
   }
 
   delete(server: Server | undefined, key: Key): void {

@@ -72,12 +72,12 @@ function recordParticipants(
 }
 
 /** Whether a new member has only got its id so far, as after MEMBER_ID_REQUIRED. Undefined if the capture hasn't shown the member. */
-function awaitsFirstGeneration(member: Member | undefined): boolean | undefined {
+export function awaitsFirstGeneration(member: Member | undefined): boolean | undefined {
   if (member === undefined) return undefined;
   return member.isNew && member.generation === NO_GENERATION;
 }
 
-function applyJoinRequest(member: Member, { protocolType, sessionTimeoutMs, rebalanceTimeoutMs }: JoinRequest): void {
+export function applyJoinRequest(member: Member, { protocolType, sessionTimeoutMs, rebalanceTimeoutMs }: JoinRequest): void {
   member.protocol = 'classic';
   if (protocolType !== 'consumer') member.kind = protocolType === 'connect' ? 'connect' : 'other';
 

@@ -2,6 +2,7 @@ import { type Call, isClosed } from '../../../pipeline/kafka/exchange.ts';
 import { allowedWaitMillis } from '../../../protocol/decode/allowed-wait.ts';
 import { apiFacts, apiKeysOf, PRODUCE, preLoginApis } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import type { ServerState } from '../../model/brokers/servers.ts';
 import type { AllowedWait, Unanswered } from '../../model/connections/connections.ts';
 import type { Model } from '../../model/model.ts';
@@ -44,14 +45,28 @@ const replicatedApis = apiKeysOf(
 
 /** Records an unanswered request from its header. If its body can be decoded, {@link completeUnanswered} follows. */
 export function noteUnanswered(call: Call, connectionState: ConnectionState, model: Model): void {
-  const { apiKey, apiVersion, first, reason } = call;
-  const request = connectionState.requestInfo(model.clients, call, first);
-  const { offer } = model.servers.ensure(connectionState.server);
-  const isUnsupported = !isSupportedVersion(call, offer);
-  if (isUnsupported && isClosed(reason)) model.requests.unsupported.push({ request, apiVersion, outcome: 'closed' });
+  const request = connectionState.requestInfo(model.clients, call, call.first);
+  model.servers.ensure(connectionState.server);
 
-  const { lastResponseAt, isUnnegotiated, unanswered: previous } = connectionState;
-  connectionState.unanswered = {
+  const unanswered = unansweredOf(call, request, connectionState.unanswered, connectionState, model);
+  const { isUnsupported, isEndedByClose, apiVersion } = unanswered;
+  if (isUnsupported && isEndedByClose) model.requests.unsupported.push({ request, apiVersion, outcome: 'closed' });
+  connectionState.unanswered = unanswered;
+  model.connections.unanswered.push(unanswered);
+}
+
+/** `previous` is the connection's latest unanswered request since its latest response. */
+export function unansweredOf(
+  call: Call,
+  request: RequestInfo,
+  previous: Unanswered | null,
+  connectionState: ConnectionState,
+  model: Model,
+): Unanswered {
+  const { apiKey, apiVersion, reason } = call;
+  const { lastResponseAt, isUnnegotiated, server } = connectionState;
+  const isUnsupported = !isSupportedVersion(call, model.servers.of(server).offer);
+  return {
     request,
     apiVersion,
     isEndedByClose: isClosed(reason),
@@ -67,13 +82,11 @@ export function noteUnanswered(call: Call, connectionState: ConnectionState, mod
     queuedBehind: previous?.queuedBehind ?? previous,
     loginProblem: loginProblem(call, connectionState),
   };
-  model.connections.unanswered.push(connectionState.unanswered);
 }
 
 /** Adds what only the decoded request shows to the entry that {@link noteUnanswered} has just made. */
-export function completeUnanswered(exchange: ReadExchange): void {
-  const { request, decoded, connectionState } = exchange;
-  const { unanswered } = connectionState;
+export function completeUnanswered(exchange: ReadExchange, unanswered = exchange.connectionState.unanswered): void {
+  const { request, decoded } = exchange;
   const isSameRequest = unanswered?.request.sentAt.number === request.sentAt.number;
   if (!isSameRequest) return;
 
