@@ -48,7 +48,7 @@ export const scenes: readonly Scene[] = [
     code: 'lag-growing',
     about: 'it catches up again; one pause is no trend',
     trigger: lagging((n) => (n <= 20 ? 5 * n : Math.max(0, 300 - 10 * n))),
-    expected: /^notice: .* to 100 records in 20 s.* The group caught up 9 s later\.$/,
+    expected: /^notice: .* to 100 records in 20 s.* The lag was back at 10 after another 9 s\.$/,
     nearMiss: [writer, consumerConnection(everySecond(10, commitsAll), commits(30.5, 110), commits(31.5, 200))],
   },
   {
@@ -59,14 +59,14 @@ export const scenes: readonly Scene[] = [
         everySecond(32, (n) => reads(n, { offset: n <= 20 ? 5 * n : 20 * n - 300, count: 5, highWatermark: 1000 + endAt(n) })),
       ),
     ],
-    expected: /^notice: .* to 1,110 records .* The lag was back at 1,020 9 s later\.$/,
+    expected: /^notice: .* to 1,110 records .* The lag was back at 1,020 after another 9 s\.$/,
     nearMiss: lagging(() => 0),
   },
   {
     code: 'lag-growing',
     about: 'it catches up, and falls behind again',
     trigger: lagging((n) => (n <= 20 ? 5 * n : n < 30 ? Math.max(0, 500 - 20 * n) : 9 * (n - 30))),
-    expected: /^problem: .* caught up 5 s later\. The lag has since risen to 81\.$/,
+    expected: /^problem: .* back at 0 after another 5 s\. The lag has since risen to 81\.$/,
     nearMiss: lagging(() => 0),
   },
   {

@@ -1,4 +1,4 @@
-import { getOrCreate, maxOf, sumOf } from '../../../../base/collections.ts';
+import { getOrCreate, lastWhere, maxOf, sumOf } from '../../../../base/collections.ts';
 import type { Point } from '../../../model/statistics/gauge-intervals.ts';
 import { exceedsInterpolationError, type Rise, risesIn, sumOfSeries } from '../../statistics/trend.ts';
 import { exceedsJitter } from './lag-jitter.ts';
@@ -16,12 +16,43 @@ export interface LagGrowth extends Rise {
   readonly produced: number;
 }
 
-export function lagGrowthOf({ partitions }: TopicLag): LagGrowth | null {
+/** Limits the work of sampling the total lag to this many lookups for each measurement. */
+const LOOKUPS_PER_MEASUREMENT = 4;
+/** The share of a rise's height and duration that counts as its start, or as its end. This is a heuristic. */
+const EDGE_SHARE = 0.2;
+
+export function lagGrowthOf({ group, partitions }: TopicLag): LagGrowth | null {
   // A partition's lag is measured at each commit or Fetch response. The trend is a time series of the total lag, in which each partition
   // keeps its measured value until its next measurement. That leaves out the rise and fall between commits.
   const trend = sumOfSeries(partitions.map(({ measurements }) => measurements));
 
-  for (const rise of risesIn(trend)) {
+  const growth = firstGrowthAmong(risesIn(trend), partitions, trend);
+  if (growth !== null || group === null || partitions.length < 2) return growth;
+
+  // A consumer with a backlog may work on one partition for minutes. The trend then rises in steps, although the lag grows steadily.
+  const steppedRises = risesIn(sampledTotals(partitions, trend)).filter((rise) => hasIntermediateStep(trend, rise));
+  return firstGrowthAmong(steppedRises, partitions, trend);
+}
+
+/** The actual total lag at evenly chosen points of the trend, including its last one. */
+function sampledTotals(partitions: readonly PartitionLag[], trend: readonly Point[]): Point[] {
+  const maxLookups = LOOKUPS_PER_MEASUREMENT * sumOf(partitions, ({ measurements }) => measurements.length);
+  const stride = Math.ceil((trend.length * partitions.length) / maxLookups);
+  return trend
+    .filter((_, index) => (trend.length - 1 - index) % stride === 0)
+    .map(({ time }) => ({ time, value: sumOf(partitions, (lag) => lag.at(Math.max(time, lag.knownFrom))) }));
+}
+
+/** Whether commits left a higher lag well before the peak. If a partition only paused, the trend is flat until the pause ends. */
+function hasIntermediateStep(trend: readonly Point[], { from, peak }: Rise): boolean {
+  const minValue = from.value + EDGE_SHARE * (peak.value - from.value);
+  const checkedAt = peak.time - EDGE_SHARE * (peak.time - from.time);
+  const point = lastWhere(trend, ({ time }) => time <= checkedAt);
+  return point !== undefined && point.value >= minValue;
+}
+
+function firstGrowthAmong(rises: readonly Rise[], partitions: readonly PartitionLag[], trend: readonly Point[]): LagGrowth | null {
+  for (const rise of rises) {
     if (!exceedsInterpolationError(rise, interpolationErrorOf(partitions, rise))) continue;
     if (!exceedsJitter(rise, producedIn(partitions, rise), trend)) continue;
 

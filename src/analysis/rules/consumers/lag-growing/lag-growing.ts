@@ -4,7 +4,7 @@ import { type Message, message } from '../../../../wording/message.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
 import type { Evidence } from '../../../findings/evidence.ts';
 import { countClients } from '../../../findings/harm.ts';
-import { type Finding, lastRequestAt, type Rule, resourceFields, senderFields } from '../../../findings/rule.ts';
+import { type Finding, type LastingState, lastRequestAt, type Rule, resourceFields, senderFields } from '../../../findings/rule.ts';
 import { fetchObstacles } from '../../../inference/consumers/fetch-obstacles.ts';
 import { delayMillisExplaining, dominantPartition } from '../../../inference/consumers/lag/lag-causes.ts';
 import { type LagGrowth, lagGrowthOf } from '../../../inference/consumers/lag/lag-growth.ts';
@@ -15,13 +15,11 @@ import { instantAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
 import { shortName } from '../../../wording/consumers/consumer-names.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
+import { isGrowthMostlyGone, type LagOutcome, lagOutcomeOf } from './lag-outcome.ts';
 import { growingShareLags } from './share-lag.ts';
 
 // A `LagGrowth` has four points, each with a `time` in seconds and the lag as its `value`: `from` where the growth began, its `peak`, its
 // `end` if the lag came down again, and the `latest` measurement. The lag may have risen again between `end` and `latest`.
-
-/** A consumer has caught up once no more than this share of its highest lag is left. */
-const CAUGHT_UP_SHARE = 0.2;
 
 export const lagGrowing: Rule = {
   code: 'lag-growing',
@@ -55,10 +53,10 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
   const clients = requests.map(({ client }) => client);
   const hotPartition = dominantPartition(growth);
 
-  const isTemporary = isGrowthMostlyGone(growth);
-  const responseDelayMillis = isTemporary ? null : delayMillisExplaining(model, requests, growth);
+  const outcome = lagOutcomeOf(model, topicLag, growth);
+  const responseDelayMillis = outcome.hasRecovered ? null : delayMillisExplaining(model, requests, growth);
   const isBrokerSlow = responseDelayMillis !== null;
-  const isConsumerTooSlow = !isTemporary && !isBrokerSlow;
+  const isConsumerTooSlow = !outcome.hasRecovered && !isBrokerSlow;
 
   const title = message`${shortName({ request: requests[0], group })} fell ${say.pluralize(peak.value, 'record')} behind on ${say.topic(topic)}`;
   return {
@@ -68,16 +66,15 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
       isBrokerSlow &&
         message`responses to the consumer were delayed by up to ${say.duration(responseDelayMillis)}, which can account for this much lag`,
     ],
-    outcome: joinSentences(recoverySentence(topicLag, growth), latestLagSentence(growth)),
+    outcome: outcomeSentences(growth, outcome),
     action: isBrokerSlow
       ? "Find out why the broker's responses were late before you change the consumer."
-      : capacityAdvice(topicLag, growth, hotPartition),
+      : adviceFor(topicLag, outcome, hotPartition),
     about: { topics: [topic], groups, clients },
     count: peak.value,
     first: instantAt(from.time),
     last: instantAt((end ?? latest).time),
-    // The lag is still growing only if its peak is recent.
-    unresolved: end === null && !isTemporary ? [{ confirmedAt: instantAt(peak.time) }] : [],
+    unresolved: signsOfGrowth(model, growth, outcome),
     ...resourceAndEvidence(topicLag, growth),
     proof: lastRequestAt(requests),
     harm: isConsumerTooSlow ? { kind: 'blocked', clients: countClients(requests), millis: riseMillisOf(growth), effect: title } : null,
@@ -85,9 +82,12 @@ function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding 
   };
 }
 
-/** Whether more than half of the growth is gone again. After a rise from 100 to 500 records, the latest lag must be below 300. */
-function isGrowthMostlyGone({ from, peak, latest }: LagGrowth): boolean {
-  return latest.value < (from.value + peak.value) / 2;
+function signsOfGrowth(model: Model, { peak, end }: LagGrowth, { direction, wasSkipped, hasRecovered }: LagOutcome): LastingState[] {
+  if (direction === 'falls-behind') return [{ confirmedAt: model.capture.end }];
+
+  // Without a state, the lag is still growing only if its peak is recent.
+  const mayStillGrow = direction === 'unknown' && end === null && !wasSkipped && !hasRecovered;
+  return mayStillGrow ? [{ confirmedAt: instantAt(peak.time) }] : [];
 }
 
 function riseMillisOf({ from, peak }: LagGrowth): number {
@@ -108,28 +108,39 @@ function growthSentences({ group, topic }: TopicLag, growth: LagGrowth): Message
   );
 }
 
-function recoverySentence({ group }: TopicLag, { peak, end }: LagGrowth): Message | null {
-  if (end === null) return null;
+function outcomeSentences(growth: LagGrowth, { direction, wasSkipped }: LagOutcome): Message | null {
+  const { peak, end, latest } = growth;
+  const latestLag = say.number(latest.value);
+  const isGrowing = direction === 'falls-behind';
+  if (wasSkipped)
+    return message`an offset reset then skipped unread records. The latest lag is ${latestLag}${isGrowing ? ', and growing' : ''}`;
 
-  const reader = group === null ? 'client' : 'group';
-  const duration = say.duration((end.time - peak.time) * 1000);
-  if (end.value <= CAUGHT_UP_SHARE * peak.value) return message`the ${reader} caught up ${duration} later`;
-  return message`the lag was back at ${say.number(end.value)} ${duration} later`;
+  if (end !== null) {
+    const hasRisenAgain = latest.value > end.value && (isGrowing || !isGrowthMostlyGone(growth));
+    return joinSentences(
+      message`the lag was back at ${say.number(end.value)} after another ${say.duration((end.time - peak.time) * 1000)}`,
+      hasRisenAgain && message`the lag has since risen to ${latestLag}`,
+    );
+  }
+
+  if (isGrowing) return isGrowthMostlyGone(growth) ? message`the lag then fell, but is growing again and has reached ${latestLag}` : null;
+
+  const hasFallen = direction === 'unknown' ? isGrowthMostlyGone(growth) : latest.value < peak.value;
+  if (!hasFallen) return null;
+  return message`the lag has since fallen to ${latestLag}${direction === 'catches-up' ? ', and the group is catching up' : ''}`;
 }
 
-/** States the latest lag if it is surprising: high again after a recovery, or low without a full recovery. */
-function latestLagSentence(growth: LagGrowth): Message | null {
-  const hadRecovered = growth.end !== null;
-  const isLowNow = isGrowthMostlyGone(growth);
-  if (hadRecovered && !isLowNow) return message`the lag has since risen to ${say.number(growth.latest.value)}`;
-  if (!hadRecovered && isLowNow) return message`the lag has since fallen to ${say.number(growth.latest.value)}`;
-  return null;
+function adviceFor(topicLag: TopicLag, { direction, wasSkipped, hasRecovered }: LagOutcome, hotPartition: Partition | undefined): Message {
+  const speedUp = message`speed up the processing in ${say.clientsInBrief(topicLag.requests.map(({ client }) => client))}`;
+  if (direction === 'falls-behind') return capacityAdvice(topicLag, speedUp, hotPartition);
+  if (wasSkipped) return message`check whether the skipped records are still needed. If the lag grows again, ${speedUp}`;
+  if (direction === 'catches-up') return message`wait for the group to work off its lag. Only if that takes too long, ${speedUp}`;
+  if (direction === 'keeps-up' || hasRecovered) return message`only if a lag of that size is too much, ${speedUp}`;
+  return capacityAdvice(topicLag, speedUp, hotPartition);
 }
 
 /** Another consumer helps only if it can take over a partition that lags. */
-function capacityAdvice({ requests, group, topic, partitions }: TopicLag, growth: LagGrowth, hotPartition: Partition | undefined): Message {
-  const speedUp = message`speed up the processing in ${say.clientsInBrief(requests.map(({ client }) => client))}`;
-  if (isGrowthMostlyGone(growth)) return message`only if such a temporary lag is too much, ${speedUp}`;
+function capacityAdvice({ requests, group, topic, partitions }: TopicLag, speedUp: Message, hotPartition: Partition | undefined): Message {
   if (hotPartition && partitions.length > 1)
     return message`${speedUp}, or spread the records more evenly. Most of the growth is in partition ${hotPartition.index}, which only one consumer can read`;
 
