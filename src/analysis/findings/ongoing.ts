@@ -1,5 +1,6 @@
 // The only place that decides whether a problem is still going on at the end of the capture. A missing recovery doesn't show that: the
-// client may have exited, or moved to a broker outside the capture. So it takes a recent sign of the fault itself.
+// client may have exited, or moved to a broker outside the capture. So it takes a sign of the fault itself, and holds until the next
+// sign is overdue.
 
 import type { Instant } from '../../contract/time.ts';
 import { elapsed } from '../../request/instants.ts';
@@ -16,6 +17,8 @@ const MIN_REPEATING_MILLIS = 1000;
 /** The bounds on the time since the last failed attempt. The lower one is twice the default of `retry.backoff.max.ms`. */
 const MIN_ALLOWED_QUIET_MILLIS = 2000;
 const MAX_ALLOWED_QUIET_MILLIS = 60_000;
+/** librdkafka's default `reconnect.backoff.max.ms` is 10 s, and the attempt itself takes time too. */
+const MAX_BACKOFF_MILLIS = 12_000;
 
 /** Null if the finding is over, if the capture can't tell, or if it is neither a problem nor a symptom of one. */
 export function ongoingOf(linked: LinkedFinding | Fold, end: Instant | null): Ongoing | null {
@@ -34,11 +37,13 @@ function lastsUntil({ unresolved = [], doubt, harm }: Finding, end: Instant | nu
 }
 
 /** Whether at most one attempt is missing, at the pace of the earlier ones. */
-function keepsFailing({ first, last, count }: RepeatedFailure, end: Instant | null): boolean {
+function keepsFailing({ first, last, count, mayBackOff }: RepeatedFailure, end: Instant | null): boolean {
   const repeatingMillis = elapsed(first, last);
   if (count < MIN_ATTEMPTS || repeatingMillis < MIN_REPEATING_MILLIS) return false;
 
   const meanIntervalMillis = repeatingMillis / (count - 1);
-  const allowedQuietMillis = Math.min(Math.max(2 * meanIntervalMillis, MIN_ALLOWED_QUIET_MILLIS), MAX_ALLOWED_QUIET_MILLIS);
+  // A backoff that doubles, with jitter, may be longer than all earlier ones together.
+  const backoffMillis = mayBackOff ? Math.min(2 * repeatingMillis, MAX_BACKOFF_MILLIS) : 0;
+  const allowedQuietMillis = Math.min(Math.max(2 * meanIntervalMillis, backoffMillis, MIN_ALLOWED_QUIET_MILLIS), MAX_ALLOWED_QUIET_MILLIS);
   return elapsed(last, end) <= allowedQuietMillis;
 }

@@ -44,6 +44,8 @@ export const secretsReadable: Rule = {
       ...spanOf(exposures.map((each) => each.first)),
       clientId: first.client.id,
       principal: first.sender.principal ?? null,
+      // A secret stays exposed whether or not it is sent again, so a mark that comes and goes would mislead.
+      unresolved: [],
       evidence: { view: 'summary', rows: 'exposure' },
     };
   },

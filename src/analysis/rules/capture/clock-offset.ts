@@ -1,6 +1,6 @@
 import type { ClockOffset, OffsetChange } from '../../../pipeline/tcp/connection-facts.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { PartialFinding, Rule } from '../../findings/rule.ts';
+import type { PartialNotice, Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 
@@ -10,7 +10,7 @@ const MIN_OFFSET_MILLIS = 100;
 const NOT_CORRECTED = message`the times are used as they are, so events in different captures may be in the wrong order`;
 const CORRECTED = message`durations and the order of events are corrected for it, but printed times are not`;
 
-const CLOCKS_NOT_COMPARED: PartialFinding = {
+const CLOCKS_NOT_COMPARED: PartialNotice = {
   title: message`the captures' clocks could not be compared, so events may be out of order`,
   text: [message`some captures overlap in time, but have too few packets in common to show whether their clocks agree`, NOT_CORRECTED],
 };
@@ -55,7 +55,7 @@ function isReportedAsChanging({ capture }: Model, { aheadCapture, behindCapture 
   });
 }
 
-function describeOffset({ capture }: Model, { aheadCapture, behindCapture, millis, errorMillis }: ClockOffset): PartialFinding {
+function describeOffset({ capture }: Model, { aheadCapture, behindCapture, millis, errorMillis }: ClockOffset): PartialNotice {
   // A shift is subtracted from the times of its capture, so a correction gives the larger shift to the clock that is ahead.
   const isCorrected = (capture.shiftsNanos[aheadCapture] ?? 0) > (capture.shiftsNanos[behindCapture] ?? 0);
   const consequence = isCorrected ? CORRECTED : NOT_CORRECTED;
@@ -85,7 +85,7 @@ function describeOffset({ capture }: Model, { aheadCapture, behindCapture, milli
   };
 }
 
-function describeChange({ capturesByClock, lowMillis, highMillis }: OffsetChange): PartialFinding {
+function describeChange({ capturesByClock, lowMillis, highMillis }: OffsetChange): PartialNotice {
   // Several captures may share a clock. The text names the first.
   const [referenceCaptures, otherCaptures] = capturesByClock;
   const referenceIndex = referenceCaptures[0] ?? 0;

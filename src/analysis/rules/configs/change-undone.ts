@@ -3,6 +3,7 @@ import { agree } from '../../../configs/values.ts';
 import { valuesMessage } from '../../../configs/wording.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
+import { recurrences } from '../../findings/repetitions.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import { type Changes, senderKeyOf } from '../../inference/configs/batches.ts';
 import { conflictingWrites } from '../../inference/configs/conflicting-writes.ts';
@@ -58,6 +59,7 @@ function describe(model: Model, conflicts: NonEmpty<Changes>): Finding {
       ...finalValueSentences(model, lastChanges),
     ],
     count: overwriteCount,
+    unresolved: conflicts.flatMap((series) => recurrences(overwritesIn(series).map(({ at }) => at))),
     harm: { kind: 'failed', count: overwriteCount },
   };
 }

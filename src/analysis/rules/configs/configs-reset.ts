@@ -2,7 +2,7 @@ import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
 import { fallbackMessage, valueMessage } from '../../../configs/wording.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import { type Finding, PAST_EVENT, type Rule } from '../../findings/rule.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { riskOf } from '../../inference/configs/config-harm.ts';
@@ -56,7 +56,7 @@ function describe(model: Model, { changes, changesOfOneRequest }: Batch): Findin
   });
 
   if (isDeliberate) return { ...finding, harm: null };
-  return { ...finding, harm: { kind: isRetentionCut ? 'records-lost' : 'data-at-risk', count: changes.length } };
+  return { ...finding, unresolved: PAST_EVENT, harm: { kind: isRetentionCut ? 'records-lost' : 'data-at-risk', count: changes.length } };
 }
 
 /** The configs that the requests did name. */

@@ -5,7 +5,7 @@ import { canonical } from '../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message, messageText, typed } from '../../../wording/message.ts';
 import type { Harm } from '../../findings/harm.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import { type Finding, PAST_EVENT, type Rule } from '../../findings/rule.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { type Batch, batches, type Changes } from '../../inference/configs/batches.ts';
 import { cutsRetention, DELETION_MILLIS } from '../../inference/configs/retention-cuts.ts';
@@ -56,6 +56,7 @@ function* dynamicCuts(model: Model): Generator<Finding> {
         action: adviceTo(undoMessage(changes)),
         harmful: { adviceAfterUndo: AFTER_UNDO },
       }),
+      unresolved: PAST_EVENT,
       ...deletionFields(changes),
     };
   }

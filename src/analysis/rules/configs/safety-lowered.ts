@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
-import type { Finding, Rule } from '../../findings/rule.ts';
+import { type Finding, PAST_EVENT, type Rule } from '../../findings/rule.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import { batches } from '../../inference/configs/batches.ts';
 import { riskOf } from '../../inference/configs/config-harm.ts';
@@ -58,6 +58,7 @@ function* dynamicFindings(model: Model): Generator<Finding> {
         }),
         // If the changes caused or ended failures, the finding about those failures has them as subjects, and becomes this one's cause.
         explainedBy: changes.every((change) => changesLinkedToFailures.has(change)) ? changes : [],
+        unresolved: PAST_EVENT,
         harm: { kind: 'data-at-risk', count: changes.length },
       };
     }

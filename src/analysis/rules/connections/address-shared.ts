@@ -14,7 +14,7 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import type { SeenIds } from '../../model/connections/bootstraps.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
-import { unresolvedFailures } from '../../wording/requests/recoveries.ts';
+import { unresolvedFailures } from '../../wording/requests/error-signs.ts';
 
 const wrongBrokerErrors = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR');
 

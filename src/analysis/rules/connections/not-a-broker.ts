@@ -11,7 +11,8 @@ import { isAdvertised, isAdvertisedPort } from '../../entities/brokers/brokers.t
 import { connectionOf, tcpConnections } from '../../entities/connections/connections.ts';
 import { beginsWith } from '../../entities/connections/first-bytes.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { type Finding, findingFromRequests, type Rule, repeatedCloses } from '../../findings/rule.ts';
+import { repeatedCloses } from '../../findings/repetitions.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { theClient } from '../../wording/connections/connection-advice.ts';

@@ -1,6 +1,7 @@
 import { groupByFields } from '../../../base/collections.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
+import { recurrences } from '../../findings/repetitions.ts';
 import { aboutServers, type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
@@ -33,6 +34,7 @@ function reorderedResponses(model: Model): Finding[] {
         message`the response with correlation id ${first.correlationId} came after the response to a later request`,
       ],
       about: aboutServers(model, [server]),
+      unresolved: recurrences(requests.map(({ sentAt }) => sentAt)),
       harm: { kind: 'failed', count: requests.length },
     });
   });
@@ -54,6 +56,7 @@ function skippedResponses(model: Model): Finding[] {
         affectedSentence(requests),
       ],
       about: aboutServers(model, [server]),
+      unresolved: recurrences(requests.map(({ sentAt }) => sentAt)),
       harm: { kind: 'failed', count: requests.length },
     });
   });

@@ -2,7 +2,8 @@ import { groupByFields, type NonEmpty, unique } from '../../../base/collections.
 import { DESCRIBE_CONFIGS, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { aboutServers, type Finding, findingFromRequests, type Rule, repeatedCloses, type Sentences } from '../../findings/rule.ts';
+import { repeatedCloses } from '../../findings/repetitions.ts';
+import { aboutServers, type Finding, findingFromRequests, type Rule, type Sentences } from '../../findings/rule.ts';
 import type { CloseReason } from '../../inference/connections/close-reasons.ts';
 import { closings, type UnansweredClose } from '../../inference/connections/closings.ts';
 import type { ServerState } from '../../model/brokers/servers.ts';

@@ -1,13 +1,14 @@
 import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { compareTimes, spanOf } from '../../../request/instants.ts';
+import { compareTimes, elapsed, spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { type SharePartition, sharePartitionsOf } from '../../entities/consumers/shares.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import type { Group } from '../../entities/groups/groups.ts';
-import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type LastingState, type Rule } from '../../findings/rule.ts';
 import type { ExpiredLocks } from '../../model/consumers/share-groups/share-locks.ts';
 import { INVALID_RECORD_STATE } from '../../model/consumers/share-groups/share-partitions.ts';
 import type { Model } from '../../model/model.ts';
+import { instantAt, secondsOf } from '../../model/statistics/series.ts';
 import * as say from '../../names/say.ts';
 import { groupConfigAt, offsetsIn, shareApis } from '../../wording/consumers/share-groups.ts';
 
@@ -54,6 +55,12 @@ function expiriesIn(share: SharePartition): PartitionExpiry[] {
   return [...share.expiredLocks.values()].map((locks) => ({ ...locks, share }));
 }
 
+/** If a member's locks have kept expiring, the next expiry can't show until another lock has run out. */
+function repeatedExpiries({ first: { request, lockMillis }, lastRequest, hasRepeats }: PartitionExpiry): LastingState[] {
+  const hasExpiredAgain = hasRepeats && elapsed(request.answeredAt, lastRequest.answeredAt) >= 2 * lockMillis;
+  return hasExpiredAgain ? [{ confirmedAt: instantAt(secondsOf(lastRequest.answeredAt) + lockMillis / 1000) }] : [];
+}
+
 function describe(model: Model, expiries: NonEmpty<PartitionExpiry>, errors: readonly Failure[]): Finding {
   const [{ first, share }] = expiries;
   const { group, topic } = share;
@@ -96,6 +103,7 @@ function describe(model: Model, expiries: NonEmpty<PartitionExpiry>, errors: rea
     last: spanOf(expiries.map(({ lastRequest }) => lastRequest)).last,
     resource: group,
     evidence: { view: 'lines', apis: shareApis, resource: group },
+    unresolved: expiries.flatMap(repeatedExpiries),
     harm: { kind: 'failed', count: records },
     subjects: [...expiries.map((each) => each.share), ...relatedErrors],
   });

@@ -3,7 +3,7 @@ import { elapsed } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { duplicatesOf } from '../../entities/producers/duplicates.ts';
-import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, PAST_EVENT, type Rule } from '../../findings/rule.ts';
 import { networkFindingCodes } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
@@ -59,6 +59,8 @@ function describe(model: Model, duplicates: NonEmpty<Duplicate>): Finding {
     about: { topics, errors: original.errorCode ? [original.errorCode] : [] },
     count: extraCopies,
     resource: retry.topic,
+    // Duplicates show only once a retry has succeeded. The fault that causes the retries has its own finding.
+    unresolved: PAST_EVENT,
     harm: isProven ? { kind: 'data-at-risk', count: extraCopies, effect } : null,
     subjects: [original.request.client, original.request.server],
   });

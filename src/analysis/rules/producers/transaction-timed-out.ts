@@ -4,6 +4,7 @@ import { type Message, message } from '../../../wording/message.ts';
 import { topicsWrittenBy } from '../../entities/producers/producers.ts';
 import type { Topic } from '../../entities/topics/topics.ts';
 import type { Harm } from '../../findings/harm.ts';
+import { recurrences } from '../../findings/repetitions.ts';
 import { type Finding, type Rule, type Sentences, senderFields } from '../../findings/rule.ts';
 import { type Timeouts, timeoutsOf } from '../../inference/producers/timeouts.ts';
 import type { Model } from '../../model/model.ts';
@@ -54,6 +55,7 @@ function describe(model: Model, timeouts: Timeouts): Finding {
     ...spanOf(transactions.map(spanOfTransaction)),
     ...sender,
     evidence: { view: 'trace', clients: [client] },
+    unresolved: recurrences(transactions.map((each) => spanOfTransaction(each).last)),
     harm: harmOf(example, records),
     // With the client as a subject, this finding would wrongly become the cause of a later fencing of that client.
     subjects: [timeouts],

@@ -1,4 +1,4 @@
-import type { Rule } from '../../findings/rule.ts';
+import { PAST_EVENT, type Rule } from '../../findings/rule.ts';
 import { replacements } from '../../inference/topics/replacements.ts';
 import { failuresDuring, replacementFinding } from '../../wording/topics/replacement-finding.ts';
 
@@ -16,7 +16,11 @@ export const topicReplaced: Rule = {
     for (const replacement of replacements(model).filter(({ wasTemporary }) => !wasTemporary)) {
       // A new topic id alone is no harm: a client that lists all topics also sees those that tests elsewhere create and delete.
       const isOfConcern = replacement.deletion || replacement.topic.flows.length > 0 || failuresDuring(model, replacement).length > 0;
-      yield { ...replacementFinding(model, replacement), harm: isOfConcern ? { kind: 'records-lost', count: 1 } : null };
+      yield {
+        ...replacementFinding(model, replacement),
+        unresolved: PAST_EVENT,
+        harm: isOfConcern ? { kind: 'records-lost', count: 1 } : null,
+      };
     }
   },
 };

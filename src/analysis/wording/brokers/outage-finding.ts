@@ -6,8 +6,9 @@ import { type Message, message } from '../../../wording/message.ts';
 import { committedOffsetsOf } from '../../entities/consumers/offsets.ts';
 import type { Topic } from '../../entities/topics/topics.ts';
 import { countClients } from '../../findings/harm.ts';
-import { type LastingState, lastRequestAt, type RepeatedFailure } from '../../findings/rule.ts';
+import { type FaultSign, lastRequestAt } from '../../findings/rule.ts';
 import { successorOf } from '../../inference/brokers/outages/controllers.ts';
+import { lastMissingAtLeaders } from '../../inference/brokers/outages/missing-followers.ts';
 import { brokerOf, type Outage } from '../../inference/brokers/outages/outage.ts';
 import { ISR_REMOVAL_MILLIS } from '../../inference/brokers/outages/outage-delays.ts';
 import { newAddressOf } from '../../inference/brokers/outages/outage-ends.ts';
@@ -64,15 +65,19 @@ export function describeOutage(model: Model, outage: Outage) {
   };
 }
 
-/** Only clients that still wait for the broker, or fail to connect to it, show that it has not come back unseen. */
-function signsOfUnendedOutage(model: Model, outage: Outage, waits: readonly ResponseWait[]): (LastingState | RepeatedFailure)[] {
+/**
+ * What shows that the broker has not come back unseen: clients that still wait for it or fail to connect, and leaders that get no Fetch
+ * from it. Clients stop trying once Metadata no longer lists the broker.
+ */
+function signsOfUnendedOutage(model: Model, outage: Outage, waits: readonly ResponseWait[]): FaultSign[] {
   if (outage.recoveredAt !== null) return [];
-  if (outage.kind === 'unresponsive') return pendingWaits(waits);
-  if (isSeenAgain(model, outage)) return [];
-  return unresolvedAttempts(
-    model,
-    outage.stops.flatMap(({ failedAttempts }) => failedAttempts),
-  );
+
+  const waitSigns = outage.kind === 'unresponsive' ? pendingWaits(waits) : [];
+  if (isSeenAgain(model, outage)) return waitSigns;
+
+  const attempts = outage.stops.flatMap(({ failedAttempts }) => failedAttempts);
+  const leaderSigns = lastMissingAtLeaders(model, outage).map((confirmedAt) => ({ confirmedAt }));
+  return [...waitSigns, ...unresolvedAttempts(model, attempts), ...leaderSigns];
 }
 
 function harmOfWaits(model: Model, outage: Outage, waits: readonly ResponseWait[]) {

@@ -4,7 +4,7 @@ import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { entitiesOfConfigs, namedResource, type PlacedResource } from '../../entities/resources.ts';
 import type { Evidence } from '../../findings/evidence.ts';
-import { type Finding, resourceFields, senderFields } from '../../findings/rule.ts';
+import { type Finding, PAST_EVENT, resourceFields, senderFields } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 
 /** A change of one key, or a request for several keys. `madeBy` is the request, or null if the capture lacks it. */
@@ -51,6 +51,7 @@ export function changeFinding(model: Model, events: readonly ConfigEvent[], ment
     last: events.at(-1)?.at ?? at,
     ...(madeBy === null ? { server } : senderFields(madeBy)),
     ...resourceFields(firstResource),
+    unresolved: PAST_EVENT,
     subjects: entities.topics,
     evidence,
   } satisfies Partial<Finding>;

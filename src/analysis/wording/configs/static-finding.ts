@@ -5,7 +5,7 @@ import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { entitiesOfConfigs } from '../../entities/resources.ts';
 import type { Harm } from '../../findings/harm.ts';
-import type { DoubtFields, Finding } from '../../findings/rule.ts';
+import { type DoubtFields, type Finding, PAST_EVENT } from '../../findings/rule.ts';
 import type { StaticChange } from '../../inference/configs/static-changes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
@@ -59,7 +59,7 @@ export function staticFinding(model: Model, newValues: readonly StaticChange[], 
     keys: inheritedChanges.map(({ key }) => key),
   });
   const about = { ...finding.about, ...entitiesOfConfigs(model, allChanges), brokers };
-  if (isCertain) return { ...finding, about, configChanges: allChanges, harm: advice.harmful?.harm ?? null };
+  if (isCertain) return { ...finding, about, configChanges: allChanges, unresolved: PAST_EVENT, harm: advice.harmful?.harm ?? null };
 
   // What became of a change is not told if there may have been none.
   return {

@@ -4,7 +4,8 @@ import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { connectionOf, mayLackCloses } from '../../entities/connections/connections.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { aboutServers, type Finding, findingFromRequests, repeatedCloses, type Sentences } from '../../findings/rule.ts';
+import { repeatedCloses } from '../../findings/repetitions.ts';
+import { aboutServers, type Finding, findingFromRequests, type Sentences } from '../../findings/rule.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../inference/capture/tcp-coverage.ts';
 import { type CloseReason, NOT_CAUSED_BY_REQUEST } from '../../inference/connections/close-reasons.ts';
 import { closings, type UnansweredClose } from '../../inference/connections/closings.ts';
@@ -50,14 +51,14 @@ function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Expla
   const clients = unique(requests, ({ client }) => client);
   const connectionCount = unique(requests, (each) => connectionOf(model, each)).length;
 
-  const commonFields: Partial<Finding> = {
+  const commonFields = {
     about: aboutServers(model, [server]),
     variant: why,
     count: connectionCount,
     evidence: { view: 'trace', server, clients, since: why === 'idle' ? lastResponseAt : null },
     unresolved: repeatedCloses(requests),
     harm: isHarmless(group) ? null : blockedDuring(requests),
-  };
+  } satisfies Partial<Finding>;
 
   const listener = say.listener(model, server);
   const briefListener = say.listener(model, server, 'short');

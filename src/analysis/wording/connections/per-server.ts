@@ -86,7 +86,7 @@ export function unresolvedAttempts(model: Model, connections: readonly CapturedC
       connectionCount(attempts),
       sumOf(attempts, ({ synCount }) => synCount),
     );
-    return { ...spanOf(attempts), count };
+    return { ...spanOf(attempts), count, mayBackOff: true };
   });
 }
 

@@ -1,13 +1,13 @@
 import { maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
-import type { TcpStall } from '../../entities/connections/connections.ts';
 import type { Evidence } from '../../findings/evidence.ts';
-import { aboutServers, type Finding, type LastingState, type PartialFinding } from '../../findings/rule.ts';
+import { aboutServers, type Finding, type PartialFinding } from '../../findings/rule.ts';
 import { faultsOf, type PathFault } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/statistics/series.ts';
 import { type Parties, partiesOf } from './fault-parties.ts';
+import { signsOfFault } from './fault-signs.ts';
 
 // The fields that all findings about network faults share. A fault consists of stalls (long waits of single connections) or of
 // episodes (series of short delays), on one or more paths between a client host and a server.
@@ -41,7 +41,7 @@ function faultFields(model: Model, fault: PathFault, { clients, hosts, servers }
     count: stalls.length + sumOf(episodes, ({ events }) => events),
     first,
     last: spanOf([...stalls, ...episodes]).last,
-    unresolved: openStalls(stalls),
+    unresolved: signsOfFault(model, fault),
     until,
     client: stalls[0]?.client ?? host,
     server: stalls[0]?.server ?? server,
@@ -65,9 +65,4 @@ function maxPossibleDurationMillis(fault: PathFault): number {
 function evidenceOf({ stalls, episodes }: PathFault, servers: readonly Server[]): Evidence {
   const hosts = unique([...stalls, ...episodes.flatMap(({ examples }) => examples)], ({ host }) => host);
   return { view: 'trace', host: hosts.length === 1 ? hosts[0] : undefined, server: servers.length === 1 ? servers[0] : undefined };
-}
-
-/** The stalls that neither recovered nor ended with their connection. */
-export function openStalls(stalls: readonly TcpStall[]): LastingState[] {
-  return stalls.filter(({ outcome }) => outcome === 'open').map(({ last }) => ({ confirmedAt: last }));
 }

@@ -6,8 +6,8 @@ import { dataPathApis } from '../../inference/requests/error-verdicts.ts';
 import type { Model } from '../../model/model.ts';
 import { THROTTLED } from '../../model/requests/errors.ts';
 import { effectSentence } from './error-impact.ts';
+import { unresolvedFailures } from './error-signs.ts';
 import type { ErrorSummary } from './error-summary.ts';
-import { unresolvedFailures } from './recoveries.ts';
 
 // In an `ErrorSummary`, each of the `errors` adds a judgement, such as its cause, to one of the `failures`. `failure` is the earliest one.
 

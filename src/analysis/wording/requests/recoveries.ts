@@ -12,16 +12,14 @@ import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { brokerAt } from '../../entities/brokers/brokers.ts';
 import { brokersThatReturned, type Failure, groupEpisodesByError } from '../../entities/failures.ts';
-import { causingChanges } from '../../inference/requests/blame.ts';
 import { dataPathApis } from '../../inference/requests/error-verdicts.ts';
-import { fixesOfUnblamedFailures, fixOf } from '../../inference/requests/fixes.ts';
 import type { Model } from '../../model/model.ts';
 import { sizeErrors } from '../../model/requests/stored-failure.ts';
 import * as say from '../../names/say.ts';
 import { mayStillRelapse } from './relapses.ts';
 
 /** These depend on the records, values or offsets in a request, which we don't compare with those of a later one. */
-const contentErrors = errorCodesOf(
+export const contentErrors = errorCodesOf(
   ...['INVALID_RECORD', 'INVALID_TIMESTAMP', 'CORRUPT_MESSAGE', 'UNSUPPORTED_COMPRESSION_TYPE', 'OFFSET_OUT_OF_RANGE'],
   ...['INVALID_CONFIG', 'INVALID_REQUEST', 'POLICY_VIOLATION', 'OFFSET_METADATA_TOO_LARGE', 'INVALID_COMMIT_OFFSET_SIZE'],
 );
@@ -58,17 +56,6 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
   const millis = Math.max(0, elapsed(last, spanOf(comparableSuccesses).last));
   const delay = Number.isNaN(millis) ? message`later` : message`${say.duration(millis)} later`;
   return message`the errors stopped, and a comparable request succeeded ${delay}`;
-}
-
-/** The last episode of each error, unless a comparable request succeeded afterwards, or a captured change removed its cause. */
-export function unresolvedFailures(model: Model, failures: readonly Failure[]): Failure[] {
-  const lastEpisodes = groupEpisodesByError(failures).map(latestOf);
-  return lastEpisodes.filter((failure) => failure.comparableSuccess === null && !failure.isResent && !isFixed(model, failure));
-}
-
-function isFixed(model: Model, failure: Failure): boolean {
-  const cause = causingChanges(model).get(failure);
-  return cause === undefined ? fixesOfUnblamedFailures(model).has(failure) : fixOf(cause, [failure]) !== undefined;
 }
 
 /** Null if all successes were at brokers that had returned the errors. */
@@ -123,7 +110,7 @@ function isApiRetried({ request }: Failure): boolean {
 }
 
 /** Only the last episode says how an error ended, since an earlier one may have no recovery of its own. */
-function latestOf(episodes: NonEmpty<Failure>): Failure {
+export function latestOf(episodes: NonEmpty<Failure>): Failure {
   return episodes.at(-1) ?? episodes[0];
 }
 

@@ -10,7 +10,7 @@ import { clientsOf, pathKey } from '../../../inference/network/paths.ts';
 import { splitAtGaps } from '../../../inference/statistics/episodes.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
-import { openStalls } from '../../../wording/network/fault-finding.ts';
+import { openStalls } from '../../../wording/network/fault-signs.ts';
 
 export function findingsFromTcpAlone(model: Model): Finding[] {
   return simultaneousStalls(model).map((stalls) => describeSilence(model, stalls));

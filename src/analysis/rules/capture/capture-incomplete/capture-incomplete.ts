@@ -34,7 +34,8 @@ export const captureIncomplete: Rule = {
 
     for (const defect of defectsOf(model, record)) {
       const harm = { kind: 'unseen', count: defect.count } as const;
-      yield { first: start, last: end, about: {}, evidence: { view: 'summary', rows: 'capture' }, harm, ...defect };
+      // A defect of the capture is no fault that goes on in the cluster.
+      yield { first: start, last: end, about: {}, evidence: { view: 'summary', rows: 'capture' }, harm, unresolved: [], ...defect };
     }
   },
 };

@@ -51,6 +51,8 @@ export function describeUnresolved(model: Model, lookups: NonEmpty<FailedLookup>
     ...spanWithMetadata,
     ...endpointFields,
     evidence: { view: 'lines', apis: [METADATA], clients: [request.client] },
+    // Java repeats a failed lookup only after 10 s (`networkaddress.cache.negative.ttl`).
+    unresolved: [{ confirmedAt: last }, { first, last, count, mayBackOff: true }],
     harm: isHarmful ? { kind: 'blocked', clients: stuckClients.length, millis: elapsed(first, model.capture.end) } : null,
   };
 }

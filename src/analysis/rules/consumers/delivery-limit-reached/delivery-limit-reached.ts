@@ -3,6 +3,7 @@ import { sizeOf } from '../../../../protocol/decode/shares.ts';
 import { compareTimes } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { sharePartitionsOf } from '../../../entities/consumers/shares.ts';
+import { recurrences } from '../../../findings/repetitions.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../../findings/rule.ts';
 import * as say from '../../../names/say.ts';
 import { offsetsIn, shareApis } from '../../../wording/consumers/share-groups.ts';
@@ -56,6 +57,7 @@ function describe(discards: NonEmpty<Discard>): Finding {
     count: records,
     resource: group,
     evidence: { view: 'lines', apis: shareApis, resource: group },
+    unresolved: recurrences(discards.map(({ acquisition }) => acquisition.lastRequest.answeredAt)),
     harm: { kind: 'records-lost', count: records },
     explainedBy: haveAllLocksExpired ? discards.map(({ share }) => share) : [],
   });

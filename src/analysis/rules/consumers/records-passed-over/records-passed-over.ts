@@ -2,7 +2,7 @@ import { groupByFields, type NonEmpty, sumOf, unique } from '../../../../base/co
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { OFFSET_OUT_OF_RANGE } from '../../../../protocol/schema/error-codes.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
-import { spanOf } from '../../../../request/instants.ts';
+import { elapsed, spanOf } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { positionsOf } from '../../../entities/consumers/positions.ts';
 import { type Finding, findingFromRequests, type Rule, type Slots } from '../../../findings/rule.ts';
@@ -15,6 +15,9 @@ import { joinSentences } from '../../../wording/sentences.ts';
 import { countDeletedOffsets, isJumpToLogEnd, isKnownOffset, type Jump, jumpOf, wasOffsetDeleted } from './offset-jumps.ts';
 
 // In a `Jump`, a consumer got OFFSET_OUT_OF_RANGE at the offset `from`, and went on at the offset `to`.
+
+/** A reset takes one backoff and one ListOffsets request. The limit is a heuristic. */
+const MAX_RESET_MILLIS = 2000;
 
 export const recordsPassedOver: Rule = {
   code: 'records-passed-over',
@@ -70,9 +73,15 @@ function describe(model: Model, jumps: NonEmpty<Jump>): Finding {
     ...spanOf(jumps.flatMap((each) => [each.request.answeredAt, each.last])),
     resource: topic,
     evidence: { view: 'lines', apis: apiKeysOf('Fetch', 'ListOffsets', 'OffsetFetch'), clients: [request.client] },
+    unresolved: jumps.filter(staysOutOfRange).map(({ last }) => ({ confirmedAt: last })),
     harm: { kind: skippedCount > 0 ? 'records-lost' : 'failed', count: skippedCount, effect },
     subjects: [topic],
   });
+}
+
+/** A jump is over at once, but a consumer that doesn't reset its offset keeps getting the error. */
+function staysOutOfRange({ isOpen, to, request, last }: Jump): boolean {
+  return isOpen && !isKnownOffset(to) && elapsed(request.answeredAt, last) >= MAX_RESET_MILLIS;
 }
 
 function adviceFor(model: Model, jumps: NonEmpty<Jump>): Message {

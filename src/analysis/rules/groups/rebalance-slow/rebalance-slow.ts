@@ -2,8 +2,11 @@ import { groupBy, maxBy, type NonEmpty, sumOf, unique } from '../../../../base/c
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
+import { connectionOf } from '../../../entities/connections/connections.ts';
 import { type Membership, memberships } from '../../../entities/groups/memberships.ts';
-import type { Finding, Rule } from '../../../findings/rule.ts';
+import type { Finding, LastingState, Rule } from '../../../findings/rule.ts';
+import { capturedUntil } from '../../../inference/capture/captured-spans.ts';
+import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { type RebalanceWait, slowRebalanceWaits } from '../../../inference/groups/rebalance-waits.ts';
 import { networkFindingCodes } from '../../../inference/network/path-faults.ts';
@@ -71,6 +74,7 @@ function describe(model: Model, waits: NonEmpty<RebalanceWait>): Finding {
     first: membersGoneAt ?? first,
     last,
     ...groupFields(membership, evidenceStartOf(wait)),
+    unresolved: waits.flatMap((each) => pendingJoins(model, each)),
     harm: outlastsOrdinaryRestart ? { kind: 'blocked', clients: participants.length, millis: totalMillis, effect } : null,
     subjects: [
       group,
@@ -78,6 +82,16 @@ function describe(model: Model, waits: NonEmpty<RebalanceWait>): Finding {
       ...[...lateMembers, ...absentMembers, ...awaitedMembers].map(({ lastRequest }) => lastRequest.client),
     ],
   };
+}
+
+/** The members that still wait for an unfinished rebalance. One that has disconnected may have joined at another coordinator. */
+function pendingJoins(model: Model, { rebalance }: RebalanceWait): LastingState[] {
+  if (rebalance.generation !== null) return [];
+
+  return rebalance.participants
+    .flatMap(({ join }) => join ?? [])
+    .filter((join) => connectionOf(model, join)?.outcome === 'open' && wouldShowTraffic(model, join, join.sentAt, null))
+    .map(({ server }) => ({ confirmedAt: capturedUntil(model, server) }));
 }
 
 function effectOf({ rebalance, millis, membersGoneAt }: RebalanceWait): Message {

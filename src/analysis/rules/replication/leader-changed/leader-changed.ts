@@ -5,7 +5,7 @@ import { topicMetadataApis } from '../../../../protocol/schema/api-keys.ts';
 import { START_LAST_LEADER_FIRST } from '../../../../protocol/schema/error-table.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import { message } from '../../../../wording/message.ts';
-import { type Finding, type PartialFinding, type Rule, resourceFields } from '../../../findings/rule.ts';
+import { type Finding, type HarmDecision, type PartialFinding, type Rule, resourceFields } from '../../../findings/rule.ts';
 import type { Outage } from '../../../inference/brokers/outages/outage.ts';
 import { type LeaderMove, offlineFromTheStart } from '../../../inference/replication/leader-moves.ts';
 import { causesOfMoves, type MoveCause } from '../../../inference/replication/move-causes.ts';
@@ -18,6 +18,8 @@ import { describeOffline, tenseOf } from './offline-partitions.ts';
 
 /** `returned`: the leadership went back to a broker after its outage. */
 type Variant = 'moved' | 'returned' | 'offline';
+
+type Description = PartialFinding & Pick<Finding, 'about'> & HarmDecision;
 
 export const leaderChanged: Rule = {
   code: 'leader-changed',
@@ -73,7 +75,7 @@ function findingOfMoves(model: Model, moves: NonEmpty<LeaderMove>, cause: MoveCa
   return withMissingCoordinators(model, finding, newStates, tenseOf(model, moves));
 }
 
-function describeLostLeaders(model: Model, moves: NonEmpty<LeaderMove>): PartialFinding & Pick<Finding, 'about'> {
+function describeLostLeaders(model: Model, moves: NonEmpty<LeaderMove>): Description {
   const oldLeaders = unique(moves, ({ oldLeader }) => oldLeader);
   const offlineStates = moves.map(({ to }) => to);
   return {

@@ -2,14 +2,14 @@
 
 import { groupBy, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import type { Finding, PartialFinding } from '../../../findings/rule.ts';
+import type { Finding, PartialNotice } from '../../../findings/rule.ts';
 import type { LeaderMove } from '../../../inference/replication/leader-moves.ts';
 import * as say from '../../../names/say.ts';
 
 /** The moves of further old leaders share one sentence. */
 const MAX_OLD_LEADERS = 3;
 
-export function describeNewLeaders(moves: NonEmpty<LeaderMove>, variant: 'moved' | 'returned'): PartialFinding & Pick<Finding, 'about'> {
+export function describeNewLeaders(moves: NonEmpty<LeaderMove>, variant: 'moved' | 'returned'): PartialNotice & Pick<Finding, 'about'> {
   const topics = unique(moves, ({ partition }) => partition.topic);
   const oldLeaders = unique(moves, ({ oldLeader }) => oldLeader);
   const newLeaders = unique(moves, ({ newLeader }) => newLeader).filter((broker) => broker !== null);

@@ -30,7 +30,7 @@ export function describeOffline(
   periods: readonly OfflinePeriod[],
   brokers: readonly Broker[],
   states: readonly ReplicationState[],
-): Slots & Pick<Finding, 'about' | 'harm' | 'action' | 'subjects' | 'unresolved'> {
+): Slots & Pick<Finding, 'about' | 'harm' | 'action' | 'subjects'> & Required<Pick<Finding, 'unresolved'>> {
   const partitions = unique(periods, ({ partition }) => partition);
   const millis = maxOf(periods, ({ first, recoveredAt }) => elapsed(first, recoveredAt ?? model.capture.end));
   const partitionNames = say.partitions(partitions);
