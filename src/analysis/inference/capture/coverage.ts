@@ -6,6 +6,7 @@ import type { Server } from '../../../request/server.ts';
 import { unreadData } from '../../entities/connections/connections.ts';
 import type { Hole } from '../../model/holes.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import { secondsOf } from '../../model/statistics/series.ts';
 import { type EpochInterval, type IntervalIndex, interval } from '../statistics/intervals.ts';
 import { indexHoles } from './missed-silences.ts';
 import { uncapturedPeriods } from './uncaptured-periods.ts';
@@ -36,6 +37,23 @@ export function wouldShowTraffic(model: Model, { server, endpoint }: ServerOrCon
   return endpoint === undefined || !hasHole(model, endpoint, server, span);
 }
 
+/** When {@link wouldShowTraffic} stops being true for a connection, in seconds since 1970; null if it is true up to `to`. */
+export function trafficHiddenSince(
+  model: Model,
+  { server, endpoint }: Required<ServerOrConnection>,
+  from: PacketTime,
+  to: PacketTime,
+): number | null {
+  const uncaptured = uncapturedPeriods(model).get(server);
+  if (uncaptured === undefined) return secondsOf(from);
+
+  const span = intervalWithoutEnds(from, to);
+  const starts = [uncaptured.firstOverlapStart(span), holesOf(model, endpoint, server)?.firstOverlapStart(span) ?? null].filter(
+    (start) => start !== null,
+  );
+  return starts.length === 0 ? null : Math.max(secondsOf(from), Math.min(...starts));
+}
+
 /** The interval is a microsecond shorter at both ends, so that periods that only touch it don't overlap it. */
 function intervalWithoutEnds(from: PacketTime, to: PacketTime | null): EpochInterval {
   return interval(from, to, { millisBefore: -MICROSECOND_IN_MILLIS, millisAfter: -MICROSECOND_IN_MILLIS });
@@ -62,9 +80,10 @@ export const lacksPackets = memoized((model) =>
 const indexedHoles = memoized(() => new Map<readonly Hole[], IntervalIndex<Hole>>());
 
 function hasHole(model: Model, endpoint: string, server: Server, span: EpochInterval): boolean {
-  const holes = model.connections.holes.of(endpoint, server);
-  if (holes.length === 0) return false;
+  return holesOf(model, endpoint, server)?.hasOverlap(span) ?? false;
+}
 
-  const index = getOrCreate(indexedHoles(model), holes, () => indexHoles(holes));
-  return index.hasOverlap(span);
+function holesOf(model: Model, endpoint: string, server: Server): IntervalIndex<Hole> | null {
+  const holes = model.connections.holes.of(endpoint, server);
+  return holes.length === 0 ? null : getOrCreate(indexedHoles(model), holes, () => indexHoles(holes));
 }

@@ -47,8 +47,8 @@ export function ownerOf(model: Model, offset: CommittedOffset): Member | null {
   if (isAssignmentCurrent) return assignee;
   if (committingMember === null) return null;
 
-  // A commit shows ownership only until the member rebalances or reconnects, which it last did at `steadySince`.
-  const isCommitCurrent = secondsOf(committingMember.steadySince) <= secondsAt(lastCommit?.answeredAt);
+  // A commit shows ownership only until the member rebalances. A new coordinator keeps the generation and the assignments.
+  const isCommitCurrent = secondsOf(committingMember.generationSince) <= secondsAt(lastCommit?.answeredAt);
   return isCommitCurrent ? committingMember : null;
 }
 

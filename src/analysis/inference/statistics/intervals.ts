@@ -52,6 +52,20 @@ export class IntervalIndex<Item> {
     return this.findLast(span) !== undefined;
   }
 
+  /** The earliest start of the items that overlap an interval; null if none does. */
+  firstOverlapStart([from, to]: EpochInterval): number | null {
+    const search = (low: number, high: number): number | null => {
+      const middle = (low + high) >>> 1;
+      const entry = low < high ? this.#entries[middle] : undefined;
+      if (entry === undefined || entry.maxEnd < from) return null;
+
+      const [start, end] = entry.span;
+      return search(low, middle) ?? (end >= from ? start : search(middle + 1, high));
+    };
+    const start = search(0, this.#entries.length);
+    return start !== null && start <= to ? start : null;
+  }
+
   /** The items that overlap an interval, sorted by start. */
   overlapping(span: EpochInterval): Item[] {
     const found: Item[] = [];

@@ -1,4 +1,5 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Member } from '../groups/members.ts';
@@ -26,6 +27,8 @@ export interface GroupOffset {
   /** The coordinator. */
   readonly server: Server;
   readonly committed: Gauge;
+  /** When the current offset was first seen, here or at an earlier coordinator. */
+  reachedAt: PacketPosition | null;
   /** The latest commit; null if the offset is known from OffsetFetch only. */
   lastCommit: RequestInfo | null;
   member: Member | null;
@@ -50,20 +53,29 @@ export interface Commit extends Committed {
 /** A period in which a committed offset didn't advance. */
 export interface CommitPause {
   readonly offset: number;
-  /** The offset of the commit that ended the pause. */
+  /** The offset in `endedBy`. */
   readonly nextOffset: number;
   /** When `offset` was first seen, in seconds since 1970. */
   readonly from: number;
   /** When OffsetFetch last returned this offset, or a commit last repeated it. */
   readonly lastConfirmedAt: PacketPosition;
+  /** The coordinator at that time. */
+  readonly server: Server;
+  /** The commit of a higher offset or, if the capture lacks that, the OffsetFetch that returned one. */
   readonly endedBy: RequestInfo;
   /** The client and member that had advanced to `offset`. */
   readonly before: Pick<GroupOffset, 'lastCommit' | 'member'>;
-  /**
-   * Whether the member that ended the pause has owned the partition since `lastConfirmedAt`. It is enough that the member was connected
-   * by then, because a new owner sends an OffsetFetch, which updates `lastConfirmedAt`.
-   */
-  readonly hadOneOwner: boolean;
+  /** The member that may have had the partition since `lastConfirmedAt`. */
+  readonly owner: PauseOwner | null;
+}
+
+export type MemberConnections = Pick<Member, 'connectedSince' | 'formerConnections' | 'coordinatorGaps' | 'lastRequest'>;
+
+/** A member with its connections at the end of a pause. They are copied because a member keeps only the latest ones. */
+interface PauseOwner extends MemberConnections {
+  readonly member: Member;
+  /** It had the partition throughout, because a new owner sends an OffsetFetch, which updates `lastConfirmedAt`. */
+  readonly hasEndedPause: boolean;
 }
 
 export function newGroupOffset({ request: { server }, group, topic, partition }: Committed, resolution: Resolution): GroupOffset {
@@ -77,6 +89,7 @@ export function newGroupOffset({ request: { server }, group, topic, partition }:
     log: null,
     server,
     committed: new Gauge(resolution),
+    reachedAt: null,
     lastCommit: null,
     member: null,
     advancingCommit: null,
@@ -87,25 +100,47 @@ export function newGroupOffset({ request: { server }, group, topic, partition }:
   };
 }
 
-/** Records the time before an advancing commit as a pause, if it was long enough. */
-export function recordPause(stored: GroupOffset, { request, member = null, offset: nextOffset }: Commit, resolution: Resolution): void {
-  const { last: lastChange, lastSeenAt: confirmedAt } = stored.committed;
-  if (lastChange === null || confirmedAt === null) return;
+/**
+ * Records the time before a higher offset as a pause, if it was long enough. `previous` is the entry that showed the offset last: `stored`,
+ * unless the group has changed coordinators.
+ */
+export function recordPause(stored: GroupOffset, previous: GroupOffset, event: Commit, resolution: Resolution): void {
+  const { value: offset, lastSeenAt: lastConfirmedAt } = previous.committed;
+  if (offset === null || lastConfirmedAt === null || previous.reachedAt === null) return;
 
-  const unchangedSeconds = secondsOf(request.answeredAt) - lastChange.time;
-  if (unchangedSeconds < MIN_STALL_SECONDS) return;
+  const from = secondsOf(previous.reachedAt);
+  if (secondsOf(event.request.answeredAt) - from < MIN_STALL_SECONDS) return;
 
   const pause = {
-    offset: lastChange.value,
-    nextOffset,
-    from: lastChange.time,
-    lastConfirmedAt: confirmedAt,
-    endedBy: request,
-    before: { lastCommit: stored.advancingCommit, member: stored.advancingMember },
-    hadOneOwner: member !== null && secondsOf(member.connectedSince) <= secondsOf(confirmedAt),
+    offset,
+    nextOffset: event.offset,
+    from,
+    lastConfirmedAt,
+    server: previous.server,
+    endedBy: event.request,
+    before: { lastCommit: previous.advancingCommit, member: previous.advancingMember },
+    owner: pauseOwnerOf(previous, event.member ?? null, lastConfirmedAt),
   };
   const withNewPauseFirst = stored.pauses.toSpliced(0, 0, pause);
   stored.pauses = likeliestStalls(withNewPauseFirst, resolution.maxPauses);
+}
+
+/** The member that ended the pause if it was there at `confirmedAt`, and otherwise the previous committer. */
+function pauseOwnerOf(previous: GroupOffset, nextCommitter: Member | null, confirmedAt: PacketPosition): PauseOwner | null {
+  const hasEndedPause = nextCommitter !== null && !isAfter(nextCommitter.request.answeredAt, confirmedAt);
+  const member = hasEndedPause ? nextCommitter : previous.member;
+  // A transaction whose outcome is unknown may have advanced the offset.
+  if (member === null || previous.unsettledCommits > 0) return null;
+
+  const { connectedSince, formerConnections, coordinatorGaps, lastRequest } = member;
+  return { member, hasEndedPause, connectedSince, formerConnections, coordinatorGaps, lastRequest };
+}
+
+/** Records that a new coordinator has the same offset as the previous one, so that a pause continues. */
+export function continuePause(stored: GroupOffset, previous: GroupOffset): void {
+  stored.reachedAt = previous.reachedAt;
+  stored.advancingCommit = previous.advancingCommit;
+  stored.advancingMember = previous.advancingMember;
 }
 
 /**

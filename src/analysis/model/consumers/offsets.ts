@@ -10,12 +10,15 @@ import { PerClusterStore } from '../memory/per-cluster.ts';
 import type { Limits } from '../memory/store-limits.ts';
 import { STORE_NAMES } from '../memory/store-names.ts';
 import type { Resolution } from '../statistics/resolution.ts';
+import { secondsAt } from '../statistics/series.ts';
 import { recordOffset } from '../traffic/reported-offsets.ts';
 import type { Committed } from '../traffic/traffic-events.ts';
-import { type Commit, type GroupOffset, newGroupOffset, recordPause } from './group-offset.ts';
+import { type Commit, continuePause, type GroupOffset, newGroupOffset, recordPause } from './group-offset.ts';
 import { addToMove, type NonMemberClient, newNonMemberClient } from './non-member-client.ts';
 
 const UNKNOWN_OUTCOME = null;
+/** A group's coordinator is a replica of its partition of `__consumer_offsets`, of which there are 3 by default. */
+const KEPT_COORDINATORS = 8;
 
 export interface Producer {
   readonly producerId: number;
@@ -43,6 +46,8 @@ export class Offsets extends PerClusterStore {
     textLengthBesidesKey,
     namesForFilter,
   ).keepWhile(({ lastCommit }) => isConnected(lastCommit?.client));
+  /** By group, the servers that have shown its offsets. */
+  readonly #coordinators = this.perCluster<string, Server[]>('coordinators of committed offsets', MAX_COMMITTED_OFFSETS);
   /** By producer id. */
   readonly #openTransactions = this.perCluster<number, OpenTransaction>(STORE_NAMES.transactionOffsets, MAX_COMMITTED_OFFSETS);
   /** Limits the number of commits in all open transactions together. */
@@ -81,14 +86,18 @@ export class Offsets extends PerClusterStore {
     const isOutdated = entry.committed.lastSeenAt !== null && isBefore(at, entry.committed.lastSeenAt);
     if (isOutdated) return;
 
-    const previousOffset = entry.committed.value;
+    const previous = this.#previousEntry(entry, event);
+    const previousOffset = previous.committed.value;
     if (previousOffset !== null && event.offset > previousOffset) {
-      recordPause(entry, event, this.#resolution);
+      recordPause(entry, previous, event, this.#resolution);
       if (event.member) recordProgress(event.member, at);
     }
 
+    if (event.offset === previousOffset) continuePause(entry, previous);
+    else entry.reachedAt = at;
+
     entry.member = event.member ?? null;
-    if (event.offset !== previousOffset || entry.commits === 0) {
+    if (event.offset !== previousOffset || entry.advancingCommit === null) {
       entry.advancingCommit = event.request;
       entry.advancingMember = entry.member;
     }
@@ -130,7 +139,15 @@ export class Offsets extends PerClusterStore {
   /** Records an offset that the coordinator returned in OffsetFetch. */
   recordFetchedOffset(event: Committed): void {
     const entry = this.#ensureOffset(event);
+    const previous = this.#previousEntry(entry, event);
+    const previousOffset = previous.committed.value;
+    // The commit of this offset is not in the capture, but the member that committed the previous one may have stalled before it.
+    const hasAdvanced = previousOffset !== null && event.offset > previousOffset;
+    if (hasAdvanced && isCommittedByMember(previous)) recordPause(entry, previous, event, this.#resolution);
+
     recordOffset(entry.committed, event.request, event.offset);
+    if (event.offset === previousOffset) continuePause(entry, previous);
+    else if (event.offset === entry.committed.value) entry.reachedAt = event.request.answeredAt;
     entry.unsettledCommits = 0;
   }
 
@@ -164,13 +181,41 @@ export class Offsets extends PerClusterStore {
     this.#openTransactions.delete(server, producerId);
   }
 
+  /** The entry that showed the partition's offset last. That is `entry`, unless the group has come from another coordinator. */
+  #previousEntry(entry: GroupOffset, event: Committed): GroupOffset {
+    const coordinators = this.#coordinators.ensure(entry.server, event.group, () => [entry.server]);
+    if (!coordinators.includes(entry.server)) coordinators.push(entry.server);
+    if (coordinators.length > KEPT_COORDINATORS) coordinators.shift();
+
+    let latest = entry;
+    for (const server of coordinators) {
+      const other = server === entry.server ? undefined : this.#offsets.get(keyOf(server, event));
+      if (other !== undefined && liesBetween(other, latest, event)) latest = other;
+    }
+    return latest;
+  }
+
   #ensureOffset(event: Committed): GroupOffset {
-    const { request, group, topic, isId, partition } = event;
-    if (isId) this.#topicIds.set(topic, true);
+    if (event.isId) this.#topicIds.set(event.topic, true);
 
     const create = () => newGroupOffset(event, this.#resolution);
-    return this.#offsets.ensure([request.server, partition, topic, group].join(' '), create);
+    return this.#offsets.ensure(keyOf(event.request.server, event), create);
   }
+}
+
+function keyOf(server: Server, { partition, topic, group }: Committed): string {
+  return [server, partition, topic, group].join(' ');
+}
+
+/** Compares offsets as well as times, because an entry may be of another cluster while the cluster ids are unknown. */
+function liesBetween({ committed }: GroupOffset, { committed: earlier }: GroupOffset, next: Committed): boolean {
+  if (committed.value === null || secondsAt(committed.lastSeenAt) <= secondsAt(earlier.lastSeenAt)) return false;
+  return committed.value >= (earlier.value ?? 0) && committed.value <= next.offset;
+}
+
+/** Whether the current offset is known from a member's commit, and not only from OffsetFetch. */
+function isCommittedByMember({ member, lastCommit, reachedAt }: GroupOffset): boolean {
+  return member !== null && secondsAt(lastCommit?.answeredAt) >= secondsAt(reachedAt);
 }
 
 /** Keeps the last two times at which a member advanced a committed offset. */

@@ -12,7 +12,7 @@ import { STORE_NAMES } from '../memory/store-names.ts';
 import type { Topics } from '../topics/topics.ts';
 import { GroupClients, type Subscription } from './group-clients.ts';
 import { GroupGenerations } from './group-generations.ts';
-import { recordCoordinatorGap, recordSilence } from './member-gaps.ts';
+import { recordCoordinatorGap, recordFormerConnection, recordSilence } from './member-gaps.ts';
 import { type Ending, isActive, Member, NO_GENERATION, type StreamsStatus } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 
@@ -72,6 +72,7 @@ export class Groups extends PerClusterStore {
 
     const hasReconnected = member.hasLostCoordinator || request.endpoint !== member.lastRequest.endpoint;
     const hasNewGeneration = generation > member.generation;
+    if (hasNewGeneration) member.generationSince = request.answeredAt;
     if (hasReconnected || hasNewGeneration) {
       member.steadySince = request.answeredAt;
       // Generations are stored per coordinator, and a new connection may lead to another coordinator.
@@ -88,11 +89,12 @@ export class Groups extends PerClusterStore {
   }
 
   #recordReconnection(member: Member, request: RequestInfo): void {
+    recordFormerConnection(member, request);
     member.connectedSince = request.answeredAt;
     this.#byEndpoint.delete(member.lastRequest.endpoint);
     this.#byEndpoint.set(request.endpoint, member);
 
-    if (member.hasLostCoordinator) recordCoordinatorGap(member, request);
+    recordCoordinatorGap(member, request);
     member.hasLostCoordinator = false;
   }
 

@@ -9,6 +9,8 @@ import { AUTO_COMMIT_MILLIS, type Member } from './members.ts';
  * that time is unknown. Beyond this many gaps, the oldest two are joined, so the time between them counts as unknown too.
  */
 const KEPT_GAPS = 4;
+/** Enough for several rolling restarts, each of which moves a coordinator away and back. */
+const KEPT_CONNECTIONS = 8;
 
 /** Keeps the time between the member's previous request and this one, if it is the longest so far. */
 export function recordSilence(member: Member, { sentAt }: RequestInfo): void {
@@ -23,7 +25,7 @@ export function recordSilence(member: Member, { sentAt }: RequestInfo): void {
   if (elapsed(lastRequest.answeredAt, sentAt) > longestMillis) member.silence = { first: lastRequest.answeredAt, last: sentAt };
 }
 
-/** Keeps the time from the loss of the coordinator to this request, if the member may have committed elsewhere in it. */
+/** Keeps the time from the loss of the coordinator or the connection to this request, if the member may have committed elsewhere in it. */
 export function recordCoordinatorGap(member: Member, { sentAt: last }: RequestInfo): void {
   const first = member.lastRequest.answeredAt;
   const hadTimeToCommit = elapsed(first, last) > AUTO_COMMIT_MILLIS;
@@ -33,4 +35,13 @@ export function recordCoordinatorGap(member: Member, { sentAt: last }: RequestIn
   const [oldest, next] = gaps;
   if (oldest && next && gaps.length > KEPT_GAPS) gaps.splice(0, 2, { first: oldest.first, last: next.last });
   member.coordinatorGaps = gaps;
+}
+
+/** Keeps the connection that the member used until this request. One that it returns to has a single entry. */
+export function recordFormerConnection(member: Member, { answeredAt: last }: RequestInfo): void {
+  const { server, endpoint } = member.lastRequest;
+  const earlierUse = member.formerConnections.find((each) => each.server === server && each.endpoint === endpoint);
+  const others = member.formerConnections.filter((each) => each !== earlierUse);
+  const first = earlierUse?.first ?? member.connectedSince;
+  member.formerConnections = [...others, { server, endpoint, first, last }].slice(-KEPT_CONNECTIONS);
 }

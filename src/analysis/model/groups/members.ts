@@ -27,6 +27,9 @@ export interface StreamsStatus {
 /** How a membership ends: the member leaves, learns that the coordinator has removed it, or is refused for its epoch (KIP-848). */
 export type Ending = 'left' | 'removed' | 'fenced';
 
+/** A connection that a member used for its group requests, from its first request until the member used another one. */
+export interface CoordinatorConnection extends Span, Pick<RequestInfo, 'server' | 'endpoint'> {}
+
 /**
  * One period of membership in a group: a consumer that leaves and joins again is a new member, even with the same member id. A static
  * member remains the same member across restarts, unless it misses a rebalance.
@@ -62,11 +65,15 @@ export class Member {
   steadySince: PacketPosition;
   /** Since this time the member has had the same connection to its coordinator, in any generation. */
   connectedSince: PacketPosition;
+  /** Since this time the member has had the same generation, on any connection. */
+  generationSince: PacketPosition;
+  /** Its last few connections before `connectedSince`. */
+  formerConnections: readonly CoordinatorConnection[] = NONE;
   /** The longest time between two of its requests since the coordinator last accepted one. */
   silence: Span | null = null;
   /** Its latest response was NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE. */
   hasLostCoordinator = false;
-  /** The times from such a response to its next request that were long enough to commit at another coordinator, oldest first. */
+  /** The silences after such a response or before a new connection that were long enough to commit elsewhere, oldest first. */
   coordinatorGaps: readonly Span[] = NONE;
   /** When its coordinator last closed its connection. */
   disconnectedAt: PacketPosition | null = null;
@@ -96,7 +103,7 @@ export class Member {
     this.id = this.firstId = id;
     this.request = this.lastRequest = request;
     this.isNew = isNew;
-    this.steadySince = this.connectedSince = request.answeredAt;
+    this.steadySince = this.connectedSince = this.generationSince = request.answeredAt;
   }
 }
 

@@ -1,4 +1,5 @@
 import { groupBy, maxOf } from '../../../../base/collections.ts';
+import { elapsed } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { topicsOfMember } from '../../../entities/groups/assignments.ts';
@@ -6,8 +7,10 @@ import { flowsOf, type Topic } from '../../../entities/topics/topics.ts';
 import { HEARTBEATS_PER_SESSION, type Member } from '../../../model/groups/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { showsAllBrokers } from '../../capture/capture-point.ts';
 import { isCapturedAtCoordinator } from '../commit-coverage.ts';
 import { ownerOf } from '../consumers.ts';
+import { unassignedAt } from '../reassignments.ts';
 
 // Times are seconds since 1970. `end` is the end of the period of interest.
 
@@ -15,17 +18,29 @@ import { ownerOf } from '../consumers.ts';
 export function committerVisibleUntil(model: Model, offset: CommittedOffset, end: number): number {
   const owner = ownerOf(model, offset) ?? possibleOwner(model, offset);
 
-  // During a gap, the owner may have committed at a coordinator outside the capture. A gap no longer matters once the offset is seen again.
-  const gap = owner?.coordinatorGaps.find(({ last }) => secondsOf(last) > secondsAt(offset.committed.lastSeenAt));
-  if (gap !== undefined) return secondsOf(gap.first);
+  // A gap no longer matters once the offset is seen again.
+  const lastSeenAt = secondsAt(offset.committed.lastSeenAt);
+  const gapStart = owner && hiddenGapStart(model, owner, lastSeenAt);
+  if (gapStart !== null) return gapStart;
   if (owner?.hasLostCoordinator) return secondsOf(owner.lastRequest.answeredAt);
 
   if (isCapturedAtCoordinator(model, offset)) return end;
   if (owner !== null) return memberVisibleUntil(owner, end);
+  if (offset.member !== null)
+    return Math.min(unassignedAt(model, offset.member, offset.partition, lastSeenAt) ?? 0, memberVisibleUntil(offset.member, end));
 
   // A client that commits without joining the group is visible for as long as it fetches the topic.
-  if (offset.member === null && offset.lastCommit !== null) return lastFetchTime(model, offset.lastCommit.client, offset.topic);
-  return 0;
+  return offset.lastCommit === null ? 0 : lastFetchTime(model, offset.lastCommit.client, offset.topic);
+}
+
+/** The start of the first gap after `since` in which the member may have committed outside the capture; null if there is none. */
+export function hiddenGapStart(model: Model, member: Member, since: number, gaps = member.coordinatorGaps): number | null {
+  // If all brokers are captured, the member was waiting for a new coordinator. But a member that outlasts its session timeout may have
+  // sent heartbeats that the capture lacks.
+  const gap = gaps
+    .filter(({ last }) => secondsOf(last) > since)
+    .find(({ first, last }) => !showsAllBrokers(model) || elapsed(first, last) > member.assumedSessionTimeoutMillis);
+  return gap === undefined ? null : secondsOf(gap.first);
 }
 
 /** For a partition that is in no known assignment: the member that committed it last, if that member's assignment is unknown. */

@@ -54,7 +54,8 @@ function coordinatorVisibleUntil(model: Model, offset: CommittedOffset, end: num
   return secondsAt(offset.committed.lastSeenAt) > lostAt ? end : lostAt;
 }
 
-const lastActiveMembers = memoized((model) => {
+/** The member that sent each group's last request. */
+export const lastActiveMembers = memoized((model) => {
   const members = new Map<Group, Member>();
   for (const member of model.groups.members()) {
     const group = groupOfMember(model, member);

@@ -1,7 +1,6 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
 import { groupBy, groupByFields, isNonEmpty, maxBy } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
-import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import { isGone } from '../../groups/presence.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
@@ -17,7 +16,7 @@ import { stuckWaits } from './stuck-waits.ts';
 import type { UsualWait } from './usual-wait.ts';
 import { usualWaitOf } from './usual-wait.ts';
 import type { Wait } from './waits.ts';
-import { pastWaits, repeatsCommit, unresolvedWaits } from './waits.ts';
+import { MIN_OVERTAKEN_SECONDS, pastWaits, repeatsCommit, unresolvedWaits } from './waits.ts';
 
 // Finds the stalls of a consumer, for both the state of its group and the rule `consumer-stopped`. Times are seconds since 1970.
 //
@@ -35,9 +34,6 @@ import { pastWaits, repeatsCommit, unresolvedWaits } from './waits.ts';
 //   a hang, a paused partition, a consumer that exited or died     a stall, also after an earlier one
 //   a record that is retried, or fetched and never committed       a stall, whatever the usual wait
 //   any of these, but the capture would miss later commits         a stall with `hiddenSince`
-
-/** Records may wait this long while their consumer reads newer ones of other partitions. This is a heuristic. */
-const MIN_OVERTAKEN_SECONDS = 2 * MIN_STALL_SECONDS;
 
 export interface Stall extends Wait {
   readonly consumer: Consumer;

@@ -36,7 +36,7 @@ export function stuckWaits(model: Model, { partitions }: Consumer, end: number):
     if (start === null) return [];
 
     const hiddenSince = isWithoutCommit(consumed) ? null : commitsHiddenSince(model, consumed, end);
-    return { from: start.time, to: end, consumed, offset: start.value, state: 'stuck', pause: null, hiddenSince };
+    return { from: start.time, waitingFrom: start.time, to: end, consumed, offset: start.value, state: 'stuck', pause: null, hiddenSince };
   });
 }
 

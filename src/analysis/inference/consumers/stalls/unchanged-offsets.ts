@@ -1,85 +1,79 @@
-import { getOrCreate, groupBy, lastWhere } from '../../../../base/collections.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
-import { isAfter } from '../../../../request/instants.ts';
+import { isAfter, isBefore } from '../../../../request/instants.ts';
+import type { RequestInfo } from '../../../../request/request-info.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
-import { assignedPartitions } from '../../../entities/groups/assignments.ts';
-import type { Partition } from '../../../entities/topics/topics.ts';
-import type { CommitPause } from '../../../model/consumers/group-offset.ts';
-import type { Member } from '../../../model/groups/members.ts';
-import type { Participant } from '../../../model/groups/participants.ts';
-import { type Model, memoized } from '../../../model/model.ts';
-import { instantAt, secondsAt, secondsOf } from '../../../model/statistics/series.ts';
-import { type ServerOrConnection, wouldShowTraffic } from '../../capture/coverage.ts';
+import type { CommitPause, MemberConnections } from '../../../model/consumers/group-offset.ts';
+import type { CoordinatorConnection, Member } from '../../../model/groups/members.ts';
+import type { Model } from '../../../model/model.ts';
+import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { trafficHiddenSince } from '../../capture/coverage.ts';
+import { hiddenGapStart } from '../lag/committer-visibility.ts';
+import { unassignedAt } from '../reassignments.ts';
 
-// A partition's "owner" is the group member that is assigned it.
+// Decides until when a finding may say that a committed offset was unchanged. Times are seconds since 1970.
+//
+// That is so until a commit or OffsetFetch last showed the offset, and then for as long as the capture has every request of the partition's
+// owner, at any coordinator. `commitsHiddenSince` uses the same gaps and assignments, but allows lost packets and needs no owner.
 
-/** The number of points in time that are searched to find when packets first went missing. */
-const SEARCH_STEPS = 32;
+/** A period in which a member sent no captured commit of a partition. */
+interface PeriodWithoutCommit {
+  readonly member: Member;
+  readonly connections: MemberConnections;
+  /** A commit before or after it. With transactions, a producer commits in the member's name, on a connection of its own. */
+  readonly commit: RequestInfo | null;
+  readonly first: PacketPosition;
+  readonly last: PacketPosition;
+}
 
-/**
- * The time, in seconds since 1970, until which a committed offset is known to be unchanged: it was fetched or committed again with the same
- * value, or the partition's owner was fully captured and sent no commit.
- */
+/** For the latest offset. `owner` is the member that has the partition at the end of the capture. */
 export function confirmedUntil(model: Model, offset: CommittedOffset, owner: Member | null): number {
-  const lastSeenAt = offset.committed.lastSeenAt;
-  if (owner === null || lastSeenAt === null || !hasOwnedSince(model, offset, owner, lastSeenAt)) return secondsAt(lastSeenAt);
+  const first = offset.committed.lastSeenAt;
+  const member = owner ?? offset.member;
+  if (member === null || first === null) return secondsAt(first);
 
-  return completeUntil(model, commitConnections(offset, owner), lastSeenAt, owner.lastRequest.answeredAt);
+  const commit = member === offset.member ? offset.lastCommit : null;
+  const period = { member, connections: member, commit, first, last: member.lastRequest.answeredAt };
+  const hasOwnedThroughout = member === owner && !isAfter(member.generationSince, first);
+  return hasOwnedThroughout ? capturedUntil(model, period) : capturedAsOwnerUntil(model, offset, period);
 }
 
-/** Until when the capture proves that the offset stood still. At `lastConfirmedAt`, an OffsetFetch or a commit last showed it unchanged. */
-export function pauseConfirmedUntil(model: Model, { lastConfirmedAt, endedBy, hadOneOwner }: CommitPause): number {
-  if (!hadOneOwner) return secondsOf(lastConfirmedAt);
+/** For an earlier offset. */
+export function pauseConfirmedUntil(model: Model, offset: CommittedOffset, pause: CommitPause): number {
+  const { lastConfirmedAt: first, endedBy, owner, before } = pause;
+  if (owner === null) return secondsOf(first);
 
-  // A sole owner sends all its commits on one connection, that of `endedBy`. So the pause is proven while that connection lacks no bytes.
-  return completeUntil(model, [endedBy], lastConfirmedAt, endedBy.answeredAt);
+  const period = { member: owner.member, connections: owner, first };
+  if (owner.hasEndedPause) return capturedUntil(model, { ...period, commit: endedBy, last: endedBy.answeredAt });
+  return capturedAsOwnerUntil(model, offset, { ...period, commit: before.lastCommit, last: owner.lastRequest.answeredAt });
 }
 
-/** The connections on which the owner could have committed. Each is identified by one of its requests. */
-function commitConnections({ member: lastCommitter, lastCommit }: CommittedOffset, owner: Member): ServerOrConnection[] {
-  // With transactions, a producer commits in the owner's name, on a connection of its own.
-  if (lastCommitter === owner && lastCommit !== null) return [owner.lastRequest, lastCommit];
-  return [owner.lastRequest];
+/** For a member that may have lost the partition in the period. */
+function capturedAsOwnerUntil(model: Model, { partition }: CommittedOffset, period: PeriodWithoutCommit): number {
+  const { member } = period;
+  const from = secondsOf(period.first);
+  // A member learns of its removal only after the silence that caused it.
+  const removedAt = member.end !== null && member.silence !== null ? secondsOf(member.silence.first) : null;
+  const ends = [capturedUntil(model, period), unassignedAt(model, member, partition, from), removedAt];
+  return Math.max(from, Math.min(...ends.filter((end) => end !== null)));
 }
 
-/**
- * The latest time between `first` and `last`, in seconds since 1970, up to which the capture has all bytes of these connections. The result
- * is rounded down to one of SEARCH_STEPS times. From second 0 to 64, those are 2, 4, … 64, so a loss at second 9 gives 8.
- */
-function completeUntil(model: Model, connections: readonly ServerOrConnection[], first: PacketPosition, last: PacketPosition): number {
+/** Until when the capture has all of the member's requests in the period. */
+function capturedUntil(model: Model, period: PeriodWithoutCommit): number {
+  const { member, connections, first, last } = period;
   const from = secondsOf(first);
-  const to = Math.max(from, secondsOf(last));
-  const stepSeconds = (to - from) / SEARCH_STEPS;
-  const evenlySpacedTimes = Array.from({ length: SEARCH_STEPS }, (_, stepsBack) => to - stepsBack * stepSeconds).reverse();
+  if (isAfter(member.request.answeredAt, first)) return from;
 
-  const isCompleteUntil = (time: number) => connections.every((connection) => wouldShowTraffic(model, connection, first, instantAt(time)));
-  return lastWhere(evenlySpacedTimes, isCompleteUntil) ?? from;
+  const losses = connectionsIn(period).map((connection) => trafficHiddenSince(model, connection, connection.first, connection.last));
+  const ends = [secondsOf(last), hiddenGapStart(model, member, from, connections.coordinatorGaps), ...losses];
+  return Math.max(from, Math.min(...ends.filter((end) => end !== null)));
 }
 
-/** Whether a member has had a partition since a time, on one connection. */
-function hasOwnedSince(model: Model, offset: CommittedOffset, owner: Member, since: PacketPosition): boolean {
-  const hasSameGenerationAndConnection = secondsOf(owner.steadySince) <= secondsOf(since);
-  if (hasSameGenerationAndConnection) return true;
+/** The connections on which the member could have committed, each with the part of the period in which it was used. */
+function connectionsIn({ connections, commit, first, last }: PeriodWithoutCommit): CoordinatorConnection[] {
+  const { formerConnections, connectedSince, lastRequest } = connections;
+  const used = [...formerConnections, { server: lastRequest.server, endpoint: lastRequest.endpoint, first: connectedSince, last }];
+  if (commit !== null && !used.some(({ endpoint }) => endpoint === commit.endpoint))
+    used.push({ server: commit.server, endpoint: commit.endpoint, first, last });
 
-  const hasReconnected = secondsOf(owner.connectedSince) > secondsOf(since);
-  if (hasReconnected) return false;
-
-  // Only the generation has changed, and an incremental rebalance leaves a member most of its partitions. The member kept this one if it
-  // made the last commit, and every assignment since then included the partition.
-  const isLastCommitter = offset.member === owner;
-  if (!isLastCommitter) return false;
-
-  const participations = participationsByMember(model).get(owner) ?? [];
-  return participations
-    .filter(({ request }) => isAfter(request.answeredAt, since))
-    .every((each) => assignmentOf(model, each).has(offset.partition));
-}
-
-/** A member has one entry for each rebalance in which it took part. */
-const participationsByMember = memoized((model) => groupBy(model.groups.participants.all(), ({ member }) => member));
-
-const assignmentCache = memoized(() => new Map<Participant, ReadonlySet<Partition>>());
-
-function assignmentOf(model: Model, participant: Participant): ReadonlySet<Partition> {
-  return getOrCreate(assignmentCache(model), participant, () => new Set(assignedPartitions(model, participant)));
+  return used.filter((each) => isAfter(each.last, first)).map((each) => (isBefore(each.first, first) ? { ...each, first } : each));
 }

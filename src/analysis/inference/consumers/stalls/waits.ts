@@ -1,6 +1,7 @@
 import { maxOf } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { firstUncommittedOffset, hasKnownValue } from '../../../entities/consumers/offsets.ts';
+import { groupAt } from '../../../entities/groups/groups.ts';
 import type { CommitPause } from '../../../model/consumers/group-offset.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Member } from '../../../model/groups/members.ts';
@@ -10,7 +11,7 @@ import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 import { absenceOf } from '../../groups/presence.ts';
 import { wouldShowRequests } from '../commit-coverage.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
-import { middleOf, movedAt } from '../commit-rhythm.ts';
+import { lengthOf, middleOf, movedAt } from '../commit-rhythm.ts';
 import type { ConsumedPartition } from '../group-partitions.ts';
 import { historyOf, isWithoutCommit } from '../group-partitions.ts';
 import { commitsHiddenSince } from '../lag/lag-coverage.ts';
@@ -24,7 +25,13 @@ import { spanWithWaitingRecords } from './waiting-records.ts';
 // Finds the periods in which a committed offset did not advance although there were records to commit. Times are seconds since 1970, and
 // `end` is the end of the examined time window.
 
+/** Records may wait this long while their consumer reads newer ones of other partitions. This is a heuristic. */
+export const MIN_OVERTAKEN_SECONDS = 2 * MIN_STALL_SECONDS;
+
+/** The span decides whether the wait is a stall. It leaves out time that the consumer may have spent on the backlog of other partitions. */
 export interface Wait extends SecondsSpan {
+  /** Since when the records have waited, including that time. This is the start that is reported. */
+  readonly waitingFrom: number;
   readonly consumed: ConsumedPartition;
   /** The oldest record that is known to be uncommitted. */
   readonly offset: number;
@@ -56,9 +63,12 @@ interface Activity {
 /** The waits that a commit has ended. Each covers only the time in which the capture would have shown a commit. */
 export function pastWaits(model: Model, consumed: CommittedOffset): Wait[] {
   return consumed.pauses.flatMap((pause) => {
-    const { offset, from } = pause;
-    const span = spanWithWaitingRecords(consumed, offset, { from, to: pauseConfirmedUntil(model, pause) });
-    return span === null ? [] : { ...span, consumed, offset, state: 'resumed', pause, hiddenSince: null };
+    const { offset, from, server } = pause;
+    // What seemed to be an earlier coordinator may have turned out to be in another cluster.
+    if (groupAt(model, consumed.groupId, server) !== consumed.group) return [];
+
+    const span = spanWithWaitingRecords(consumed, offset, { from, to: pauseConfirmedUntil(model, consumed, pause) });
+    return span === null ? [] : { ...span, waitingFrom: span.from, consumed, offset, state: 'resumed', pause, hiddenSince: null };
   });
 }
 
@@ -89,9 +99,16 @@ function waitAtLastOffset(model: Model, consumed: ConsumedPartition, activity: A
   if (end - reachedAt < MIN_STALL_SECONDS) return null;
 
   const hiddenSince = isWithoutCommit(consumed) ? null : commitsHiddenSince(model, consumed, end);
-  const waitOf = (state: Wait['state'], span: SecondsSpan | null) => span && { ...span, consumed, offset, state, pause: null, hiddenSince };
-  // A consumer with a backlog works through one partition at a time, so it is idle only while none of its offsets advances.
-  const idleSince = Math.max(reachedAt, activity.advancedAt);
+  const dueFrom = Math.max(reachedAt, nextRunStart(model, consumed, activity.member) ?? reachedAt);
+  const waitingFrom = spanWithWaitingRecords(consumed, offset, { from: dueFrom, to: end })?.from ?? end;
+  const waitOf = (state: Wait['state'], span: SecondsSpan | null) =>
+    span && { ...span, waitingFrom: Math.min(waitingFrom, span.from), consumed, offset, state, pause: null, hiddenSince };
+
+  // A consumer with a backlog works through one partition at a time, so it is idle only while none of its offsets advances. But a backlog
+  // doesn't explain the wait of a partition that was overtaken.
+  const activeSpan = { from: waitingFrom, to: activity.advancedAt };
+  const wasOvertaken = lengthOf(activeSpan) >= MIN_OVERTAKEN_SECONDS && activity.newestWrittenAt > middleOf(activeSpan);
+  const idleSince = wasOvertaken ? dueFrom : Math.max(reachedAt, activity.advancedAt);
 
   // Case 1: the consumer has stopped. The wait counts up to the end, although an unseen consumer may commit after `hiddenSince`.
   const spanToEnd = spanWithWaitingRecords(consumed, offset, { from: idleSince, to: end });
@@ -99,7 +116,7 @@ function waitAtLastOffset(model: Model, consumed: ConsumedPartition, activity: A
   if (stop !== null) return waitOf(stop, spanToEnd);
 
   // Case 2: this partition waits while the consumer commits much newer records of other partitions, so a backlog is not the reason.
-  const visibleSpan = { from: Math.max(reachedAt, nextRunStart(model, consumed, activity.member) ?? reachedAt), to: hiddenSince ?? end };
+  const visibleSpan = { from: dueFrom, to: hiddenSince ?? end };
   const partitionSpan = spanWithWaitingRecords(consumed, offset, visibleSpan);
   if (partitionSpan !== null && activity.newestWrittenAt > middleOf(partitionSpan)) return waitOf('overtaken', partitionSpan);
 

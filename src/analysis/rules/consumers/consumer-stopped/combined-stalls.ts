@@ -3,7 +3,7 @@ import { groupBy, groupByFields, maxBy, sumOf } from '../../../../base/collectio
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import { isMuchShorter, lengthOf, workedOnBacklog } from '../../../inference/consumers/commit-rhythm.ts';
+import { lengthOf, type SecondsSpan, workedOnBacklog } from '../../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../../inference/consumers/consumers.ts';
 import { countWaitingRecords } from '../../../inference/consumers/stalls/waiting-records.ts';
 import type { Model } from '../../../model/model.ts';
@@ -15,8 +15,8 @@ export interface CommitStall extends ProvenStall {
   readonly group: Group;
   readonly committedOffsets: readonly CommittedOffset[];
   readonly records: number;
-  /** Whether some of the partitions were stalled for much less time than the longest. */
-  readonly hasShorter: boolean;
+  /** How long records waited in each of the partitions. */
+  readonly waits: readonly SecondsSpan[];
   /** For a stall that is over, the number of other stalls in the same partition that are over too. Otherwise 0. */
   readonly otherStalls: number;
 }
@@ -41,7 +41,11 @@ function combine(stalls: NonEmpty<ProvenStall>): CommitStall {
     group: longest.committedOffset.group,
     committedOffsets: [...stallsByPartition.keys()],
     records: sumOf(longestOfEach, (stall) => countWaitingRecords(stall.consumed, stall.offset, stall)),
-    hasShorter: longestOfEach.some((stall) => isMuchShorter(stall, longest)),
+    waits: longestOfEach.map(({ waitingFrom, to }) => ({ from: waitingFrom, to })),
     otherStalls: stalls.filter(isOtherStall).length,
   };
+}
+
+export function longestWaitOf(stalls: NonEmpty<CommitStall>): SecondsSpan {
+  return maxBy<SecondsSpan>([stalls[0], ...stalls.flatMap(({ waits }) => waits)], lengthOf);
 }

@@ -4,8 +4,10 @@ import { memberships, membersOf } from '../../../entities/groups/memberships.ts'
 import type { Topic } from '../../../entities/topics/topics.ts';
 import { wouldShowAllMembers, wouldShowRequests } from '../../../inference/consumers/commit-coverage.ts';
 import { lengthOf, MIN_INTERVALS, middleOf, movedAt } from '../../../inference/consumers/commit-rhythm.ts';
-import { hasLogGrownAtBroker, MAX_UNSEEN_MARKERS, ownerOf } from '../../../inference/consumers/consumers.ts';
+import { hasLogGrownAtBroker, MAX_UNSEEN_MARKERS, ownerOf, RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
+import { hiddenGapStart } from '../../../inference/consumers/lag/committer-visibility.ts';
+import { lastActiveMembers } from '../../../inference/consumers/lag/lag-coverage.ts';
 import { positionsOfGroup, startsIn } from '../../../inference/consumers/partition-consumers.ts';
 import { consumersOf } from '../../../inference/consumers/stalls/consumer.ts';
 import { isGroupFetching } from '../../../inference/consumers/stalls/fetch-activity.ts';
@@ -33,8 +35,8 @@ export interface ProvenStall extends Stall {
 
 interface GroupState {
   readonly isEmpty: boolean;
-  /** The group is empty, and the capture would have shown any other member. */
-  readonly isCertainlyEmpty: boolean;
+  /** The capture was taken at the coordinator, and would show a new member there. */
+  readonly showsAllMembers: boolean;
   readonly rebalancedAt: number;
   /** Whether a member with an unknown assignment may read a topic. */
   mayRead(topic: Topic): boolean;
@@ -72,8 +74,23 @@ function provenPart(model: Model, stall: Stall, group: GroupState): ProvenStall 
   const whileLogWasSeen = partUntil(whole, secondsAt(committedOffset.log?.highWatermark.lastSeenAt));
   if (whileLogWasSeen === null || !isAbandoned(model, whileLogWasSeen, group)) return partUntil(whole, unchangedUntil);
 
-  const isMostlyUnobserved = unchangedUntil < middleOf(whileLogWasSeen);
-  return { ...whileLogWasSeen, isUnconfirmed: isMostlyUnobserved && !group.isCertainlyEmpty };
+  const provenUntil = takeoverVisibleUntil(model, committedOffset, group, unchangedUntil);
+  if (provenUntil >= middleOf(whileLogWasSeen)) return whileLogWasSeen;
+
+  // A part that is long enough for a problem remains one, whatever happened outside the capture afterwards.
+  const observedPart = provenUntil - stall.from >= RESTART_SECONDS ? partUntil(whole, provenUntil) : null;
+  return observedPart ?? { ...whileLogWasSeen, isUnconfirmed: true };
+}
+
+/** Until when the capture would have shown a member that took over a partition after the time `since`. */
+function takeoverVisibleUntil(model: Model, offset: CommittedOffset, group: GroupState, since: number): number {
+  if (!group.showsAllMembers) return since;
+  if (group.isEmpty) return secondsAt(model.capture.end);
+
+  // The requests of a remaining member show that the coordinator has not moved out of the capture.
+  const member = lastActiveMembers(model).get(offset.group);
+  if (member === undefined || secondsOf(member.request.sentAt) > since + MIN_STALL_SECONDS) return since;
+  return Math.max(since, hiddenGapStart(model, member, since) ?? secondsOf(member.lastRequest.answeredAt));
 }
 
 /** Null if that part is too short for a stall. */
@@ -111,7 +128,7 @@ function stateOfGroup(model: Model, offsets: NonEmpty<CommittedOffset>): GroupSt
 
   return {
     isEmpty,
-    isCertainlyEmpty: isEmpty && wouldShowAllMembers(model, offsets),
+    showsAllMembers: wouldShowAllMembers(model, offsets),
     rebalancedAt: secondsAt(memberships(model).get(group)?.rebalances?.last),
     // A member with an unknown assignment may read any topic for which the group commits, or any topic at all if no commit was captured.
     mayRead: (topic) => hasUnknownAssignment && (committedTopics.size === 0 || committedTopics.has(topic)),

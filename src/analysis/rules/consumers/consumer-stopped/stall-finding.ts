@@ -14,7 +14,7 @@ import type { StableOffsetWait } from '../../../model/consumers/stable-offset-wa
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
-import type { CommitStall } from './combined-stalls.ts';
+import { type CommitStall, longestWaitOf } from './combined-stalls.ts';
 import { stallAdvice } from './stall-advice.ts';
 import { doubtOf } from './stall-doubts.ts';
 import { possibleOwners } from './stall-owners.ts';
@@ -68,7 +68,7 @@ export function describeStalls(model: Model, stalls: NonEmpty<CommitStall>): Fin
       clients: [...requests, ...members.map(({ lastRequest }) => lastRequest)].map(({ client }) => client),
     },
     count: records,
-    first: instantAt(from),
+    first: instantAt(longestWaitOf(stalls).from),
     beganBy: instantAt(from + START_TOLERANCE_SECONDS),
     last: instantAt(to),
     unresolved: stalls.filter(lastsToTheEnd).map((each) => ({ confirmedAt: instantAt(each.to) })),
@@ -112,7 +112,7 @@ function harmOf(model: Model, stalls: NonEmpty<CommitStall>, effect: Message): H
 
   // The rule `transaction-open` judges whether such a wait is a problem.
   if (waitedForTransaction(model, longest)) return null;
-  return { kind: 'blocked', clients: unique(stalls, ({ owner }) => owner).length, millis: lengthOf(longest) * 1000, effect };
+  return { kind: 'blocked', clients: unique(stalls, ({ owner }) => owner).length, millis: lengthOf(longestWaitOf(stalls)) * 1000, effect };
 }
 
 /** Whether the group waited at the last stable offset for most of the stall. */

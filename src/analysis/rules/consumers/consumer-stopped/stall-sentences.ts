@@ -11,7 +11,7 @@ import { secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
 import { countedPartitions } from '../../../wording/consumers/consumer-names.ts';
 import { memberName } from '../../../wording/groups/member-name.ts';
-import type { CommitStall } from './combined-stalls.ts';
+import { type CommitStall, longestWaitOf } from './combined-stalls.ts';
 
 // The sentences of `consumer-stopped`. A stall is a period in which a committed offset did not advance although records were waiting. Its
 // `owner` is the member that has the partitions, if known. A list of stalls belongs to one group, and has the longest first. Times are
@@ -22,8 +22,8 @@ export function stallTitle(model: Model, stalls: NonEmpty<CommitStall>): Message
 }
 
 function durationOf(stalls: NonEmpty<CommitStall>): Message {
-  const [longest] = stalls;
-  const durationsDiffer = stalls.some((stall) => stall.hasShorter || isMuchShorter(stall, longest));
+  const longest = longestWaitOf(stalls);
+  const durationsDiffer = stalls.some(({ waits }) => waits.some((wait) => isMuchShorter(wait, longest)));
   return message`${durationsDiffer ? 'up to ' : ''}${say.duration(lengthOf(longest) * 1000)}`;
 }
 
@@ -103,7 +103,7 @@ function whatOwnerDid(model: Model, stall: CommitStall, owner: Member, members: 
     return reason ? message`${allOwners} left the group (${say.quoted(reason)})` : message`${allOwners} left the group`;
   }
 
-  if (hasJoinedAfter(owner, stall.from)) return message`${memberName(model, owner)} joined the group during that time`;
+  if (hasJoinedAfter(owner, stall.waitingFrom)) return message`${memberName(model, owner)} joined the group during that time`;
   if (!members.every((member) => isMemberThroughout(member, stall))) return null;
   return message`${allOwners} stayed in the group${isFetching ? ', which was still fetching' : ''}`;
 }
