@@ -13,7 +13,7 @@ import type { TemporaryChanges } from '../memory/temporary-changes.ts';
 import type { Topics } from '../topics/topics.ts';
 import { GroupClients, type Subscription } from './group-clients.ts';
 import { GroupGenerations } from './group-generations.ts';
-import { recordCoordinatorGap, recordSilence } from './member-gaps.ts';
+import { recordCoordinatorGap, recordFormerConnection, recordSilence } from './member-gaps.ts';
 import { type Ending, isActive, Member, NO_GENERATION, type StreamsStatus } from './members.ts';
 import { type Assignment, countPartitions, Participants, type Subscribed } from './participants.ts';
 
@@ -73,6 +73,7 @@ export class Groups extends PerClusterStore {
 
     const hasReconnected = isReconnection(member, request);
     const hasNewGeneration = generation > member.generation;
+    if (hasNewGeneration) member.generationSince = request.answeredAt;
     if (hasReconnected || hasNewGeneration) {
       member.steadySince = request.answeredAt;
       // Generations are stored per coordinator, and a new connection may lead to another coordinator.
@@ -250,8 +251,9 @@ function isReconnection(member: Member, { endpoint }: RequestInfo): boolean {
 }
 
 function markReconnected(member: Member, request: RequestInfo): void {
+  recordFormerConnection(member, request);
   member.connectedSince = request.answeredAt;
-  if (member.hasLostCoordinator) recordCoordinatorGap(member, request);
+  recordCoordinatorGap(member, request);
   member.hasLostCoordinator = false;
 }
 
