@@ -420,6 +420,7 @@ export class Conversation implements BufferOwner, LegTransport {
   /** The requests that {@link failPending} would report as left waiting if the capture ended now. They stay pending. */
   pendingCalls(serverSeen: boolean, isResponseArriving: boolean): PendingCall[] {
     const calls: PendingCall[] = [];
+    let isNextAnswered = isResponseArriving;
     let oldestApi: number | null = null;
     for (let request = this.pending.next; request !== null; request = request.after) {
       const reason = this.#whyUnanswered(request, 'capture-ended', serverSeen);
@@ -427,8 +428,11 @@ export class Conversation implements BufferOwner, LegTransport {
       if (request.isToken || !wasLeftWaiting(responseState)) continue;
 
       const isAwaited = reason === 'capture-ended' || isClosed(reason);
-      // The arriving response belongs to one of these requests, and the others are queued behind it.
-      if (isAwaited && isResponseArriving) break;
+      // Brokers respond in order.
+      if (isAwaited && isNextAnswered) {
+        isNextAnswered = false;
+        continue;
+      }
 
       const { connection } = this;
       const { apiKey, apiVersion, correlationId, ordinal, clientId, bytes: requestBytes, first, last, frame } = request;

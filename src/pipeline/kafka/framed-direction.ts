@@ -66,9 +66,10 @@ export class FramedDirection implements BufferOwner {
     return this.#unframed === null && !this.splitter.isInFrame;
   }
 
-  /** Some bytes have arrived in which no frame was found so far. */
-  get hasUnframedBytes(): boolean {
-    return this.#unframed !== null && this.#unframed.streamEnd > this.#unframed.streamOffset;
+  /** Whether a frame has begun, or the search has a candidate of at least `headerBytes` on which it can't decide yet. */
+  mayBeInFrame(headerBytes: number): boolean {
+    if (this.#unframed === null) return this.splitter.isInFrame;
+    return this.#unframed.end - this.#unframed.scanned >= headerBytes;
   }
 
   get keptBytes(): number {
