@@ -9,7 +9,7 @@ export const answerOverdue: Rule = {
   code: 'answer-overdue',
   docs: {
     title: 'Request without a response',
-    what: 'When the capture ended, clients had been waiting for a response for five seconds or more.',
+    what: 'At the last captured packet, clients had been waiting for a response for five seconds or more.',
     causes: [
       'The server was frozen or overloaded.',
       'The request waited for a slow follower.',
@@ -25,7 +25,7 @@ export const answerOverdue: Rule = {
       const isNetworkFault = 'paths' in cause;
       yield {
         ...fields,
-        title: message`the capture ended with ${say.pluralize(fields.count, 'request')} to ${words.titleBrokers} unanswered for ${words.duration}`,
+        title: message`${say.pluralize(fields.count, 'request')} to ${words.titleBrokers} remained unanswered for ${words.duration}`,
         text: [
           message`${words.requests} had no response by the end of the capture`,
           isNetworkFault
