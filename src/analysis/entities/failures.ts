@@ -89,6 +89,7 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
     comparableSuccess: failure.comparableSuccess,
     longestRelapseMillis: failure.longestRelapseMillis,
     consecutiveCount: failure.consecutiveCount,
+    latestRunStart: failure.latestRunStart,
     lastRequest: failure.lastRequest,
     otherServers: failure.otherServers,
     first: failure.first,

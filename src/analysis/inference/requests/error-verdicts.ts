@@ -37,6 +37,8 @@ const unhealthyClusterErrors = errorCodesOf(
   'LISTENER_NOT_FOUND',
   'REBOOTSTRAP_REQUIRED',
 );
+/** These say that the broker is completing something: a transaction, the loading of a coordinator, or a change of the leader (KIP-207). */
+const inProgressErrors = errorCodesOf('CONCURRENT_TRANSACTIONS', 'COORDINATOR_LOAD_IN_PROGRESS', 'OFFSET_NOT_AVAILABLE');
 /** The rules about consumers report these. */
 const fetchErrors = errorCodesOf('OFFSET_OUT_OF_RANGE', 'FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH');
 const notFoundErrors = new Set([...unknownTopicErrors, ...errorCodesOf('GROUP_ID_NOT_FOUND')]);
@@ -80,14 +82,14 @@ export function verdictOf(model: Model, failure: Failure): ErrorVerdict {
 
   // A recovery counts only if the client recovered by itself.
   const wasFixedByConfigChange = fixesOfUnblamedFailures(model).has(failure);
-  const verdict = verdictByError(wasFixedByConfigChange ? { ...failure, recoveredAt: null } : failure);
+  const verdict = verdictByError(model, wasFixedByConfigChange ? { ...failure, recoveredAt: null } : failure);
 
   // An otherwise routine error is notable if it told a member that the group had removed it after its session timeout.
   return verdict === 'minor' && isAfterSessionTimeout(model, failure) ? 'notable' : verdict;
 }
 
 /** Judges by the error code, the API, and the longest run of failed retries. */
-function verdictByError(failure: Failure): ErrorVerdict {
+function verdictByError(model: Model, failure: Failure): ErrorVerdict {
   const { effectiveCode } = failure;
   const { apiKey } = failure.request;
   if (effectiveCode === THROTTLED) return 'notable';
@@ -98,15 +100,16 @@ function verdictByError(failure: Failure): ErrorVerdict {
   if (isAdminRequest && notFoundErrors.has(effectiveCode))
     return isAboutConfigs(failure) || hasManyFailedRetries(failure) ? 'notable' : 'minor';
 
-  return isRetriable(apiKey, effectiveCode) ? verdictOnRetriableError(failure) : verdictOnFinalFailure(failure);
+  return isRetriable(apiKey, effectiveCode) ? verdictOnRetriableError(model, failure) : verdictOnFinalFailure(failure);
 }
 
 function isRetriable(apiKey: number, errorCode: number): boolean {
   return errorFacts(apiKey, errorCode).kind !== 'failure';
 }
 
-function verdictOnRetriableError(failure: Failure): ErrorVerdict {
+function verdictOnRetriableError(model: Model, failure: Failure): ErrorVerdict {
   if (hasManyFailedRetries(failure) && failure.longestRunMillis >= toleratedMillis(failure)) return 'harmful';
+  if (isClientBlocked(failure)) return mayBeRoutineWait(model, failure) ? 'notable' : 'harmful';
 
   const hasRecovered = failure.recoveredAt !== null;
   const isUnusual = unhealthyClusterErrors.has(failure.effectiveCode) || isAboutConfigs(failure);
@@ -133,9 +136,18 @@ function verdictOnFinalFailure({ request, mostErrorsInRun, effectiveCode }: Fail
   return mayPassOnRetry ? 'notable' : 'harmful';
 }
 
-function toleratedMillis({ request, recoveredAt }: Failure): number {
-  const blocksClient = recoveredAt === null && dataPathApis.has(request.apiKey) && !isBetweenBrokers(request);
-  if (blocksClient) return TOLERATED_BLOCKING_MILLIS;
+/** Only the latest run counts: a capture often ends between an error and its retry, which says nothing about the runs that are over. */
+function isClientBlocked({ request, recoveredAt, consecutiveCount, latestRunStart, last }: Failure): boolean {
+  if (recoveredAt !== null || !dataPathApis.has(request.apiKey) || isBetweenBrokers(request)) return false;
+  return consecutiveCount >= MIN_FAILED_RETRIES && elapsed(latestRunStart, last) >= TOLERATED_BLOCKING_MILLIS;
+}
+
+/** Whether the client was told to wait, and the capture ends while a success would still be in time. */
+function mayBeRoutineWait({ capture }: Model, failure: Failure): boolean {
+  return inProgressErrors.has(failure.effectiveCode) && elapsed(failure.latestRunStart, capture.end) < toleratedMillis(failure);
+}
+
+function toleratedMillis({ request }: Failure): number {
   return request.apiKey === PRODUCE ? TOLERATED_PRODUCE_MILLIS : TOLERATED_MILLIS;
 }
 

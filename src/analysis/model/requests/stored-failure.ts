@@ -97,10 +97,10 @@ export class StoredFailure {
   longestRelapseMillis = 0;
   /** The number of errors in the latest run. */
   consecutiveCount = 0;
+  latestRunStart: PacketPosition;
   lastRequest: RequestInfo;
   /** The servers that returned the error too, apart from that of `request`. Null if there are none, which is usual. */
   otherServers: Server[] | null = null;
-  #runSince: PacketPosition;
   /** The partitions of the latest error that have not succeeded since; null after the recovery. */
   #failingPartitions: Set<number> | null = null;
 
@@ -110,7 +110,7 @@ export class StoredFailure {
     this.effectiveCode = effectiveErrorCode(code, details.message);
     this.resource = resource;
     this.details = details;
-    this.longestRunStart = this.#runSince = request.answeredAt;
+    this.longestRunStart = this.latestRunStart = request.answeredAt;
   }
 
   get first(): PacketPosition {
@@ -141,7 +141,7 @@ export class StoredFailure {
 
   private beginRun(millisSincePreviousError: number): void {
     if (millisSincePreviousError > this.longestRelapseMillis) this.longestRelapseMillis = millisSincePreviousError;
-    this.#runSince = this.last;
+    this.latestRunStart = this.last;
     this.consecutiveCount = 0;
     this.recoveredAt = null;
   }
@@ -150,10 +150,10 @@ export class StoredFailure {
     this.consecutiveCount++;
     this.mostErrorsInRun = Math.max(this.mostErrorsInRun, this.consecutiveCount);
 
-    const runMillis = elapsed(this.#runSince, errorAt);
+    const runMillis = elapsed(this.latestRunStart, errorAt);
     if (runMillis > this.longestRunMillis) {
       this.longestRunMillis = runMillis;
-      this.longestRunStart = this.#runSince;
+      this.longestRunStart = this.latestRunStart;
     }
   }
 
