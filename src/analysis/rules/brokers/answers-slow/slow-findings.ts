@@ -9,6 +9,7 @@ import type { Finding } from '../../../findings/rule.ts';
 import { brokerOf, type Outage } from '../../../inference/brokers/outages/outage.ts';
 import { isSustained, MIN_SLOW_RESPONSES } from '../../../inference/brokers/slow-episodes.ts';
 import type { ResponseWait } from '../../../inference/brokers/waits.ts';
+import { wasAnsweredTooLate } from '../../../inference/brokers/waits.ts';
 import { lacksTcpEvidence, NO_TCP_EVIDENCE } from '../../../inference/capture/tcp-coverage.ts';
 import type { PathFault } from '../../../inference/network/path-faults.ts';
 import { hasFollowers } from '../../../inference/replication/replica-counts.ts';
@@ -90,8 +91,9 @@ function slowServer(model: Model, server: Server, responses: CountedResponses, s
   const { brokers } = fields.about;
   const allNeedIsr = waits.every(({ needsIsr }) => needsIsr);
   const shrunkIsrs = allNeedIsr ? isrShrinksAround(model, waits[0]) : [];
-  // A few slow responses are routine, unless a follower lagged so far that the leader removed it from the ISR.
-  const isHarmful = isSustained(waits) || shrunkIsrs.length > 0;
+  const givenUpCount = waits.filter((wait) => wasAnsweredTooLate(model, wait)).length;
+  // A few slow responses are routine, unless a client gave up, or a follower lagged so far that the leader removed it from the ISR.
+  const isHarmful = isSustained(waits) || givenUpCount > 0 || shrunkIsrs.length > 0;
   const harm = isHarmful ? fields.harm : null;
   const whatElseMayBeSlow = lacksTcpEvidence(model, server) ? NO_TCP_EVIDENCE : isrSentence(model, waits, slowFollower);
 
@@ -100,6 +102,8 @@ function slowServer(model: Model, server: Server, responses: CountedResponses, s
     title: message`${words.responses} from ${words.titleBrokers} ${words.wereDelayed}`,
     impact: message`the delay affected ${words.clients}`,
     seen: [breakdownOf(responses, message`to ${words.apis} from ${words.listeners}`), whatElseMayBeSlow],
+    outcome:
+      givenUpCount > 0 && message`${say.pluralize(givenUpCount, 'slow response')} came only after the client had closed its connection`,
     harm,
     series: server,
     subjects: subjectsOf(fields.about, harm),
