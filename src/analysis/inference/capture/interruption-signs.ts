@@ -77,13 +77,26 @@ export function cutsAllConnections(model: Model, pause: EpochInterval): boolean 
 
 /**
  * Whether several connections appear without a handshake right after a pause. One such connection is not enough, since it may have been
- * open and idle since before the capture.
+ * open and idle since before the capture. Nor are several if a request waited through the pause: clients that time out at a frozen broker
+ * turn to their idle connections together.
  */
-export function hidesHandshakes(model: Model, [, pauseEnd]: EpochInterval): boolean {
+export function hidesHandshakes(model: Model, pause: EpochInterval): boolean {
+  const [, pauseEnd] = pause;
   const countBefore = (seconds: number) => countWhile(startsWithoutHandshake(model), (start) => start < seconds);
   const appearedCount = countBefore(pauseEnd + SILENCE_MILLIS / 1000) - countBefore(pauseEnd);
-  return appearedCount > 1 && wouldShowClosing(model);
+  return appearedCount > 1 && wouldShowClosing(model) && !endedWaits(model).hasOverlap(middleOf(pause));
 }
+
+/** The waits whose end is captured: a late response, or the close of a connection that lacks no response bytes. */
+const endedWaits = memoized((model) => {
+  const { late, unanswered } = model.connections;
+  const untilResponse = late.all().map(({ request, responseEnd }) => interval(request.sentAt, responseEnd));
+  const untilClose = unanswered.all().flatMap(({ request, isEndedByClose }) => {
+    const closedAt = isEndedByClose ? connectionOf(model, request)?.ended : null;
+    return closedAt ? [interval(request.sentAt, closedAt)] : [];
+  });
+  return new IntervalIndex([...untilResponse, ...untilClose], (period) => period);
+});
 
 const startsWithoutHandshake = memoized((model) => {
   const withoutHandshake = tcpConnections(model).filter(({ synCount }) => synCount === 0);
