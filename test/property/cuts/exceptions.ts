@@ -1,0 +1,46 @@
+// The exceptions to the laws of laws.ts, each with its reason.
+
+import { WAIT_PACKETS } from '../../../src/limits.ts';
+import type { Reported } from './recording.ts';
+
+/** Enough for a response or a close, with the acknowledgments before it. */
+const PACKETS_UNTIL_REPLY = 4;
+
+/** Whether a snapshot may lack a problem, because the pipeline has not passed on its evidence yet. */
+export function isNotYetRead({ row }: Reported, cut: number): boolean {
+  // The first segments of a connection without a handshake are buffered, since earlier ones may follow. The recordings have few connections.
+  if (row.code === 'capture-incomplete') return cut <= 2 * WAIT_PACKETS;
+
+  const isInLastPackets = row.packet !== null && cut - row.packet <= PACKETS_UNTIL_REPLY;
+  // A request's secrets are read with its response, and a TLS alert when its connection ends.
+  return isInLastPackets && (row.code === 'secrets-readable' || row.code === 'tls-refused');
+}
+
+/** Whether a finding of a longer capture rightly takes the place of a problem. */
+export function isSuperseded({ row: problem }: Reported, { row: later }: Reported): boolean {
+  const isSameServer = later.server === problem.server;
+  switch (problem.code) {
+    // The wait has ended: the response came, or the client closed the connection.
+    case 'answer-overdue':
+      return isSameServer && (later.code === 'answers-slow' || later.code === 'given-up');
+
+    // The broker responded after the client had closed the connection. That is still a problem.
+    case 'given-up':
+      return isSameServer && later.code === 'answers-slow' && later.severity === 'problem';
+
+    // The server accepts connections now, so it was starting. Until then, that looks like a wrong address or a broker that stays down.
+    case 'connection-refused':
+      return isSameServer && later.code === problem.code && /accepted (earlier and )?later connections/.test(later.text);
+
+    // The topic was created again, and one problem reports both steps.
+    case 'records-deleted':
+      return later.code === 'topic-replaced' && later.severity === 'problem' && later.resourceName === problem.resourceName;
+
+    // The third pause shows a consumer that reads only while it polls. A single pause looks like a frozen process.
+    case 'zero-window':
+      return isSameServer && later.code === problem.code && /stopped reading .* \d+ times/.test(later.text);
+
+    default:
+      return false;
+  }
+}

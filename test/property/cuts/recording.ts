@@ -1,0 +1,105 @@
+import type { LinkedFinding } from '../../../src/analysis/findings/link.ts';
+import { findingsIn } from '../../../src/analysis/queries/shared/findings/findings.ts';
+import { summaryRows } from '../../../src/analysis/queries/summary/summary.ts';
+import { unique } from '../../../src/base/collections.ts';
+import { captureInputs } from '../../../src/base/platform/given-capture.ts';
+import type { SummaryRecord } from '../../../src/contract/records.ts';
+import type { FindingRow } from '../../../src/contract/rows.ts';
+import { observe, Reading } from '../../../src/library/reading.ts';
+import { type TrafficAnswer, trafficAnswer } from '../../../src/library/traffic.ts';
+import { nanosBetween, type Packet } from '../../../src/pipeline/capture/packet.ts';
+import { PacketNames } from '../../../src/request/instants.ts';
+import { readPackets } from '../../helpers/dissect-packets.ts';
+import { pcapFile } from '../../helpers/packets.ts';
+import { fc } from '../../helpers/seeded.ts';
+
+const FILE_HEADER_BYTES = 24;
+const packetNames = new PacketNames(['-']);
+
+export interface Reported {
+  readonly row: FindingRow;
+  readonly linked: LinkedFinding;
+}
+
+/** A recording that can be read as if it had ended earlier. A cut is the number of the last packet that is read. */
+export class Recording {
+  readonly name: string;
+  readonly #packets: readonly Packet[];
+  readonly #keyLogs: readonly string[];
+
+  static async open(capture: string | Uint8Array, keyLogs: readonly string[] = []): Promise<Recording> {
+    return new Recording(typeof capture === 'string' ? capture : 'a constructed capture', await readPackets(capture), keyLogs);
+  }
+
+  private constructor(name: string, packets: readonly Packet[], keyLogs: readonly string[]) {
+    this.name = name;
+    this.#packets = packets;
+    this.#keyLogs = keyLogs;
+  }
+
+  get lastPacket(): number {
+    return this.#packets.length;
+  }
+
+  /** Up to `count` seeded cuts and the last packet, in order. Half are chosen by time, since few packets fall into an outage. */
+  cuts(count: number): number[] {
+    const shares = fc.sample(fc.noBias(fc.integer({ min: 1, max: 1e6 })), count).map((millionths) => millionths / 1e6);
+    const cuts = shares.map((share, index) => (index % 2 === 0 ? this.#cutAtShareOfTime(share) : Math.ceil(share * this.lastPacket)));
+    return unique([...cuts, this.lastPacket], (cut) => cut).sort((one, other) => one - other);
+  }
+
+  #cutAtShareOfTime(share: number): number {
+    const first = this.#packets[0] as Packet;
+    const nanos = share * nanosBetween(first, this.#packets.at(-1) as Packet);
+    return this.#packets.findLastIndex((packet) => nanosBetween(first, packet) <= nanos) + 1;
+  }
+
+  /** Reads a file that ends at the cut. */
+  async readFile(cut: number) {
+    const answer = trafficAnswer({});
+    return resultOf(answer, await observe(captureInputs(this.#chunks([cut])), { keyLogs: this.#keyLogs }, answer));
+  }
+
+  /** Reads a stream that pauses at each cut for a snapshot, and ends at the last cut. */
+  async readLive(cuts: readonly number[]) {
+    const answer = trafficAnswer({});
+    const snapshots = new Map<number, Reported[]>();
+    const onWait = () => {
+      const { record } = reading;
+      if (!cuts.includes(record.packets) || snapshots.has(record.packets)) return;
+      answer.queryLive(record, (query) => {
+        // The live screen also lists the flows and groups.
+        Array.from(query.rows());
+        snapshots.set(record.packets, findingsOf(answer));
+      });
+    };
+
+    const reading = new Reading(captureInputs(this.#chunks(cuts)), { keyLogs: this.#keyLogs }, { ...answer, onWait });
+    await reading.run();
+    return { snapshots, ...resultOf(answer, reading.finish()) };
+  }
+
+  async *#chunks(cuts: readonly number[]): AsyncGenerator<Uint8Array> {
+    for (const [index, cut] of cuts.entries()) yield this.#file(cuts[index - 1] ?? 0, cut).subarray(index === 0 ? 0 : FILE_HEADER_BYTES);
+  }
+
+  #file(start: number, end: number): Uint8Array {
+    const records = this.#packets
+      .slice(start, end)
+      .map((packet) => ({ ...packet, bytes: packet.bytes.subarray(packet.start, packet.end) }));
+    return pcapFile(records, { linkType: (this.#packets[0] as Packet).linkType });
+  }
+}
+
+/** The findings, and the rows of `traffic` and `summary`, at the end of the input. */
+function resultOf(answer: TrafficAnswer, record: SummaryRecord) {
+  const { scope } = answer;
+  const rows = [...answer.rows(record), ...summaryRows(scope.model, record, { packets: packetNames, showSecrets: false, scope })];
+  return { findings: findingsOf(answer), rows };
+}
+
+function findingsOf({ scope, failedChecks }: TrafficAnswer): Reported[] {
+  const findings = findingsIn(scope, packetNames).map(({ row, linked }) => ({ row, linked }));
+  for (const error of failedChecks.values()) throw error;
+  return findings;
+}
