@@ -133,7 +133,9 @@ function outcomeSentences(growth: LagGrowth, { direction, wasSkipped }: LagOutco
 function adviceFor(topicLag: TopicLag, { direction, wasSkipped, hasRecovered }: LagOutcome, hotPartition: Partition | undefined): Message {
   const speedUp = message`speed up the processing in ${say.clientsInBrief(topicLag.requests.map(({ client }) => client))}`;
   if (direction === 'falls-behind') return capacityAdvice(topicLag, speedUp, hotPartition);
-  if (wasSkipped) return message`check whether the skipped records are still needed. If the lag grows again, ${speedUp}`;
+  // The last commit may be that of the tool that reset the offsets, so this advice names no client.
+  if (wasSkipped)
+    return message`check whether the skipped records are still needed. If the lag grows again, speed up the group's consumers`;
   if (direction === 'catches-up') return message`wait for the group to work off its lag. Only if that takes too long, ${speedUp}`;
   if (direction === 'keeps-up' || hasRecovered) return message`only if a lag of that size is too much, ${speedUp}`;
   return capacityAdvice(topicLag, speedUp, hotPartition);

@@ -10,6 +10,9 @@ import { advanceIn } from '../../../inference/consumers/progress/rates.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 
+/** A lag that has not exceeded its peak for this long has stopped growing. It is twice the commit interval of Kafka Streams. */
+const LEVEL_SECONDS = 60;
+
 /** How the group is doing in the topic at the end of the capture. It is unknown for a consumer whose commits aren't captured. */
 type Direction = 'falls-behind' | 'catches-up' | 'keeps-up' | 'unknown';
 
@@ -37,7 +40,7 @@ const progressAtEnd = memoized((model) => {
   return new GroupProgress(model, new GroupPartitions(model, model, span.to), span);
 });
 
-function directionOf(model: Model, { group, topic }: TopicLag, { latest }: LagGrowth): Direction {
+function directionOf(model: Model, { group, topic }: TopicLag, { peak, latest }: LagGrowth): Direction {
   if (group === null) return 'unknown';
 
   const { state, advance } = progressAtEnd(model).of(group);
@@ -48,7 +51,9 @@ function directionOf(model: Model, { group, topic }: TopicLag, { latest }: LagGr
   // The state may be due to another of the group's topics.
   const partitionsOfTopic = advance.partitions.filter(({ partition }) => partition.topic === topic);
   const { committed, writtenAtLeast, writtenAtMost } = advanceIn(partitionsOfTopic, advance);
-  if (state === 'falls-behind' && writtenAtLeast > committed) return state;
+  // A state covers up to 15 minutes, so it may rest on a growth that has stopped since.
+  const hasLevelledOff = advance.from < peak.time && latest.time - peak.time > LEVEL_SECONDS && latest.value <= peak.value;
+  if (state === 'falls-behind' && writtenAtLeast > committed && !hasLevelledOff) return state;
   if (state === 'catches-up' && committed > writtenAtMost) return state;
   return 'unknown';
 }
