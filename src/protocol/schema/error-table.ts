@@ -55,13 +55,17 @@ const READ_LOG = 'Look for the reason in the log of the broker or controller at 
 /** A broker that runs again may still be catching up. Stopping the next one then can take partitions offline. */
 export const RESTART_BROKERS = 'restart the brokers one at a time, letting each rejoin its ISRs';
 /**
- * Two sentences, without the last full stop. With unclean elections enabled, the first replica that starts becomes the leader
+ * Sentences without the last full stop. With unclean elections enabled, the first replica that starts becomes the leader
  * (`PartitionChangeBuilder.electAnyLeader`). The last leader stays in the ISR, unless the cluster has eligible leader replicas (KIP-966).
  * It is then under LastKnownElr, while Elr may also list replicas that lack its last records with acks=1.
+ *
+ * Without a quorum, a starting broker exits (`BrokerLifecycleManager.RegistrationTimeoutEvent`, `ZooKeeperClient.waitUntilConnected`).
  */
 export const START_LAST_LEADER_FIRST =
+  'Before a broker can come up, a majority of the controllers (or ZooKeeper servers) must be running. ' +
   `For an offline partition, first start its last leader, which ${KAFKA_COMMANDS.listUnavailablePartitions} lists under Isr or ` +
-  'LastKnownElr. Start the other replicas only when that broker is up: if one is elected first, acknowledged records can be lost';
+  'LastKnownElr. Start the other replicas only when that broker is up: if one is elected first, acknowledged records can be lost. ' +
+  'If the majority needs brokers that are also controllers, start just enough of them along with that leader, preferably ones without a replica';
 /** In KRaft mode, only `ControllerApis` reads the key. */
 export const ENABLE_TOPIC_DELETION =
   'set delete.topic.enable=true on the controllers (with ZooKeeper, on the brokers), and restart them one at a time';

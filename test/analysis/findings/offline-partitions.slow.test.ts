@@ -80,7 +80,7 @@ for (const [about, topic, key, keyType, isSymptom] of [
 
 test('the advice for a missing coordinator with two replicas has the start order', async (t) => {
   const rows = await findingsIn([listing('__consumer_offsets', [2, 3]), lookups('a', 0)]);
-  t.regex(rows.flatMap(({ advice }) => advice ?? []).join('\n'), /LastKnownElr.* bring back brokers 2 and 3/);
+  t.regex(rows.flatMap(({ advice }) => advice ?? []).join('\n'), /majority of the controllers.*LastKnownElr.* bring back brokers 2 and 3/);
 });
 
 test('an offline log directory explains the ISR and the storage error', async (t) => {

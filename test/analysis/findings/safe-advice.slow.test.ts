@@ -1,4 +1,6 @@
 import test from 'ava';
+import { brokerStopped } from '../../../src/analysis/rules/brokers/broker-stopped/broker-stopped.ts';
+import { leaderChanged } from '../../../src/analysis/rules/replication/leader-changed/leader-changed.ts';
 import { apiKeyNamed } from '../../../src/protocol/schema/api-keys.ts';
 import { errorFacts } from '../../../src/protocol/schema/error-table.ts';
 import { connectionFrom, ordersMetadata } from '../../helpers/cluster-lab.ts';
@@ -14,7 +16,11 @@ async function adviceIn(capture: Parameters<typeof findingsIn>[0]): Promise<stri
 }
 
 for (const [name, right, wrong] of [
-  ['which-replica-first', /first start its last leader.*Isr or LastKnownElr/, /^Bring back/],
+  [
+    'which-replica-first',
+    /majority of the controllers.*ZooKeeper.*first start its last leader.*Isr or LastKnownElr.*also controllers/,
+    /^Bring back/,
+  ],
   ['partition-still-offline', /^Bring back broker/, /LastKnownElr/],
   ['fenced-by-its-successor', /close the fenced one/, /stop it/],
   ['no-producer-ids', /controller/, /__consumer_offsets/],
@@ -33,8 +39,8 @@ for (const [name, right, wrong] of [
   });
 
 for (const [api, error, expected] of [
-  ['Metadata', 'LEADER_NOT_AVAILABLE', /LastKnownElr/],
-  ['ElectLeaders', 'ELIGIBLE_LEADERS_NOT_AVAILABLE', /LastKnownElr/],
+  ['Metadata', 'LEADER_NOT_AVAILABLE', /majority of the controllers.*LastKnownElr/],
+  ['ElectLeaders', 'ELIGIBLE_LEADERS_NOT_AVAILABLE', /majority of the controllers.*LastKnownElr/],
   ['StreamsGroupHeartbeat', 'GROUP_MAX_SIZE_REACHED', /raise group\.streams\.max\.size/],
   ['Produce', 'INVALID_PRODUCER_EPOCH', /close the fenced one/],
   ['Heartbeat', 'FENCED_INSTANCE_ID', /Keep the member that took over/],
@@ -62,9 +68,24 @@ test('the advice for a replica that left the ISR has the start order if its part
   const shrinks = [ordersMetadata(0), ordersMetadata(5, { isrNodes: [1, 3] })];
   const offline = ordersMetadata(60, { leaderId: -1, leaderEpoch: 1, isrNodes: [1] });
   const findings = await findingsIn([connectionFrom('shop', [...shrinks, offline])]);
-  t.regex(findings.find(({ code }) => code === 'isr-shrunk')?.advice ?? '', /LastKnownElr.* broker 2/);
+  t.regex(findings.find(({ code }) => code === 'isr-shrunk')?.advice ?? '', /majority of the controllers.*LastKnownElr.* broker 2/);
   t.notRegex(await adviceIn([connectionFrom('shop', shrinks)]), /LastKnownElr/);
 });
+
+test('the advice for a broker that refuses connections and left the ISR has the start order', async (t) => {
+  const listings = [
+    ordersMetadata(0),
+    ordersMetadata(5, { isrNodes: [1, 3] }),
+    ordersMetadata(60, { leaderId: -1, leaderEpoch: 1, isrNodes: [1] }),
+  ];
+  const refusals = [4, 6, 8].map((closedAt) => connectionFrom('', [], { server: '10.0.0.2:9092', syn: 'refused', closedAt }));
+  t.regex(await adviceIn([connectionFrom('shop', listings), ...refusals]), /majority of the controllers.* broker 2 if it is still down/);
+});
+
+for (const { code, docs } of [brokerStopped, leaderChanged])
+  test(`the manual's advice for ${code} has the start order`, (t) => {
+    t.regex(docs.action, /majority of the controllers.*LastKnownElr/);
+  });
 
 test('of two producers with one id, the one to keep is the last that took it', async (t) => {
   const fenced = connectionOnPort('a', 0, endTxn(3, 'pay', errorCodeOf('PRODUCER_FENCED')));

@@ -1,8 +1,9 @@
 import test from 'ava';
+import { messageText } from '../../../../src/wording/message.ts';
 import { connectionFrom, ordersMetadata } from '../../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
 import { testAdvice } from '../advice-cases.ts';
-import { findingsIn } from '../scene.ts';
+import { analysed, findingsIn } from '../scene.ts';
 import { follower, write } from './broker-lab.ts';
 
 const recording = (name: string) => `test/data/findings/${name}.pcap.gz`;
@@ -29,6 +30,12 @@ test('the title of a shrunken ISR names min.insync.replicas if that made writes 
   t.regex(first?.title ?? '', /"orders" .* min\.insync\.replicas .* broker 3/);
 });
 
+test('the advice for writes below min.insync.replicas has the start order if a partition is offline', async (t) => {
+  const found = await analysed([...belowMinIsr([1, 2, 3]), offlineLater]);
+  const action = found.find(({ linked }) => linked.rule.code === 'records-refused')?.linked.finding.action ?? '';
+  t.regex(typeof action === 'string' ? action : messageText(action), /majority of the controllers.* bring back broker 3/);
+});
+
 // biome-ignore format: a table
 testAdvice([
   ['isr-shrunk', 'offers two copies if three were required', belowMinIsr([1, 2, 3]), /broker 3 back.* If 2 copies .* min\.insync\.replicas=2 on topic "orders"/],
@@ -36,7 +43,7 @@ testAdvice([
   ['isr-shrunk', 'adds a replica once the broker is back', belowMinIsr([1, 3], { rejoins: true }), /"orders" a third replica/, /=1|bring/i],
   ['isr-shrunk', 'keeps min.insync.replicas if no write failed', /count is exact/, /broker 3 back/, /min\.insync/],
   ['broker-stopped', 'includes min.insync.replicas if writes failed', [...belowMinIsr([1, 2, 3]), follower([1, 2, 3, 4, 5], { closedAt: 5.5 })], /broker 3.* min\.insync\.replicas=2/],
-  ['broker-stopped', 'has the start order if a partition is offline', [...belowMinIsr([1, 2, 3]), follower([1, 2, 3, 4, 5], { closedAt: 5.5 }), offlineLater], /LastKnownElr.* start broker 3/],
+  ['broker-stopped', 'has the start order if a partition is offline', [...belowMinIsr([1, 2, 3]), follower([1, 2, 3, 4, 5], { closedAt: 5.5 }), offlineLater], /majority of the controllers.*LastKnownElr.* start broker 3/],
   ['broker-stopped', 'starts a broker that stayed down', /stays down/, /^Start broker 3/],
   ['broker-stopped', 'looks for the reason once it is back', /refuses the next/, /why broker 3/, /start/i],
   ['broker-stopped', 'suspects no crash after a controlled shutdown', /shutdown is a notice/, /not planned/, /OOM/],

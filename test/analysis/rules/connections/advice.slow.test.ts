@@ -24,7 +24,7 @@ testAdvice([
   ['advertised-unreachable', 'names both ports', place('compose-published-port-differs'), /port 9092 .* 19092/, /resolve/],
   ['advertised-unreachable', 'blames the port if the name led to the right host', nameWithWrongPort, /port 9092 .* 19092/, /resolve/],
   ['advertised-unreachable', 'mentions DNS if that failed', place('compose-name-does-not-resolve'), /resolve on host 192.168.1.23/],
-  ['connection-refused', 'has the start order if a partition is offline', [offlinePartition, attempt('10.0.0.2:9092', 'refused')], /LastKnownElr.* start broker 2/],
+  ['connection-refused', 'has the start order if a partition is offline', [offlinePartition, attempt('10.0.0.2:9092', 'refused')], /majority of the controllers.*LastKnownElr.* start broker 2/],
   ['connection-refused', 'waits for a starting broker', /was starting/, /wait/, /advertised/],
   ['connection-refused', 'starts no broker that accepts others', /accepts other connections/, /firewall/, /start/i],
   ['connection-refused', 'questions an address that Metadata lacks', /unlike a database/, /10.0.0.5:9092 .* bootstrap\.servers/],
