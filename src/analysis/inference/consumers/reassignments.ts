@@ -14,7 +14,7 @@ export function unassignedAt(model: Model, member: Member, partition: Partition,
   const participations = participationsByMember(model).get(member) ?? [];
   const indexAtStart = participations.findLastIndex(({ request }) => secondsOf(request.answeredAt) <= since);
   const withoutPartition = participations.slice(Math.max(0, indexAtStart)).find((each) => !assignmentOf(model, each).has(partition));
-  return withoutPartition === undefined ? null : secondsOf(withoutPartition.request.sentAt);
+  return withoutPartition === undefined ? null : secondsOf(withoutPartition.request.answeredAt);
 }
 
 /** A member has one entry for each rebalance in which it took part. */

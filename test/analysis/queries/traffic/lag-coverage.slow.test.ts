@@ -30,7 +30,7 @@ const closed = (closedBy: 'client' | 'server', closedAt: number) => ({ ...consum
 const away = (from: number, to: number) => [fails(NOT_COORDINATOR, from), heartbeat(to)];
 const commitsAgain = (at: number) => commits(at, 100);
 const rejoins = (...partitions: number[]) => [
-  changed(join(20, 2), { memberId: 'member-1' }),
+  changed(join(20.2, 2), { memberId: 'member-1' }),
   changed(sync(20.5, 'member-1', partitions), { generationId: 2 }),
 ];
 
@@ -83,7 +83,7 @@ const cases: Record<string, [connections: ScriptedConnection[], until: number | 
   'a member that is silent for longer': [[writer, consumerConnection(works, beats(50))], 50.5],
   'a static member that is silent': [[writer, consumerConnection(works, beats(60).map(asStatic))], 60.5],
   'a member that keeps the partition in a rebalance': [[writer, consumerConnection(works, rejoins(0), beats(90))], null],
-  'a member that loses the partition in a rebalance': [[writer, consumerConnection(works, rejoins(1), beats(90))], 9.5],
+  'a member that loses the partition in a rebalance': [[writer, consumerConnection(works, rejoins(1), beats(90))], 20.2],
   'a consumer without membership that goes on fetching': [[writer, consumerConnection(worksAlone, fetches(99))], null],
   'a consumer without membership that stops fetching': [[writer, consumerConnection(worksAlone, fetches(20))], 20.2],
   'a member that left, whose offset is listed later': [

@@ -8,7 +8,7 @@ import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 import { interruptions } from '../../capture/interruptions.ts';
 import { isCutOffFromCoordinator } from '../../groups/sessions.ts';
-import { committerVisibleUntil } from './committer-visibility.ts';
+import { committerVisibleUntil, hiddenGapStart } from './committer-visibility.ts';
 
 // Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. Times
 // are seconds since 1970.
@@ -25,13 +25,21 @@ export function commitsHiddenSince(model: Model, offset: CommittedOffset, end: n
 
   // A later response with the offset, such as to a monitoring tool's OffsetFetch, would reveal a commit too.
   const lastSeenAt = secondsAt(finalOffset.committed.lastSeenAt);
-  const knownUntil = Math.max(lastSeenAt, visibleUntil);
+  const knownUntil = gapBeforeLaterCommit(model, offset, end) ?? Math.max(lastSeenAt, visibleUntil);
 
   const interruptedAt = interruptionSince(model, offset, end);
   if (interruptedAt !== null) return Math.min(knownUntil, interruptedAt);
 
   const isStaleAtEnd = end - knownUntil > FRESH_SECONDS;
   return isStaleAtEnd ? knownUntil : null;
+}
+
+/** With a time filter: an offset that was first seen after `end` may have been committed earlier, at a coordinator outside the capture. */
+function gapBeforeLaterCommit(model: Model, { atEnd, member, committed }: CommittedOffset, end: number): number | null {
+  if (atEnd === undefined || member === null || atEnd.committed.value === committed.value) return null;
+
+  const gapStart = hiddenGapStart(model, member, secondsAt(committed.lastSeenAt));
+  return gapStart !== null && gapStart < end ? gapStart : null;
 }
 
 /** When capturing stopped after an offset was last seen; null if it went on until `end`. The group may have committed during the break. */

@@ -1,10 +1,10 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
-import { groupBy, groupByFields, isNonEmpty, maxBy } from '../../../../base/collections.ts';
+import { groupBy, groupByFields, isNonEmpty, maxBy, maxOf } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { Model } from '../../../model/model.ts';
 import { isGone } from '../../groups/presence.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
-import { fixedDelay, lengthOf, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
+import { fixedDelay, lengthOf, movedAt, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
 import { historyOf } from '../group-partitions.ts';
 import { abandonedFetchOf } from './abandoned-fetches.ts';
@@ -87,7 +87,7 @@ function stallsInTopic(
 ): Omit<Stall, 'doubt'>[] {
   const longest = maxBy(waits, lengthOf);
   const isOver = longest.state === 'resumed';
-  const isFetching = !isOver && isGroupFetching(model, longest.consumed, longest);
+  const isFetching = !isOver && isGroupFetching(model, longest.consumed, idlePartOf(longest, consumer));
 
   // A consumer that still fetches may commit each partition at its own pace, as a sink does when that partition's output file is full. Its
   // other partitions then say nothing about the usual wait.
@@ -100,6 +100,12 @@ function stallsInTopic(
   return waits
     .filter((wait) => wait.state === 'stuck' || isUnusuallyLong(wait, usualWait))
     .map((wait) => ({ ...wait, consumer, topicOffsets, usualWait, isFetching }));
+}
+
+/** The part of a wait after the consumer stopped advancing its other partitions; all of it if the consumer has not stopped. */
+function idlePartOf(wait: Wait, { advancedOffsets }: Consumer): SecondsSpan {
+  if (wait.state === 'overtaken' || wait.state === 'stuck') return wait;
+  return { from: Math.max(wait.from, maxOf(advancedOffsets, movedAt)), to: wait.to };
 }
 
 function doubtOf(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean): Stall['doubt'] {

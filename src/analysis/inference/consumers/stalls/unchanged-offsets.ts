@@ -1,12 +1,15 @@
-import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
-import { isAfter, isBefore } from '../../../../request/instants.ts';
+import type { PacketPosition, PacketTime } from '../../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter, isBefore } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { CommitPause, MemberConnections } from '../../../model/consumers/group-offset.ts';
-import type { CoordinatorConnection, Member } from '../../../model/groups/members.ts';
+import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { showsAllWrites } from '../../capture/capture-point.ts';
 import { trafficHiddenSince } from '../../capture/coverage.ts';
+import { interruptionAfter } from '../../capture/uncaptured-periods.ts';
+import { isGone } from '../../groups/presence.ts';
 import { hiddenGapStart } from '../lag/committer-visibility.ts';
 import { unassignedAt } from '../reassignments.ts';
 
@@ -22,7 +25,7 @@ interface PeriodWithoutCommit {
   /** A commit before or after it. With transactions, a producer commits in the member's name, on a connection of its own. */
   readonly commit: RequestInfo | null;
   readonly first: PacketPosition;
-  readonly last: PacketPosition;
+  readonly last: PacketTime;
 }
 
 /** For the latest offset. `owner` is the member that has the partition at the end of the capture. */
@@ -44,7 +47,16 @@ export function pauseConfirmedUntil(model: Model, offset: CommittedOffset, pause
 
   const period = { member: owner.member, connections: owner, first };
   if (owner.hasEndedPause) return capturedUntil(model, { ...period, commit: endedBy, last: endedBy.answeredAt });
-  return capturedAsOwnerUntil(model, offset, { ...period, commit: before.lastCommit, last: owner.lastRequest.answeredAt });
+
+  const last = interruptionBeforeTakeover(model, owner.member, pause) ?? owner.lastRequest.answeredAt;
+  return capturedAsOwnerUntil(model, offset, { ...period, commit: before.lastCommit, last });
+}
+
+/** A capture of all clients and brokers would have shown the successor of a member that is gone, until capturing was interrupted. */
+function interruptionBeforeTakeover(model: Model, member: Member, { server, lastConfirmedAt, endedBy }: CommitPause): PacketTime | null {
+  const interruptedAt = interruptionAfter(model, server, lastConfirmedAt);
+  if (interruptedAt === null || secondsOf(interruptedAt) > secondsOf(endedBy.sentAt)) return null;
+  return showsAllWrites(model) && isGone(model, member, secondsOf(interruptedAt)) ? interruptedAt : null;
 }
 
 /** For a member that may have lost the partition in the period. */
@@ -69,11 +81,11 @@ function capturedUntil(model: Model, period: PeriodWithoutCommit): number {
 }
 
 /** The connections on which the member could have committed, each with the part of the period in which it was used. */
-function connectionsIn({ connections, commit, first, last }: PeriodWithoutCommit): CoordinatorConnection[] {
+function connectionsIn({ connections, commit, first, last }: PeriodWithoutCommit) {
   const { formerConnections, connectedSince, lastRequest } = connections;
   const used = [...formerConnections, { server: lastRequest.server, endpoint: lastRequest.endpoint, first: connectedSince, last }];
   if (commit !== null && !used.some(({ endpoint }) => endpoint === commit.endpoint))
     used.push({ server: commit.server, endpoint: commit.endpoint, first, last });
 
-  return used.filter((each) => isAfter(each.last, first)).map((each) => (isBefore(each.first, first) ? { ...each, first } : each));
+  return used.filter((each) => elapsed(first, each.last) > 0).map((each) => (isBefore(each.first, first) ? { ...each, first } : each));
 }

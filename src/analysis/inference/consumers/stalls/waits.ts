@@ -14,7 +14,7 @@ import type { SecondsSpan } from '../commit-rhythm.ts';
 import { lengthOf, middleOf, movedAt } from '../commit-rhythm.ts';
 import type { ConsumedPartition } from '../group-partitions.ts';
 import { historyOf, isWithoutCommit } from '../group-partitions.ts';
-import { commitsHiddenSince } from '../lag/lag-coverage.ts';
+import { commitsHiddenSince, interruptionSince } from '../lag/lag-coverage.ts';
 import { isLogEndOld } from '../lag/log-end-age.ts';
 import { nextRunStart } from './batch-jobs.ts';
 import type { Consumer } from './consumer.ts';
@@ -141,9 +141,12 @@ function howConsumerStopped(
   wait: SecondsSpan,
 ): 'left' | 'silent' | null {
   if (member !== null && absenceOf(model, member, wait.to)?.kind === 'left') return 'left';
-  if (isWithoutCommit(consumed) || wait.to - lastRequestAt < MIN_STALL_SECONDS) return null;
+  if (isWithoutCommit(consumed)) return null;
+
+  const capturedUntil = interruptionSince(model, consumed, wait.to) ?? wait.to;
+  if (capturedUntil - lastRequestAt < MIN_STALL_SECONDS) return null;
 
   // A consumer that doesn't join its group sends no heartbeats, so only its fetches show that it is there.
   if (member === null && isGroupFetching(model, consumed, wait)) return null;
-  return wouldShowRequests(model, consumed, member) ? 'silent' : null;
+  return wouldShowRequests(model, consumed, member, capturedUntil) ? 'silent' : null;
 }

@@ -1,4 +1,4 @@
-import type { NonEmpty } from '../../../../base/collections.ts';
+import { groupBy, type NonEmpty } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { memberships, membersOf } from '../../../entities/groups/memberships.ts';
 import type { Topic } from '../../../entities/topics/topics.ts';
@@ -7,7 +7,7 @@ import { lengthOf, MIN_INTERVALS, middleOf, movedAt } from '../../../inference/c
 import { hasLogGrownAtBroker, MAX_UNSEEN_MARKERS, ownerOf, RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
 import { hiddenGapStart } from '../../../inference/consumers/lag/committer-visibility.ts';
-import { lastActiveMembers } from '../../../inference/consumers/lag/lag-coverage.ts';
+import { interruptionSince, lastActiveMembers } from '../../../inference/consumers/lag/lag-coverage.ts';
 import { positionsOfGroup, startsIn } from '../../../inference/consumers/partition-consumers.ts';
 import { consumersOf } from '../../../inference/consumers/stalls/consumer.ts';
 import { isGroupFetching } from '../../../inference/consumers/stalls/fetch-activity.ts';
@@ -35,8 +35,10 @@ export interface ProvenStall extends Stall {
 
 interface GroupState {
   readonly isEmpty: boolean;
-  /** The capture was taken at the coordinator, and would show a new member there. */
-  readonly showsAllMembers: boolean;
+  /** The first request of the members that remain at the end; infinite if the group is empty. */
+  readonly remainingSince: number;
+  /** The topics for which the capture has all members, and would show a new one. */
+  readonly fullySeenTopics: ReadonlySet<Topic>;
   readonly rebalancedAt: number;
   /** Whether a member with an unknown assignment may read a topic. */
   mayRead(topic: Topic): boolean;
@@ -71,21 +73,22 @@ function provenPart(model: Model, stall: Stall, group: GroupState): ProvenStall 
   if (!isStillRead) return null;
 
   const unchangedUntil = confirmedUntil(model, committedOffset, owner);
-  const whileLogWasSeen = partUntil(whole, secondsAt(committedOffset.log?.highWatermark.lastSeenAt));
+  const logSeenAt = secondsAt(committedOffset.log?.highWatermark.lastSeenAt);
+  const whileLogWasSeen = partUntil(whole, interruptionSince(model, committedOffset, logSeenAt) ?? logSeenAt);
   if (whileLogWasSeen === null || !isAbandoned(model, whileLogWasSeen, group)) return partUntil(whole, unchangedUntil);
 
-  const provenUntil = takeoverVisibleUntil(model, committedOffset, group, unchangedUntil);
-  if (provenUntil >= middleOf(whileLogWasSeen)) return whileLogWasSeen;
+  const provenUntil = takeoverVisibleUntil(model, whileLogWasSeen, group, unchangedUntil);
+  if (whileLogWasSeen.to - provenUntil < MIN_STALL_SECONDS) return whileLogWasSeen;
 
   // A part that is long enough for a problem remains one, whatever happened outside the capture afterwards.
   const observedPart = provenUntil - stall.from >= RESTART_SECONDS ? partUntil(whole, provenUntil) : null;
-  return observedPart ?? { ...whileLogWasSeen, isUnconfirmed: true };
+  return observedPart ?? { ...whileLogWasSeen, isUnconfirmed: provenUntil < middleOf(whileLogWasSeen) };
 }
 
 /** Until when the capture would have shown a member that took over a partition after the time `since`. */
-function takeoverVisibleUntil(model: Model, offset: CommittedOffset, group: GroupState, since: number): number {
-  if (!group.showsAllMembers) return since;
-  if (group.isEmpty) return secondsAt(model.capture.end);
+function takeoverVisibleUntil(model: Model, { committedOffset: offset, to }: ProvenStall, group: GroupState, since: number): number {
+  if (!group.fullySeenTopics.has(offset.topic)) return since;
+  if (group.remainingSince > to) return to;
 
   // The requests of a remaining member show that the coordinator has not moved out of the capture.
   const member = lastActiveMembers(model).get(offset.group);
@@ -104,11 +107,13 @@ function partUntil(stall: ProvenStall, to: number): ProvenStall | null {
 function isAbandoned(model: Model, stall: ProvenStall, group: GroupState): boolean {
   const { committedOffset, owner, state } = stall;
   if (state !== 'left' && state !== 'silent') return false;
-  if (!wouldShowRequests(model, committedOffset, owner) || isGroupFetching(model, committedOffset, stall)) return false;
+  if (!wouldShowRequests(model, committedOffset, owner, stall.to)) return false;
+
+  const lastRequestAt = secondsAt((owner?.lastRequest ?? committedOffset.lastCommit)?.answeredAt);
+  if (isGroupFetching(model, committedOffset, { from: Math.max(stall.from, lastRequestAt), to: stall.to })) return false;
 
   // A rebalance after the consumer's last request may have given the partition to one of the remaining members.
-  const lastRequest = owner?.lastRequest ?? committedOffset.lastCommit;
-  if (!group.isEmpty && group.rebalancedAt > secondsAt(lastRequest?.answeredAt)) return false;
+  if (!group.isEmpty && group.rebalancedAt > lastRequestAt) return false;
 
   // A Fetch names no group, so a consumer of an unknown group that started after the last commit may have replaced the member.
   if (startsIn(model, committedOffset.partition).latestWithoutGroup > movedAt(committedOffset)) return false;
@@ -122,13 +127,15 @@ function isAbandoned(model: Model, stall: ProvenStall, group: GroupState): boole
 function stateOfGroup(model: Model, offsets: NonEmpty<CommittedOffset>): GroupState {
   const { group } = offsets[0];
   const members = membersOf(model, group);
-  const isEmpty = members.every((member) => isGone(model, member));
+  const remainingMembers = members.filter((member) => !isGone(model, member));
+  const fullySeen = [...groupBy(offsets, ({ topic }) => topic)].filter(([, topicOffsets]) => wouldShowAllMembers(model, topicOffsets));
   const hasUnknownAssignment = members.some(mayHaveUnknownPartitions);
   const committedTopics = new Set(offsets.filter(({ commits }) => commits > 0).map(({ topic }) => topic));
 
   return {
-    isEmpty,
-    showsAllMembers: wouldShowAllMembers(model, offsets),
+    isEmpty: remainingMembers.length === 0,
+    remainingSince: remainingMembers.reduce((first, { request }) => Math.min(first, secondsOf(request.sentAt)), Number.POSITIVE_INFINITY),
+    fullySeenTopics: new Set(fullySeen.map(([topic]) => topic)),
     rebalancedAt: secondsAt(memberships(model).get(group)?.rebalances?.last),
     // A member with an unknown assignment may read any topic for which the group commits, or any topic at all if no commit was captured.
     mayRead: (topic) => hasUnknownAssignment && (committedTopics.size === 0 || committedTopics.has(topic)),
