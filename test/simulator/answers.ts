@@ -17,15 +17,18 @@ export interface Answers {
   readonly traffic: Answer;
   /** The summary of a file that ends at `--until`, whose findings can't depend on later packets. Without `--until`, it is `summary`. */
   readonly cutSummary: Answer;
+  /** The summary of a file that ends at `earlierEnd`, if there is one. */
+  readonly earlierSummary: Answer | null;
 }
 
-export async function askProduct({ file, until }: Capture): Promise<Answers> {
+export async function askProduct({ file, until, cutAt }: Capture, earlierEnd: number | null): Promise<Answers> {
   const settings = until ? { filter: { until: until.time } } : {};
   const summaryAnswer = answerOf(await summary(file, settings));
   return {
     summary: summaryAnswer,
     traffic: answerOf(await traffic(file, settings)),
     cutSummary: until ? answerOf(await summary(until.cutFile)) : summaryAnswer,
+    earlierSummary: earlierEnd === null ? null : answerOf(await summary(cutAt(earlierEnd))),
   };
 }
 

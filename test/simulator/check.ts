@@ -26,7 +26,7 @@ export async function checkSeed(seed: number, { isDryRun = false } = {}): Promis
   const applied = properties.filter((property) => property.appliesTo(truth));
   if (isDryRun) return { story, applied, faults, verdict: null };
 
-  const answers = await askProduct(captureOfView(world, end)).catch((cause: unknown) => {
+  const answers = await askProduct(captureOfView(world, end), truth.earlierStallTime).catch((cause: unknown) => {
     throw new Error(`seed ${seed}: ${cause} | ${describeStory(story)}`, { cause });
   });
   for (const property of applied) {

@@ -24,7 +24,7 @@ export class Consumer {
   readonly #world: World;
   readonly #model: ClientModel;
   readonly #coordinator: Coordinator;
-  readonly #coordinatorConnection: Connection;
+  #coordinatorConnection: Connection;
   readonly #fetcher: Fetcher;
   #member: Member | null = null;
   #isRunning = true;
@@ -42,14 +42,14 @@ export class Consumer {
     this.#world = world;
     this.#model = clientModels[story.client];
     this.#coordinator = coordinator;
-    this.#coordinatorConnection = network.connect(host, `reader-${host}`);
+    this.#coordinatorConnection = network.connect(host, `reader-${host}`, coordinator.broker);
     this.#fetcher = new Fetcher(world, network.connect(host, `reader-${host}`));
 
     this.#lastPollAt = network.now;
     this.#nextCommitAt = network.now + AUTO_COMMIT_INTERVAL_SECONDS;
     // The first consumers stand for ones that have run for long, so their next refresh may come at any time.
     this.#nextMetadataAt = network.now === 0 ? dice.between(1, METADATA_REFRESH_SECONDS) : network.now + METADATA_REFRESH_SECONDS;
-    network.send(this.#fetcher.connection, metadataOf(story.topics));
+    network.send(this.#fetcher.connection, metadataOf(story));
   }
 
   get assignment(): readonly Partition[] {
@@ -64,6 +64,21 @@ export class Consumer {
     if (this.application.isPolling) this.#lastPollAt = this.#world.network.now;
     if (this.application.isPolling && this.#joinReason !== null) this.#join();
     if (this.#member && !this.#member.isJoining) this.#consume(this.#member);
+  }
+
+  /** Connects to the coordinator's new broker. Both clients do so even while the application hangs. */
+  followCoordinator(): void {
+    if (!this.#isRunning) return;
+
+    const { network, story } = this.#world;
+    const member = this.#member;
+    if (member && story.move?.isAnnounced) this.#coordinator.redirect(member);
+    network.close(this.#coordinatorConnection, story.move?.isAnnounced ? 'client' : 'server');
+    this.#coordinatorConnection = network.connect(this.host, this.#coordinatorConnection.clientId, this.#coordinator.broker);
+    if (member === null) return;
+
+    member.connection = this.#coordinatorConnection;
+    if (member.isJoining) this.#coordinator.join(member, null);
   }
 
   /** Commits, leaves and exits. A process that is stuck in its work or in a rebalance is killed instead. */
@@ -127,7 +142,7 @@ export class Consumer {
     const canSend = this.#model.worksInBackground || this.application.isPolling || this.#member !== null;
     if (!canSend || network.now < this.#nextMetadataAt) return;
 
-    network.send(this.#fetcher.connection, metadataOf(story.topics));
+    network.send(this.#fetcher.connection, metadataOf(story));
     this.#nextMetadataAt = network.now + METADATA_REFRESH_SECONDS;
   }
 

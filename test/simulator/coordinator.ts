@@ -13,7 +13,7 @@ const INITIAL_REBALANCE_DELAY_SECONDS = 3;
 
 export interface Member {
   readonly id: string;
-  readonly connection: Connection;
+  connection: Connection;
   assignment: readonly Partition[];
   assignedAt: number;
   /** Its JoinGroup awaits the response. */
@@ -24,6 +24,8 @@ export interface Member {
 /** The classic group protocol with eager rebalances. A method that is named after a request sends and answers it. */
 export class Coordinator {
   isRebalancing = false;
+  /** The node id of its broker. A move keeps the members, their assignments and the generation. */
+  broker = 1;
   readonly #world: World;
   readonly #members = new Set<Member>();
   #generation = 0;
@@ -69,6 +71,13 @@ export class Coordinator {
   leave(member: Member, reason: string | null): void {
     this.#send(member, leave(0, member.id, reason));
     this.#remove(member);
+  }
+
+  /** Responds with NOT_COORDINATOR to the member's pending JoinGroup, or else to a heartbeat. */
+  redirect(member: Member): void {
+    const errorCode = errorCodeOf('NOT_COORDINATOR');
+    if (member.isJoining) this.#world.network.respond(member.connection, { ...join(0, -1, member.id).response, errorCode, leader: '' });
+    else this.#send(member, heartbeat(0, member.id, errorCode));
   }
 
   /** Expires sessions, and completes a rebalance once all members have joined. */

@@ -2,7 +2,7 @@ import { changed, embedded, int32, offsetFetch, range, topicList } from '../help
 import { metadata, type ScriptedExchange } from '../helpers/lab.ts';
 import { batch, idOf, type Places, topicsOf } from '../helpers/traffic-lab.ts';
 import type { Partition } from './partition.ts';
-import type { Topic } from './story.ts';
+import type { Story, Topic } from './story.ts';
 
 // Extends the builders of test/helpers to several topics. Exchanges are built with the time 0, which `Network.send` replaces.
 
@@ -24,9 +24,9 @@ export function recordsOf(count: number, baseOffset: number): Buffer[] {
   return [copy];
 }
 
-export function metadataOf(storyTopics: readonly Topic[]): ScriptedExchange {
+export function metadataOf(story: Story): ScriptedExchange {
   const replicas = { errorCode: 0, leaderId: 1, leaderEpoch: 0, replicaNodes: [1], isrNodes: [1], offlineReplicas: [] };
-  const topics = storyTopics.map(({ name, partitionCount }) => ({
+  const topics = story.topics.map(({ name, partitionCount }) => ({
     errorCode: 0,
     name,
     topicId: idOf(name),
@@ -34,7 +34,8 @@ export function metadataOf(storyTopics: readonly Topic[]): ScriptedExchange {
     topicAuthorizedOperations: 0,
     partitions: range(partitionCount).map((partitionIndex) => ({ partitionIndex, ...replicas })),
   }));
-  return changed(metadata(0, [[1, '10.0.0.1', 9092]]), { topics }, { topics });
+  const brokers = (story.move ? [1, 2] : [1]).map((id): [number, string, number] => [id, `10.0.0.${id}`, 9092]);
+  return changed(metadata(0, brokers), { topics }, { topics });
 }
 
 export function offsetFetchOf(partitions: readonly Partition[]): ScriptedExchange {

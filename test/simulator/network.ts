@@ -6,22 +6,25 @@ const REQUEST_SPACING_SECONDS = 0.002;
 
 export interface Connection {
   readonly host: number;
+  readonly broker: number;
   readonly clientId: string;
   readonly script: ScriptedExchange[];
   closedAt: number | null;
+  closedBy: 'client' | 'server';
 }
 
 /** What one exchange reveals about a partition to whoever captures it. */
 export interface Evidence {
   readonly at: number;
   readonly host: number;
+  readonly broker: number;
   readonly partition: Partition;
   /** `offset` is the log end for `produce` and `fetch`, and otherwise the committed offset. */
   readonly kind: 'produce' | 'fetch' | 'commit' | 'assignment';
   readonly offset: number;
 }
 
-/** The clock, and a record of everything that is sent to the only broker. */
+/** The clock, and a record of everything that is sent to the brokers. */
 export class Network {
   readonly connections: Connection[] = [];
   readonly evidence: Evidence[] = [];
@@ -34,8 +37,8 @@ export class Network {
     this.#lastSentAt = time;
   }
 
-  connect(host: number, clientId: string): Connection {
-    const connection: Connection = { host, clientId, script: [], closedAt: null };
+  connect(host: number, clientId: string, broker = 1): Connection {
+    const connection: Connection = { host, broker, clientId, script: [], closedAt: null, closedBy: 'client' };
     this.connections.push(connection);
     return connection;
   }
@@ -54,15 +57,16 @@ export class Network {
     script.push({ ...pending, response, takes: this.#takeTime() - pending.at });
   }
 
-  close(connection: Connection): void {
+  close(connection: Connection, by: Connection['closedBy'] = 'client'): void {
+    connection.closedBy = by;
     connection.closedAt = this.#takeTime();
   }
 
   /** Notes what the last exchange reveals. */
-  reveal({ host }: Connection, kind: Evidence['kind'], partitions: readonly Partition[]): void {
+  reveal({ host, broker }: Connection, kind: Evidence['kind'], partitions: readonly Partition[]): void {
     for (const partition of partitions) {
       const offset = kind === 'produce' || kind === 'fetch' ? partition.logEnd : partition.committed;
-      this.evidence.push({ at: this.#lastSentAt, host, partition, kind, offset });
+      this.evidence.push({ at: this.#lastSentAt, host, broker, partition, kind, offset });
     }
   }
 

@@ -25,6 +25,11 @@ export function play(story: Story): World {
     world.network.advanceTo(now);
     producer.tick();
 
+    if (now === story.move?.from || now === story.move?.to) {
+      coordinator.broker = now === story.move.from ? 2 : 1;
+      for (const consumer of consumers) consumer.followCoordinator();
+    }
+
     if (isStartTime(story, now)) range(story.hostCount).forEach(startOn);
     for (const { host, kind } of story.events.filter(({ at }) => at === now)) {
       const consumer = consumers[host];

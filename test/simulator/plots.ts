@@ -1,7 +1,7 @@
 import { range } from '../helpers/group-lab.ts';
 import { Dice } from './dice.ts';
 import { events, FAULTS } from './events.ts';
-import type { EventKind, Story, StoryEvent, Topic } from './story.ts';
+import type { CoordinatorMove, EventKind, Story, StoryEvent, Topic } from './story.ts';
 import { drawView, type Period } from './view.ts';
 
 /** What is drawn before the plot. The group is judged at `to`. */
@@ -130,11 +130,21 @@ export function drawStory(seed: number): Story {
     topics,
     workload: { kind: 'stream' },
     events: [],
+    move: null,
     ...plot.draw(dice, { ...period, hostCount, topics }),
   };
 
   const host = dice.chance(plot.hostViewShare ?? 0.25) ? dice.below(story.hostCount) : null;
-  return { ...story, view: drawView(dice, period, host) };
+  const view = drawView(dice, period, host);
+  if (story.workload.kind !== 'stream' || !dice.chance(0.4)) return { ...story, view };
+
+  return { ...story, move: drawMove(dice, period), view: { ...view, lacksSecondBroker: host === null && dice.chance(0.4) } };
+}
+
+/** Some moves last beyond the end of the period. */
+function drawMove(dice: Dice, { from, to }: Period): CoordinatorMove {
+  const movedAt = dice.between(Math.max(from + 20, to - 240), to - 10);
+  return { from: movedAt, to: movedAt + dice.between(20, 120), isAnnounced: dice.chance(0.7) };
 }
 
 function drawTopics(dice: Dice): Topic[] {

@@ -26,7 +26,7 @@ export class Producer {
   tick(): void {
     const { network, partitions, story } = this.#world;
     if (!Number.isInteger(network.now)) return;
-    if (network.now % METADATA_REFRESH_SECONDS === this.#phaseSeconds) network.send(this.#connection, metadataOf(story.topics));
+    if (network.now % METADATA_REFRESH_SECONDS === this.#phaseSeconds) network.send(this.#connection, metadataOf(story));
 
     const counts = new Map(partitions.map((partition) => [partition, this.#drawRecordCount(partition.topic)]));
     const written = partitions.filter((partition) => counts.get(partition) !== 0);

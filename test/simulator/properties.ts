@@ -2,7 +2,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { GroupRow } from '../../src/contract/traffic-rows.ts';
 import { type Answer, type Answers, type Verdict, verdictOf } from './answers.ts';
 import { storyTimeOf } from './capture.ts';
+import { HEARTBEAT_INTERVAL_SECONDS } from './client-models.ts';
 import { MARGIN_RECORDS, type Truth } from './truth.ts';
+import type { Period } from './view.ts';
 
 export interface Property {
   readonly name: string;
@@ -55,6 +57,12 @@ export const properties: readonly Property[] = [
   { name: 'a second stall is a bad state', appliesTo: (truth) => truth.showsSecondStall, faultOf: missingBadState },
   { name: 'a finished job raises no alarm', appliesTo: (truth) => truth.showsFinishedJob, faultOf: falseAlarm },
   { name: 'regular long batches raise no alarm', appliesTo: (truth) => truth.showsHealthyBatches, faultOf: falseAlarm },
+  {
+    name: 'a longer capture keeps a reported stall',
+    appliesTo: (truth) => truth.earlierStallTime !== null && !truth.hidesSuccessor,
+    faultOf: lostStall,
+  },
+  { name: 'no reported stall includes a commit', appliesTo: () => true, faultOf: inventedStall },
 ];
 
 /** The right verdict for a group that is clearly stalled or clearly healthy. Null for all others. */
@@ -77,6 +85,26 @@ function missingProblem({ cutSummary }: Answers, truth: Truth): string | null {
 
   const coversStall = cutSummary.problems.some(({ lastTime }) => lastTime !== null && truth.isInLongStall(storyTimeOf(lastTime)));
   return coversStall ? null : 'only a problem that ended before this stall';
+}
+
+function reportedStalls({ problems }: Answer): Period[] {
+  return problems
+    .filter(({ code }) => code === 'consumer-stopped' || code === 'consumer-stuck')
+    .flatMap(({ firstTime, lastTime }) => (firstTime && lastTime ? { from: storyTimeOf(firstTime), to: storyTimeOf(lastTime) } : []));
+}
+
+function lostStall({ earlierSummary, cutSummary }: Answers): string | null {
+  const longestSeconds = (answer: Answer) => Math.max(0, ...reportedStalls(answer).map(({ from, to }) => Math.round(to - from)));
+  const earlierSeconds = earlierSummary === null ? 0 : longestSeconds(earlierSummary);
+  const laterSeconds = longestSeconds(cutSummary);
+  // A stall that goes out of view ends at its member's last captured heartbeat.
+  const isKept = laterSeconds >= earlierSeconds - HEARTBEAT_INTERVAL_SECONDS;
+  return isKept ? null : `${earlierSeconds} s in a shorter capture, but ${laterSeconds} s in this one`;
+}
+
+function inventedStall({ cutSummary }: Answers, truth: Truth): string | null {
+  const stall = reportedStalls(cutSummary).find((period) => !truth.hasUnchangedOffset(period));
+  return stall ? `all offsets advanced between ${Math.round(stall.from)} and ${Math.round(stall.to)}` : null;
 }
 
 function falseAlarm({ summary }: Answers): string | null {

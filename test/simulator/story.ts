@@ -1,5 +1,5 @@
 import type { ClientName } from './client-models.ts';
-import type { View } from './view.ts';
+import type { Period, View } from './view.ts';
 
 /** The simulation's step. It equals the default of fetch.max.wait.ms, so an idle consumer sends one Fetch in each tick. */
 export const TICK_SECONDS = 0.5;
@@ -28,6 +28,12 @@ export interface StoryEvent {
   readonly kind: EventKind;
 }
 
+/** A period in which broker 2 is the coordinator. Broker 1 is the coordinator at other times, and always leads all partitions. */
+export interface CoordinatorMove extends Period {
+  /** The old coordinator responds with NOT_COORDINATOR. Otherwise the members' connections just close. */
+  readonly isAnnounced: boolean;
+}
+
 /** What happens to one consumer group, and which part of it is captured. All times are seconds from the start of the story. */
 export interface Story {
   readonly seed: number;
@@ -38,11 +44,12 @@ export interface Story {
   readonly topics: readonly Topic[];
   readonly workload: Workload;
   readonly events: readonly StoryEvent[];
+  readonly move: CoordinatorMove | null;
   readonly view: View;
 }
 
 /** The story in one line. */
-export function describeStory({ client, assignor, hostCount, topics, workload, events, view }: Story): string {
+export function describeStory({ client, assignor, hostCount, topics, workload, events, move, view }: Story): string {
   const parts = [
     `${hostCount} × ${client}, ${assignor}`,
     topics.map(({ name, partitionCount, writes }) => `${name} (${partitionCount}, ${writes})`).join(' and '),
@@ -50,8 +57,10 @@ export function describeStory({ client, assignor, hostCount, topics, workload, e
   if (workload.kind === 'job') parts.push(`a job every ${workload.everySeconds} s`);
   if (workload.kind === 'batches') parts.push(`batches of ${workload.batchSeconds} s`);
   parts.push(...events.map(({ at, host, kind }) => `host ${host} ${kind} at ${at}`));
+  if (move) parts.push(`broker 2 coordinates from ${move.from} to ${move.to}${move.isAnnounced ? '' : ', unannounced'}`);
 
-  const place = view.host === null ? 'the broker' : `host ${view.host}`;
+  const brokers = view.lacksSecondBroker ? 'broker 1' : 'all brokers';
+  const place = view.host === null ? brokers : `host ${view.host}`;
   parts.push(`captured at ${place} from ${view.from} to ${view.to}`);
   if (view.break) parts.push(`break from ${view.break.from} to ${view.break.to}`);
   if (view.until !== null) parts.push(`until ${view.until}`);

@@ -1,7 +1,7 @@
 import type { Evidence } from './network.ts';
 import { type Partition, sumOf } from './partition.ts';
 import { type Story, TICK_SECONDS } from './story.ts';
-import { type Period, showsHost, showsTime } from './view.ts';
+import { type Period, showsConnection, showsHost, showsTime } from './view.ts';
 import type { World } from './world.ts';
 
 // These limits leave room on purpose: a property applies only where any reasonable threshold gives the same answer.
@@ -24,16 +24,19 @@ export class Truth {
   readonly end: number;
   readonly #partitions: readonly Partition[];
   readonly #evidence: readonly Evidence[];
-  /** The start of the view, or the end of its break. Anything may have happened before. */
+  /** The start of the view, the end of its break, or the coordinator's return to it. Anything may have happened before. */
   readonly #watchedSince: number;
 
   constructor({ story, partitions, network }: World, end: number) {
-    const { view } = story;
+    const { view, move } = story;
     this.story = story;
     this.end = end;
     this.#partitions = partitions;
-    this.#evidence = network.evidence.filter(({ at, host }) => at <= end && showsTime(view, at) && showsHost(view, host));
-    this.#watchedSince = view.break && view.break.to <= end ? view.break.to : view.from;
+    this.#evidence = network.evidence.filter((each) => each.at <= end && showsTime(view, each.at) && showsConnection(view, each));
+
+    const resumedAt = view.break && view.break.to <= end ? view.break.to : view.from;
+    const returnedAt = move && view.lacksSecondBroker ? Math.min(move.to, end) : view.from;
+    this.#watchedSince = Math.max(resumedAt, returnedAt);
   }
 
   get showsGroupOffsets(): boolean {
@@ -87,6 +90,34 @@ export class Truth {
     return this.#longStalls().some((partition) => this.#pastStandstills(partition).some(({ from, to }) => to - from >= STALL_SECONDS));
   }
 
+  /** The first time, well before the end, at which a partition has been blocked for long enough to be reported; null if there is none. */
+  get earlierStallTime(): number | null {
+    const { view, workload } = this.story;
+    if (workload.kind !== 'stream') return null;
+
+    const seconds = STALL_SECONDS + MIN_STANDSTILL_SECONDS;
+    for (let time = view.from + seconds; time < this.end - MIN_STANDSTILL_SECONDS; time += MIN_STANDSTILL_SECONDS) {
+      const hasWaited = (partition: Partition) =>
+        partition.samplesBetween(time - seconds, time).every(({ isBlocked, lag }) => isBlocked && lag > 0);
+      if (this.#partitions.some(hasWaited)) return time;
+    }
+    return null;
+  }
+
+  /** A stopped consumer's successor joined at a coordinator outside the view. Its commits show that the stall ended, but not when. */
+  get hidesSuccessor(): boolean {
+    const { events, move, view } = this.story;
+    if (move === null || !view.lacksSecondBroker || move.to > this.end) return false;
+
+    const hasStopped = events.some(({ at, kind }) => (kind === 'exits' || kind === 'is killed') && at < move.from);
+    return hasStopped && events.some(({ at, kind }) => kind === 'restarts' && at >= move.from && at < move.to);
+  }
+
+  /** Whether any committed offset stood still in a period, apart from its first and last second. */
+  hasUnchangedOffset({ from, to }: Period): boolean {
+    return this.#partitions.some((partition) => partition.sampleAt(from + 1).committed === partition.sampleAt(to - 1).committed);
+  }
+
   /** All consumers have exited or were killed, and records have waited long since. */
   get showsAbandonedGroup(): boolean {
     return this.#haveAllStopped() && this.showsLongStall;
@@ -108,7 +139,7 @@ export class Truth {
   /** Whether a stall that was last seen at this time must be one that still lasts. */
   isAfterPastStalls(time: number): boolean {
     const ends = this.#partitions.flatMap((partition) => this.#pastStandstills(partition)).map(({ to }) => to);
-    return ends.every((end) => time > Math.max(end, this.#watchedSince) + MIN_STANDSTILL_SECONDS);
+    return time > Math.max(this.#watchedSince, ...ends) + MIN_STANDSTILL_SECONDS;
   }
 
   /** Whether a long stall had begun by this time. The commit that ended an earlier stall is not part of it. */

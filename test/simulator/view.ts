@@ -7,8 +7,9 @@ export interface Period {
 
 /** The part of a story that is captured. */
 export interface View extends Period {
-  /** The member's host on which the capture is taken, or null for the broker. */
+  /** The member's host on which the capture is taken, or null for the brokers. */
   readonly host: number | null;
+  readonly lacksSecondBroker: boolean;
   /** A period in which nothing is captured. */
   readonly break: Period | null;
   /** The value of `--until`. */
@@ -25,6 +26,7 @@ export function drawView(dice: Dice, period: Period, host: number | null): View 
     from: period.from,
     to: hasUntil ? period.to + dice.between(5, 90) : period.to,
     host,
+    lacksSecondBroker: false,
     break: dice.chance(0.25) ? { from: breakFrom, to: breakTo } : null,
     until: hasUntil ? period.to : null,
   };
@@ -37,4 +39,8 @@ export function showsTime(view: View, at: number): boolean {
 
 export function showsHost(view: View, host: number | null): boolean {
   return view.host === null || view.host === host;
+}
+
+export function showsConnection(view: View, { host, broker }: { readonly host: number; readonly broker: number }): boolean {
+  return showsHost(view, host) && (broker === 1 || !view.lacksSecondBroker);
 }
