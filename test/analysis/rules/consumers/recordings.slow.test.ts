@@ -12,6 +12,8 @@ const problemsIn = async (path: string) => (await findingsIn(path)).filter(({ se
 
 /** The title and the text of each recording's one problem. The numbers are those of the README beside the recordings. */
 const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[]])[] = [
+  ['stall-ends-after-move', /"images-worker" committed nothing new for 7\.3 min/, /offset 447 in partition 1/, /the group resumed/],
+  ['static-member-gone', /"carts-ingest" committed nothing new for 4\.1 min/, /offset 134 in partition 1/],
   [
     'session-aiokafka.client',
     /^Session timeout \(6 s\) expired 4 times in group "geocoding"/,
