@@ -541,7 +541,7 @@ const recordedCases: [string, string[], string, RegExp, RegExp][] = [
     "the outage of a group's coordinator",
     ['--group', 'alarms'],
     'cluster/broker-killed',
-    /✖ \[effects still going on\] Broker 1 stopped/,
+    /✖ \[still going on\] Broker 1 stopped/,
     /only known faults are checked/,
   ],
   [
