@@ -41,6 +41,7 @@ export interface Batches {
   bytes: number;
   firstOffset: number;
   nextOffset: number;
+  firstLeaderEpoch: number;
   /** Of the last batch. */
   leaderEpoch: number;
   /** A bit for each code of `compressionTypes`. */
@@ -50,6 +51,8 @@ export interface Batches {
   /** The CRC and the latest timestamp of the first batch. */
   checksum: number;
   maxTimestamp: number;
+  /** The lowest {@link BatchHeaders.oldestTimestamp}. It is set only for responses. */
+  oldestTimestamp: number;
   /** This and the next four members are set only for Produce, which has one batch per partition (`ProduceRequest.validateRecords`). */
   magic: number;
   baseTimestamp: number;
@@ -75,6 +78,7 @@ export function batchesAt(message: Decoded | null, entry: number, isScanned: boo
   while (batch.next()) {
     if (sum.bytes === 0) {
       sum.firstOffset = batch.baseOffset;
+      sum.firstLeaderEpoch = batch.leaderEpoch;
       sum.checksum = batch.checksum;
       sum.maxTimestamp = batch.maxTimestamp;
     }
@@ -93,9 +97,15 @@ export function batchesAt(message: Decoded | null, entry: number, isScanned: boo
     sum.isLogAppendTime = batch.magic === 0 ? null : batch.isLogAppendTime;
     sum.records += batch.records;
     sum.codecs |= 1 << batch.codec;
+    if (!isProduced && batch.records > 0) sum.oldestTimestamp = olderOf(sum.oldestTimestamp, batch.oldestTimestamp);
   }
   sum.problem = batch.problem ?? (isProduced && batch.isPartial ? CUT : null);
   return sum;
+}
+
+/** A negative timestamp means that there is none. */
+function olderOf(one: number, other: number): number {
+  return one < 0 || other < 0 ? Math.max(one, other) : Math.min(one, other);
 }
 
 /** A cursor over the records field at a tape entry. */
@@ -111,11 +121,13 @@ export function noBatches(): Batches {
     bytes: 0,
     firstOffset: -1,
     nextOffset: -1,
+    firstLeaderEpoch: -1,
     leaderEpoch: -1,
     codecs: 0,
     isLogAppendTime: null,
     magic: -1,
     maxTimestamp: -1,
+    oldestTimestamp: -1,
     baseTimestamp: -1,
     producerId: -1,
     producerEpoch: -1,
@@ -220,6 +232,11 @@ export class BatchHeaders {
 
   get baseTimestamp(): number {
     return this.#magic === MAGIC ? this.#int64(At.baseTimestamp) : this.maxTimestamp;
+  }
+
+  /** The oldest timestamp that the header shows. With LogAppendTime, or after compaction, `baseTimestamp` may not be that of a record. */
+  get oldestTimestamp(): number {
+    return this.hasCreateTimes ? olderOf(this.baseTimestamp, this.maxTimestamp) : this.maxTimestamp;
   }
 
   get checksum(): number {
