@@ -23,6 +23,7 @@ export interface TopicRow extends TopicMembers {
   /** The number of records that producers wrote to the topic. */
   readonly records: Count | null;
   readonly bytes: Count | null;
+  /** Records that the broker refused, unless a retry of the same batch was accepted. After a retriable error, it is an upper bound. */
   readonly recordsRefused: Count | null;
   /** The part of `records` whose transactions were seen to abort; null if no transaction was seen to end. @added */
   readonly recordsAborted: Count | null;
@@ -63,6 +64,7 @@ export interface FlowRow extends TopicMembers {
   /** The number of records, excluding transaction markers. For a producer, it counts accepted and unconfirmed records. */
   readonly records: Count | null;
   readonly bytes: Count | null;
+  /** Records that the broker refused, unless a retry of the same batch was accepted. After a retriable error, it is an upper bound. */
   readonly recordsRefused: Count | null;
   /**
    * The part of `records` that belongs to aborted transactions. A consumer with read_committed receives these records and drops them. Null
@@ -99,7 +101,7 @@ export interface PartitionRow extends TopicMembers, PartitionStateMembers {
   readonly partition: Integer;
   /** Records that the broker accepted. An idempotent retry counts once. */
   readonly recordsProduced: Count | null;
-  /** Records that the broker refused, unless a retry was accepted. */
+  /** Records that the broker refused, unless a retry of the same batch was accepted. After a retriable error, it is an upper bound. */
   readonly recordsRefused: Count | null;
   /** Records that may or may not be in the log: sent with acks=0, without a response, or appended but not acknowledged by the ISR. */
   readonly recordsUnconfirmed: Count | null;

@@ -20,7 +20,7 @@ export const scenes: readonly Scene[] = [
       consumerConnection(everySecond(16, (n) => waitsAt(n + 1, 50))),
     ],
     expected:
-      'problem: An open transaction has blocked consumers of topic "orders" for 15 s | Transaction "import-7" of client "importer" has been open for at least 15 s in partition 0 of topic "orders". The last stable offset is 50, and the log end is 500. With read_committed, the broker withholds up to 450 records from client "reader".',
+      'problem: An open transaction has blocked consumers of topic "orders" for at least 15 s | Transaction "import-7" of client "importer" has been open for at least 15 s in partition 0 of topic "orders". The last stable offset is 50, and the log end is 500. With read_committed, the broker withholds at least 450 records from client "reader", counting any transaction markers.',
     nearMiss: [importer, consumerConnection(everySecond(16, (n) => waitsAt(n + 1, 50, 0)))],
   },
   {
@@ -81,7 +81,7 @@ export const scenes: readonly Scene[] = [
         waitsAt(16, 500),
       ),
     ],
-    expected: /^notice: .* was open for at least 14 s .* until the transaction ended\.$/,
+    expected: /^notice: .* was open for at least 14 s .* withheld at least 450 records [^.]*\.$/,
     nearMiss: [importer, consumerConnection(everySecond(16, (n) => waitsAt(n + 1, 50 + n)))],
   },
   {

@@ -5,6 +5,7 @@ import { literal, type Message, message } from '../../../../wording/message.ts';
 import { apiOutweighingRecords } from '../../../inference/main-api.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
+import { mayOvercountRefusals } from '../traffic/flow-totals.ts';
 import type { ClientFacts } from './client-facts.ts';
 import { line, type ProfileSentence } from './line.ts';
 import { readLine } from './read-line.ts';
@@ -65,6 +66,7 @@ function mainApiLines({ requests }: Model, { profile }: ClientFacts): ProfileSen
 function writeLine({ writes, profile }: ClientFacts): ProfileSentence {
   const abortedCount = sumOf(writes, ({ flow }) => flow.recordsAborted ?? 0);
   const refusedCount = sumOf(writes, ({ flow }) => flow.recordsRefused);
+  const refusedBound = writes.some(({ flow }) => mayOvercountRefusals(flow)) ? 'up to ' : '';
   const duplicateCount = sumOf(writes, ({ flow }) => flow.recordsDeduplicated);
   const acksValues = profile.settings.get('acks') ?? [];
   const hasNoAcks = acksValues.includes('0') || writes.some(({ flow }) => flow.acks === 0);
@@ -73,7 +75,7 @@ function writeLine({ writes, profile }: ClientFacts): ProfileSentence {
   const caveats = say.joined(
     '; ',
     ifAny(abortedCount, 'of them were aborted'),
-    ifAny(refusedCount, 'more were refused'),
+    refusedCount > 0 && message`${refusedBound}${say.number(refusedCount)} more ${say.be(refusedCount, 'past')} refused`,
     ifAny(duplicateCount, 'more repeated a sequence number, which the broker acknowledges without writing again'),
     hasNoAcks && message`no response confirms ${acksValues.length > 1 ? 'some of ' : ''}them (acks=0)`,
   );

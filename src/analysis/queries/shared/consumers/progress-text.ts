@@ -108,15 +108,13 @@ function placeText(progress: ProgressResult, { partitions }: Advance): Message |
   return coversAllJudged ? message`in ${topicsText}` : message`in ${say.pluralize(partitions.length, 'partition')} of ${topicsText}`;
 }
 
-/** Which period the rates cover. Null if that is most of the time window, up to its end. */
+/** Which period the rates cover. Null if that is the whole time window. */
 function timeText(facts: ScopeFacts, { from, to }: Advance): Message | null {
   const start = secondsAt(facts.scope.span.start);
   const end = secondsAt(facts.end);
-  // Heuristics for how much of the window the period may leave out without a mention.
-  const toleratedSecondsAtStart = Math.max(MIN_STALL_SECONDS, (end - start) / 3);
-  const toleratedSecondsAtEnd = MIN_STALL_SECONDS;
-  const beginsLate = from - start > toleratedSecondsAtStart;
-  const endsEarly = end - to > toleratedSecondsAtEnd;
+  // The period runs from one commit to another, so it lacks a few seconds at both ends.
+  const beginsLate = from - start > MIN_STALL_SECONDS;
+  const endsEarly = end - to > MIN_STALL_SECONDS;
 
   if (beginsLate && endsEarly) return message`from ${facts.timeText(instantAt(from), instantAt(to))}`;
   if (beginsLate) return message`since ${facts.timeText(instantAt(from))}`;

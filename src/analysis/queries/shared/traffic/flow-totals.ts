@@ -1,3 +1,5 @@
+import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
+import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import type { Flow } from '../../../entities/topics/topics.ts';
 import { plus } from '../../../entities/traffic.ts';
 import type { FlowRole } from '../../../model/traffic/traffic-events.ts';
@@ -24,4 +26,12 @@ export function totalOfRole(flows: readonly Flow[], role: FlowRole, member: 'rec
     if (flow.role === role && isCounted(flow)) sum = plus(sum, flow[member]);
   }
   return sum;
+}
+
+/**
+ * Whether some of a flow's `recordsRefused` may have been written after all. A retry is not recognised if the producer merged batches,
+ * began a new epoch, or sent it to a broker outside the capture.
+ */
+export function mayOvercountRefusals({ recordsRefused, errors }: Flow): boolean {
+  return recordsRefused > 0 && [...(errors?.keys() ?? [])].some((code) => errorFacts(PRODUCE, code).kind === 'retriable');
 }

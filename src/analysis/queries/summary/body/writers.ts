@@ -18,7 +18,7 @@ import { type ClientService, serviceCell } from '../../../names/services.ts';
 import { oncePerCapture } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { volumeOf } from '../../shared/traffic/flow-counts.ts';
-import { flowKey } from '../../shared/traffic/flow-totals.ts';
+import { flowKey, mayOvercountRefusals } from '../../shared/traffic/flow-totals.ts';
 import { batchingClauses } from './batching.ts';
 import { type Clauses, clause, recordsText, statement, unusualClause } from './clauses.ts';
 import { keyClause } from './keys.ts';
@@ -70,16 +70,16 @@ function volumeClauses(facts: ScopeFacts, flows: readonly Flow[], total: Flow): 
   ];
 }
 
-function refusalClause({ recordsRefused, recordsInRefusedAttempts, errors }: Flow): Clause | null {
+function refusalClause(flow: Flow): Clause | null {
+  const { recordsRefused, errors } = flow;
   if (recordsRefused === 0) return null;
 
   const errorsByFrequency = [...(errors ?? [])].sort(([, one], [, other]) => other - one);
   const names = errorsByFrequency.map(([code]) => literal(codeName(errorNames, code)));
   const maxListedErrors = 1;
   const reasons = names.length > 0 ? message` (${say.list(names, maxListedErrors)})` : [];
-  // A record that was refused three times counts once in `recordsRefused`, and three times in `recordsInRefusedAttempts`.
-  const retries = recordsInRefusedAttempts > recordsRefused ? ' despite retries' : '';
-  return unusualClause(message`${say.pluralize(recordsRefused, 'record')} refused${retries}${reasons}`);
+  const bound = mayOvercountRefusals(flow) ? 'up to ' : '';
+  return unusualClause(message`${bound}${say.pluralize(recordsRefused, 'record')} refused${reasons}`);
 }
 
 /** `acks=all, median 4 ms` */

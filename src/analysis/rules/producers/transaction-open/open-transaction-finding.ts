@@ -44,7 +44,7 @@ export function describeOpenTransaction(model: Model, consumers: NonEmpty<Blocke
   const isOwnerGuessed = owner !== undefined && certainOwnerOf(longest) === null;
 
   return {
-    title: message`an open transaction ${verbs.hasBlocked} consumers of ${say.topic(topic)} for ${say.duration(waitMillis(wait))}`,
+    title: message`an open transaction ${verbs.hasBlocked} consumers of ${say.topic(topic)} for at least ${say.duration(waitMillis(wait))}`,
     text: [
       ...blockingSentences(consumers, verbs),
       hasStoppedFetching && !wait.isOver && message`the capture does not show when the transaction ended`,
@@ -76,14 +76,13 @@ function blockingSentences(consumers: NonEmpty<BlockedConsumer>, verbs: Verbs): 
   const owner = certainOwnerOf(consumers[0]);
 
   const transaction = owner ? transactionName(owner) : 'a transaction';
-  // Offsets also count transaction markers.
-  const records = message`up to ${say.pluralize(countWithheldOffsets(consumers), 'record')}`;
-  const untilEnd = wait.isOver ? ' until the transaction ended' : '';
+  // The wait is that of one connection. It may have begun before the capture, or gone on at another leader.
+  const records = message`at least ${say.pluralize(countWithheldOffsets(consumers), 'record')}`;
   return [
     message`${transaction} ${verbs.hasBeen} open for at least ${say.duration(waitMillis(wait))} in ${say.partitions(partitions)}`,
     partitions.length === 1 &&
       message`the last stable offset ${verbs.is} ${wait.offset}, and the log end ${verbs.is} ${wait.highWatermark}`,
-    message`with read_committed, the broker ${verbs.withholds} ${records} from ${fullNames(positions)}${untilEnd}`,
+    message`with read_committed, the broker ${verbs.withholds} ${records} from ${fullNames(positions)}, counting any transaction markers`,
   ];
 }
 
