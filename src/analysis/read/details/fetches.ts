@@ -4,12 +4,11 @@ import type { Details } from '../../model/details/details.ts';
 import type { ClientOffsets } from '../../model/details/partitions.ts';
 import { OLD_RECORD_MILLIS } from '../../model/details/record-times.ts';
 import { ageWhenSentMillis } from '../../model/producers/producers.ts';
+import type { Fetched } from '../../model/traffic/traffic-events.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { followerIdOf, type Handler } from '../handler.ts';
 import { isAfterWindow } from './time-window.ts';
-
-const NO_TIMESTAMP = -1;
 
 /** Reads at which offsets consumers began and how far they got, for the topic, group or client that the user chose. */
 export function fetchDetails({ partitions: details }: Details, choice: SubjectChoice, scope: Scope): Handler {
@@ -38,6 +37,8 @@ export function fetchDetails({ partitions: details }: Details, choice: SubjectCh
         const fetchOffset = requestedOffset >= 0 ? requestedOffset : batches.firstOffset;
         if (fetchOffset >= 0) offsets.recordFetchOffset(fetchOffset, request);
 
+        offsets.maxAgeMillis = Math.max(offsets.maxAgeMillis, oldestAgeMillis(event));
+
         const hasOnlyBatchHeaders = Boolean(exchange.response?.omittedBytes);
         if (batches.records > 0) readBatches(offsets, fetchOffset, headersAt(response, event.recordsEntry, hasOnlyBatchHeaders));
       },
@@ -45,26 +46,29 @@ export function fetchDetails({ partitions: details }: Details, choice: SubjectCh
   };
 }
 
-/** A cheaper replacement for {@link fetchDetails}, which reads only the responses that begin with old records. */
+/** A cheaper replacement for {@link fetchDetails}, which reads only the responses that have old records. */
 export function oldRecordDetails(details: Details, choice: SubjectChoice, scope: Scope): Handler {
   const readFetched = fetchDetails(details, choice, scope).partitions?.fetched;
   return {
     partitions: {
       fetched(event, exchange, model) {
-        const { maxTimestamp } = event.batches;
-        const isOld = maxTimestamp > 0 && ageWhenSentMillis(event.request, maxTimestamp) > OLD_RECORD_MILLIS;
-        if (isOld) readFetched?.(event, exchange, model);
+        if (oldestAgeMillis(event) > OLD_RECORD_MILLIS) readFetched?.(event, exchange, model);
       },
     },
   };
+}
+
+/** The age of a response's oldest record; 0 if the records or the packets have no timestamps. */
+function oldestAgeMillis({ request, batches: { oldestTimestamp } }: Fetched): number {
+  if (oldestTimestamp <= 0) return 0;
+  return ageWhenSentMillis(request, oldestTimestamp) || 0;
 }
 
 /** `batch` is a cursor over the batch headers of one partition. */
 function readBatches(offsets: ClientOffsets, fetchOffset: number, batch: BatchHeaders): void {
   while (batch.next()) {
     if (batch.isControl || batch.records === 0) continue;
-    // With LogAppendTime, or after compaction, `baseTimestamp` may not be the time of the first record, so it is left out.
-    offsets.times.add(batch.records, batch.hasCreateTimes ? batch.baseTimestamp : NO_TIMESTAMP, batch.maxTimestamp);
+    offsets.times.add(batch.records, batch.oldestTimestamp, batch.maxTimestamp);
 
     // A broker returns whole batches, and the consumer discards the records before its fetch offset. Of a batch with offsets 10 to 19, a
     // fetch at 17 wants 3 records and discards 7. If compaction has removed some of the offsets 17 to 19, fewer than 3 records are wanted,
