@@ -161,6 +161,15 @@ for (const words of [
       texts.filter((text) => !printed.includes(text)),
       [],
     );
+
+    const userLines = printed.split('\n').filter((line) => /^ {4,}(writer|reader|group|member|in) /.test(line));
+    // A line's first clause follows its name, after two or more spaces.
+    const printedClauses = userLines.flatMap((line) => line.replace(/^.* {2}/, '').split(' · '));
+    t.not(printedClauses.length, 0);
+    t.deepEqual(
+      printedClauses.filter((clause) => !texts.includes(clause)),
+      [],
+    );
   });
 }
 

@@ -6,6 +6,7 @@ import { Gauge } from '../statistics/gauge.ts';
 import { MIN_PAUSE_SECONDS } from '../statistics/gauge-intervals.ts';
 import type { Resolution } from '../statistics/resolution.ts';
 import type { Fetched } from '../traffic/traffic-events.ts';
+import { DeliveredRanges } from './delivered-ranges.ts';
 import { freezeWaitEnd, type SessionRun, type StableOffsetWait, trackWait, wholeMillis } from './stable-offset-waits.ts';
 
 // Methods use `private` here, because a #method adds a word of memory to each of many instances.
@@ -67,9 +68,9 @@ export class StoredFetchPosition {
   deliveredFrom = -1;
   /** The highest offset at which a response with records ended. */
   furthestOffset = -1;
-  /** How many offsets between `deliveredFrom` and `furthestOffset` were delivered again. */
-  redeliveredOffsets = 0;
-  /** The first of those offsets that was delivered again; -1 if there is none. */
+  /** Null until a batch is delivered. */
+  delivered: DeliveredRanges | null = null;
+  /** The first offset between `deliveredFrom` and `furthestOffset` that was delivered again; -1 if there is none. */
   firstRedeliveredOffset = -1;
   /**
    * Since when the consumer has read without skipping offsets: its first Fetch, or the response after the latest skip. It skips, for
@@ -124,6 +125,8 @@ export class StoredFetchPosition {
 
     if (this.reset?.isOpen) this.completeReset(this.reset, event.logStartOffset);
 
+    if (event.batches.bytes > 0) this.recordRange(event);
+
     // Batches without records, such as transaction markers, only move the consumer forward.
     if (event.batches.records > 0) this.recordDelivery(event);
     else if (event.batches.bytes > 0) this.deliveredTo = event.batches.nextOffset;
@@ -155,6 +158,14 @@ export class StoredFetchPosition {
     reset.isOpen = false;
     reset.to = this.offset;
     reset.logStart = logStartOffset;
+  }
+
+  private recordRange({ batches }: Fetched): void {
+    // The consumer discards the records below its fetch offset, so they are no repeats.
+    const from = Math.max(this.offset, batches.firstOffset);
+    const records = Math.max(0, batches.records - (from - batches.firstOffset));
+    this.delivered ??= new DeliveredRanges();
+    this.delivered.add({ from, to: batches.nextOffset, records, firstEpoch: batches.firstLeaderEpoch, lastEpoch: batches.leaderEpoch });
   }
 
   /** Handles a response with records. */
@@ -205,8 +216,7 @@ export class StoredFetchPosition {
     // offsets.
     const overlapFrom = Math.max(from, this.deliveredFrom);
     const overlapTo = Math.min(to, this.furthestOffset);
-    this.redeliveredOffsets += Math.max(0, overlapTo - overlapFrom);
-    if (this.firstRedeliveredOffset < 0 && this.redeliveredOffsets > 0) this.firstRedeliveredOffset = overlapFrom;
+    if (this.firstRedeliveredOffset < 0 && overlapTo > overlapFrom) this.firstRedeliveredOffset = overlapFrom;
 
     this.furthestOffset = Math.max(this.furthestOffset, to);
     this.deliveredTo = to;

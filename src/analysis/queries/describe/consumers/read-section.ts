@@ -4,6 +4,7 @@ import { literal, type Message, message } from '../../../../wording/message.ts';
 import { totalDeliveries } from '../../../entities/consumers/shares.ts';
 import type { Flow, Partition } from '../../../entities/topics/topics.ts';
 import { partialConsumersOf } from '../../../inference/consumers/partial-consumers.ts';
+import { countRereadRecords } from '../../../inference/consumers/reread-records.ts';
 import * as say from '../../../names/say.ts';
 import { deliveriesByFlow } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
@@ -11,7 +12,7 @@ import { listOf, name, numberRanges, type ShortenableList, sizeCell } from '../.
 import { quantityColumn } from '../../shared/tables/quantity.ts';
 import { table } from '../../shared/tables/table.ts';
 import { type Column, prefixedWith } from '../../shared/tables/table-column.ts';
-import { rereadCounter, volumeOf } from '../../shared/traffic/flow-counts.ts';
+import { volumeOf } from '../../shared/traffic/flow-counts.ts';
 import { flowKey } from '../../shared/traffic/flow-totals.ts';
 import {
   commonHostNote,
@@ -82,8 +83,12 @@ function discardedRecords(facts: ScopeFacts, row: FlowTableRow): number {
 }
 
 function rereadRecords(facts: ScopeFacts, row: FlowTableRow): number {
-  const rereadsIn = rereadCounter(facts);
-  return shareTotalsOf(facts, row)?.deliveredAgain ?? sumOf(row.instances, (flow) => rereadsIn(flow) ?? 0);
+  const shareTotals = shareTotalsOf(facts, row);
+  if (shareTotals !== null) return shareTotals.deliveredAgain;
+
+  // The count covers the whole capture.
+  if (facts.scope.filter !== null) return 0;
+  return countRereadRecords(facts.model, row.instances)?.minRecords ?? 0;
 }
 
 /** What share consumers (KIP-932) did with the records that they acquired; null for other consumers. */

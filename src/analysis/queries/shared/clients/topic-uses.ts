@@ -6,11 +6,11 @@ import { abortedRecordsRead } from '../../../entities/producers/producers.ts';
 import type { Flow, Topic } from '../../../entities/topics/topics.ts';
 import { hasDroppedAtLimit, wouldShowCommitsOf } from '../../../inference/capture/blind-spots.ts';
 import { soleGroupOfFlow } from '../../../inference/consumers/consumer-groups.ts';
+import { countRereadRecords } from '../../../inference/consumers/reread-records.ts';
 import type { Commits, Profile } from '../../../model/clients/profile.ts';
 import type { DeliveryCounts } from '../../../model/consumers/share-groups/shares.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
-import { countRereadRecords } from './reread-records.ts';
 
 /** How many of a client's largest topics are listed individually, for writes and for reads. Further topics count only in the sums. */
 export const LISTED_TOPICS = 1000;
@@ -56,7 +56,8 @@ export function readsOf(model: Model, profile: Profile, members: readonly Member
 
     const areCommitsKnown = sentCommits.length > 0 || wouldShowCommit(model, profile, members, flow, group);
     const commits = areCommitsKnown ? totalCommits(sentCommits) : null;
-    return { flow, isListed, group, deliveries, recordsAborted, recordsAgain: countRereadRecords(flow.records, positions), commits };
+    const recordsAgain = countRereadRecords(model, [flow])?.minRecords ?? 0;
+    return { flow, isListed, group, deliveries, recordsAborted, recordsAgain, commits };
   });
 }
 

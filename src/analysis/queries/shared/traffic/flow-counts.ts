@@ -1,9 +1,4 @@
-import { getOrCreate } from '../../../../base/collections.ts';
-import type { Client } from '../../../../request/request-info.ts';
 import type { Flow } from '../../../entities/topics/topics.ts';
-import type { Model } from '../../../model/model.ts';
-import { factsOf } from '../clients/client-facts.ts';
-import { oncePerCapture } from '../lookups.ts';
 import type { ScopeFacts } from '../scope-facts.ts';
 import { countOrLowerBound, type Quantity } from '../tables/quantity.ts';
 import { totalOfRole } from './flow-totals.ts';
@@ -31,24 +26,4 @@ export function volumeOf(
 
   // A sum that may be both too low and too high says nothing.
   return sum === null || isUndercounted ? null : { ...sum, bound: 'upper' };
-}
-
-/**
- * Returns a function that tells how many records of a flow were read more than once. The count is from the client's profile, which covers
- * the whole capture, so it is undefined if there is a filter.
- */
-export const rereadCounter = oncePerCapture(({ model, scope }) => {
-  const countsByClient = new Map<Client, ReadonlyMap<Flow, number>>();
-  return (flow: Flow) => {
-    if (scope.filter !== null) return undefined;
-
-    const { client } = flow.request;
-    return getOrCreate(countsByClient, client, () => rereadsByFlow(model, client)).get(flow);
-  };
-});
-
-function rereadsByFlow(model: Model, client: Client): Map<Flow, number> {
-  const profile = model.profiles.of(client);
-  const reads = profile ? factsOf(model, profile).reads : [];
-  return new Map(reads.map(({ flow, recordsAgain }) => [flow, recordsAgain]));
 }

@@ -1,17 +1,18 @@
 // The clauses on what consumers fetched, for their lines in `summary`. A flow holds the counts of one client's reads of one topic.
 
-import { maxOf, sumOf } from '../../../../base/collections.ts';
+import { maxOf } from '../../../../base/collections.ts';
 import type { Clause } from '../../../../contract/block-rows.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import type { Flow } from '../../../entities/topics/topics.ts';
 import { type ActivitySubject, blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import { coverageOf, onlyClientHost } from '../../../inference/capture/capture-point.ts';
+import { countRereadRecords } from '../../../inference/consumers/reread-records.ts';
 import { OLD_RECORD_MILLIS } from '../../../model/details/record-times.ts';
-import { ageWhenSentMillis } from '../../../model/producers/producers.ts';
 import * as say from '../../../names/say.ts';
+import { fetchedAgainText } from '../../../wording/consumers/reread-count.ts';
 import { offsetsByFlow } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
-import { rereadCounter, volumeOf } from '../../shared/traffic/flow-counts.ts';
+import { volumeOf } from '../../shared/traffic/flow-counts.ts';
 import { flowKey } from '../../shared/traffic/flow-totals.ts';
 import { type Clauses, clause, hidesRequests, recordsText, unusualClause } from './clauses.ts';
 import { hasReachedLogEnd } from './fetch-progress.ts';
@@ -23,14 +24,13 @@ export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[], style: {
 
   const isAtLogEnd = hasReachedLogEnd(facts, flows);
   const isKnownToBeBehind = isAtLogEnd === false;
-  const rereadCount = sumOf(flows, (flow) => rereadCounter(facts)(flow) ?? 0);
 
   const subject = hidesRequests(facts) ? 'the selected requests ' : '';
   const extent = isAtLogEnd && style.maySayUpToLogEnd ? ' up to the log end' : '';
   return [
     clause(message`${subject}fetched ${recordsText(facts, records)}${extent}`),
     records.value === 0 && errorClause(flows),
-    rereadCount > 0 && clause(message`${say.number(rereadCount)} of them were fetched again`),
+    rereadClause(facts, flows),
     isKnownToBeBehind && clause(literal('has not fetched up to the log end')),
     oldRecordClause(facts, flows),
   ];
@@ -41,9 +41,17 @@ function errorClause(flows: readonly Flow[]): Clause | null {
   return errorCodes.length > 0 ? clause(message`a Fetch failed with ${say.list(errorCodes.map(say.error))}`) : null;
 }
 
+function rereadClause(facts: ScopeFacts, flows: readonly Flow[]): Clause | null {
+  // The count covers the whole capture.
+  if (facts.scope.filter !== null) return null;
+
+  const count = countRereadRecords(facts.model, flows);
+  return count && clause(fetchedAgainText(count, message`${say.number(count.records)} of them`));
+}
+
 function oldRecordClause(facts: ScopeFacts, flows: readonly Flow[]): Clause | null {
   const reads = flows.flatMap((flow) => offsetsByFlow(facts).get(flowKey(flow)) ?? []);
-  const ageMillis = maxOf(reads, ({ request, times }) => ageWhenSentMillis(request, times.oldest));
+  const ageMillis = maxOf(reads, ({ maxAgeMillis }) => maxAgeMillis);
   return ageMillis > OLD_RECORD_MILLIS ? unusualClause(message`its oldest record was ${say.duration(ageMillis)} old`) : null;
 }
 

@@ -1,18 +1,20 @@
-import { sumOf } from '../../../../base/collections.ts';
+import { groupBy } from '../../../../base/collections.ts';
 import { isAfter } from '../../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import { positionsByClient } from '../../../entities/consumers/positions.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import type { Model } from '../../../model/model.ts';
+import { flowsOf } from '../../../entities/topics/topics.ts';
+import { soleGroupOfFlow } from '../../../inference/consumers/consumer-groups.ts';
+import { countRereadRecords } from '../../../inference/consumers/reread-records.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import type { PartitionOffset } from '../../../wording/consumers/partition-offsets.ts';
+import { fetchedAgainText } from '../../../wording/consumers/reread-count.ts';
 
 /** A consumer went back to `offset`, and fetched some records again. */
-interface Rewind extends PartitionOffset {
-  readonly repeatedRecords: number;
-}
+type Rewind = PartitionOffset;
 
 /**
  * The partitions in which these clients went back to an earlier offset after `request`. A position is one client's progress in one
@@ -23,14 +25,10 @@ export function rewindsAfter(model: Model, group: Group, clients: readonly Clien
     .flatMap((client) => positionsByClient(model).get(client) ?? [])
     .filter((position) => position.group === null || position.group === group)
     .filter(
-      ({ latestReread, redeliveredOffsets }) =>
-        latestReread !== null && redeliveredOffsets > 0 && isAfter(latestReread.last, request.sentAt),
+      ({ latestReread, firstRedeliveredOffset }) =>
+        latestReread !== null && firstRedeliveredOffset >= 0 && isAfter(latestReread.last, request.sentAt),
     )
-    .map(({ partition, firstRedeliveredOffset, redeliveredOffsets }) => ({
-      partition,
-      offset: firstRedeliveredOffset,
-      repeatedRecords: redeliveredOffsets,
-    }));
+    .map(({ partition, firstRedeliveredOffset }) => ({ partition, offset: firstRedeliveredOffset }));
 }
 
 /** Whether, in some partition, the group's latest commit is above the offset to which a consumer went back. */
@@ -40,7 +38,12 @@ export function hasCommittedBeyond(model: Model, group: Group, rewinds: readonly
   return rewinds.some(({ partition, offset }) => (committedByPartition.get(partition) ?? 0) > offset);
 }
 
-export function repeatedRecordsSentence(rewinds: readonly Rewind[]): Message | null {
-  const count = sumOf(rewinds, ({ repeatedRecords }) => repeatedRecords);
-  return count > 0 ? message`${say.pluralize(count, 'record')} ${say.be(count, 'past')} fetched again` : null;
+const readsByGroup = memoized((model) => {
+  const reads = flowsOf(model).filter(({ role }) => role === 'consumer');
+  return groupBy(reads, (flow) => soleGroupOfFlow(model, flow));
+});
+
+export function repeatedRecordsSentence(model: Model, group: Group): Message | null {
+  const count = countRereadRecords(model, readsByGroup(model).get(group) ?? []);
+  return count && message`in the whole capture, ${fetchedAgainText(count, say.pluralize(count.records, 'record'))}`;
 }

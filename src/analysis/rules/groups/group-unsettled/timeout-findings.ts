@@ -47,14 +47,15 @@ export function timeoutFields(
 
   // A rewind is a partition in which a client went back and fetched records again.
   const rewinds = rewindsAfter(model, group, clients, timeouts[0].request);
-  const mayOnlyHavePrefetched = refusedCommits.length === 0 && hasCommittedBeyond(model, group, rewinds);
+  const mayOnlyHavePrefetched = refusedCommits.length === 0 && (rewinds.length === 0 || hasCommittedBeyond(model, group, rewinds));
+  const repeats = repeatedRecordsSentence(model, group);
 
   return {
     impact: joinSentences(
       refusedCommitsSentence(refusedCommits),
       isConsumerWithoutCommits && message`the capture shows no successful commit by the group`,
-      repeatedRecordsSentence(rewinds),
-      mayOnlyHavePrefetched && message`that does not prove that they were processed twice, because consumers prefetch records`,
+      repeats,
+      repeats && mayOnlyHavePrefetched && message`that does not prove that they were processed twice, because consumers prefetch records`,
     ),
     outcome: rejoinLoop?.outcome,
     more: [
