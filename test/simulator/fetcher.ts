@@ -1,5 +1,5 @@
 import { changed } from '../helpers/group-lab.ts';
-import type { ScriptedExchange } from '../helpers/lab.ts';
+import { type ScriptedExchange, timeAt } from '../helpers/lab.ts';
 import { fetchExchange } from '../helpers/traffic-lab.ts';
 import type { Application } from './application.ts';
 import { type ClientModel, clientModels } from './client-models.ts';
@@ -11,6 +11,9 @@ import type { World } from './world.ts';
 
 /** Keeps a response in one packet, which test/helpers/lab.ts needs to give packets their times. */
 const MAX_RECORDS_PER_RESPONSE = 3000;
+/** Offsets in a batch header. */
+const BASE_TIMESTAMP_OFFSET = 27;
+const MAX_TIMESTAMP_OFFSET = 35;
 
 /** Sends the Fetch requests of one consumer. */
 export class Fetcher {
@@ -45,7 +48,7 @@ export class Fetcher {
       placesOf(answered, (partition) => ({
         highWatermark: partition.logEnd,
         lastStableOffset: partition.logEnd,
-        records: recordsOf(countOf(partition), partition.fetchOffset),
+        records: nextRecordsOf(partition, countOf(partition)),
       })),
     );
 
@@ -54,8 +57,11 @@ export class Fetcher {
     this.#network.reveal(this.connection, 'fetch', answered);
 
     for (const partition of answered) {
-      application.receive(partition, countOf(partition));
-      partition.fetchOffset += countOf(partition);
+      const count = countOf(partition);
+      const from = partition.fetchOffset;
+      if (count > 0) partition.deliveries.push({ at: this.#network.now, host: this.connection.host, from, to: from + count });
+      application.receive(partition, count);
+      partition.fetchOffset += count;
     }
   }
 
@@ -79,4 +85,15 @@ export class Fetcher {
     this.#sessionOffsets = new Map(wanted.map((partition) => [partition, partition.fetchOffset]));
     return changed(exchange, request, { sessionId: this.#sessionId });
   }
+}
+
+/** The records at the fetch offset, with their write times in the batch header. */
+function nextRecordsOf(partition: Partition, count: number): Buffer[] {
+  const timestampOf = (offset: number) => BigInt(Date.parse(timeAt(partition.writeTimeOf(offset))));
+  const batches = recordsOf(count, partition.fetchOffset);
+  for (const batch of batches) {
+    batch.writeBigInt64BE(timestampOf(partition.fetchOffset), BASE_TIMESTAMP_OFFSET);
+    batch.writeBigInt64BE(timestampOf(partition.fetchOffset + count - 1), MAX_TIMESTAMP_OFFSET);
+  }
+  return batches;
 }

@@ -18,11 +18,20 @@ export interface Sample {
   readonly isMemberBusy: boolean;
 }
 
+/** The offsets `[from, to)` in one Fetch response. */
+export interface Delivery {
+  readonly at: number;
+  readonly host: number;
+  readonly from: number;
+  readonly to: number;
+}
+
 export class Partition {
   readonly topic: Topic;
   readonly index: number;
   /** One sample for each tick. */
   readonly history: Sample[] = [];
+  readonly deliveries: Delivery[] = [];
   logEnd = FIRST_OFFSET;
   committed = FIRST_OFFSET;
   /** The next offset that its member will fetch. */
@@ -39,6 +48,11 @@ export class Partition {
     const sample = this.history[tickOf(time)];
     if (!sample) throw new Error(`the story ends before second ${time}`);
     return sample;
+  }
+
+  writeTimeOf(offset: number): number {
+    const lastTickWithout = this.history.findLastIndex(({ committed, lag }) => committed + lag <= offset);
+    return (lastTickWithout + 1) * TICK_SECONDS;
   }
 
   /** Includes the samples at both ends. */

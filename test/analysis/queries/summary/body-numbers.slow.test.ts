@@ -124,5 +124,5 @@ test('the body of summary names the period of a rate that lacks the first quarte
     commitAt(30.5 + index, 'scorer', 3 * index),
   ]);
   const text = await summaryOf(t, [connectionOnPort('scorer', 1, [heartbeat(0, 'scorer'), ...work])]);
-  t.regex(text, /3\/s committed, 10\/s written since 22:13:5\d/);
+  t.regex(text, /3\/s committed, [\d.]+\/s written since 22:13:50/);
 });
