@@ -1,11 +1,10 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
-import { groupBy, groupByFields, isNonEmpty, maxBy } from '../../../../base/collections.ts';
+import { groupBy, groupByFields, isNonEmpty, maxBy, maxOf } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
-import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import { isGone } from '../../groups/presence.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
-import { fixedDelay, lengthOf, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
+import { fixedDelay, lengthOf, movedAt, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
 import { historyOf } from '../group-partitions.ts';
 import { abandonedFetchOf } from './abandoned-fetches.ts';
@@ -17,7 +16,7 @@ import { stuckWaits } from './stuck-waits.ts';
 import type { UsualWait } from './usual-wait.ts';
 import { usualWaitOf } from './usual-wait.ts';
 import type { Wait } from './waits.ts';
-import { pastWaits, repeatsCommit, unresolvedWaits } from './waits.ts';
+import { MIN_OVERTAKEN_SECONDS, pastWaits, repeatsCommit, unresolvedWaits } from './waits.ts';
 
 // Finds the stalls of a consumer, for both the state of its group and the rule `consumer-stopped`. Times are seconds since 1970.
 //
@@ -35,9 +34,6 @@ import { pastWaits, repeatsCommit, unresolvedWaits } from './waits.ts';
 //   a hang, a paused partition, a consumer that exited or died     a stall, also after an earlier one
 //   a record that is retried, or fetched and never committed       a stall, whatever the usual wait
 //   any of these, but the capture would miss later commits         a stall with `hiddenSince`
-
-/** Records may wait this long while their consumer reads newer ones of other partitions. This is a heuristic. */
-const MIN_OVERTAKEN_SECONDS = 2 * MIN_STALL_SECONDS;
 
 export interface Stall extends Wait {
   readonly consumer: Consumer;
@@ -91,7 +87,7 @@ function stallsInTopic(
 ): Omit<Stall, 'doubt'>[] {
   const longest = maxBy(waits, lengthOf);
   const isOver = longest.state === 'resumed';
-  const isFetching = !isOver && isGroupFetching(model, longest.consumed, longest);
+  const isFetching = !isOver && isGroupFetching(model, longest.consumed, idlePartOf(longest, consumer));
 
   // A consumer that still fetches may commit each partition at its own pace, as a sink does when that partition's output file is full. Its
   // other partitions then say nothing about the usual wait.
@@ -104,6 +100,12 @@ function stallsInTopic(
   return waits
     .filter((wait) => wait.state === 'stuck' || isUnusuallyLong(wait, usualWait))
     .map((wait) => ({ ...wait, consumer, topicOffsets, usualWait, isFetching }));
+}
+
+/** The part of a wait after the consumer stopped advancing its other partitions; all of it if the consumer has not stopped. */
+function idlePartOf(wait: Wait, { advancedOffsets }: Consumer): SecondsSpan {
+  if (wait.state === 'overtaken' || wait.state === 'stuck') return wait;
+  return { from: Math.max(wait.from, maxOf(advancedOffsets, movedAt)), to: wait.to };
 }
 
 function doubtOf(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean): Stall['doubt'] {
