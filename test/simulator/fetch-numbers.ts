@@ -15,6 +15,8 @@ import { showsHost, showsTime, type View } from './view.ts';
 const OLD_SECONDS = 300;
 /** Ages are rounded to a tenth of a minute, and a Fetch is sent a little after its tick begins. */
 const AGE_MARGIN_SECONDS = 4;
+/** Most stories have neither number, so only one in this many checks that none is printed. */
+const CONTROL_INTERVAL = 10;
 
 interface FetchNumbers {
   readonly repeats: number;
@@ -22,21 +24,20 @@ interface FetchNumbers {
   readonly ageSeconds: number;
 }
 
-/** Compares the numbers in each story that has an event or a backlog to cause them. The seeds must include both kinds of number. */
+/** Compares the printed numbers with the truth. Also fails if no story has repeats, or none has old records. */
 export async function assertFetchNumbers(t: ExecutionContext, seeds: readonly number[]): Promise<void> {
   const truths: FetchNumbers[] = [];
   for (const story of seeds.map((seed) => drawStory(seed))) {
-    if (story.workload.kind === 'stream' && story.events.length === 0) continue;
-
     const world = play(story);
     const end = endOf(world);
-    if (end === null) continue;
+    const truth = trueNumbers(world.partitions, story.view);
+    const isChecked = truth.repeats > 0 || truth.ageSeconds > OLD_SECONDS || story.seed % CONTROL_INTERVAL === 0;
+    if (end === null || !isChecked) continue;
 
     // Without `--until`, since a filter leaves out the repeats.
     const path = scratchFile(t, `${story.seed}.pcap`, captureOfView(world, end).file);
     const { stdout } = await runCli(['summary', '--full', '-f', 'table', path]);
     const printed = printedNumbers(stdout);
-    const truth = trueNumbers(world.partitions, story.view);
     truths.push(truth);
 
     const context = `seed ${story.seed}: ${JSON.stringify({ printed, truth })} | ${describeStory(story)}`;
