@@ -14,7 +14,7 @@ import { Fetcher, type FetchRound } from './fetcher.ts';
 
 /** The estimated heap sizes of a fetcher (the state of one connection that fetches) and of its position in one partition. */
 const FETCHER_BYTES = 1500;
-const POSITION_BYTES = 900;
+const POSITION_BYTES = 1100;
 
 /** How consumers fetch, and where they are in each partition. */
 export class Fetchers extends Store {
