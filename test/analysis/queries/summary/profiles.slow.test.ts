@@ -231,7 +231,11 @@ const stories: Record<string, [ScriptedConnection[], ProfileRow['unusual'], RegE
     ['no-commit', 'read-again', 'restarted'],
     /30 records .*, 10 of them read before; never committed.*Restarted once/,
   ],
-  'a consumer that seeks back': [[app(1, read(1, 0), read(2, 10), read(3, 0))], ['read-again'], /30 records .*, 10 of them read before/],
+  'a consumer that seeks back': [
+    [app(1, read(1, 0), read(2, 10), read(3, 0, {}, 20))],
+    ['read-again'],
+    /30 records .*, 10 of them read before/,
+  ],
   'a consumer that seeks back in a fetch session from before the capture': [
     [app(1, fetchExchange(1, {}, { 'orders-1': { records: [batch(10, { offset: 50 })] } }), read(2, 0), read(3, 0), read(4, 0))],
     ['read-again'],
