@@ -5,9 +5,14 @@ import { dnsName, type FailedLookup } from '../../model/connections/lookups.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 /** The DNS lookups of advertised names that failed. The `host` of a lookup is the address that sent the query. */
-export const failedLookups = memoized((model) => {
-  const lookups = [...model.bootstraps.lookups.failures.values()];
+export const failedLookups = memoized((model) => withoutForwardedCopies(model, [...model.bootstraps.lookups.failures.values()]));
 
+/** The same for names that failed for a long time, and then resolved. */
+export function endedLookupFailures(model: Model): FailedLookup[] {
+  return withoutForwardedCopies(model, model.bootstraps.lookups.endedFailures.all());
+}
+
+function withoutForwardedCopies(model: Model, lookups: readonly FailedLookup[]): FailedLookup[] {
   // A local caching resolver gets a query from a loopback address, and forwards it from another address. That copy is left out.
   const namesAskedLocally = new Set(lookups.filter(({ host }) => isLoopback(host)).map(({ name }) => name));
   const isForwardedCopy = ({ host, name }: FailedLookup) => {
@@ -15,7 +20,7 @@ export const failedLookups = memoized((model) => {
     return namesAskedLocally.has(name) && !clientHosts(model).has(host);
   };
   return lookups.filter((lookup) => !isForwardedCopy(lookup));
-});
+}
 
 /**
  * The failed lookup that keeps a client from its brokers, if any. `bootstrap` has the client's request and the broker addresses that were

@@ -4,6 +4,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { Recent } from '../../../protocol/decode/records/recent.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
+import { REQUEST_TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { senderTextLength } from '../clients/clients.ts';
 import { Store } from '../memory/bounded.ts';
 
@@ -21,12 +22,21 @@ export interface FailedLookup {
   readonly first: PacketPosition;
   last: PacketPosition;
   count: number;
+  /** The successful lookup that ended the errors. */
+  readonly resolvedAt?: PacketPosition;
+}
+
+/** On Kubernetes a broker's DNS name disappears while its pod restarts, so a short failure is routine. */
+export function isLastingFailure({ first, last }: Pick<FailedLookup, 'first' | 'last'>): boolean {
+  return elapsed(first, last) >= REQUEST_TIMEOUT_MILLIS;
 }
 
 /** DNS lookups of the names that brokers advertise. */
 export class Lookups extends Store {
   readonly advertised = this.map<string, RequestInfo>('names of brokers', MAX_BROKER_ADDRESSES, senderTextLength);
   readonly failures = this.map<string, FailedLookup>('failed DNS lookups', MAX_SUMMARY_ROWS);
+  /** The lasting failures that a successful lookup has ended. */
+  readonly endedFailures = this.list<FailedLookup>('ended DNS failures', MAX_SUMMARY_ROWS);
   /** When each host last resolved each name. Any name is kept, because a client resolves its bootstrap server before that is advertised. */
   readonly #resolvedAt = new Recent<string, PacketPosition>();
 
@@ -59,6 +69,9 @@ export class Lookups extends Store {
   recordSuccess(host: string, queriedName: string, at: PacketPosition): void {
     for (const labels = dnsName(queriedName).split('.'); labels.length > 0; labels.pop()) {
       const key = `${host} ${labels.join('.')}`;
+      const failure = this.failures.get(key);
+      if (failure !== undefined && isLastingFailure(failure)) this.endedFailures.push({ ...failure, resolvedAt: at });
+
       this.failures.delete(key);
       this.#resolvedAt.set(key, at);
     }

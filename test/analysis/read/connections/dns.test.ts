@@ -38,6 +38,8 @@ for (const [title, capture, expected] of [
   ['SERVFAIL, in other case', captured([response(NAME.toUpperCase(), SERVFAIL)]), /^problem: .*SERVFAIL once/],
   ['a client that works, for 20 seconds', captured(Array(3).fill(failure), works), /^notice/],
   ['a client that works, for 30 seconds', captured(Array(4).fill(failure), works), /^problem/],
+  ['it resolves after 20 seconds of errors', captured([...Array(3).fill(failure), success], works), /^$/],
+  ['it resolves after 30 seconds of errors', captured([...Array(4).fill(failure), success], works), /^problem: .*later lookup succeeded/],
   ['another name', captured([response('other.example', NXDOMAIN)]), /^$/],
   ['only AAAA fails', captured([response(NAME, NXDOMAIN, AAAA)]), /^$/],
   ['a search domain resolves it', captured([failure, response(`${NAME}.svc.cluster.local`, NOERROR)]), /^$/],

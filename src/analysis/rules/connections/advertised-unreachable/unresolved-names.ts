@@ -5,11 +5,10 @@ import { METADATA } from '../../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../../protocol/schema/deciding-configs.ts';
 import { elapsed, spanOf } from '../../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
-import { REQUEST_TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import { type Finding, senderFields } from '../../../findings/rule.ts';
 import type { Bootstrap } from '../../../model/connections/bootstraps.ts';
-import type { FailedLookup } from '../../../model/connections/lookups.ts';
+import { type FailedLookup, isLastingFailure } from '../../../model/connections/lookups.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { otherListenerAdvice, theClient } from '../../../wording/connections/connection-advice.ts';
@@ -27,8 +26,7 @@ export function describeUnresolved(model: Model, lookups: NonEmpty<FailedLookup>
   const bootstrappingClients = bootstraps.map((each) => each.request.client);
   // A consumer can also get stuck after bootstrapping, if it reaches its coordinator but no partition leader.
   const stuckClients = [...new Set([...bootstrappingClients, ...clientsWithoutTraffic(model, hosts, request)])];
-  // On Kubernetes a broker's DNS name disappears while its pod restarts, so a short failure is harmless.
-  const isHarmful = stuckClients.length > 0 || elapsed(first, last) >= REQUEST_TIMEOUT_MILLIS;
+  const isHarmful = stuckClients.length > 0 || isLastingFailure({ first, last });
 
   const errors = say.list(lookups.map(({ error }) => literal(error)));
   const briefNames =
@@ -38,7 +36,7 @@ export function describeUnresolved(model: Model, lookups: NonEmpty<FailedLookup>
   const spanWithMetadata = spanOf([request.answeredAt, first, last]);
   const endpointFields = bootstraps.length > 0 ? senderFields(request) : { server: request.server };
 
-  return {
+  const finding: Finding = {
     title: message`${say.hostsInBrief(hosts)} cannot resolve ${briefNames}`,
     cause: message`${listener} advertises ${allNames} (advertised.listeners), for which DNS responded with ${errors} ${say.times(count)} (packet ${first.number})`,
     impact: stuckClients.length > 0 && message`the capture has no Produce or Fetch from ${say.clients(stuckClients)}`,
@@ -54,6 +52,17 @@ export function describeUnresolved(model: Model, lookups: NonEmpty<FailedLookup>
     // Java repeats a failed lookup only after 10 s (`networkaddress.cache.negative.ttl`).
     unresolved: [{ confirmedAt: last }, { first, last, count, mayBackOff: true }],
     harm: isHarmful ? { kind: 'blocked', clients: stuckClients.length, millis: elapsed(first, model.capture.end) } : null,
+  };
+
+  const resolvedAt = lookups.at(-1)?.resolvedAt;
+  if (resolvedAt === undefined) return finding;
+  return {
+    ...finding,
+    title: message`${say.hostsInBrief(hosts)} temporarily could not resolve ${briefNames}`,
+    outcome: message`a later lookup succeeded (packet ${resolvedAt.number})`,
+    action: 'Unless the broker was down at that time, find out why its DNS record could not be resolved.',
+    unresolved: [],
+    harm: { kind: 'blocked', clients: stuckClients.length, millis: elapsed(first, last) },
   };
 }
 
