@@ -1,6 +1,6 @@
 // The only place that decides whether a problem is still going on at the end of the capture. A missing recovery doesn't show that: the
-// client may have exited, or moved to a broker outside the capture. So it takes a sign of the fault itself, and holds until the next
-// sign is overdue.
+// client may have exited, or moved to a broker outside the capture. So a problem is marked only if the fault itself was seen
+// recently, or keeps recurring and its next occurrence isn't overdue.
 
 import type { Instant } from '../../contract/time.ts';
 import { elapsed } from '../../request/instants.ts';

@@ -16,7 +16,7 @@ export function repeatedCloses(requests: readonly RequestInfo[]): RepeatedFailur
   const closes = Array.from(groupBy(requests, ({ endpoint }) => endpoint).values(), (each) => spanOf(each).last).sort(compareTimes);
   const span = spanOf(requests);
 
-  // No success ends these signs, so a longer silence is allowed only if the attempts were seen to slow down.
+  // A later success doesn't clear these failures, so a longer silence is allowed only if the attempts were seen to slow down.
   const meanIntervalMillis = elapsed(span.first, span.last) / (closes.length - 1);
   const mayBackOff = elapsed(closes.at(-2) ?? null, span.last) > BACKOFF_FACTOR * meanIntervalMillis;
   return [{ ...span, count: closes.length, mayBackOff }];

@@ -63,9 +63,9 @@ export const RESTART_BROKERS = 'restart the brokers one at a time, letting each 
  */
 export const START_LAST_LEADER_FIRST =
   'Before a broker can come up, a majority of the controllers (or ZooKeeper servers) must be running. ' +
+  "If the brokers are also controllers, start just enough for that majority together: the partition's last leader, and preferably brokers without a replica. " +
   `For an offline partition, first start its last leader, which ${KAFKA_COMMANDS.listUnavailablePartitions} lists under Isr or ` +
-  'LastKnownElr. Start the other replicas only when that broker is up: if one is elected first, acknowledged records can be lost. ' +
-  'If the majority needs brokers that are also controllers, start just enough of them along with that leader, preferably ones without a replica';
+  'LastKnownElr. Start the other replicas only when that broker is up: if one is elected first, acknowledged records can be lost';
 /** In KRaft mode, only `ControllerApis` reads the key. */
 export const ENABLE_TOPIC_DELETION =
   'set delete.topic.enable=true on the controllers (with ZooKeeper, on the brokers), and restart them one at a time';

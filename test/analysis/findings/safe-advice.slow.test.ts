@@ -18,7 +18,7 @@ async function adviceIn(capture: Parameters<typeof findingsIn>[0]): Promise<stri
 for (const [name, right, wrong] of [
   [
     'which-replica-first',
-    /majority of the controllers.*ZooKeeper.*first start its last leader.*Isr or LastKnownElr.*also controllers/,
+    /majority of the controllers.*ZooKeeper.*also controllers.*first start its last leader.*Isr or LastKnownElr/,
     /^Bring back/,
   ],
   ['partition-still-offline', /^Bring back broker/, /LastKnownElr/],

@@ -52,7 +52,7 @@ export function pauseConfirmedUntil(model: Model, offset: CommittedOffset, pause
   return capturedAsOwnerUntil(model, offset, { ...period, commit: before.lastCommit, last });
 }
 
-/** A capture of all clients and brokers would have shown the successor of a member that is gone, until capturing was interrupted. */
+/** If the owner is gone and all clients and brokers are captured, nobody committed before capturing was interrupted. */
 function interruptionBeforeTakeover(model: Model, member: Member, { server, lastConfirmedAt, endedBy }: CommitPause): PacketTime | null {
   const interruptedAt = interruptionAfter(model, server, lastConfirmedAt);
   if (interruptedAt === null || secondsOf(interruptedAt) > secondsOf(endedBy.sentAt)) return null;

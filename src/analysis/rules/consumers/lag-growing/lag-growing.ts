@@ -113,7 +113,7 @@ function outcomeSentences(growth: LagGrowth, { direction, wasSkipped }: LagOutco
   const latestLag = say.number(latest.value);
   const isGrowing = direction === 'falls-behind';
   if (wasSkipped)
-    return message`an offset reset then skipped unread records. The latest lag is ${latestLag}${isGrowing ? ', and growing' : ''}`;
+    return message`an offset reset then skipped records that the group had not committed. The latest lag is ${latestLag}${isGrowing ? ', and growing' : ''}`;
 
   if (end !== null) {
     const hasRisenAgain = latest.value > end.value && (isGrowing || !isGrowthMostlyGone(growth));
