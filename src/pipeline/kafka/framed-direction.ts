@@ -66,6 +66,12 @@ export class FramedDirection implements BufferOwner {
     return this.#unframed === null && !this.splitter.isInFrame;
   }
 
+  /** Whether a frame has begun, or the search has a candidate of at least `headerBytes` on which it can't decide yet. */
+  mayBeInFrame(headerBytes: number): boolean {
+    if (this.#unframed === null) return this.splitter.isInFrame;
+    return this.#unframed.end - this.#unframed.scanned >= headerBytes;
+  }
+
   get keptBytes(): number {
     return (this.#unframed?.keptBytes ?? 0) + this.splitter.keptBytes;
   }
