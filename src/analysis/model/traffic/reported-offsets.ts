@@ -3,6 +3,7 @@
 
 import { isKnownBefore } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
+import { AUTO_COMMIT_MILLIS } from '../groups/members.ts';
 import type { Gauge } from '../statistics/gauge.ts';
 import { secondsOf } from '../statistics/series.ts';
 import type { StoredPartitionLog } from './traffic-entries.ts';
@@ -32,5 +33,21 @@ export function recordLastStableOffset(log: StoredPartitionLog, event: Watermark
   // Only a response with the current high watermark may lower the last stable offset. Any other may be out of date.
   const isLower = event.lastStableOffset < (log.lastStableOffset ?? 0);
   const isStale = isLower && event.highWatermark !== log.highWatermark.value;
-  if (event.lastStableOffset >= 0 && !isStale) log.lastStableOffset = event.lastStableOffset;
+  if (event.lastStableOffset < 0 || isStale) return;
+
+  log.lastStableOffset = event.lastStableOffset;
+  trackOpenTransaction(log, event);
+}
+
+function trackOpenTransaction(log: StoredPartitionLog, { request, lastStableOffset, highWatermark }: Watermarks): void {
+  const { openTransaction } = log;
+  if (openTransaction !== null && openTransaction.firstOffset !== lastStableOffset) {
+    const endedAt = secondsOf(request.answeredAt);
+    const wasLong = (endedAt - openTransaction.firstSeenAt) * 1000 >= AUTO_COMMIT_MILLIS;
+    if (wasLong) log.lastLongTransaction = { ...openTransaction, endedAt };
+    log.openTransaction = null;
+  }
+
+  if (lastStableOffset < highWatermark)
+    log.openTransaction ??= { firstOffset: lastStableOffset, firstSeenAt: secondsOf(request.answeredAt), endedAt: null };
 }

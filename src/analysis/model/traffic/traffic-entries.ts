@@ -91,6 +91,9 @@ export interface StoredPartitionLog {
   timestampType: TimestampType | null;
   readonly highWatermark: Gauge;
   lastStableOffset: number | null;
+  openTransaction: BlockingTransaction | null;
+  /** The latest transaction that has ended, of those that were open for at least one automatic commit interval. */
+  lastLongTransaction: BlockingTransaction | null;
   skipped: SkippedOffsets | null;
   /** The offsets of the latest transaction markers that consumers fetched, sorted. */
   markers: number[] | null;
@@ -154,6 +157,8 @@ export function newLog(nameOrId: string, index: number, server: Server, resoluti
     timestampType: null,
     highWatermark: new Gauge(resolution),
     lastStableOffset: null,
+    openTransaction: null,
+    lastLongTransaction: null,
     skipped: null,
     markers: null,
     history: undefined,
@@ -170,4 +175,11 @@ export function countVolume(flow: StoredFlow, time: number, { records, bytes, co
   flow.bytes += factor * bytes;
   flow.batches += factor * count;
   flow.volume.add(time, factor * records, factor * bytes);
+}
+
+/** A transaction that kept the last stable offset below the high watermark. Times are seconds since 1970. */
+export interface BlockingTransaction {
+  readonly firstOffset: number;
+  readonly firstSeenAt: number;
+  readonly endedAt: number | null;
 }

@@ -10,6 +10,7 @@ import { pollSecondsOf } from '../consumers.ts';
 import { interruptionSince } from '../lag/lag-coverage.ts';
 import { type GroupEvidence, hasStopped } from './evidence.ts';
 import { hasUnwatchedBacklog, mayHaveHungMember, possibleStalls } from './hidden-lag.ts';
+import { hasLateRecord } from './partitions.ts';
 import { type Advance, areWriteBoundsClose } from './rates.ts';
 
 /** If a lag shows no trend in this time, a longer capture is unlikely to help. */
@@ -32,6 +33,8 @@ export type Obstacle =
   | 'leaders-unseen' // Log ends are missing, because some brokers may not have been captured.
   | 'member-without-commit' // A member may hang in partitions that the capture doesn't show.
   | 'topic-unnamed' // Commits and log ends can't be matched, because a topic id has no known name.
+  | 'open-transaction' // An open transaction holds back the records that wait.
+  | 'ended-transaction' // It ended so recently that no commit is due yet.
   | 'may-be-long-batch' // No offset advanced, but the consumer may still be processing the records of one poll.
   | 'steady-lag' // The group is behind, and its lag neither grows nor shrinks.
   | 'too-short'; // A longer capture may show the progress.
@@ -49,6 +52,10 @@ export function obstacleOf(model: Model, evidence: GroupEvidence, advance: Advan
 
   const isWithinPollInterval = lengthOf(span) <= maxOf(members, pollSecondsOf);
   if (!hasOffsets && !isWithinPollInterval) return 'never-commits';
+
+  const latePartitions = partitions.filter((each) => each.status === 'behind' || hasLateRecord(each, span.to));
+  if (latePartitions.length > 0 && latePartitions.every(({ transaction }) => transaction !== null))
+    return latePartitions.some(({ transaction }) => transaction?.endedAt === null) ? 'open-transaction' : 'ended-transaction';
 
   const isBehind = partitions.some(({ status }) => status === 'behind');
   const hasAdvanced = partitions.some(({ consumer }) => consumer.advancedAt !== null);

@@ -34,7 +34,7 @@ export function paceOf(model: Model, { member, offsets }: Consumer, span: Second
   };
 }
 
-function intervalsBetween(times: readonly number[]): number[] {
+export function intervalsBetween(times: readonly number[]): number[] {
   const intervals: number[] = [];
   let previous = times[0] ?? 0;
   for (const time of times) {

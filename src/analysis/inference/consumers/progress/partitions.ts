@@ -1,9 +1,11 @@
+import { maxOf } from '../../../../base/collections.ts';
 import { type CommittedOffset, firstUncommittedOffset, hasKnownValue } from '../../../entities/consumers/offsets.ts';
 import type { Partition, PartitionLog } from '../../../entities/topics/topics.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import type { Gauge } from '../../../model/statistics/gauge.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
+import type { BlockingTransaction } from '../../../model/traffic/traffic-entries.ts';
 import { onlyClientHost } from '../../capture/capture-point.ts';
 import type { SecondsSpan } from '../commit-rhythm.ts';
 import { FEW_OFFSETS, MAX_UNSEEN_MARKERS } from '../consumers.ts';
@@ -11,8 +13,10 @@ import type { PartitionWithoutCommit } from '../group-partitions.ts';
 import { isWithoutCommit } from '../group-partitions.ts';
 import { commitsHiddenSince } from '../lag/lag-coverage.ts';
 import { isLogEndOld } from '../lag/log-end-age.ts';
+import { positionsOfGroup } from '../partition-consumers.ts';
 import type { Consumer } from '../stalls/consumer.ts';
 import { changedAt, rewindsAmong } from '../stalls/offset-changes.ts';
+import { awaitedTransaction } from '../transactions/awaited-transactions.ts';
 import type { Pace } from './pace.ts';
 import { lagMeasuredAt, paceOf } from './pace.ts';
 
@@ -29,7 +33,7 @@ export interface PartitionProgress {
   readonly committed: Gauge | null;
   /** The last commit, whether or not it changed the offset; null if the capture has none. */
   readonly committedAt: number | null;
-  /** Since when its commits can be counted: the offset was first seen then, or was last reset to a lower value. */
+  /** Since when its commits can be counted: the offset was first seen then, or last went back or skipped records. */
   readonly knownFrom: number;
   readonly logEnd: Gauge | null;
   /**
@@ -39,13 +43,15 @@ export interface PartitionProgress {
   readonly offset: number;
   /** `behind`: a record has waited for {@link MIN_STALL_SECONDS}, or may have. `unknown`: the lag is unknown or out of date. */
   readonly status: 'up-to-date' | 'behind' | 'unknown';
+  /** The transaction that the group waits for. */
+  readonly transaction: BlockingTransaction | null;
 }
 
 /** The progress in those partitions of a consumer whose latest commits the capture would show. */
 export function progressOfPartitions(model: Model, consumer: Consumer, span: SecondsSpan): PartitionProgress[] {
   const pace = paceOf(model, consumer, span);
   return consumer.partitions.flatMap((consumed) => {
-    if (isWithoutCommit(consumed)) return uncommittedPartition(consumed, pace, span.to);
+    if (isWithoutCommit(consumed)) return uncommittedPartition(model, consumed, pace, span.to);
 
     const isCurrent = hasKnownValue(consumed) && commitsHiddenSince(model, consumed, span.to) === null;
     return isCurrent ? committedPartition(model, consumed, pace, span.to) : [];
@@ -57,17 +63,40 @@ function committedPartition(model: Model, committedOffset: CommittedOffset, cons
   const committedAt = lastCommit ? secondsAt(lastCommit.answeredAt) : null;
   const offset = firstUncommittedOffset(committedOffset);
   const logEnd = log?.highWatermark.first ? log.highWatermark : null;
-  const knownFrom = (rewindsAmong(committed.points()).at(-1) ?? committed.first)?.time ?? 0;
+  const risesFrom = (rewindsAmong(committed.points()).at(-1) ?? committed.first)?.time ?? 0;
+  const knownFrom = Math.max(risesFrom, skipCommittedAt(model, committedOffset) ?? risesFrom);
 
   const status = log && logEnd ? statusOf(model, log, offset, consumer, end) : 'unknown';
-  return { partition, consumer, committed, committedAt, knownFrom, logEnd, offset, status };
+  const transaction = awaitedTransaction(model, committedOffset, offset, end);
+  return { partition, consumer, committed, committedAt, knownFrom, logEnd, offset, status, transaction };
 }
 
-function uncommittedPartition({ partition, log, uncommittedFrom }: PartitionWithoutCommit, consumer: Pace, end: number): PartitionProgress {
+/** When the group committed its last jump forward after OFFSET_OUT_OF_RANGE; null if it committed none. */
+function skipCommittedAt(model: Model, committedOffset: CommittedOffset): number | null {
+  const skips = positionsOfGroup(model, committedOffset).flatMap(({ reset }) => (reset !== null && reset.to > reset.from ? reset : []));
+  if (skips.length === 0) return null;
+
+  const lastSkippedOffset = maxOf(skips, ({ to }) => to) - 1;
+  return committedOffset.committed.intervalOfRiseAbove(lastSkippedOffset)?.to.time ?? null;
+}
+
+function uncommittedPartition(model: Model, consumed: PartitionWithoutCommit, consumer: Pace, end: number): PartitionProgress {
+  const { partition, log, uncommittedFrom } = consumed;
   const logEnd = log.highWatermark;
   const { time: knownFrom, value: offset } = uncommittedFrom;
   const isDue = hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - MIN_STALL_SECONDS);
-  return { partition, consumer, committed: null, committedAt: null, knownFrom, logEnd, offset, status: isDue ? 'behind' : 'unknown' };
+  const transaction = awaitedTransaction(model, consumed, offset, end);
+  return {
+    partition,
+    consumer,
+    committed: null,
+    committedAt: null,
+    knownFrom,
+    logEnd,
+    offset,
+    status: isDue ? 'behind' : 'unknown',
+    transaction,
+  };
 }
 
 /** Whether records that are still uncommitted were certainly in the log by a time. Up to `markers` offsets may be transaction markers. */

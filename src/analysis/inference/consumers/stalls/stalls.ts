@@ -7,6 +7,7 @@ import type { SecondsSpan } from '../commit-rhythm.ts';
 import { fixedDelay, lengthOf, movedAt, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
 import { historyOf } from '../group-partitions.ts';
+import { waitsForOrdinaryTransaction } from '../transactions/awaited-transactions.ts';
 import { abandonedFetchOf } from './abandoned-fetches.ts';
 import type { ConsumerKind } from './batch-jobs.ts';
 import { isBetweenRuns, kindOfConsumer } from './batch-jobs.ts';
@@ -31,6 +32,7 @@ import { MIN_OVERTAKEN_SECONDS, pastWaits, repeatsCommit, unresolvedWaits } from
 //   the same or a hang, with too few commits to tell which         a stall with the doubt `too-short`
 //   a job read everything and exited                               a stall with the doubt `job`
 //   each record is committed after a fixed delay                   a stall with the doubt `fixed-delay`
+//   an ordinary transaction holds back the records                 a stall with the doubt `transaction`
 //   a hang, a paused partition, a consumer that exited or died     a stall, also after an earlier one
 //   a record that is retried, or fetched and never committed       a stall, whatever the usual wait
 //   any of these, but the capture would miss later commits         a stall with `hiddenSince`
@@ -43,7 +45,7 @@ export interface Stall extends Wait {
   /** The group still got records of the partition. False for a stall that is over. */
   readonly isFetching: boolean;
   /** A harmless explanation that the capture doesn't rule out. */
-  readonly doubt: 'job' | 'fixed-delay' | 'too-short' | null;
+  readonly doubt: 'job' | 'fixed-delay' | 'transaction' | 'too-short' | null;
 }
 
 /** The stalls that no commit had ended by the time `end`. */
@@ -117,6 +119,7 @@ function doubtOf(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean)
   }
 
   if (stoppedConsumerKind(model, stall) === 'job') return 'job';
+  if (waitsForOrdinaryTransaction(model, stall)) return 'transaction';
   return rulesOutSlowCommit(model, stall, hadBacklog) ? null : 'too-short';
 }
 

@@ -32,6 +32,8 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'leaders-unseen': 'needs a capture that includes the leaders of all its partitions',
   'member-without-commit': 'a member committed nothing: it may be idle or hung',
   'topic-unnamed': 'needs a capture that includes Metadata of its topic',
+  'open-transaction': 'it probably waits for an open transaction',
+  'ended-transaction': 'it probably waited for a transaction that has just ended',
   'may-be-long-batch': 'needs a capture longer than max.poll.interval.ms',
   'steady-lag': 'it is behind, without a clear trend',
   'too-short': 'needs a longer capture',

@@ -6,13 +6,18 @@ import { type Message, message } from '../../../../wording/message.ts';
 import type { PartitionWriter } from '../../../entities/producers/producers.ts';
 import { countClients, type Harm } from '../../../findings/harm.ts';
 import { type Finding, resourceFields, type Sentences, senderFields } from '../../../findings/rule.ts';
+import { type BlockedConsumer, certainOwnerOf, LONG_MILLIS } from '../../../inference/consumers/transactions/blocked-consumers.ts';
+import {
+  CHECKPOINT_MILLIS,
+  hasComparableWait,
+  isHarmfulWait,
+  isUsualWait,
+} from '../../../inference/consumers/transactions/transaction-waits.ts';
 import { waitMillis } from '../../../model/consumers/stable-offset-waits.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { aboutConsumers, fullNames } from '../../../wording/consumers/consumer-names.ts';
 import { tooShortToTell } from '../../../wording/doubts.ts';
-import { type BlockedConsumer, certainOwnerOf, LONG_MILLIS } from './blocked-consumers.ts';
-import { CHECKPOINT_MILLIS, hasComparableWait, isHarmfulWait, isUsualWait } from './transaction-waits.ts';
 
 // The finding about read_committed consumers that waited for an open transaction. The owner is the producer of that transaction.
 

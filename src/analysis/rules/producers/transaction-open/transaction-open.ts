@@ -1,8 +1,9 @@
 import { groupByFields } from '../../../../base/collections.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
+import { positionsOf } from '../../../entities/consumers/positions.ts';
 import type { Rule } from '../../../findings/rule.ts';
+import { type BlockedConsumer, blockedConsumersAt } from '../../../inference/consumers/transactions/blocked-consumers.ts';
 import { waitMillis } from '../../../model/consumers/stable-offset-waits.ts';
-import { type BlockedConsumer, blockedConsumers } from './blocked-consumers.ts';
 import { describeOpenTransaction } from './open-transaction-finding.ts';
 
 export const transactionOpen: Rule = {
@@ -26,7 +27,9 @@ export const transactionOpen: Rule = {
   },
   causedBy: ['broker-stopped', 'broker-unresponsive'],
   *find(model) {
-    const consumers = [...blockedConsumers(model)].sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
+    const consumers = positionsOf(model)
+      .flatMap((position) => blockedConsumersAt(model, position))
+      .sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
     const keyOf = ({ position, owner, wait }: BlockedConsumer) => [position.topic, owner?.transactionalId, wait.isOver];
     for (const consumersOfTransaction of groupByFields(consumers, keyOf)) yield describeOpenTransaction(model, consumersOfTransaction);
   },

@@ -142,3 +142,8 @@ test('traffic has the group of consumers that call assign()', async (t) => {
     Array(3).fill('fraud-check'),
   );
 });
+
+for (const name of ['long-transactions', 'file-sink-short'])
+  test(`the healthy groups in ${name} pass --fail-on lag`, async (t) => {
+    t.like(await runCli(['summary', '--fail-on', 'lag', `${FOLDER}/${name}.pcap.gz`]), { code: 0 });
+  });

@@ -1,7 +1,7 @@
-import { STALL_FACTOR } from '../../../inference/consumers/commit-rhythm.ts';
-import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
-import { RARE_SHARE } from '../../../inference/consumers/stalls/rare-stalls.ts';
 import { type StableOffsetWait, waitMillis } from '../../../model/consumers/stable-offset-waits.ts';
+import { STALL_FACTOR } from '../commit-rhythm.ts';
+import { RESTART_SECONDS } from '../consumers.ts';
+import { RARE_SHARE } from '../stalls/rare-stalls.ts';
 import type { BlockedConsumer } from './blocked-consumers.ts';
 
 // Judges how long a read_committed consumer waited for an open transaction. The owner is the producer of that transaction.

@@ -1,12 +1,12 @@
 import { groupBy } from '../../../../base/collections.ts';
 import { elapsed } from '../../../../request/instants.ts';
-import { type FetchPosition, positionsOf } from '../../../entities/consumers/positions.ts';
+import type { FetchPosition } from '../../../entities/consumers/positions.ts';
 import { type PartitionWriter, writersOf } from '../../../entities/producers/producers.ts';
 import { guessByTopic } from '../../../entities/topics/topics.ts';
-import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
-import { STALL_FACTOR } from '../../../inference/consumers/commit-rhythm.ts';
 import { type StableOffsetWait, waitMillis } from '../../../model/consumers/stable-offset-waits.ts';
 import { type Model, memoized } from '../../../model/model.ts';
+import { wouldShowTraffic } from '../../capture/coverage.ts';
+import { STALL_FACTOR } from '../commit-rhythm.ts';
 
 // In a wait, a read_committed consumer stands at the last stable offset of a partition that has further records. That offset is where the
 // oldest open transaction began, which identifies the transaction's producer: its owner.
@@ -36,18 +36,17 @@ const writersByPartition = memoized((model) => groupBy(writersOf(model), ({ part
 
 const writersByTransactionalId = memoized((model) => groupBy(writersOf(model), ({ transactionalId }) => transactionalId));
 
-export function* blockedConsumers(model: Model): Generator<BlockedConsumer> {
-  for (const position of positionsOf(model)) {
-    for (const wait of longWaitsOf(position)) {
-      const owner = writerAt(model, position, wait.offset);
-      const ownerActivity = activityOf(model, possibleWritersOfOwner(model, owner, position), wait);
+/** One entry for each long wait of a connection in a partition. */
+export function blockedConsumersAt(model: Model, position: FetchPosition): BlockedConsumer[] {
+  return longWaitsOf(position).map((wait) => {
+    const owner = writerAt(model, position, wait.offset);
+    const ownerActivity = activityOf(model, possibleWritersOfOwner(model, owner, position), wait);
 
-      // The end of the transaction may be visible only on another connection.
-      const lastStableOffset = position.partition.log?.lastStableOffset ?? 0;
-      const isOver = wait.isOver || lastStableOffset > wait.offset;
-      yield { position, wait: { ...wait, isOver }, owner, ownerActivity };
-    }
-  }
+    // The end of the transaction may be visible only on another connection.
+    const lastStableOffset = position.partition.log?.lastStableOffset ?? 0;
+    const isOver = wait.isOver || lastStableOffset > wait.offset;
+    return { position, wait: { ...wait, isOver }, owner, ownerActivity };
+  });
 }
 
 /** A known owner has a writer for each partition that it writes to. An unknown owner may be any writer of the consumer's partition. */
