@@ -1,12 +1,12 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
-import { groupBy, groupByFields, maxBy, sumOf } from '../../../../base/collections.ts';
+import { groupBy, groupByFields, maxBy, maxOf } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import { lengthOf, type SecondsSpan, workedOnBacklog } from '../../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../../inference/consumers/consumers.ts';
-import { countWaitingRecords } from '../../../inference/consumers/stalls/waiting-records.ts';
 import type { Model } from '../../../model/model.ts';
+import { peakLagOf } from './peak-lag.ts';
 import type { ProvenStall } from './proven-stalls.ts';
 import { provenStalls } from './proven-stalls.ts';
 
@@ -14,7 +14,8 @@ import { provenStalls } from './proven-stalls.ts';
 export interface CommitStall extends ProvenStall {
   readonly group: Group;
   readonly committedOffsets: readonly CommittedOffset[];
-  readonly records: number;
+  /** The stalls of the single partitions, from the first to the last of `waits`. */
+  readonly parts: readonly ProvenStall[];
   /** How long records waited in each of the partitions. */
   readonly waits: readonly SecondsSpan[];
   /** For a stall that is over, the number of other stalls in the same partition that are over too. Otherwise 0. */
@@ -26,13 +27,15 @@ export function combinedStalls(model: Model): CommitStall[] {
   return [...groupBy(stalls, ({ consumer }) => consumer).values()]
     .flatMap((itsStalls) => groupByFields(itsStalls, ({ owner, consumed, state }) => [owner?.id, consumed.topic, state]))
     .map(combine)
-    .filter(({ records }) => records >= MIN_RECORDS);
+    .filter(({ parts }) => peakLagOf(parts) >= MIN_RECORDS);
 }
 
 function combine(stalls: NonEmpty<ProvenStall>): CommitStall {
   const longest = maxBy(stalls, lengthOf);
   const stallsByPartition = groupBy(stalls, ({ committedOffset }) => committedOffset);
   const longestOfEach = Array.from(stallsByPartition.values(), (each) => maxBy(each, lengthOf));
+  const from = longestOfEach.reduce((time, stall) => Math.min(time, stall.from), longest.from);
+  const to = maxOf(longestOfEach, (stall) => stall.to);
   const isOtherStall = (stall: ProvenStall) =>
     stall !== longest && stall.consumed === longest.consumed && !workedOnBacklog(stall.topicOffsets, stall);
 
@@ -40,7 +43,7 @@ function combine(stalls: NonEmpty<ProvenStall>): CommitStall {
     ...longest,
     group: longest.committedOffset.group,
     committedOffsets: [...stallsByPartition.keys()],
-    records: sumOf(longestOfEach, (stall) => countWaitingRecords(stall.consumed, stall.offset, stall)),
+    parts: stalls.filter((stall) => stall.to > from && stall.from < to),
     waits: longestOfEach.map(({ waitingFrom, to }) => ({ from: waitingFrom, to })),
     otherStalls: stalls.filter(isOtherStall).length,
   };

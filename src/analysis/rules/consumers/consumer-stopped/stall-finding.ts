@@ -1,4 +1,4 @@
-import { type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { type NonEmpty, unique } from '../../../../base/collections.ts';
 import type { Instant } from '../../../../contract/time.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
@@ -15,6 +15,7 @@ import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
 import { type CommitStall, longestWaitOf } from './combined-stalls.ts';
+import { peakLagOf } from './peak-lag.ts';
 import { stallAdvice } from './stall-advice.ts';
 import { doubtOf } from './stall-doubts.ts';
 import { possibleOwners } from './stall-owners.ts';
@@ -41,7 +42,7 @@ export function describeStalls(model: Model, stalls: NonEmpty<CommitStall>): Fin
   const partitions = partitionsOfStalls(stalls);
   const topics = unique(partitions, ({ topic }) => topic);
   const members = stall.state === 'resumed' ? [] : possibleOwners(model, stalls);
-  const records = sumOf(stalls, (each) => each.records);
+  const records = peakLagOf(stalls.flatMap(({ parts }) => parts));
   const abandonedFetch = abandonedFetchOf(model, stall);
   const effect = stallSentence(stalls);
 
@@ -111,7 +112,7 @@ function harmOf(model: Model, stalls: NonEmpty<CommitStall>, effect: Message): H
   if (lengthOf(longest) < RESTART_SECONDS || doubtOf(model, longest) !== null) return null;
 
   // The rule `transaction-open` judges whether such a wait is a problem.
-  if (waitedForTransaction(model, longest)) return null;
+  if (longest.doubt === 'transaction' || waitedForTransaction(model, longest)) return null;
   return { kind: 'blocked', clients: unique(stalls, ({ owner }) => owner).length, millis: lengthOf(longestWaitOf(stalls)) * 1000, effect };
 }
 
