@@ -147,9 +147,14 @@ export class Consumer {
   }
 
   #commit(): void {
-    const partitions = this.assignment.filter(({ position, committed }) => this.#model.commitsUnchangedOffsets || position > committed);
-    if (this.#member && partitions.length > 0) this.#coordinator.commit(this.#member, partitions);
-    this.#nextCommitAt = this.#world.network.now + AUTO_COMMIT_INTERVAL_SECONDS;
+    const { network, story } = this.#world;
+    const { workload } = story;
+    const step = workload.kind === 'files' ? workload.recordsPerFile : 1;
+    const offsetOf = ({ position, committed }: Partition) => position - ((position - committed) % step);
+
+    const partitions = this.assignment.filter((each) => this.#model.commitsUnchangedOffsets || offsetOf(each) > each.committed);
+    if (this.#member && partitions.length > 0) this.#coordinator.commit(this.#member, partitions, offsetOf);
+    this.#nextCommitAt = network.now + (workload.kind === 'files' ? workload.everySeconds : AUTO_COMMIT_INTERVAL_SECONDS);
   }
 
   #join(): void {

@@ -60,11 +60,11 @@ export class Coordinator {
     this.#send(member, heartbeat(0, member.id, this.isRebalancing ? errorCodeOf('REBALANCE_IN_PROGRESS') : 0));
   }
 
-  commit(member: Member, partitions: readonly Partition[]): void {
-    const offsets = placesOf(partitions, ({ position }) => ({ committedOffset: position }));
+  commit(member: Member, partitions: readonly Partition[], offsetOf: (partition: Partition) => number): void {
+    const offsets = placesOf(partitions, (partition) => ({ committedOffset: offsetOf(partition) }));
     this.#send(member, commit(0, 'billing', offsets));
 
-    for (const partition of partitions) partition.committed = partition.position;
+    for (const partition of partitions) partition.committed = offsetOf(partition);
     this.#world.network.reveal(member.connection, 'commit', partitions);
   }
 

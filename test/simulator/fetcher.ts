@@ -21,6 +21,8 @@ export class Fetcher {
   readonly #network: Network;
   readonly #model: ClientModel;
   readonly #sessionId: number;
+  readonly #isolationLevel: number;
+  readonly #reportedLogEnds = new Map<Partition, number>();
   #sessionEpoch = 0;
   /** The fetch offsets that the broker remembers. Empty without a fetch session. */
   #sessionOffsets = new Map<Partition, number>();
@@ -29,6 +31,7 @@ export class Fetcher {
     this.connection = connection;
     this.#network = network;
     this.#model = clientModels[story.client];
+    this.#isolationLevel = story.workload.kind === 'transactions' ? 1 : 0;
     this.#sessionId = network.connections.length;
   }
 
@@ -39,17 +42,19 @@ export class Fetcher {
     if (wanted.length === 0) return;
 
     const maxCount = Math.floor(MAX_RECORDS_PER_RESPONSE / wanted.length);
-    const countOf = ({ logEnd, fetchOffset }: Partition) => Math.min(logEnd - fetchOffset, maxCount);
+    const countOf = ({ lastStableOffset, fetchOffset }: Partition) => Math.min(lastStableOffset - fetchOffset, maxCount);
     const requested = wanted.filter((partition) => this.#sessionOffsets.get(partition) !== partition.fetchOffset);
-    const answered = wanted.filter((partition) => !this.#sessionOffsets.has(partition) || countOf(partition) > 0);
+    const hasChanged = (partition: Partition) => countOf(partition) > 0 || this.#reportedLogEnds.get(partition) !== partition.logEnd;
+    const answered = wanted.filter((partition) => !this.#sessionOffsets.has(partition) || hasChanged(partition));
     const exchange = fetchExchange(
       0,
       placesOf(requested, ({ fetchOffset }) => ({ fetchOffset })),
       placesOf(answered, (partition) => ({
         highWatermark: partition.logEnd,
-        lastStableOffset: partition.logEnd,
+        lastStableOffset: partition.lastStableOffset,
         records: nextRecordsOf(partition, countOf(partition)),
       })),
+      { fields: { isolationLevel: this.#isolationLevel } },
     );
 
     const heldUntil = wanted.some((partition) => countOf(partition) > 0) ? null : this.#network.now + TICK_SECONDS;
@@ -60,6 +65,7 @@ export class Fetcher {
       const count = countOf(partition);
       const from = partition.fetchOffset;
       if (count > 0) partition.deliveries.push({ at: this.#network.now, host: this.connection.host, from, to: from + count });
+      this.#reportedLogEnds.set(partition, partition.logEnd);
       application.receive(partition, count);
       partition.fetchOffset += count;
     }

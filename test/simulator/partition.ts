@@ -33,6 +33,7 @@ export class Partition {
   readonly history: Sample[] = [];
   readonly deliveries: Delivery[] = [];
   logEnd = FIRST_OFFSET;
+  lastStableOffset = FIRST_OFFSET;
   committed = FIRST_OFFSET;
   /** The next offset that its member will fetch. */
   fetchOffset = FIRST_OFFSET;

@@ -113,9 +113,31 @@ const plots: Readonly<Record<string, Plot>> = {
   },
 };
 
+/** Healthy groups whose offsets advance in large steps. They take every sixteenth seed. */
+const STEPWISE_SEED_INTERVAL = 16;
+const stepwisePlots: Readonly<Record<string, Plot>> = {
+  longTransactions: {
+    weight: 1,
+    minSeconds: 40,
+    draw: (dice, { topics }) => ({
+      topics: withSteadyWrites(topics),
+      workload: { kind: 'transactions', everySeconds: dice.between(20, 55) },
+    }),
+  },
+  fileSink: {
+    weight: 1,
+    minSeconds: 180,
+    draw: (dice, { topics }) => ({
+      topics: withSteadyWrites(topics),
+      workload: { kind: 'files', everySeconds: 60, recordsPerFile: dice.between(50, 100) },
+    }),
+  },
+};
+
 export function drawStory(seed: number): Story {
   const dice = new Dice(seed);
-  const plot = dice.pick(Object.values(plots).flatMap((each) => range(each.weight).map(() => each)));
+  const candidates = seed % STEPWISE_SEED_INTERVAL === 0 ? stepwisePlots : plots;
+  const plot = dice.pick(Object.values(candidates).flatMap((each) => range(each.weight).map(() => each)));
 
   const from = dice.between(30, 90);
   const period = { from, to: from + plot.minSeconds + dice.below(dice.pick([120, 120, 400])) };

@@ -36,6 +36,10 @@ export class Producer {
     network.send(this.#connection, produce(0, places));
     for (const [partition, count] of counts) partition.logEnd += count;
     network.reveal(this.#connection, 'produce', written);
+
+    const { workload } = story;
+    const isInTransaction = workload.kind === 'transactions' && network.now % workload.everySeconds !== 0;
+    if (!isInTransaction) for (const partition of partitions) partition.lastStableOffset = partition.logEnd;
   }
 
   #drawRecordCount({ writes }: Topic): number {

@@ -63,6 +63,8 @@ export const properties: readonly Property[] = [
     faultOf: lostStall,
   },
   { name: 'no reported stall includes a commit', appliesTo: () => true, faultOf: inventedStall },
+  { name: 'long transactions and whole files raise no alarm', appliesTo: (truth) => truth.isHealthyWithLargeSteps, faultOf: falseAlarm },
+  { name: "a stall's lag was reached at one time", appliesTo: () => true, faultOf: excessivePeakLag },
 ];
 
 /** The right verdict for a group that is clearly stalled or clearly healthy. Null for all others. */
@@ -119,6 +121,11 @@ function excessiveLag({ summary, traffic }: Answers, truth: Truth): string | nul
     if (shownLag > maxLag + MARGIN_RECORDS) return `lag ${shownLag} in ${topic}, but truly at most ${maxLag}`;
   }
   return null;
+}
+
+function excessivePeakLag({ cutSummary }: Answers, { peakLag }: Truth): string | null {
+  const stall = cutSummary.problems.find(({ code, count }) => code === 'consumer-stopped' && count > peakLag);
+  return stall ? `its lag reached ${stall.count}, but truly at most ${peakLag}` : null;
 }
 
 function differenceInRows({ summary, traffic }: Answers): string | null {

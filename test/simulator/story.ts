@@ -17,7 +17,11 @@ export type Workload =
   /** Starts on a schedule, reads everything, and leaves. */
   | { readonly kind: 'job'; readonly everySeconds: number }
   /** Takes all fetched records, works on them without polling, and then commits. */
-  | { readonly kind: 'batches'; readonly batchSeconds: number };
+  | { readonly kind: 'batches'; readonly batchSeconds: number }
+  /** A stream with read_committed, whose producer ends its transaction at an interval. */
+  | { readonly kind: 'transactions'; readonly everySeconds: number }
+  /** Writes each partition to files, and commits its full files at an interval. */
+  | { readonly kind: 'files'; readonly everySeconds: number; readonly recordsPerFile: number };
 
 /** What can happen to a member. events.ts defines each. */
 export type EventKind = 'hangs' | 'pauses' | 'recovers' | 'slows down' | 'speeds up' | 'exits' | 'is killed' | 'restarts';
@@ -56,6 +60,8 @@ export function describeStory({ client, assignor, hostCount, topics, workload, e
   ];
   if (workload.kind === 'job') parts.push(`a job every ${workload.everySeconds} s`);
   if (workload.kind === 'batches') parts.push(`batches of ${workload.batchSeconds} s`);
+  if (workload.kind === 'transactions') parts.push(`transactions of ${workload.everySeconds} s`);
+  if (workload.kind === 'files') parts.push(`files of ${workload.recordsPerFile} records, committed every ${workload.everySeconds} s`);
   parts.push(...events.map(({ at, host, kind }) => `host ${host} ${kind} at ${at}`));
   if (move) parts.push(`broker 2 coordinates from ${move.from} to ${move.to}${move.isAnnounced ? '' : ', unannounced'}`);
 

@@ -47,6 +47,24 @@ export class Truth {
     return this.story.workload.kind === 'stream' && this.story.events.length === 0;
   }
 
+  get isHealthyWithLargeSteps(): boolean {
+    const { workload, events } = this.story;
+    return (workload.kind === 'transactions' || workload.kind === 'files') && events.length === 0;
+  }
+
+  /** The group's highest total lag at one time in the view. A commit follows the writes of its tick, so those count too. */
+  get peakLag(): number {
+    let peak = 0;
+    for (let time = this.story.view.from; time <= this.end; time += TICK_SECONDS) {
+      const lagBeforeCommit = (partition: Partition) => {
+        const { committed, lag } = partition.sampleAt(time);
+        return committed + lag - partition.sampleAt(time - TICK_SECONDS).committed;
+      };
+      peak = Math.max(peak, sumOf(this.#partitions, lagBeforeCommit));
+    }
+    return peak;
+  }
+
   /** A long batch looks like a hang, unless the view shows earlier ones. Three commits enclose two of them. */
   get showsHealthyBatches(): boolean {
     const { workload, events, view } = this.story;
