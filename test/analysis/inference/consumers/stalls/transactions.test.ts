@@ -7,6 +7,8 @@ import { scratchFile } from '../../../../helpers/scratch.ts';
 
 /** A transaction begins after this second. */
 const BEGINS_AT = 40;
+/** A bit in the attributes of a batch. */
+const TRANSACTIONAL = 0x10;
 /** Ten records are written every 5 s. */
 const logEndAt = (second: number) => 10 * (second / 5 + 1);
 
@@ -20,7 +22,9 @@ interface Story {
 
 function captureOfStory({ seconds, transactionEndsAt = Infinity, writesUntil = seconds, advancesUntil = BEGINS_AT }: Story) {
   const stableOffsetAt = (second: number) => logEndAt(second >= transactionEndsAt ? second : Math.min(second, BEGINS_AT));
-  const producerScript = everySecond(writesUntil / 5 + 1, (count) => writes(5 * count, 10 * count));
+  const producerScript = everySecond(writesUntil / 5 + 1, (count) =>
+    changed(writes(5 * count, 10 * count, { attributes: TRANSACTIONAL }), { transactionalId: 'import' }),
+  );
   const readerScript = everySecond(seconds / 5 + 1, (count) => {
     const at = 5 * count;
     const offset = stableOffsetAt(at - 5);
