@@ -194,8 +194,12 @@ test('the body of summary does not deny the fetches of members that a filter lea
 });
 
 test('the body of summary says until when a group committed at its rate', async (t) => {
-  const text = await summaryOf(t, [member('scorer', 0), connectionOnPort('scorer', 9, heartbeat(40, 'scorer'))]);
-  t.regex(text, /10\/s committed until 22:13:39 · /);
+  const working = member('scorer', 0);
+  const later = connectionOnPort('scorer', 9, heartbeat(40, 'scorer'));
+  t.regex(await summaryOf(t, [{ ...working, script: [...working.script, ...later.script] }]), /10\/s committed until 22:13:39 · /);
+
+  // Between two connections, the member may have committed at a coordinator outside the capture.
+  t.regex(await summaryOf(t, [working, later]), /may lack its latest commits/);
 });
 
 test('the body of summary does not call a writer steady that paused once', async (t) => {
