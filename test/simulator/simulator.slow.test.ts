@@ -4,3 +4,15 @@ import { assertSeedsPass, firstSeeds } from './assert-seeds.ts';
 test('the judgement of 100 simulated groups agrees with the truth', async (t) => {
   await assertSeedsPass(t, firstSeeds(100));
 });
+
+test('an exit is a problem at a coordinator that no other client uses', async (t) => {
+  await assertSeedsPass(t, [593, 731]);
+});
+
+test('no lag is counted from the commit of a member that was replaced at an uncaptured coordinator', async (t) => {
+  await assertSeedsPass(t, [760, 995]);
+});
+
+test("a killed member's stall does not include its time at an uncaptured coordinator", async (t) => {
+  await assertSeedsPass(t, [953]);
+});

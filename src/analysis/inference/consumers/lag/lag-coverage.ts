@@ -6,6 +6,7 @@ import { groupOfMember } from '../../../entities/groups/memberships.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../../model/groups/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { showsAllBrokers } from '../../capture/capture-point.ts';
 import { interruptions } from '../../capture/interruptions.ts';
 import { isCutOffFromCoordinator } from '../../groups/sessions.ts';
 import { committerVisibleUntil, hiddenGapStart } from './committer-visibility.ts';
@@ -21,7 +22,11 @@ const FRESH_SECONDS = AUTO_COMMIT_MILLIS / 1000;
 export function commitsHiddenSince(model: Model, offset: CommittedOffset, end: number): number | null {
   // If a time filter has cut the offset's history short, `atEnd` is its state at the end of the capture.
   const finalOffset = offset.atEnd ?? offset;
-  const visibleUntil = Math.min(coordinatorVisibleUntil(model, finalOffset, end), committerVisibleUntil(model, finalOffset, end));
+  const visibleUntil = Math.min(
+    coordinatorVisibleUntil(model, finalOffset, end),
+    committerVisibleUntil(model, finalOffset, end),
+    committerCutOffAt(model, finalOffset, end) ?? end,
+  );
 
   // A later response with the offset, such as to a monitoring tool's OffsetFetch, would reveal a commit too.
   const lastSeenAt = secondsAt(finalOffset.committed.lastSeenAt);
@@ -35,11 +40,27 @@ export function commitsHiddenSince(model: Model, offset: CommittedOffset, end: n
 }
 
 /** With a time filter: an offset that was first seen after `end` may have been committed earlier, at a coordinator outside the capture. */
-function gapBeforeLaterCommit(model: Model, { atEnd, member, committed }: CommittedOffset, end: number): number | null {
+function gapBeforeLaterCommit(model: Model, offset: CommittedOffset, end: number): number | null {
+  const { atEnd, member, committed } = offset;
   if (atEnd === undefined || member === null || atEnd.committed.value === committed.value) return null;
 
-  const gapStart = hiddenGapStart(model, member, secondsAt(committed.lastSeenAt));
+  const gapStart = hiddenGapStart(model, member, secondsAt(committed.lastSeenAt)) ?? committerCutOffAt(model, offset, end);
   return gapStart !== null && gapStart < end ? gapStart : null;
+}
+
+/**
+ * The last request of the member that committed an offset, if it was then cut off from its coordinator and only other members came back;
+ * otherwise null. In between, the group may have committed at a broker outside the capture.
+ */
+function committerCutOffAt(model: Model, { member, group, committed }: CommittedOffset, end: number): number | null {
+  if (member === null || showsAllBrokers(model) || !isCutOffFromCoordinator(member, end)) return null;
+
+  const lostAt = secondsOf(member.lastRequest.answeredAt);
+  if (secondsAt(committed.lastSeenAt) > lostAt) return null;
+
+  // A member that kept its connection, or reconnected at once, shows that the coordinator did not move.
+  const returnedAt = secondsAt(lastActiveMembers(model).get(group)?.connectedSince);
+  return returnedAt - lostAt > FRESH_SECONDS ? lostAt : null;
 }
 
 /** When capturing stopped after an offset was last seen; null if it went on until `end`. The group may have committed during the break. */

@@ -109,6 +109,9 @@ function isAbandoned(model: Model, stall: ProvenStall, group: GroupState): boole
   if (state !== 'left' && state !== 'silent') return false;
   if (!wouldShowRequests(model, committedOffset, owner, stall.to)) return false;
 
+  // Before it stopped, the consumer may have advanced the offset at a coordinator outside the capture.
+  if (owner !== null && hiddenGapStart(model, owner, secondsAt(committedOffset.committed.lastSeenAt)) !== null) return false;
+
   const lastRequestAt = secondsAt((owner?.lastRequest ?? committedOffset.lastCommit)?.answeredAt);
   if (isGroupFetching(model, committedOffset, { from: Math.max(stall.from, lastRequestAt), to: stall.to })) return false;
 
