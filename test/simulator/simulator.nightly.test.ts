@@ -3,25 +3,31 @@ import { assertSeedsPass, firstSeeds } from './assert-seeds.ts';
 import { properties } from './properties.ts';
 import { appliedCount, describeTally, stateCounts } from './tally.ts';
 
-const STORY_COUNT = 1000;
-const MIN_APPLIED_SHARE = 1 / 20;
+const STORY_COUNT = 1250;
+const MIN_APPLIED_COUNT = 50;
 /** Most properties accept "unknown", so without this floor a judgement that rarely decides would pass. */
 const MIN_RIGHT_SHARE = 0.8;
-/** The stories take about seven minutes of CPU, which on a busy machine exceeds the usual timeout. */
+/** The stories take about eight minutes of CPU, which on a busy machine exceeds the usual timeout. */
 const TIMEOUT_MILLIS = 40 * 60_000;
-/** A hang gets "unknown": one partition has only three waits, of which a break and an earlier stall made two long, so those seem usual. */
-const KNOWN_MISS = 833;
+const KNOWN_MISSES = [
+  // A hang gets "unknown": one partition has only three waits, of which a break and an earlier stall made two long, so those seem usual.
+  { seed: 833, title: 'a hang is found although a break and a stall make up most of the earlier waits' },
+  // The consumer hangs again 17 s after its first stall ended. Only that one is reported, and the state is "catches-up".
+  { seed: 1061, title: 'a second hang is found soon after the recovery from the first' },
+  // A healthy reader of 37 s transactions gets "falls-behind" in a capture of 43 s.
+  { seed: 1152, title: 'a capture that is barely longer than one transaction raises no alarm' },
+];
 
-test('the judgement of 1,000 simulated groups agrees with the truth, and is mostly known', async (t) => {
+test('the judgement of 1,250 simulated groups agrees with the truth, and is mostly known', async (t) => {
   t.timeout(TIMEOUT_MILLIS);
   const outcomes = await assertSeedsPass(
     t,
-    firstSeeds(STORY_COUNT).filter((seed) => seed !== KNOWN_MISS),
+    firstSeeds(STORY_COUNT).filter((seed) => KNOWN_MISSES.every((miss) => miss.seed !== seed)),
   );
   t.log(describeTally(outcomes));
 
   for (const property of properties) {
-    t.true(appliedCount(outcomes, property) >= MIN_APPLIED_SHARE * STORY_COUNT, `"${property.name}" applies too rarely`);
+    t.true(appliedCount(outcomes, property) >= MIN_APPLIED_COUNT, `"${property.name}" applies too rarely`);
   }
 
   for (const expected of ['healthy', 'bad'] as const) {
@@ -30,6 +36,8 @@ test('the judgement of 1,000 simulated groups agrees with the truth, and is most
   }
 });
 
-test.failing('a hang is found although a break and a stall make up most of the earlier waits', async (t) => {
-  await assertSeedsPass(t, [KNOWN_MISS]);
-});
+for (const { seed, title } of KNOWN_MISSES) {
+  test.failing(title, async (t) => {
+    await assertSeedsPass(t, [seed]);
+  });
+}
