@@ -14,8 +14,6 @@ const KNOWN_MISSES = [
   { seed: 833, title: 'a hang is found although a break and a stall make up most of the earlier waits' },
   // The consumer hangs again 17 s after its first stall ended. Only that one is reported, and the state is "catches-up".
   { seed: 1061, title: 'a second hang is found soon after the recovery from the first' },
-  // A healthy reader of 37 s transactions gets "falls-behind" in a capture of 43 s.
-  { seed: 1152, title: 'a capture that is barely longer than one transaction raises no alarm' },
 ];
 
 test('the judgement of 1,250 simulated groups agrees with the truth, and is mostly known', async (t) => {

@@ -16,3 +16,7 @@ test('no lag is counted from the commit of a member that was replaced at an unca
 test("a killed member's stall does not include its time at an uncaptured coordinator", async (t) => {
   await assertSeedsPass(t, [953]);
 });
+
+test('a reader that is halfway through a transaction that has just ended raises no alarm', async (t) => {
+  await assertSeedsPass(t, [1152]);
+});

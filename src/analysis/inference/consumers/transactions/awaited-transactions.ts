@@ -17,6 +17,8 @@ export function awaitedTransaction(model: Model, consumed: ConsumedPartition, of
   const isAwaited = ({ firstOffset, endedAt }: BlockingTransaction) => {
     if (endedAt !== null && end - endedAt >= MIN_STALL_SECONDS) return false;
     if (firstOffset - offset > MAX_UNSEEN_MARKERS) return false;
+    // The group may have committed only the first of the records that the end of the transaction released.
+    if (endedAt !== null) return true;
     // Without a commit, `offset` is only an upper bound.
     return offset <= firstOffset || isWithoutCommit(consumed);
   };
