@@ -27,6 +27,8 @@ export async function traffic(captures: GivenCapture | readonly GivenCapture[], 
 }
 
 export interface TrafficAnswer extends Answer<TrafficRow> {
+  /** With `type`, the rows of other types may be left out. */
+  rows(record: SummaryRecord, type?: TrafficRow['type']): Iterable<TrafficRow>;
   /** A query over the traffic, after the captures have been read. */
   query(record: SummaryRecord): TrafficQuery;
   /** Queries the traffic so far, while reading is in progress. The query and the scope may be used only until `use` returns. */
@@ -62,13 +64,23 @@ export function trafficAnswer({ filter: options = {} }: Pick<ReadSettings, 'filt
       pass.report(diagnostics);
       reportUnnamed(scope, diagnostics);
     },
-    rows(record) {
+    rows(record, type) {
       withInferredNodeIds(pass.observer.finish(record));
       const asked = new TrafficQuery(scope);
       // CSV output iterates over the rows several times, and would have to buffer the rows of a plain generator.
-      return { [Symbol.iterator]: () => asked.rows() };
+      return { [Symbol.iterator]: () => (type === undefined ? asked.rows() : rowsOfTypeOrAll(asked, type)) };
     },
   };
+}
+
+/** If there is no row of the type, the others show whether the filter matched anything. */
+function* rowsOfTypeOrAll(query: TrafficQuery, type: TrafficRow['type']): Generator<TrafficRow> {
+  let isEmpty = true;
+  for (const row of query.rows(type)) {
+    isEmpty = false;
+    yield row;
+  }
+  if (isEmpty) yield* query.rows();
 }
 
 function reportUnnamed({ model, filteredCounts, filter }: Scope, diagnostics: DiagnosticSink): void {

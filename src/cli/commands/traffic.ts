@@ -26,7 +26,7 @@ export async function run(parsed: Arguments<typeof trafficOptions>, streams: Str
     const rows: TrafficAnswer['rows'] = (record) => {
       unread = record.unread;
       if (isScreen) return candidateRows(answer.screenRows(record), leftOut);
-      if (!printsTables(parsed, streams) || parsed.rows === 'topic') return answer.rows(record);
+      if (!printsTables(parsed, streams) || parsed.rows === 'topic') return answer.rows(record, parsed.rows);
       return answer.query(record).tableRows(parsed.rows === undefined);
     };
     const showScreen: ShowRows<TrafficRow> = (shown, printer, cells) => {

@@ -54,13 +54,14 @@ export class TrafficQuery {
     this.#rowBuilder = new FlowRowBuilder(scope);
   }
 
-  /** All rows, without folding. */
-  *rows(): Generator<TrafficRow> {
-    yield* this.topics();
-    yield* this.flows();
-    yield* this.partitions();
-    yield* this.groups();
-    yield* this.lags();
+  /** All rows, or those of one type, without folding. */
+  *rows(type?: TrafficRow['type']): Generator<TrafficRow> {
+    const isWanted = (each: TrafficRow['type']) => type === undefined || type === each;
+    if (isWanted('topic')) yield* this.topics();
+    if (isWanted('flow')) yield* this.flows();
+    if (isWanted('partition')) yield* this.partitions();
+    if (isWanted('group')) yield* this.groups();
+    if (isWanted('lag')) yield* this.lags();
   }
 
   /** The rows for full tables, which list each topic's flows instead of a topic row. With `mayFold`, very many flows are folded. */
