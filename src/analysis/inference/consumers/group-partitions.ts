@@ -53,6 +53,7 @@ export class GroupPartitions {
   readonly #end: number | null;
   readonly #offsets: readonly CommittedOffset[];
   readonly #offsetsByGroup: ReadonlyMap<Group, readonly CommittedOffset[]>;
+  readonly #offsetsByTopic = new Map<Group, ReadonlyMap<Topic, readonly CommittedOffset[]>>();
   readonly #growingLogs: ReadonlyMap<Topic, readonly PartitionLog[]>;
   readonly #unsubscribedTopics = new Map<Group, ReadonlySet<Topic>>();
 
@@ -105,7 +106,9 @@ export class GroupPartitions {
     if (server === undefined) return [];
 
     const visibleFrom = Math.max(commitsVisibleFrom(model, members), lastResumedAt(model, end));
-    const offsetByPartition = new Map(this.#offsetsByGroup.get(group)?.map((offset) => [offset.partition, offset]));
+    const offsetByPartition = new Map<Partition, CommittedOffset>();
+    for (const offset of this.#offsetsByGroup.get(group) ?? []) offsetByPartition.set(offset.partition, offset);
+
     // Away from the coordinator, the capture may lack other members and their commits. So keep only the logs that this group was seen to
     // fetch: somebody fetched from the log, and no other group reads its topic.
     const isAtCoordinator = isCapturedAtCoordinator(model, { group, server });
@@ -130,7 +133,7 @@ export class GroupPartitions {
   }
 
   #offsetsByTopicOf(group: Group): ReadonlyMap<Topic, readonly CommittedOffset[]> {
-    return groupBy(this.#offsetsByGroup.get(group) ?? [], ({ topic }) => topic);
+    return getOrCreate(this.#offsetsByTopic, group, () => groupBy(this.#offsetsByGroup.get(group) ?? [], ({ topic }) => topic));
   }
 
   #topicsReadBy(group: Group, members: readonly Member[]): Topic[] {

@@ -1,8 +1,9 @@
 import { maxOf } from '../../../../base/collections.ts';
 import { type CommittedOffset, firstUncommittedOffset, hasKnownValue } from '../../../entities/consumers/offsets.ts';
+import { positionsOf } from '../../../entities/consumers/positions.ts';
 import type { Partition, PartitionLog } from '../../../entities/topics/topics.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
-import type { Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 import type { Gauge } from '../../../model/statistics/gauge.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
 import type { BlockingTransaction } from '../../../model/traffic/traffic-entries.ts';
@@ -71,8 +72,15 @@ function committedPartition(model: Model, committedOffset: CommittedOffset, cons
   return { partition, consumer, committed, committedAt, knownFrom, logEnd, offset, status, transaction };
 }
 
+const partitionsWithReset = memoized(
+  (model) => new Set(positionsOf(model).flatMap(({ reset, partition }) => (reset === null ? [] : partition))),
+);
+
 /** When the group committed its last jump forward after OFFSET_OUT_OF_RANGE; null if it committed none. */
 function skipCommittedAt(model: Model, committedOffset: CommittedOffset): number | null {
+  // Resets are rare, and `positionsOfGroup` indexes the positions of all partitions.
+  if (!partitionsWithReset(model).has(committedOffset.partition)) return null;
+
   const skips = positionsOfGroup(model, committedOffset).flatMap(({ reset }) => (reset !== null && reset.to > reset.from ? reset : []));
   if (skips.length === 0) return null;
 
