@@ -12,32 +12,6 @@ export interface DeliveredRange {
   readonly lastEpoch: number;
 }
 
-/** Most connections read a partition without a gap or a repeat. They need only one range, which takes a third of the memory. */
-export type Delivered = DeliveredRange | DeliveredRanges;
-
-/** Adds the range of a response. It may change and return `delivered`. */
-export function withRange(delivered: Delivered | null, range: DeliveredRange): Delivered | null {
-  if (range.to <= range.from) return delivered;
-  if (delivered === null) return range;
-
-  if (!(delivered instanceof DeliveredRanges) && delivered.to === range.from) {
-    const { from, records, firstEpoch } = delivered;
-    return { from, to: range.to, records: records + range.records, firstEpoch, lastEpoch: range.lastEpoch };
-  }
-
-  const ranges = asRanges(delivered);
-  ranges.add(range);
-  return ranges;
-}
-
-function asRanges(delivered: Delivered): DeliveredRanges {
-  if (delivered instanceof DeliveredRanges) return delivered;
-
-  const ranges = new DeliveredRanges();
-  ranges.add(delivered);
-  return ranges;
-}
-
 /** Which offsets of a partition were delivered, and how many records were delivered again. */
 export class DeliveredRanges {
   /** Sorted, with a gap between any two. */
@@ -51,8 +25,7 @@ export class DeliveredRanges {
   hasEpochConflict = false;
 
   /** What several connections got together. */
-  static union(ofConnections: readonly Delivered[]): DeliveredRanges {
-    const parts = ofConnections.map(asRanges);
+  static union(parts: readonly DeliveredRanges[]): DeliveredRanges {
     const union = new DeliveredRanges();
     for (const part of parts) {
       union.repeatedRecords += part.repeatedRecords;
@@ -66,6 +39,8 @@ export class DeliveredRanges {
   }
 
   add(range: DeliveredRange): void {
+    if (range.to <= range.from) return;
+
     // Nearly every response continues the previous one, and needs no sorting.
     const last = this.ranges.at(-1);
     this.ranges = last?.to === range.from ? this.ranges.with(-1, this.merge(last, range)) : this.mergeAll([...this.ranges, range]);

@@ -6,7 +6,7 @@ import { Gauge } from '../statistics/gauge.ts';
 import { MIN_PAUSE_SECONDS } from '../statistics/gauge-intervals.ts';
 import type { Resolution } from '../statistics/resolution.ts';
 import type { Fetched } from '../traffic/traffic-events.ts';
-import { type Delivered, withRange } from './delivered-ranges.ts';
+import { DeliveredRanges } from './delivered-ranges.ts';
 import { freezeWaitEnd, type SessionRun, type StableOffsetWait, trackWait, wholeMillis } from './stable-offset-waits.ts';
 
 // Methods use `private` here, because a #method adds a word of memory to each of many instances.
@@ -69,7 +69,7 @@ export class StoredFetchPosition {
   /** The highest offset at which a response with records ended. */
   furthestOffset = -1;
   /** Null until a batch is delivered. */
-  delivered: Delivered | null = null;
+  delivered: DeliveredRanges | null = null;
   /** The first offset between `deliveredFrom` and `furthestOffset` that was delivered again; -1 if there is none. */
   firstRedeliveredOffset = -1;
   /**
@@ -164,8 +164,8 @@ export class StoredFetchPosition {
     // The consumer discards the records below its fetch offset, so they are no repeats.
     const from = Math.max(this.offset, batches.firstOffset);
     const records = Math.max(0, batches.records - (from - batches.firstOffset));
-    const range = { from, to: batches.nextOffset, records, firstEpoch: batches.firstLeaderEpoch, lastEpoch: batches.leaderEpoch };
-    this.delivered = withRange(this.delivered, range);
+    this.delivered ??= new DeliveredRanges();
+    this.delivered.add({ from, to: batches.nextOffset, records, firstEpoch: batches.firstLeaderEpoch, lastEpoch: batches.leaderEpoch });
   }
 
   /** Handles a response with records. */
