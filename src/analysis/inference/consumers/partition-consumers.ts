@@ -65,7 +65,7 @@ export function committedOffsetsOfConsumer(model: Model, { request: { client }, 
   return candidates.filter((offset) => mayFetchFor(model, client, offset));
 }
 
-function mayFetchFor(model: Model, client: Client, { group, lastCommit }: GroupInPartition): boolean {
+export function mayFetchFor(model: Model, client: Client, { group, lastCommit }: GroupInPartition): boolean {
   return lastCommit?.client === client || isMemberOf(model, client, group);
 }
 

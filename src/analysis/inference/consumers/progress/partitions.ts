@@ -1,4 +1,4 @@
-import { maxOf } from '../../../../base/collections.ts';
+import { groupBy, maxOf } from '../../../../base/collections.ts';
 import { type CommittedOffset, firstUncommittedOffset, hasKnownValue } from '../../../entities/consumers/offsets.ts';
 import { positionsOf } from '../../../entities/consumers/positions.ts';
 import type { Partition, PartitionLog } from '../../../entities/topics/topics.ts';
@@ -14,7 +14,7 @@ import type { PartitionWithoutCommit } from '../group-partitions.ts';
 import { isWithoutCommit } from '../group-partitions.ts';
 import { commitsHiddenSince } from '../lag/lag-coverage.ts';
 import { isLogEndOld } from '../lag/log-end-age.ts';
-import { positionsOfGroup } from '../partition-consumers.ts';
+import { mayFetchFor } from '../partition-consumers.ts';
 import type { Consumer } from '../stalls/consumer.ts';
 import { changedAt, rewindsAmong } from '../stalls/offset-changes.ts';
 import { awaitedTransaction } from '../transactions/awaited-transactions.ts';
@@ -72,16 +72,18 @@ function committedPartition(model: Model, committedOffset: CommittedOffset, cons
   return { partition, consumer, committed, committedAt, knownFrom, logEnd, offset, status, transaction };
 }
 
-const partitionsWithReset = memoized(
-  (model) => new Set(positionsOf(model).flatMap(({ reset, partition }) => (reset === null ? [] : partition))),
-);
+/** The jumps forward after OFFSET_OUT_OF_RANGE. */
+const skipsByPartition = memoized((model) => {
+  const skips = positionsOf(model).flatMap(({ partition, request, reset }) =>
+    reset !== null && reset.to > reset.from ? { partition, client: request.client, to: reset.to } : [],
+  );
+  return groupBy(skips, ({ partition }) => partition);
+});
 
-/** When the group committed its last jump forward after OFFSET_OUT_OF_RANGE; null if it committed none. */
+/** When the group committed its last skip; null if it committed none. */
 function skipCommittedAt(model: Model, committedOffset: CommittedOffset): number | null {
-  // Resets are rare, and `positionsOfGroup` indexes the positions of all partitions.
-  if (!partitionsWithReset(model).has(committedOffset.partition)) return null;
-
-  const skips = positionsOfGroup(model, committedOffset).flatMap(({ reset }) => (reset !== null && reset.to > reset.from ? reset : []));
+  const allSkips = skipsByPartition(model).get(committedOffset.partition) ?? [];
+  const skips = allSkips.filter(({ client }) => mayFetchFor(model, client, committedOffset));
   if (skips.length === 0) return null;
 
   const lastSkippedOffset = maxOf(skips, ({ to }) => to) - 1;
