@@ -1,6 +1,7 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { brokerAt } from '../../entities/brokers/brokers.ts';
+import { steadySince } from '../../model/groups/members.ts';
 import { type Participant, PENDING_GENERATION } from '../../model/groups/participants.ts';
 import type { Model } from '../../model/model.ts';
 
@@ -16,10 +17,10 @@ export function generationsOf(model: Model, participants: readonly Participant[]
     .flatMap(splitByLeader);
 }
 
-/** Whether a member no longer waits for its unanswered JoinGroup: it has since got a new generation or connection (`steadySince`). */
+/** Whether a member no longer waits for its unanswered JoinGroup: it has since got a new generation or connection. */
 function hasAbandonedJoin({ generation, member, join }: Participant): boolean {
   if (generation !== PENDING_GENERATION || member === undefined || join === undefined) return false;
-  return isAfter(member.steadySince, join.sentAt);
+  return isAfter(steadySince(member), join.sentAt);
 }
 
 /**

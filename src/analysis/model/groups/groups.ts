@@ -75,7 +75,6 @@ export class Groups extends PerClusterStore {
     const hasNewGeneration = generation > member.generation;
     if (hasNewGeneration) member.generationSince = request.answeredAt;
     if (hasReconnected || hasNewGeneration) {
-      member.steadySince = request.answeredAt;
       // Generations are stored per coordinator, and a new connection may lead to another coordinator.
       this.#generations.record(request, groupId, generation, isNew);
     }
@@ -102,10 +101,7 @@ export class Groups extends PerClusterStore {
     changes.saveFields(member);
     if (isBefore(request.sentAt, member.lastRequest.answeredAt)) return member;
 
-    if (isReconnection(member, request)) {
-      member.steadySince = request.sentAt;
-      markReconnected(member, request);
-    }
+    if (isReconnection(member, request)) markReconnected(member, request);
     recordSilence(member, request);
     member.lastRequest = request;
     return member;

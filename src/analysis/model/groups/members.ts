@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import type { Span } from '../../../request/instants.ts';
+import { isAfter, type Span } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { isConnected } from '../memory/bounded-map.ts';
 
@@ -61,8 +61,6 @@ export class Member {
   hasStatedTimeouts = false;
   /** The interval that the coordinator prescribes (KIP-848); null for a classic member. */
   heartbeatIntervalMillis: number | null = null;
-  /** Since this time the member has had the same generation and the same connection to its coordinator. */
-  steadySince: PacketPosition;
   /** Since this time the member has had the same connection to its coordinator, in any generation. */
   connectedSince: PacketPosition;
   /** Since this time the member has had the same generation, on any connection. */
@@ -103,8 +101,13 @@ export class Member {
     this.id = this.firstId = id;
     this.request = this.lastRequest = request;
     this.isNew = isNew;
-    this.steadySince = this.connectedSince = this.generationSince = request.answeredAt;
+    this.connectedSince = this.generationSince = request.answeredAt;
   }
+}
+
+/** Since this time the member has had the same generation and the same connection to its coordinator. */
+export function steadySince({ connectedSince, generationSince }: Member): PacketPosition {
+  return isAfter(generationSince, connectedSince) ? generationSince : connectedSince;
 }
 
 /** Whether a member is still in its group and connected, as far as the capture has been read. */

@@ -10,7 +10,7 @@ import { POLL_KEY } from '../../../inference/groups/member-libraries.ts';
 import type { PollGap } from '../../../inference/groups/poll-intervals.ts';
 import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
 import { kindOfMember, WORKER_POLL_KEY } from '../../../inference/groups/timeouts.ts';
-import { AUTO_COMMIT_MILLIS } from '../../../model/groups/members.ts';
+import { AUTO_COMMIT_MILLIS, steadySince } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
@@ -90,7 +90,7 @@ export function describePollTimeouts(
 
 /** The packet that is closest to a member's last poll. Without one, it is the member's latest rebalance or reconnection. */
 function lastSignOfPoll({ member, gap }: PollTimeout): PacketPosition {
-  return gap?.from ?? member.steadySince;
+  return gap?.from ?? steadySince(member);
 }
 
 /** A consumer leaves one poll interval after its last poll, which may be long after the last packet that suggests one. */
