@@ -2,6 +2,7 @@
 // this file records, for one query, who is waiting for which server. The pending requests don't count as traffic yet.
 
 import { utf8Text } from '../../../base/wire/text.ts';
+import { withoutMalformed } from '../../../contract/exchange-status.ts';
 import type { PendingExchange } from '../../../dissection/interfaces.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import type { Unanswered } from '../../model/connections/connections.ts';
@@ -37,7 +38,7 @@ export function previewPendingRequests(
     changes.push(model.connections.unanswered, unanswered);
     if (decoded === null) continue;
 
-    const exchange = new ReadExchange(request, decoded, connectionState);
+    const exchange = new ReadExchange(request, withoutMalformed(decoded), connectionState);
     completeUnanswered(exchange, unanswered);
     previewMemberRequest(exchange, model.groups, changes);
 
