@@ -38,12 +38,12 @@ export function hasCommittedBeyond(model: Model, group: Group, rewinds: readonly
   return rewinds.some(({ partition, offset }) => (committedByPartition.get(partition) ?? 0) > offset);
 }
 
-const readsByGroup = memoized((model) => {
+const readsBySoleGroup = memoized((model) => {
   const reads = flowsOf(model).filter(({ role }) => role === 'consumer');
   return groupBy(reads, (flow) => soleGroupOfFlow(model, flow));
 });
 
 export function repeatedRecordsSentence(model: Model, group: Group): Message | null {
-  const count = countRereadRecords(model, readsByGroup(model).get(group) ?? []);
+  const count = countRereadRecords(model, readsBySoleGroup(model).get(group) ?? []);
   return count && message`in the whole capture, ${fetchedAgainText(count, say.pluralize(count.records, 'record'))}`;
 }
