@@ -239,6 +239,11 @@ export function guessByTopic<Item extends { readonly topic: Topic }>(topic: Topi
   return matches.length === 1 ? matches[0] : undefined;
 }
 
+/** Identifies a client and a topic, to join a flow with other facts about them, such as deliveries and fetch positions. */
+export function flowKey({ request, topic }: Pick<Flow, 'request' | 'topic'>): string {
+  return `${request.client.serial} ${topic.serial}`;
+}
+
 const followedTopics = topicsWithFlow(({ role }) => role === 'follower');
 const transactionalTopics = topicsWithFlow((flow) => flow.transactionsCommitted + flow.transactionsAborted > 0);
 

@@ -1,7 +1,7 @@
 import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { positionsOf } from '../../entities/consumers/positions.ts';
 import { truncatedLeaderships } from '../../entities/replication/truncations.ts';
-import type { Flow, Partition } from '../../entities/topics/topics.ts';
+import { type Flow, flowKey, type Partition } from '../../entities/topics/topics.ts';
 import { DeliveredRanges } from '../../model/consumers/delivered-ranges.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { replacementsOf } from '../topics/replacements.ts';
@@ -42,15 +42,13 @@ interface PartitionRead {
   readonly delivered: DeliveredRanges;
 }
 
-const keyOf = ({ request, topic }: Pick<Flow, 'request' | 'topic'>) => `${request.client.serial} ${topic.serial}`;
-
 const positionsByFlow = memoized((model) => {
   const positions = positionsOf(model).filter(({ delivered }) => delivered !== null);
-  return groupBy(positions, keyOf);
+  return groupBy(positions, flowKey);
 });
 
 function partitionReads(model: Model, flows: readonly Flow[]): PartitionRead[] {
-  const positions = unique(flows, keyOf).flatMap((key) => positionsByFlow(model).get(key) ?? []);
+  const positions = unique(flows, flowKey).flatMap((key) => positionsByFlow(model).get(key) ?? []);
   const positionsByPartition = groupBy(positions, ({ partition }) => partition);
   return Array.from(positionsByPartition, ([partition, itsPositions]) => ({
     partition,

@@ -3,9 +3,9 @@
 
 import { getOrCreate, groupBy } from '../../../base/collections.ts';
 import { brokerAt } from '../../entities/brokers/brokers.ts';
+import { flowKey } from '../../entities/topics/topics.ts';
 import { isCommittedOffset } from './consumers/offset-lag.ts';
 import type { ScopeFacts } from './scope-facts.ts';
-import { flowKey } from './traffic/flow-totals.ts';
 
 /** Caches a value that all pages share. */
 export function oncePerCapture<Value>(derive: (facts: ScopeFacts) => Value): (facts: ScopeFacts) => Value {

@@ -6,7 +6,7 @@ import { errorNames } from '../../../protocol/schema/error-codes.ts';
 import { messageText, withMessages } from '../../../wording/message.ts';
 import type { ServiceFlowRow } from '../../../wording/service-rows.ts';
 import { type ShareDelivery, shareDeliveriesIn, totalDeliveries } from '../../entities/consumers/shares.ts';
-import type { Flow } from '../../entities/topics/topics.ts';
+import { type Flow, flowKey } from '../../entities/topics/topics.ts';
 import { codecsText, plus, sumOfFlows } from '../../entities/traffic.ts';
 import { soleGroupOfFlow } from '../../inference/consumers/consumer-groups.ts';
 import { type ClientService, serviceCell } from '../../names/services.ts';
@@ -14,7 +14,7 @@ import type { Scope } from '../../scope/scope.ts';
 import { rounded } from '../shared/consumers/lag.ts';
 import { hostText } from '../shared/tables/host-text.ts';
 import { topicFields } from '../shared/topics/topic-fields.ts';
-import { flowKey, isCounted, totalOfRole } from '../shared/traffic/flow-totals.ts';
+import { isCounted, totalOfRole } from '../shared/traffic/flow-totals.ts';
 import { bytesOverTime } from '../shared/traffic/over-time.ts';
 
 const NAMED_PRODUCERS = 3;

@@ -3,13 +3,12 @@ import { compareTimes, isBefore } from '../../../../request/instants.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import type { ShareDelivery } from '../../../entities/consumers/shares.ts';
-import type { Flow, Partition } from '../../../entities/topics/topics.ts';
+import { type Flow, flowKey, type Partition } from '../../../entities/topics/topics.ts';
 import type { OffsetKind, SeenOffset } from '../../../model/details/partitions.ts';
 import * as say from '../../../names/say.ts';
 import { rangeMessage } from '../../../wording/range.ts';
 import { deliveriesByFlow, offsetsByFlow } from '../../shared/lookups.ts';
 import type { ScopeFacts, SeenOffsets } from '../../shared/scope-facts.ts';
-import { flowKey } from '../../shared/traffic/flow-totals.ts';
 
 /**
  * The kinds of offset that a client can look up with OffsetFetch or ListOffsets, in order of precedence. If it began at offset 0, and 0 was

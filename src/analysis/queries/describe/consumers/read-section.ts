@@ -2,7 +2,7 @@ import { sumOf, unique } from '../../../../base/collections.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { totalDeliveries } from '../../../entities/consumers/shares.ts';
-import type { Flow, Partition } from '../../../entities/topics/topics.ts';
+import { type Flow, flowKey, type Partition } from '../../../entities/topics/topics.ts';
 import { partialConsumersOf } from '../../../inference/consumers/partial-consumers.ts';
 import { countRereadRecords } from '../../../inference/consumers/reread-records.ts';
 import * as say from '../../../names/say.ts';
@@ -13,7 +13,6 @@ import { quantityColumn } from '../../shared/tables/quantity.ts';
 import { table } from '../../shared/tables/table.ts';
 import { type Column, prefixedWith } from '../../shared/tables/table-column.ts';
 import { volumeOf } from '../../shared/traffic/flow-counts.ts';
-import { flowKey } from '../../shared/traffic/flow-totals.ts';
 import {
   commonHostNote,
   compressionColumn,

@@ -2,12 +2,11 @@ import { sumOf } from '../../../../base/collections.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { duplicatesOf } from '../../../entities/producers/duplicates.ts';
 import { topicsWrittenBy } from '../../../entities/producers/producers.ts';
-import type { Flow } from '../../../entities/topics/topics.ts';
+import { type Flow, flowKey } from '../../../entities/topics/topics.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../names/say.ts';
 import { indexedLookup, sentByFlow } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
-import { flowKey } from '../../shared/traffic/flow-totals.ts';
 import type { FlowView } from '../traffic/flow-rows.ts';
 
 type Duplicates = ReturnType<typeof duplicatesOf>[number];

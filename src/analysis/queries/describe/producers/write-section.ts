@@ -1,7 +1,7 @@
 import { maxOf, sumOf, unique } from '../../../../base/collections.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
-import type { Flow } from '../../../entities/topics/topics.ts';
+import { type Flow, flowKey } from '../../../entities/topics/topics.ts';
 import { isPastTimeout } from '../../../inference/brokers/waits.ts';
 import { lacksResponses, type UnconfirmedRecords } from '../../../model/details/partitions.ts';
 import * as say from '../../../names/say.ts';
@@ -12,7 +12,6 @@ import { countOrLowerBound, type Quantity, quantityColumn } from '../../shared/t
 import { table } from '../../shared/tables/table.ts';
 import { type Column, prefixedWith } from '../../shared/tables/table-column.ts';
 import { ABNORMAL_WEIGHT } from '../../shared/tables/table-rows.ts';
-import { flowKey } from '../../shared/traffic/flow-totals.ts';
 import {
   commonHostNote,
   compressionColumn,

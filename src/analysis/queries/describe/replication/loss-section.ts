@@ -2,6 +2,7 @@ import { groupByFields, sumOf } from '../../../../base/collections.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import type { RecordLoss } from '../../../entities/replication/losses.ts';
+import { flowKey } from '../../../entities/topics/topics.ts';
 import * as say from '../../../names/say.ts';
 import { rangeMessage } from '../../../wording/range.ts';
 import { indexedLookup } from '../../shared/lookups.ts';
@@ -11,7 +12,6 @@ import { clientNames } from '../../shared/tables/cells.ts';
 import { countOrLowerBound, quantityColumn } from '../../shared/tables/quantity.ts';
 import { table } from '../../shared/tables/table.ts';
 import { prefixedWith, topicColumn } from '../../shared/tables/table-column.ts';
-import { flowKey } from '../../shared/traffic/flow-totals.ts';
 import type { FlowView } from '../traffic/flow-rows.ts';
 
 const lossesInFlows = indexedLookup(

@@ -1,7 +1,7 @@
 import { sumOf, unique } from '../../../../base/collections.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, type Message } from '../../../../wording/message.ts';
-import type { Flow, Partition } from '../../../entities/topics/topics.ts';
+import { type Flow, flowKey, type Partition } from '../../../entities/topics/topics.ts';
 import { OLD_RECORD_MILLIS, type RecordTimes } from '../../../model/details/record-times.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
@@ -10,7 +10,6 @@ import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { table } from '../../shared/tables/table.ts';
 import { prefixedWith } from '../../shared/tables/table-column.ts';
 import { ABNORMAL_WEIGHT } from '../../shared/tables/table-rows.ts';
-import { flowKey } from '../../shared/traffic/flow-totals.ts';
 import { omittedSection } from '../empty-sections.ts';
 import { type FlowView, nameColumns } from './flow-rows.ts';
 

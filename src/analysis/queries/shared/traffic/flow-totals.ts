@@ -6,11 +6,6 @@ import type { FlowRole } from '../../../model/traffic/traffic-events.ts';
 
 // A flow is what one client wrote to one topic, or read from it.
 
-/** Identifies a client and a topic, to join a flow with other facts about them, such as deliveries and fetch positions. */
-export function flowKey({ request, topic }: Pick<Flow, 'request' | 'topic'>): string {
-  return `${request.client.serial} ${topic.serial}`;
-}
-
 /**
  * Whether a flow's counts are known. If no record batch was seen, a count of 0 is trusted only if the flow had a response, and none of its
  * `records` fields was `uncounted`, that is, malformed or missing from the capture.

@@ -3,7 +3,7 @@
 import { maxOf } from '../../../../base/collections.ts';
 import type { Clause } from '../../../../contract/block-rows.ts';
 import { literal, message } from '../../../../wording/message.ts';
-import type { Flow } from '../../../entities/topics/topics.ts';
+import { type Flow, flowKey } from '../../../entities/topics/topics.ts';
 import { type ActivitySubject, blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import { coverageOf, onlyClientHost } from '../../../inference/capture/capture-point.ts';
 import { countRereadRecords } from '../../../inference/consumers/reread-records.ts';
@@ -13,7 +13,6 @@ import { fetchedAgainText } from '../../../wording/consumers/reread-count.ts';
 import { offsetsByFlow } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { volumeOf } from '../../shared/traffic/flow-counts.ts';
-import { flowKey } from '../../shared/traffic/flow-totals.ts';
 import { type Clauses, clause, hidesRequests, recordsText, unusualClause } from './clauses.ts';
 import { hasReachedLogEnd } from './fetch-progress.ts';
 

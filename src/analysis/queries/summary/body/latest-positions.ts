@@ -2,12 +2,11 @@
 
 import { groupBy } from '../../../../base/collections.ts';
 import type { FetchPosition } from '../../../entities/consumers/positions.ts';
-import type { Flow } from '../../../entities/topics/topics.ts';
+import { type Flow, flowKey } from '../../../entities/topics/topics.ts';
 import { hasDroppedAtLimit } from '../../../inference/capture/blind-spots.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
 import { oncePerCapture } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
-import { flowKey } from '../../shared/traffic/flow-totals.ts';
 
 const positionsByFlow = oncePerCapture(({ positions }) => groupBy([...positions.values()].flat(), flowKey));
 
