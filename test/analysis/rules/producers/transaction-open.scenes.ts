@@ -10,6 +10,21 @@ const waitsAt = (at: number, lastStableOffset: number, isolationLevel = 1) =>
   changed(reads(at, { offset: lastStableOffset, count: 0, highWatermark: 500, lastStableOffset }), { isolationLevel });
 const importer = connectionOnPort('importer', 1, inTransaction(0.5, 50));
 
+/** The consumer waits at one leader for `seconds`, and at the next one for another 5 s, until the transaction ends. */
+function waitsAcrossLeaderChange(seconds: number) {
+  const atOldLeader = consumerConnection(
+    everySecond(seconds + 1, (n) => waitsAt(n, 50)),
+    reads(seconds + 1, { offset: 50, count: 0, highWatermark: -1, errorCode: errorCodeOf('NOT_LEADER_OR_FOLLOWER') }),
+  );
+  const atNewLeader = connectionOnPort(
+    'reader',
+    3,
+    everySecond(4, (n) => waitsAt(seconds + 2 + n, 50)),
+    waitsAt(seconds + 6, 500),
+  );
+  return [atOldLeader, { ...atNewLeader, server: '10.0.0.2:9092' }];
+}
+
 export const scenes: readonly Scene[] = [
   {
     code: 'transaction-open',
@@ -83,6 +98,13 @@ export const scenes: readonly Scene[] = [
     ],
     expected: /^notice: .* was open for at least 14 s .* withheld at least 450 records [^.]*\.$/,
     nearMiss: [importer, consumerConnection(everySecond(16, (n) => waitsAt(n + 1, 50 + n)))],
+  },
+  {
+    code: 'transaction-open',
+    about: 'the wait goes on at a new leader, so the numbers from the old leader are lower bounds',
+    trigger: waitsAcrossLeaderChange(30),
+    expected: /^notice: .* blocked .* for at least 30 s \| .* withheld at least 450 records (?!.*until the transaction ended)/,
+    nearMiss: waitsAcrossLeaderChange(3),
   },
   {
     code: 'transaction-open',
