@@ -1,4 +1,4 @@
-import { groupBy, type NonEmpty, unique } from '../../base/collections.ts';
+import { groupBy, isNonEmpty, type NonEmpty, unique } from '../../base/collections.ts';
 import { hostOf } from '../../base/text/endpoint.ts';
 import * as quantities from '../../base/text/quantities.ts';
 import type { ValueKind } from '../../contract/value-kind.ts';
@@ -9,7 +9,15 @@ import type { Client } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { countClients } from '../../wording/client-count.ts';
 import { literal, type Message, message, messageText, term, typed } from '../../wording/message.ts';
-import { byServiceKey, type ClientOnHost, countedServiceId, isDefaultId, KnownIds, serviceName } from '../../wording/service-name.ts';
+import {
+  byServiceKey,
+  type ClientOnHost,
+  countedServiceId,
+  isDefaultId,
+  KnownIds,
+  serviceKey,
+  serviceName,
+} from '../../wording/service-name.ts';
 import { type Broker, brokerAt } from '../entities/brokers/brokers.ts';
 import { type Countable, countConnections } from '../entities/connections/connection-counts.ts';
 import type { Group } from '../entities/groups/groups.ts';
@@ -82,8 +90,17 @@ export function hostsInBrief(addresses: readonly string[]): Message {
 
 /** Groups clients under the names by which they are listed: their ids if there are few, otherwise their services, such as `cart-*`. */
 function groupByDisplayName(senders: readonly ClientOnHost[]): NonEmpty<ClientOnHost>[] {
-  const byId = groupBy(senders, ({ id }) => id);
-  return byId.size > MAX_UNFOLDED_IDS ? byServiceKey(senders, ({ id }) => id) : [...byId.values()];
+  if (hasEnoughIdsToFold(senders)) return byServiceKey(senders, ({ id }) => id);
+  return [...groupBy(senders, ({ id }) => id).values()];
+}
+
+function hasEnoughIdsToFold(senders: readonly ClientOnHost[]): boolean {
+  const ids = new Set<string | null>();
+  for (const { id } of senders) {
+    ids.add(id);
+    if (ids.size > MAX_UNFOLDED_IDS) return true;
+  }
+  return false;
 }
 
 function hasOneId(senders: readonly ClientOnHost[]): boolean {
@@ -148,9 +165,12 @@ export function clientList<Instances extends readonly ClientOnHost[]>(
 
 /** `cart-* (6 pods)`; null unless the clients are several instances of one service, with different ids. */
 function soleService(senders: readonly Client[]): Message | null {
-  const [instances, ...otherServices] = groupByDisplayName(senders);
-  if (instances === undefined || otherServices.length > 0 || hasOneId(instances)) return null;
-  return countedServiceId(instances, new KnownIds(senders));
+  const instances = [...senders];
+  if (!isNonEmpty(instances) || !hasEnoughIdsToFold(instances)) return null;
+
+  const service = serviceKey(instances[0].id);
+  if (instances.some(({ id }) => serviceKey(id) !== service)) return null;
+  return countedServiceId(instances, new KnownIds(instances));
 }
 
 /** For titles that have no room for a second name: `client "a"`, `cart-* (6 pods)`, `3 clients`. */

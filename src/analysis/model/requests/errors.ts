@@ -8,6 +8,7 @@ import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { senderTextLength } from '../clients/clients.ts';
 import { textLength } from '../memory/bounded.ts';
 import { PerClusterStore } from '../memory/per-cluster.ts';
+import { SmallMap } from '../memory/small-map.ts';
 import { MESSAGE_TOO_LARGE } from '../producers/splits.ts';
 import { type ErrorDetails, type NamedResource, StoredFailure, type Success, sizeErrors } from './stored-failure.ts';
 
@@ -27,7 +28,7 @@ export class Errors extends PerClusterStore {
   readonly #current = this.perCluster<string, StoredFailure[]>('errors', MAX_SUMMARY_ROWS, (failures) => sumOf(failures, textLengthOf));
   readonly #past = this.list<StoredFailure>('errors', MAX_SUMMARY_ROWS, textLengthOf);
   /** For each client, the number of failures without a recovery, by API key. */
-  readonly #unrecoveredCounts = new WeakMap<Client, Record<number, number>>();
+  readonly #unrecoveredCounts = new WeakMap<Client, SmallMap<number, number>>();
 
   /** For each client, the size of the smallest batch that was refused as too large. */
   readonly #tooLargeBytes = new WeakMap<Client, number>();
@@ -70,7 +71,7 @@ export class Errors extends PerClusterStore {
 
   /** Whether this client has yet to recover from an error of this API. Only then do its successful responses need to be read. */
   isFailing({ client, apiKey }: RequestInfo): boolean {
-    return Boolean(this.#unrecoveredCounts.get(client)?.[apiKey]);
+    return Boolean(this.#unrecoveredCounts.get(client)?.get(apiKey));
   }
 
   /** Whether a Produce request is large enough to hold a batch like one that was refused as too large. */
@@ -111,8 +112,8 @@ export class Errors extends PerClusterStore {
   }
 
   #countUnrecovered({ client, apiKey }: RequestInfo, change: number): void {
-    const countsByApi = this.#unrecoveredCounts.get(client) ?? {};
-    countsByApi[apiKey] = (countsByApi[apiKey] ?? 0) + change;
+    const countsByApi = this.#unrecoveredCounts.get(client) ?? new SmallMap();
+    countsByApi.set(apiKey, (countsByApi.get(apiKey) ?? 0) + change);
     this.#unrecoveredCounts.set(client, countsByApi);
   }
 

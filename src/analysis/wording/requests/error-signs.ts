@@ -30,10 +30,11 @@ function signsOfError(model: Model, episodes: NonEmpty<Failure>): RepeatedFailur
   const alternates = minRelapseCount(series) >= MIN_RELAPSES && mayStillRelapse([episodes], elapsed(latest.last, model.capture.end));
   if (latest.comparableSuccess !== null && !alternates) return [];
 
-  const span = spanOf(series);
+  // Not spread into the signs: V8 would give each of them its own hidden class, and there are some for each failing client.
+  const { first, last } = spanOf(series);
   const mayBackOff = saslApis.has(latest.request.apiKey);
   // A client in a crash loop has two paces: that of its retries, and that of its restarts, each of which begins an episode.
-  return [latest, { ...span, count: sumOf(series, ({ count }) => count), mayBackOff }, { ...span, count: series.length }];
+  return [latest, { first, last, count: sumOf(series, ({ count }) => count), mayBackOff }, { first, last, count: series.length }];
 }
 
 /** The last episodes, between which nothing suggests that the cause was gone. */

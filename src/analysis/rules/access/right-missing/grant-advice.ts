@@ -1,4 +1,4 @@
-import { groupByFields } from '../../../../base/collections.ts';
+import { getOrCreate } from '../../../../base/collections.ts';
 import { ANONYMOUS } from '../../../../pipeline/kafka/exchange.ts';
 import { METADATA } from '../../../../protocol/schema/api-keys.ts';
 import { type Message, message, messageText } from '../../../../wording/message.ts';
@@ -55,12 +55,16 @@ export function grantAdvice(
 
 /** The distinct ACLs that the failed requests need. */
 function neededAcls(model: Model, failures: ErrorSummary['failures']): NeededAcl[] {
-  const acls = failures.flatMap((failure) => {
+  const aclsByName = new Map<string, NeededAcl>();
+  for (const failure of failures) {
     const acl = missingAcl(model, failure);
+    if (!acl) continue;
+
     const { apiKey } = failure.request;
-    return acl ? [{ name: neededAclMessage(apiKey, acl), command: neededAclCommand(apiKey, acl) }] : [];
-  });
-  return groupByFields(acls, ({ name }) => [messageText(name)]).map(([acl]) => acl);
+    const name = neededAclMessage(apiKey, acl);
+    getOrCreate(aclsByName, messageText(name), () => ({ name, command: neededAclCommand(apiKey, acl) }));
+  }
+  return [...aclsByName.values()];
 }
 
 function commandSentence([first, ...others]: readonly NeededAcl[]): Message {
