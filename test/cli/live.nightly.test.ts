@@ -78,6 +78,20 @@ linuxTest('--interface runs tcpdump with the filter and reads what it captures',
   t.regex(stderr, /eth7: packets-dropped: 2 packets dropped by the kernel or tcpdump/);
 });
 
+linuxTest('the output of a capture program is kept if it exits before reading begins', async (t) => {
+  const { PATH } = fakeProgram(t, 'tcpdump', 'echo packets; /bin/sleep 0.2');
+  const program = `
+    import { text } from 'node:stream/consumers';
+    import { setTimeout as sleep } from 'node:timers/promises';
+    import { InterfaceCapture } from './dist/src/cli/run/interface-capture.js';
+    const capture = await InterfaceCapture.start('eth7');
+    await sleep(1000);
+    process.stdout.write(await text(capture.input.stream));`;
+  const script = `PATH='${PATH}' "$NODE" --input-type=module -e "$PROGRAM"`;
+  const { stdout, stderr } = await runScript(script, { NODE: process.execPath, PROGRAM: program });
+  t.is(stdout, 'packets\n', stderr);
+});
+
 linuxTest('--interface says on a terminal that it is listening', async (t) => {
   const { PATH } = fakeProgram(t, 'tcpdump', '/bin/cat "$capture"');
   t.regex(await onTerminal(`PATH=${PATH} kafka_dissect -i eth7`), /^kafka-dissect: listening on eth7; press Ctrl-C to stop\n/);

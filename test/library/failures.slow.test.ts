@@ -36,6 +36,13 @@ test('a stream may fail before the iteration begins', async (t) => {
   await t.throwsAsync(exchanges.next(), { instanceOf: CaptureError, message: /cable cut/ });
 });
 
+test('reading begins at once, since Node discards the unread output of a child process that exits', async (t) => {
+  const stdout = new PassThrough().end(sampleCapture(3));
+  const exit = setImmediate().then(() => stdout.resume());
+  t.is(await countRows(dissect(stdout)), 3);
+  await exit;
+});
+
 test('a stream may fail after the call was refused', async (t) => {
   const [first, second] = [new PassThrough(), new PassThrough()];
   await t.throwsAsync(summary([3 as never, first]), { instanceOf: TypeError });

@@ -18,9 +18,6 @@ export class StreamSource implements ByteSource {
   }
 
   async read(target: Uint8Array, start: number, end: number): Promise<number> {
-    // A stream whose bytes are in memory never waits, so no timer could abort the reading.
-    await yieldToEventLoop();
-
     while (this.#used === this.#chunk.length) {
       const next = await this.#next();
       if (next === null) return 0;
@@ -31,6 +28,10 @@ export class StreamSource implements ByteSource {
     target.set(taken, start);
     this.#used += taken.length;
     this.inputBytesRead += taken.length;
+
+    // A stream whose bytes are in memory never waits, so no timer could abort the reading. This must not precede the first read: Node
+    // discards the output of a child process that exits before anything reads it.
+    await yieldToEventLoop();
     return taken.length;
   }
 

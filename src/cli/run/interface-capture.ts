@@ -131,7 +131,9 @@ export class InterfaceCapture {
       if (code === 'ENOENT') return NOT_INSTALLED;
       return code === 'EACCES' ? 'no permission to run it' : message;
     }
-    const began = new Promise<boolean>((resolve) => stdout.once('readable', () => resolve(stdout.readableLength > 0)));
+
+    // The listener stays. Without one, Node discards the unread output when the program exits (`flushStdio` in child_process.js).
+    const began = new Promise<boolean>((resolve) => stdout.on('readable', () => resolve(stdout.readableLength > 0)));
     if (await began) return null;
     await this.#ended;
     return reasonIn(this.#program, this.#stderrText);
