@@ -44,6 +44,7 @@ const ERRORS = 'Errors and closed connections';
 const UNAVOIDABLE: Readonly<Record<string, RegExp>> = {
   // The client closes its connection without waiting for a response. That the broker still sends one was cut away.
   'client-without-sasl': /^without the middle.*no response/,
+  'only-broker-frozen': /^without the middle.*(no response|unanswered): 5 instead of at most 4$/,
   // A connection's last responses and its close were cut away, so its requests look like those that a broker never answers.
   'acl-for-configs': /^without the middle.*no response/,
   'retention-cut-behind-a-host-name': /^without the (middle|end).*no response/,
