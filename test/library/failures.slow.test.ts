@@ -38,6 +38,7 @@ test('a stream may fail before the iteration begins', async (t) => {
 
 test('reading begins at once, since Node discards the unread output of a child process that exits', async (t) => {
   const stdout = new PassThrough().end(sampleCapture(3));
+  // This is what Node does when the child exits.
   const exit = setImmediate().then(() => stdout.resume());
   t.is(await countRows(dissect(stdout)), 3);
   await exit;

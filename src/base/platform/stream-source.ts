@@ -29,8 +29,8 @@ export class StreamSource implements ByteSource {
     this.#used += taken.length;
     this.inputBytesRead += taken.length;
 
-    // A stream whose bytes are in memory never waits, so no timer could abort the reading. This must not precede the first read: Node
-    // discards the output of a child process that exits before anything reads it.
+    // Yield so that a timer can abort a stream whose bytes are in memory. Do so after reading, because Node discards the output of a
+    // child process that exits before the first read.
     await yieldToEventLoop();
     return taken.length;
   }

@@ -132,7 +132,7 @@ export class InterfaceCapture {
       return code === 'EACCES' ? 'no permission to run it' : message;
     }
 
-    // The listener stays. Without one, Node discards the unread output when the program exits (`flushStdio` in child_process.js).
+    // Not `once`: without a listener, Node discards the unread output when the program exits (`flushStdio` in child_process.js).
     const began = new Promise<boolean>((resolve) => stdout.on('readable', () => resolve(stdout.readableLength > 0)));
     if (await began) return null;
     await this.#ended;

@@ -30,7 +30,7 @@ function signsOfError(model: Model, episodes: NonEmpty<Failure>): RepeatedFailur
   const alternates = minRelapseCount(series) >= MIN_RELAPSES && mayStillRelapse([episodes], elapsed(latest.last, model.capture.end));
   if (latest.comparableSuccess !== null && !alternates) return [];
 
-  // Not spread into the signs: V8 would give each of them its own hidden class, and there are some for each failing client.
+  // Don't spread the span below: V8 would give each sign its own hidden class, which costs memory for every failing client.
   const { first, last } = spanOf(series);
   const mayBackOff = saslApis.has(latest.request.apiKey);
   // A client in a crash loop has two paces: that of its retries, and that of its restarts, each of which begins an episode.

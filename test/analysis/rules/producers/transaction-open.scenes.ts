@@ -10,7 +10,7 @@ const waitsAt = (at: number, lastStableOffset: number, isolationLevel = 1) =>
   changed(reads(at, { offset: lastStableOffset, count: 0, highWatermark: 500, lastStableOffset }), { isolationLevel });
 const importer = connectionOnPort('importer', 1, inTransaction(0.5, 50));
 
-/** The consumer waits at one leader for `seconds`, and at the next one for another 5 s, until the transaction ends. */
+/** The consumer waits at one leader for `seconds`, and at the next one for another 4 s, until the transaction ends. */
 function waitsAcrossLeaderChange(seconds: number) {
   const atOldLeader = consumerConnection(
     everySecond(seconds + 1, (n) => waitsAt(n, 50)),
