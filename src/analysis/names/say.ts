@@ -13,9 +13,9 @@ import {
   byServiceKey,
   type ClientOnHost,
   countedServiceId,
+  hasOneServiceKey,
   isDefaultId,
   KnownIds,
-  serviceKey,
   serviceName,
 } from '../../wording/service-name.ts';
 import { type Broker, brokerAt } from '../entities/brokers/brokers.ts';
@@ -166,10 +166,7 @@ export function clientList<Instances extends readonly ClientOnHost[]>(
 /** `cart-* (6 pods)`; null unless the clients are several instances of one service, with different ids. */
 function soleService(senders: readonly Client[]): Message | null {
   const instances = [...senders];
-  if (!isNonEmpty(instances) || !hasEnoughIdsToFold(instances)) return null;
-
-  const service = serviceKey(instances[0].id);
-  if (instances.some(({ id }) => serviceKey(id) !== service)) return null;
+  if (!isNonEmpty(instances) || !hasEnoughIdsToFold(instances) || !hasOneServiceKey(instances)) return null;
   return countedServiceId(instances, new KnownIds(instances));
 }
 

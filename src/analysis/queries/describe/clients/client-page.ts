@@ -5,11 +5,10 @@
 // `serviceKey` looks only at the client id. Several services can have the same key, such as a library's default id. `byService` tells them
 // apart by their work, and their common page may then be "divided" by service.
 
-import { unique } from '../../../../base/collections.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { DescribePage } from '../../../../wording/description.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { serviceKey, serviceName } from '../../../../wording/service-name.ts';
+import { hasOneServiceKey, serviceName } from '../../../../wording/service-name.ts';
 import { clusterIdOf } from '../../../entities/brokers/brokers.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import { capturedBroker } from '../../../inference/capture/captured-broker.ts';
@@ -71,8 +70,7 @@ export function clientPage(facts: ScopeFacts, subjects: Subjects): DescribePage 
 
 /** The applications behind a client id that many clients share, such as a library's default. Null if the page is not divided. */
 function dividedByService({ model }: ScopeFacts, clients: readonly Client[]): ClientService<Client>[] | null {
-  const haveSimilarIds = unique(clients, (client) => serviceKey(client.id)).length === 1;
-  if (!haveSimilarIds) return null;
+  if (!hasOneServiceKey(clients)) return null;
 
   const services = byService(model, clients, (client) => client);
   return services.length > 1 && shouldGroupByService(model, clients.length, MAX_UNDIVIDED_CLIENTS) ? services : null;
@@ -85,14 +83,11 @@ function profilesOf({ model, options }: ScopeFacts, clients: readonly Client[]):
   });
 }
 
-/**
- * Names the host if the client ids are missing or unrelated, the client id if all share one, and otherwise the service. `serviceKey` is the
- * part of a client id that the instances of a service have in common.
- */
+/** Names the host if the client ids are missing or unrelated, the client id if all share one, and otherwise the service. */
 function clientTitle({ model }: ScopeFacts, { clients, hosts }: Subjects): Message {
   const where = hosts.length > 2 ? say.pluralize(hosts.length, 'host') : say.list(hosts.map(say.host));
   const [first, ...others] = clients;
-  if (!first?.id || others.some(({ id }) => serviceKey(id) !== serviceKey(first.id))) return message`host ${where}`;
+  if (!first?.id || !hasOneServiceKey(clients)) return message`host ${where}`;
   if (others.every(({ id }) => id === first.id)) return message`client ${say.clientId(first.id)} on ${where}`;
   return message`clients ${serviceName([first, ...others], knownIds(model))}`;
 }
