@@ -1,5 +1,8 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { createReadStream, readFileSync } from 'node:fs';
-import { PassThrough } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
@@ -36,13 +39,61 @@ test('a stream may fail before the iteration begins', async (t) => {
   await t.throwsAsync(exchanges.next(), { instanceOf: CaptureError, message: /cable cut/ });
 });
 
-test('reading begins at once, since Node discards the unread output of a child process that exits', async (t) => {
-  const stdout = new PassThrough().end(sampleCapture(3));
-  // This is what Node does when the child exits.
-  const exit = setImmediate().then(() => stdout.resume());
-  t.is(await countRows(dissect(stdout)), 3);
-  await exit;
+/** The capture must fit into the pipe's buffer, or the child can't exit before it is read. */
+function childThatPrints(capture: Uint8Array) {
+  const child = spawn(process.execPath, ['-e', 'process.stdin.pipe(process.stdout)']);
+  child.stdin.end(capture);
+  return { stdout: child.stdout, exited: once(child, 'exit').then(() => setImmediate()) };
+}
+
+test('a stream that is also piped elsewhere arrives whole in both places', async (t) => {
+  const capture = sampleCapture(3);
+  const stream = new PassThrough().end(capture);
+  const copy = buffer(stream.pipe(new PassThrough()));
+  const exchanges = dissect(stream);
+  await setImmediate();
+
+  t.is(await countRows(exchanges), 3);
+  t.true((await copy).equals(capture));
 });
+
+test('the output of a child process is kept if it exits before the iteration begins', async (t) => {
+  const { stdout, exited } = childThatPrints(sampleCapture(3));
+  const exchanges = dissect(stdout);
+  await exited;
+  t.is(await countRows(exchanges), 3);
+});
+
+for (const call of [dissect, records, summary, describe, timeline, trace, traffic, diff]) {
+  test(`${call.name} keeps the output of a child process that exits while it waits for another capture`, async (t) => {
+    async function countPackets(captures: GivenCapture[]) {
+      let count = 0;
+      await countRows(call(captures, { onSummary: ({ packets }) => (count += packets) }));
+      return count;
+    }
+    const [first, second] = [readFileSync(CAPTURE), sampleCapture(3)];
+    const expected = await countPackets([first, second]);
+
+    const { stdout, exited } = childThatPrints(second);
+    async function* firstAfterExit() {
+      await exited;
+      yield first;
+    }
+    t.is(await countPackets([firstAfterExit(), stdout]), expected);
+  });
+
+  test(`${call.name} destroys the remaining streams if the first one fails`, async (t) => {
+    const second = new PassThrough({ autoDestroy: false }).end(sampleCapture(3));
+    await t.throwsAsync(countRows(call([missingStream(), second])), { instanceOf: CaptureError });
+    t.true(second.destroyed);
+  });
+
+  test(`the caller can still read its stream after ${call.name} refused a filter`, async (t) => {
+    const stream = Readable.from([sampleCapture(3)]);
+    await t.throwsAsync(async () => countRows(call([CAPTURE, stream], { filter: { since: 'no time' } })), { name: 'FilterError' });
+    await t.notThrowsAsync(once(stream.resume(), 'end'));
+  });
+}
 
 test('a stream may fail after the call was refused', async (t) => {
   const [first, second] = [new PassThrough(), new PassThrough()];

@@ -29,8 +29,7 @@ export class StreamSource implements ByteSource {
     this.#used += taken.length;
     this.inputBytesRead += taken.length;
 
-    // Yield so that a timer can abort a stream whose bytes are in memory. Do so after reading, because Node discards the output of a
-    // child process that exits before the first read.
+    // Yield so that a timer can abort a stream whose bytes are in memory.
     await yieldToEventLoop();
     return taken.length;
   }

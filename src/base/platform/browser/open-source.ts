@@ -17,6 +17,9 @@ export function inputSize({ blob }: CaptureInput): number {
   return blob.size;
 }
 
+/** A blob keeps its bytes until they are read. */
+export function keepPaused(): void {}
+
 /** A blob needs no cleanup. */
 export function release(): void {}
 
