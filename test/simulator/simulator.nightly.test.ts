@@ -12,8 +12,6 @@ const TIMEOUT_MILLIS = 40 * 60_000;
 const KNOWN_MISSES = [
   // A hang gets "unknown": one partition has only three waits, of which a break and an earlier stall made two long, so those seem usual.
   { seed: 833, title: 'a hang is found although a break and a stall make up most of the earlier waits' },
-  // The consumer hangs again 17 s after its first stall ended. Only that one is reported, and the state is "catches-up".
-  { seed: 1061, title: 'a second hang is found soon after the recovery from the first' },
 ];
 
 test('the judgement of 1,250 simulated groups agrees with the truth, and is mostly known', async (t) => {

@@ -8,7 +8,7 @@
 // - `hidden-lag.ts` finds reasons to doubt a group that looks healthy.
 // - `obstacles.ts` says why the progress is unknown.
 
-import { getOrCreate } from '../../../../base/collections.ts';
+import { getOrCreate, maxOf } from '../../../../base/collections.ts';
 import type { ProgressState } from '../../../../contract/traffic-rows.ts';
 import { fetchersByClient } from '../../../entities/consumers/positions.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
@@ -19,7 +19,7 @@ import type { Model } from '../../../model/model.ts';
 import type { Gauge } from '../../../model/statistics/gauge.ts';
 import { hasDroppedAtLimit } from '../../capture/blind-spots.ts';
 import { showsAllWrites } from '../../capture/capture-point.ts';
-import { lengthOf, type SecondsSpan } from '../commit-rhythm.ts';
+import { lengthOf, type SecondsSpan, STALL_FACTOR } from '../commit-rhythm.ts';
 import { type GroupPartitions, isShareGroup } from '../group-partitions.ts';
 import { kindOfConsumer } from '../stalls/batch-jobs.ts';
 import { fetchActivityOf, wouldShowFetches } from '../stalls/fetch-activity.ts';
@@ -30,7 +30,7 @@ import { hasCommitsWithoutLogEnd, hasUnwatchedBacklog, mayHaveHungMember, possib
 import { type Obstacle, obstacleOf } from './obstacles.ts';
 import { hasLateRecord, hasNewCommit, type PartitionProgress } from './partitions.ts';
 import { type Advance, groupAdvance, isOutpaced } from './rates.ts';
-import { trendOf } from './trends.ts';
+import { type Trend, trendOf } from './trends.ts';
 
 /** Only the end of a long capture says how a group is doing now. This is three times the default `max.poll.interval.ms`. */
 const RECENT_SECONDS = 900;
@@ -113,9 +113,18 @@ function decide(model: Model, evidence: GroupEvidence): Verdict & Pick<ProgressR
   const hasAdvanced = partitions.some(({ consumer }) => (consumer.advancedAt ?? 0) > span.from);
   if (!hasAdvanced && isIdle(model, evidence)) return { state: 'idle', advance: null };
 
-  // A group whose members have all gone no longer catches up, even if its lag shrank before.
-  if (trend !== null && !hasStopped(model, evidence)) return { state: trend.direction, advance: trend.advance };
-  return keepsUp(model, evidence, advance) ? { state: 'keeps-up', advance } : unknown();
+  if (trend === null) return keepsUp(model, evidence, advance) ? { state: 'keeps-up', advance } : unknown();
+
+  // The lag shrank, but a group catches up only while it has members and its offsets advance.
+  if (hasStopped(model, evidence)) return unknown();
+  if (isOutdated(trend, evidence)) return { state: 'unknown', obstacle: 'stopped-advancing', advance: trend.advance };
+  return { state: trend.direction, advance: trend.advance };
+}
+
+/** Whether the offsets have been unchanged for far longer than the trend was measured, so that it says nothing about the present. */
+function isOutdated({ advance }: Trend, { partitions, span }: GroupEvidence): boolean {
+  const unchangedSince = maxOf(partitions, ({ consumer }) => consumer.advancedAt ?? 0);
+  return span.to - unchangedSince > STALL_FACTOR * lengthOf(advance);
 }
 
 /** Whether records wait for a group that has no members, and whose last ones had read everything. */

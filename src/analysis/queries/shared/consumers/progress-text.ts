@@ -35,6 +35,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'open-transaction': 'it probably waits for an open transaction',
   'ended-transaction': 'it probably waited for a transaction that has just ended',
   'may-be-long-batch': 'needs a capture longer than max.poll.interval.ms',
+  'stopped-advancing': 'it was catching up, then its offsets stopped advancing',
   'steady-lag': 'it is behind, without a clear trend',
   'too-short': 'needs a longer capture',
 };
