@@ -36,7 +36,7 @@ export type Obstacle =
   | 'open-transaction' // An open transaction holds back the records that wait.
   | 'ended-transaction' // It ended so recently that no commit is due yet.
   | 'may-be-long-batch' // No offset advanced, but the consumer may still be processing the records of one poll.
-  | 'stopped-advancing' // The lag shrank, and then no offset advanced. The wait is not unusual enough to count as a stall.
+  | 'stopped-advancing' // The lag shrank, and then no offset advanced. Compared with the group's earlier waits, that is no stall yet.
   | 'steady-lag' // The group is behind, and its lag neither grows nor shrinks.
   | 'too-short'; // A longer capture may show the progress.
 
