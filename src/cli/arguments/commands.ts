@@ -21,7 +21,7 @@ export const DEFAULT_COMMAND = defineCommand({
     ['$0 --error --client-id billing-report a.pcap', 'the errors that a client got'],
     ['$0 --api "AlterConfigs,44" capture.pcap', 'who altered configs'],
     ['$0 -i eth0 --filter "port 9092"', 'live, from an interface'],
-    ['tcpdump -i any -U --immediate-mode -B 32768 -w - port 9092 | $0', 'live, from tcpdump'],
+    ['tcpdump -i any -U -B 32768 -w - port 9092 | $0', 'live, from tcpdump'],
   ],
   options: options.dissectOptions,
   load: () => import('../commands/dissect.ts'),

@@ -47,7 +47,7 @@ export class Inputs {
     if (words.indexOf('-') !== words.lastIndexOf('-'))
       throw new UsageError('- is given more than once, but standard input can be read only once');
     if (words.includes('-') && streams.stdin === 'terminal')
-      throw new UsageError('- is the terminal: pipe a capture in, as in tcpdump -U --immediate-mode -B 32768 -w - | kafka-dissect');
+      throw new UsageError('- is the terminal: pipe a capture in, as in tcpdump -U -B 32768 -w - | kafka-dissect');
     return new Inputs(resolved, (parsed.keylog ?? []).map(inputNamed));
   }
 

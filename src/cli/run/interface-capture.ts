@@ -9,37 +9,28 @@ import type { CaptureInput } from '../../dissection/interfaces.ts';
 import { InputError } from './input-error.ts';
 import { FLUSH_WAIT_MILLIS } from './stop-signals.ts';
 
-/** A capture program, and the arguments that make it write each packet to stdout at once. */
+/** A capture program, and the arguments that make it write packets to stdout as libpcap delivers them. */
 interface Capturer {
   readonly program: string;
   arguments(networkInterface: string, filter: string | undefined): string[];
 }
 
+/** Size of the kernel buffer for packets that the capture program hasn't read yet. */
+const BUFFER_MIB = 32;
+
 const CAPTURERS: readonly Capturer[] = [
   {
     program: 'tcpdump',
-    // Without immediate mode, libpcap delays packets by up to a second. With it, each packet takes a buffer slot of the maximum size, so
-    // the default 2 MiB buffer holds few packets and overflows on loopback. Hence the larger buffer (-B).
-    arguments: (networkInterface, filter) => [
-      '-i',
-      networkInterface,
-      '--immediate-mode',
-      '-U',
-      '-B',
-      BUFFER_KIB,
-      '-w',
-      '-',
-      ...(filter ? ['--', filter] : []),
-    ],
+    // libpcap delays packets by up to a second. Asking for them immediately would give each a buffer slot of the maximum size on Linux,
+    // so that the buffer would hold only 128 (TPACKET_V2 in pcap-linux.c).
+    arguments: (device, filter) => ['-i', device, '-U', '-B', `${BUFFER_MIB * 1024}`, '-w', '-', ...(filter ? ['--', filter] : [])],
   },
   {
     program: 'dumpcap',
-    arguments: (networkInterface, filter) => ['-q', '-i', networkInterface, ...(filter ? ['-f', filter] : []), '-w', '-'],
+    arguments: (device, filter) => ['-q', '-i', device, '-B', `${BUFFER_MIB}`, ...(filter ? ['-f', filter] : []), '-w', '-'],
   },
 ];
 
-/** Size of the kernel buffer for packets that tcpdump hasn't read yet. */
-const BUFFER_KIB = '32768';
 /** How much of the end of the capture program's stderr is kept. */
 const MAX_STDERR_CHARACTERS = 16_384;
 
