@@ -27,7 +27,7 @@ export const diagnosticCodes = {
   'capture-unsorted': warning,
   /** The timestamps of a file go back, but no connection is seen to be out of order. */
   'time-goes-back': info,
-  /** The capturing program or the kernel reports that it dropped packets. */
+  /** The capture program reports that the kernel dropped packets. */
   'packets-dropped': lostWarning,
   /** A pcapng packet refers to an interface that the file does not describe. */
   'interface-unknown': lostWarning,

@@ -6,11 +6,8 @@ import { OutputError, writeAll, writeStandard } from './write-all.ts';
 /** Defaults for a terminal that doesn't report its size. */
 const ROWS = 24;
 const COLUMNS = 80;
-/**
- * Default environment for less. FRX is git's default: quit if the text fits on the screen, show colours, and leave the text on the screen.
- * LESSCHARSET is needed because less doesn't assume UTF-8 without a locale, as is common over ssh and in containers.
- */
-const LESS = { LESS: 'FRX', LESSCHARSET: 'utf-8' };
+/** git's default options for less: quit if the text fits on the screen, show colours, and leave the text on the screen. */
+const LESS_OPTIONS = 'FRX';
 
 type PagerProcess = ChildProcessByStdio<Writable, null, null>;
 
@@ -26,6 +23,8 @@ interface BufferedOutput {
  * Text for stderr is buffered until the pager is closed, so that it appears after the output.
  */
 export class Pager {
+  /** Shown above the output, but only in a pager, where stderr can't be seen. */
+  heading = '';
   /** Null if paging is off. */
   #command: string | null = null;
   #exceedsScreen = false;
@@ -43,7 +42,7 @@ export class Pager {
   }
 
   get isRunning(): boolean {
-    return this.#child !== null;
+    return this.#child !== null && this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
   /** Accepts bytes for stdout. Returns false if paging is off. Throws an `OutputError` if the user has quit the pager. */
@@ -56,15 +55,20 @@ export class Pager {
       this.#text = new Uint8Array();
       this.#exceedsScreen = true;
       this.#child = startPager(this.#command);
+      if (this.#child !== null) rest = Buffer.concat([Buffer.from(this.heading), rest]);
     }
     if (this.#child === null) writeStandard('stdout', rest);
     else send(this.#child.stdin, rest);
     return true;
   }
 
-  /** Resolves when the pager has read the queued bytes, or has quit. Undefined if too little is queued to need a wait. */
+  /**
+   * Resolves when the pager has read the queued bytes, or has quit. Undefined if too little is queued to need a wait. Throws an
+   * `OutputError` if the user has already quit the pager, since the next output may be far ahead in the capture.
+   */
   drained(): Promise<void> | undefined {
     const pipe = this.#child?.stdin;
+    if (pipe?.destroyed) throw quitError();
     if (!pipe?.writableNeedDrain) return undefined;
     return new Promise((resolve) => {
       const done = () => {
@@ -90,7 +94,7 @@ export class Pager {
   async close(): Promise<BufferedOutput> {
     const child = this.#child;
     child?.stdin.end();
-    if (child?.exitCode === null && child.signalCode === null) await new Promise((resolve) => child.once('exit', resolve));
+    if (this.isRunning) await new Promise((resolve) => child?.once('exit', resolve));
     const held = { stderr: (child ? this.#reminder : '') + this.#stderr, stdout: this.#text };
     this.#command = this.#child = null;
     this.#stderr = '';
@@ -105,11 +109,27 @@ function startPager(command: string): PagerProcess | null {
   const program = command.split(/\s+/).find((word) => word !== '' && !/^\w+=/.test(word)) ?? '';
   if (spawnSync('sh', ['-c', 'command -v "$1"', 'sh', program], { stdio: 'ignore' }).status !== 0) return null;
   // Ignore Ctrl-C while the pager runs: the pager uses it, for example to cancel a search.
+  // The shell must survive it too, or its exit would be taken for the pager's.
   process.on('SIGINT', () => {});
-  const child = spawn('sh', ['-c', command], { stdio: ['pipe', 'inherit', 'inherit'], env: { ...LESS, ...process.env } });
+  const child = spawn('sh', ['-c', `trap : INT; ${command}`], {
+    stdio: ['pipe', 'inherit', 'inherit'],
+    env: pagerEnvironment(process.env),
+  });
   // A failed write destroys the stream, which the next `send` notices.
   child.stdin.on('error', () => {});
   return child;
+}
+
+/** Our colours need -R, whatever else the user has in LESS. */
+function pagerEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const { LESS: options } = environment;
+  // -R comes first, because an option such as -P takes the rest of the text as its value.
+  // less doesn't assume UTF-8 without a locale, as is common over ssh and in containers.
+  return { LESSCHARSET: 'utf-8', ...environment, LESS: options === undefined ? LESS_OPTIONS : `-R ${options}` };
+}
+
+function quitError(): OutputError {
+  return new OutputError(Object.assign(new Error('the pager has quit'), { code: 'EPIPE' }));
 }
 
 /**
@@ -117,7 +137,7 @@ function startPager(command: string): PagerProcess | null {
  * no descriptor (Node's stream_wrap.h), so there a copy is queued.
  */
 function send(pipe: Writable, bytes: Uint8Array): void {
-  if (pipe.destroyed) throw new OutputError(Object.assign(new Error('the pager has quit'), { code: 'EPIPE' }));
+  if (pipe.destroyed) throw quitError();
   const { fd = -1 } = (pipe as Writable & { readonly _handle?: { readonly fd?: number } })._handle ?? {};
   if (fd >= 0) writeAll(fd, bytes);
   else pipe.write(Buffer.from(bytes));

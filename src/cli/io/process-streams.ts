@@ -5,11 +5,14 @@ import type { Streams } from './streams.ts';
 import { OutputError, writeStandard } from './write-all.ts';
 
 const STDIN = 0;
+const STDOUT = 1;
 
 export class ProcessStreams implements Streams {
   readonly #pager = new Pager();
+  #beforeOutput: (() => void) | null = null;
 
   readonly stdout = (bytes: Uint8Array): void => {
+    this.#beforeOutput?.();
     if (!this.#pager.write(bytes)) writeStandard('stdout', bytes);
   };
 
@@ -52,6 +55,14 @@ export class ProcessStreams implements Streams {
     return this.#pager.isRunning;
   }
 
+  setPagerHeading(text: string): void {
+    this.#pager.heading = text;
+  }
+
+  beforeVisibleOutput(listener: () => void): void {
+    if (this.terminal !== null || isStdoutPiped()) this.#beforeOutput = listener;
+  }
+
   drained(): Promise<void> | undefined {
     return this.#pager.drained();
   }
@@ -61,5 +72,15 @@ export class ProcessStreams implements Streams {
     const { stderr, stdout } = await this.#pager.close();
     this.stdout(stdout);
     this.stderr(stderr !== '' && stdout.length > 0 ? `\n${stderr}` : stderr);
+  }
+}
+
+/** Some shells, such as ksh93, connect a pipeline with sockets. */
+function isStdoutPiped(): boolean {
+  try {
+    const stats = fstatSync(STDOUT);
+    return isPipe(stats) || stats.isSocket();
+  } catch {
+    return false;
   }
 }

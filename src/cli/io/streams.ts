@@ -16,7 +16,11 @@ export interface Streams {
   allowPager(): void;
   /** A pager has the screen. */
   readonly isPaging?: boolean;
-  /** Resolves when the pager has read the queued output. Undefined if there is no need to wait. */
+  /** If a pager is started later, it shows this text above the output. */
+  setPagerHeading?(text: string): void;
+  /** Calls `listener` before each write to a terminal or a pipe, whose reader may write to the terminal. Not called for a file. */
+  beforeVisibleOutput?(listener: () => void): void;
+  /** Resolves when the pager has read the queued output. Undefined if there is no need to wait. Throws an `OutputError` if it has quit. */
   drained(): Promise<void> | undefined;
 }
 

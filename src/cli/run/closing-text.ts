@@ -7,6 +7,7 @@ import { type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
 import { summaryLines } from '../../output/closing-lines.ts';
 import { commandText } from '../../output/shell.ts';
 import { wrapCommand, wrapText } from '../../output/wrap.ts';
+import { droppedPacketsAdvice } from '../../wording/dropped-packets.ts';
 import { DUPLICATES_NOTE } from '../../wording/duplicates.ts';
 import { withoutResponseCounts } from '../../wording/reasons.ts';
 import { oneWayAdvice, recordUnreadTexts, undecryptedLines } from '../../wording/unread.ts';
@@ -36,17 +37,22 @@ const WARNING_WORDS: Partial<Record<DiagnosticCode, string>> = {
   'sensitive-value-exposed': 'a secret was sent in plain text',
 };
 
-/** What stderr says after the output. A run that ended early still reports its losses, but gives no totals and no advice. */
+/** What stderr says after the output. A run that ended early still reports its losses, but gives no totals and little advice. */
 export function closingText(outcome: Outcome, settings: ClosingSettings): string {
   const { ending, detail, terminal } = settings;
   const columns = terminal?.columns || Number.POSITIVE_INFINITY;
+  const interruption = outcome.interruption === null ? '' : interruptionNote(outcome.interruption, terminal);
   const conclusions = ending === 'failed' ? '' : conclusionsText(outcome, columns);
-  if (detail === 'quiet') return outcome.passes.map(diagnosticsText).join('') + conclusions;
+  if (detail === 'quiet') return outcome.passes.map(diagnosticsText).join('') + interruption + conclusions;
 
   const duplicates = outcome.hasSkippedDuplicates ? duplicatesText(settings.duplicatesCommand, columns) : '';
   const report = detail === 'brief' ? briefText(outcome, settings, columns) : fullText(outcome, settings);
   const advice = ending === 'finished' ? captureFilterAdvice(outcome, columns) + keyLogAdvice(outcome, settings) : '';
-  return duplicates + report + advice + conclusions;
+  return duplicates + report + dropsAdvice(outcome, columns) + advice + interruption + conclusions;
+}
+
+export function interruptionNote(text: string, terminal: ClosingSettings['terminal']): string {
+  return noteText(wrapped([`warning: ${text}`], terminal?.columns || Number.POSITIVE_INFINITY));
 }
 
 /** The undecrypted connections, and then the diagnostics and totals of each pass. */
@@ -132,6 +138,14 @@ function captureFilterAdvice({ passes, reported }: Outcome, columns: number): st
   if (pass === undefined || reported.has('capture-filter-advice')) return '';
 
   const sentences = oneWayAdvice(pass.record).map((sentence) => `${sentence}.`);
+  return noteText(wrapped(sentences, columns));
+}
+
+function dropsAdvice({ passes, reported }: Outcome, columns: number): string {
+  if (reported.has('packets-dropped')) return '';
+
+  const unread = passes.flatMap(({ showsSummary, record }) => (showsSummary ? [] : record.unread));
+  const sentences = droppedPacketsAdvice(unread).map((sentence) => `${sentence}.`);
   return noteText(wrapped(sentences, columns));
 }
 

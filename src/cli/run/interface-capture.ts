@@ -1,13 +1,14 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { IS_WINDOWS } from '../../base/platform/is-windows.ts';
 import { pluralizeRaw } from '../../base/text/quantities.ts';
-import type { DiagnosticSink } from '../../diagnostics.ts';
+import { totalOf } from '../../contract/unread.ts';
+import type { DiagnosticLog } from '../../dissection/diagnostic-log.ts';
 import type { CaptureInput } from '../../dissection/interfaces.ts';
 import { InputError } from './input-error.ts';
-import { FLUSH_WAIT_MILLIS } from './stop-signals.ts';
+import { killOnExit } from './kill-on-exit.ts';
 
 /** A capture program, and the arguments that make it write packets to stdout as libpcap delivers them. */
 interface Capturer {
@@ -31,6 +32,9 @@ const CAPTURERS: readonly Capturer[] = [
   },
 ];
 
+/** How long a capture program may take to exit. It needs milliseconds. */
+const EXIT_WAIT_MILLIS = 1000;
+const DROPS_POLL_MILLIS = 1000;
 /** How much of the end of the capture program's stderr is kept. */
 const MAX_STDERR_CHARACTERS = 16_384;
 
@@ -43,13 +47,17 @@ export class InterfaceCapture {
   readonly #child: ChildProcess;
   readonly #ended: Promise<unknown>;
   #stderrText = '';
-  #isStopped = false;
+  #isEndExpected = false;
+  #dropsTimer: NodeJS.Timeout | undefined;
 
   /** Starts the first capture program that is installed and has permission. Throws {@link InputError} if none works. */
   static async start(networkInterface: string, filter: string | undefined): Promise<InterfaceCapture> {
     const failures: string[] = [];
     for (const capturer of CAPTURERS) {
-      const child = spawn(capturer.program, capturer.arguments(networkInterface, filter), { stdio: ['ignore', 'pipe', 'pipe'] });
+      // Detached, because Ctrl-C would end it at once, and the packets in the kernel's buffer would be lost. On Windows, Ctrl-C is the
+      // only way to end it properly.
+      const words = capturer.arguments(networkInterface, filter);
+      const child = spawn(capturer.program, words, { stdio: ['ignore', 'pipe', 'pipe'], detached: !IS_WINDOWS });
       const capture = new InterfaceCapture(capturer.program, networkInterface, child, child.stdout, child.stderr);
       const failure = await capture.#waitForOutput(child.stdout);
       if (failure === null) return capture;
@@ -69,48 +77,83 @@ export class InterfaceCapture {
     this.#stdout = stdout;
     this.input = { name: networkInterface, stream: stdout };
     this.#ended = new Promise((resolve) => child.once('close', resolve));
+    // A signal that is refused raises this event. `report` tells the user if the program then keeps running.
+    child.on('error', () => {});
     // A child that has nothing to write would not notice the closed pipe, and would keep running.
-    process.once('exit', () => child.kill());
+    killOnExit(child);
     stderr.setEncoding('utf8');
     stderr.on('data', (text: string) => {
       this.#stderrText = (this.#stderrText + text).slice(-MAX_STDERR_CHARACTERS);
     });
   }
 
+  /** The number of packets that the kernel has dropped, as the program last stated it. See {@link watchDrops}. */
+  get droppedPackets(): number {
+    return droppedPackets(this.#stderrText);
+  }
+
+  /** Keeps {@link droppedPackets} up to date while capturing, if the program can be asked for it. Otherwise it is known only at the end. */
+  watchDrops(): void {
+    if (this.#program !== 'tcpdump' || process.platform !== 'linux') return;
+
+    let canAsk: Promise<boolean> | undefined;
+    const ask = async () => {
+      // tcpdump prints this line once it handles the signal, which would end it before then.
+      if (this.#stderrText.includes('listening on')) canAsk ??= canAskTcpdumpForCounts();
+      if (await canAsk) this.#child.kill('SIGUSR1');
+    };
+    this.#dropsTimer = setInterval(ask, DROPS_POLL_MILLIS).unref();
+  }
+
+  /** From now on, it is no error if the program ends. If it has already ended, its error is still reported. */
+  expectEnd(): void {
+    if (!this.#stdout.readableEnded) this.#isEndExpected = true;
+  }
+
   /**
-   * Stops capturing; buffered packets can still be read. Does nothing if the program has already ended, so that its error is still
-   * reported.
+   * Stops capturing. What the program has written can still be read, but the packets in the kernel's buffer are lost.
    *
    * On Windows every signal ends a program at once (libuv, src/win/process.c), before it can print its count of dropped packets. There it
    * stops by itself, because Ctrl-C reaches all programs of a console; otherwise {@link report} ends it.
    */
   stop(isWindows = IS_WINDOWS): void {
+    clearInterval(this.#dropsTimer);
     if (this.#stdout.readableEnded) return;
-    this.#isStopped = true;
+
+    this.expectEnd();
     if (!isWindows) this.#child.kill('SIGINT');
   }
 
-  /** Reports dropped packets, and the error if the program failed. Call this after all of its output has been read. */
-  async report(diagnostics: DiagnosticSink): Promise<void> {
-    await (this.#isStopped ? Promise.race([this.#ended, sleep(FLUSH_WAIT_MILLIS, null, { ref: false })]) : this.#ended);
+  /** Resolves to false if the program doesn't end soon. */
+  waitForEnd(): Promise<boolean> {
+    return Promise.race([this.#ended.then(() => true), sleep(EXIT_WAIT_MILLIS, false, { ref: false })]);
+  }
+
+  /** Reports dropped packets, and the error if the program failed. Call this when reading has ended. */
+  async report(log: Pick<DiagnosticLog, 'report' | 'unread'>): Promise<void> {
+    await this.waitForEnd();
     // Does nothing unless the program ignored the request to stop.
     this.#child.kill('SIGKILL');
-    const dropped = droppedPackets(this.#stderrText);
-    if (dropped > 0) {
-      diagnostics.report({
-        code: 'packets-dropped',
-        message: `${pluralizeRaw(dropped, 'packet')} dropped by the kernel or ${this.#program}`,
-        capture: 0,
-        count: dropped,
-      });
+
+    // dumpcap also writes its count at the end of the capture, which may or may not have been read.
+    const reported = totalOf(log.unread.filter(({ diagnostic }) => diagnostic === 'packets-dropped'));
+    const count = this.droppedPackets - reported.count;
+    if (count > 0) {
+      const message = `${pluralizeRaw(count, 'packet')} dropped by the kernel, because its capture buffer was full`;
+      log.report({ code: 'packets-dropped', message, capture: 0, count });
     }
-    if (this.#child.exitCode && !this.#isStopped) {
-      diagnostics.report({
-        code: 'capture-unreadable',
-        message: `${this.#program} stopped: ${reasonIn(this.#program, this.#stderrText)}`,
-        capture: 0,
-      });
+
+    if (this.#child.exitCode && !this.#isEndExpected) {
+      const message = `${this.#program} stopped: ${reasonIn(this.#program, this.#stderrText)}`;
+      log.report({ code: 'capture-unreadable', message, capture: 0 });
     }
+  }
+
+  /** After {@link report}, a warning if the program still runs because it may not be signalled, as without CAP_KILL. Otherwise null. */
+  get leftRunningWarning(): string | null {
+    const { exitCode, signalCode, killed, pid } = this.#child;
+    if (exitCode !== null || signalCode !== null || killed) return null;
+    return `no permission to stop ${this.#program} (process ${pid}), or to learn whether it dropped packets; it ends at its next packet`;
   }
 
   /** Waits for the first output. Returns null on success, otherwise the reason for the failure. */
@@ -163,8 +206,19 @@ function reasonIn(program: string, stderrText: string): string {
   return reasons.join(' ') || 'it gave no reason';
 }
 
-/** tcpdump: `3 packets dropped by kernel`; dumpcap: `Packets received/dropped on interface 'lo': 10/3 (…)`. */
+/** The last count. tcpdump: `3 packets dropped by kernel`; dumpcap: `Packets received/dropped on interface 'lo': 10/3 (…)`. */
 function droppedPackets(stderrText: string): number {
-  const [, tcpdump, dumpcap] = /(\d+) packets? dropped by kernel|dropped on interface '.*': \d+\/(\d+)/.exec(stderrText) ?? [];
+  const counts = [...stderrText.matchAll(/(\d+) packets? dropped by kernel|dropped on interface '.*': \d+\/(\d+)/g)];
+  const [, tcpdump, dumpcap] = counts.at(-1) ?? [];
   return Number(tcpdump ?? dumpcap ?? 0);
+}
+
+/** SIGUSR1 makes tcpdump print its counts. Before 4.99.2, it can also interrupt a write and corrupt the capture (tcpdump's CHANGES). */
+function canAskTcpdumpForCounts(): Promise<boolean> {
+  return new Promise((resolve) => {
+    execFile('tcpdump', ['--version'], { timeout: EXIT_WAIT_MILLIS }, (_, stdout) => {
+      const [, version = ''] = /^tcpdump version (\d[\d.]*)/.exec(stdout) ?? [];
+      resolve(version.localeCompare('4.99.2', 'en', { numeric: true }) >= 0);
+    });
+  });
 }

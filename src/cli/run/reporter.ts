@@ -15,6 +15,9 @@ const IN_SUMMARY: ReadonlySet<DiagnosticCode> = new Set([
   'api-versions-fallback',
 ]);
 
+/** These messages give their count themselves. */
+const COUNT_IN_MESSAGE: ReadonlySet<DiagnosticCode> = new Set(['connection-evicted', 'answer-limited', 'packets-dropped']);
+
 /** Settings of a {@link Reporter}. */
 export interface ReporterOptions {
   /** Names of the captures as given, by index. */
@@ -133,8 +136,7 @@ function position(diagnostic: Diagnostic, captures: readonly string[]): string {
 
 function details(diagnostic: Diagnostic): string[] {
   const { connection, stream, streamOffset, path, count = 1 } = diagnostic;
-  // These messages give their count themselves.
-  if (diagnostic.code === 'connection-evicted' || diagnostic.code === 'answer-limited') return [];
+  if (COUNT_IN_MESSAGE.has(diagnostic.code)) return [];
   const parts: string[] = [];
   if (count > 1) parts.push(`${count} times`);
   if (connection !== undefined) parts.push(connection);

@@ -13,20 +13,26 @@ import { reportFailedChecks, reportFailure } from '../failure.ts';
 import { StdoutWriter } from '../io/stdout-writer.ts';
 import type { Streams } from '../io/streams.ts';
 import { OutputError } from '../io/write-all.ts';
-import { type ClosingSettings, closingText } from './closing-text.ts';
+import { Backlog, type BacklogEnd, readProgress } from './backlog.ts';
+import { type ClosingSettings, closingText, interruptionNote } from './closing-text.ts';
 import { Inputs } from './inputs.ts';
 import type { InterfaceCapture } from './interface-capture.ts';
+import { interruptionText } from './interruption.ts';
 import { Outcome, passExitCode } from './outcome.ts';
 import { ProgressLine } from './progress.ts';
 import { noteText, Reporter } from './reporter.ts';
 import { SearchStatus } from './search-status.ts';
-import { FLUSH_WAIT_MILLIS, StopSignals } from './stop-signals.ts';
+import { StopSignals } from './stop-signals.ts';
 import { suggestedCommand } from './suggested-command.ts';
 
 type RunArguments = Arguments<typeof captureOptions> &
   Pick<Parsed<typeof dissectOptions>, 'showSecrets' | 'api' | 'count' | 'local'> & {
     readonly failOn?: readonly string[] | undefined;
   };
+
+const BACKLOG_POLL_MILLIS = 50;
+/** If reading goes on for this long after a signal, a note says why. */
+const BACKLOG_NOTE_MILLIS = 2000;
 
 /** Shows intermediate results on the terminal while packets are read. */
 export interface LiveDisplay {
@@ -67,7 +73,9 @@ export class Run {
   #current: CurrentPass | null = null;
   #progress: ProgressLine | null = null;
   #searchStatus: SearchStatus | null = null;
-  #flushTimer: NodeJS.Timeout | undefined;
+  /** Output has gone into a pipe, whose reader may write to the terminal at any time. */
+  #isTerminalShared = false;
+  #backlogTimers: NodeJS.Timeout[] = [];
   #failedChecks: ReadonlyMap<string, unknown> = new Map();
 
   /** Resolves the inputs, calls `work` to read and print, writes the closing text to stderr, and returns the exit code. */
@@ -94,10 +102,8 @@ export class Run {
     this.streams = streams;
     this.inputs = inputs;
     this.redactor = redactor;
-    this.writer = new StdoutWriter((bytes) => {
-      this.#searchStatus?.clear();
-      streams.stdout(bytes);
-    });
+    this.writer = new StdoutWriter(streams.stdout);
+    streams.beforeVisibleOutput?.(() => this.#makeRoomForOutput());
   }
 
   get isQuiet(): boolean {
@@ -135,10 +141,17 @@ export class Run {
     const current = { reading, inputs, display, tcpdump };
     this.#current = current;
 
-    if (display !== undefined) display.start(() => reading.record);
-    else if (!quiet) this.#showProgress(current, printsAtEnd);
+    if (display !== undefined) {
+      tcpdump?.watchDrops();
+      display.start(() => withDroppedPackets(reading.record, tcpdump?.droppedPackets ?? 0));
+    } else if (!quiet) this.#showProgress(current, printsAtEnd);
 
-    const stop = () => (inputs.isLive ? this.#stopAfterFlush(current) : this.stop());
+    let isInterrupted = false;
+    const stop = () => {
+      isInterrupted = true;
+      if (inputs.isLive) this.#stopAfterBacklog(current);
+      else this.stop();
+    };
     let exitCode: ExitCode | null = null;
     try {
       await this.interruptible(stop, () => this.#readToEnd(current));
@@ -148,6 +161,7 @@ export class Run {
       // Also after a failure, such as the user quitting the pager: losses may affect the output already shown.
       const countedApi = observer !== undefined && pass.apis === undefined ? 'DescribeConfigs' : undefined;
       const result = { ...reporter.buffered, record: reading.record, inputs, exitCode, printsAtEnd, showsSummary, countedApi };
+      if (isInterrupted) this.#recordInterruption(current, pass);
       if (!pass.isRepeat) this.outcome.passes.push(result);
     }
   }
@@ -161,7 +175,7 @@ export class Run {
 
   /** During `work` the first SIGINT or SIGTERM calls `stop`; at other times it kills the process. */
   async interruptible<T>(stop: () => void, work: () => Promise<T>): Promise<T> {
-    const signals = new StopSignals(stop);
+    const signals = new StopSignals(stop, this.streams);
     try {
       return await work();
     } finally {
@@ -205,6 +219,8 @@ export class Run {
   }
 
   #showProgress({ reading, inputs, tcpdump }: CurrentPass, printsAtEnd: boolean): void {
+    if (this.#isTerminalShared) return;
+
     this.#progress = ProgressLine.of(inputs, this.streams, printsAtEnd, () => reading.totals);
     this.#searchStatus = new SearchStatus(this.streams, this.#progress);
     if (tcpdump === null || this.#progress !== null) return;
@@ -213,24 +229,74 @@ export class Run {
     else if (this.streams.errorTerminal !== null) this.#writeStderr(noteText([`listening on ${inputs.live}; press Ctrl-C to stop`]));
   }
 
+  #makeRoomForOutput(): void {
+    this.#searchStatus?.clear();
+    this.#progress?.stop();
+    if (this.streams.terminal !== null) return;
+
+    this.#isTerminalShared = true;
+    this.#searchStatus = null;
+  }
+
   async #readToEnd({ reading, tcpdump }: CurrentPass): Promise<void> {
-    await reading.run().finally(() => {
-      clearTimeout(this.#flushTimer);
+    try {
+      await reading.run();
+    } finally {
+      this.#clearBacklogTimers();
       this.#searchStatus?.clear();
       this.#progress?.stop();
       this.stop();
-    });
-    await tcpdump?.report(reading.log);
+
+      // Also if stdout is closed, as when Ctrl-C has ended the next program of a pipeline.
+      await tcpdump?.report(reading.log);
+      const warning = tcpdump?.leftRunningWarning;
+      if (warning) this.outcome.conclude({ text: `warning: ${warning}` });
+    }
   }
 
-  /** Ctrl-C also reaches the writer of a pipe, and tcpdump writes its buffered packets only then. */
-  #stopAfterFlush({ inputs, display, tcpdump }: CurrentPass): void {
+  /** Reads on until the input ends, or until the packets that were captured before the signal have been read. */
+  #stopAfterBacklog(current: CurrentPass): void {
+    const { reading, display, tcpdump } = current;
     display?.stop();
-    tcpdump?.stop();
-    this.#flushTimer = setTimeout(() => {
-      if (tcpdump === null) this.note([`stopped reading ${inputs.live} before its end; without -U, tcpdump may still hold packets back`]);
-      this.stop();
-    }, FLUSH_WAIT_MILLIS);
+    this.#progress?.stop();
+    tcpdump?.expectEnd();
+
+    const backlog = new Backlog(readProgress(reading.totals));
+    const poll = () => {
+      const end = backlog.endAt(readProgress(reading.totals));
+      if (end !== null) void this.#endLiveInput(current, end);
+    };
+    const explain = () => {
+      if (!this.isQuiet) this.#writeStderr(noteText(['still reading the packets captured so far; Ctrl-C quits without them']));
+    };
+    this.#backlogTimers = [setInterval(poll, BACKLOG_POLL_MILLIS), setTimeout(explain, BACKLOG_NOTE_MILLIS)];
+  }
+
+  async #endLiveInput({ inputs, tcpdump }: CurrentPass, end: BacklogEnd): Promise<void> {
+    this.#clearBacklogTimers();
+    // A busy program's output is not read to its end, because the signal can interrupt it in the middle of a packet.
+    if (end !== 'idle') return this.stop();
+
+    if (tcpdump === null) {
+      this.note([`stopped reading ${inputs.live} before its end; without -U, tcpdump may still hold packets back`]);
+      return this.stop();
+    }
+
+    tcpdump.stop();
+    if (!(await tcpdump.waitForEnd())) this.stop();
+  }
+
+  #clearBacklogTimers(): void {
+    for (const timer of this.#backlogTimers) clearTimeout(timer);
+  }
+
+  #recordInterruption({ reading, inputs }: CurrentPass, { isRepeat = false }: RunPass): void {
+    // A signal is the only end of an interface's capture, and a usual one for a pipe.
+    if (inputs.isInterface || (inputs.isLive && this.isQuiet)) return;
+
+    const text = interruptionText(reading.totals, inputs, isRepeat && this.outcome.passes.length > 0);
+    this.outcome.interruption = text;
+    this.streams.setPagerHeading?.(`${interruptionNote(text, this.streams.terminal)}\n`);
   }
 
   /** Flushes stdout first, to keep the order on a terminal that shows both streams. */
@@ -276,6 +342,12 @@ export class Run {
     // A reader such as `head` may close the pipe early. That is no failure, but must not hide the result of `--fail-on`.
     return this.#parsed.failOn === undefined ? (this.outcome.signalCode ?? ExitCode.ok) : this.#finish();
   }
+}
+
+/** A capture program's drops are reported once, at the end. Until then, a live display gets them this way. */
+function withDroppedPackets(record: SummaryRecord, count: number): SummaryRecord {
+  if (count === 0) return record;
+  return { ...record, unread: [{ reason: 'not-captured', diagnostic: 'packets-dropped', count, bytes: 0 }, ...record.unread] };
 }
 
 async function startCapture({ interface: device, filter }: RunArguments): Promise<InterfaceCapture | null> {

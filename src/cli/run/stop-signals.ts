@@ -1,7 +1,5 @@
 import { ExitCode } from '../exit-code.ts';
-
-/** How long a pipe is still read after a signal, and how long tcpdump may take to exit. It flushes its buffer within milliseconds. */
-export const FLUSH_WAIT_MILLIS = 1000;
+import type { Streams } from '../io/streams.ts';
 
 const EXIT_CODES = { SIGINT: ExitCode.interrupted, SIGTERM: ExitCode.terminated } as const;
 type StopSignal = keyof typeof EXIT_CODES;
@@ -13,11 +11,13 @@ const SIGNALS = Object.keys(EXIT_CODES) as StopSignal[];
  */
 export class StopSignals {
   readonly #stop: () => void;
+  readonly #streams: Pick<Streams, 'isPaging'>;
   readonly #handler = (signal: NodeJS.Signals): void => this.#receive(signal as StopSignal);
   #received: StopSignal | null = null;
 
-  constructor(stop: () => void) {
+  constructor(stop: () => void, streams: Pick<Streams, 'isPaging'>) {
     this.#stop = stop;
+    this.#streams = streams;
     for (const signal of SIGNALS) process.on(signal, this.#handler);
   }
 
@@ -31,6 +31,9 @@ export class StopSignals {
   }
 
   #receive(signal: StopSignal): void {
+    // Ctrl-C is meant for the pager, for example to cancel a search.
+    if (signal === 'SIGINT' && this.#streams.isPaging) return;
+
     this.#received = signal;
     this.dispose();
     this.#stop();

@@ -1,5 +1,7 @@
+import { unwrapped } from '../../base/text/no-break.ts';
 import type { DiagnosticCode } from '../../diagnostics.ts';
 import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
+import { DROPPED_PACKETS_ADVICE } from '../../wording/dropped-packets.ts';
 import type { CodeDocs } from './code-docs.ts';
 
 /** The explanation of each diagnostic, for `explain CODE` and docs/diagnostics.md. */
@@ -30,9 +32,9 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: "Sort joined captures with reordercap. Don't sort a file whose clock was set back.",
   },
   'packets-dropped': {
-    what: 'The kernel or the capturing program dropped packets.',
+    what: "The kernel dropped packets from the capture, because they came faster than they were read. Kafka's own traffic was not affected.",
     routineWhen: null,
-    action: 'Capture with a larger buffer (tcpdump -B 32768) and a capture filter.',
+    action: `${unwrapped(DROPPED_PACKETS_ADVICE)}.`,
   },
   'interface-unknown': {
     what: "A pcapng file has packets of an interface that it doesn't describe.",

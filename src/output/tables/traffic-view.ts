@@ -4,6 +4,7 @@ import type { NonEmpty } from '../../base/collections.ts';
 import { countText } from '../../base/text/quantities.ts';
 import type { PartitionRow, TrafficRow } from '../../contract/traffic-rows.ts';
 import type { Unread } from '../../contract/unread.ts';
+import { droppedPacketsAdvice } from '../../wording/dropped-packets.ts';
 import { recordUnreadTexts } from '../../wording/unread.ts';
 import type { Cells } from './cells.ts';
 import { EACH_FLOW, hasErrors, instancesOf, type OmittedRowCounts } from './flow-selection.ts';
@@ -135,6 +136,6 @@ function headOf(printer: TablePrinter, cells: Cells, unread: readonly Unread[]):
 
 /** Warns that counts may be too low. A request that was not read at all belongs to no flow, so no single row can show that it is missing. */
 export function unreadWarnings(unread: readonly Unread[], cells: Cells): Cell[] {
-  const texts = recordUnreadTexts(unread);
+  const texts = [...recordUnreadTexts(unread), ...droppedPacketsAdvice(unread)];
   return texts.length === 0 ? [] : [cells.bad(`Counts may be too low. ${texts.join('. ')}.`)];
 }

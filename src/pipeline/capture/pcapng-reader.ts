@@ -215,7 +215,7 @@ export class PcapngReader extends RecordReader {
     const more = dropped - (this.#dropped.get(number) ?? 0);
     if (more <= 0 || number >= this.#interfaces.length) return;
     this.#dropped.set(number, dropped);
-    const message = `${more} packets were dropped while capturing, as the statistics of interface ${number} say`;
+    const message = `${more} packets were dropped by the kernel, as the statistics of interface ${number} say`;
     this.report('packets-dropped', message, this.window.offsetOf(offset), undefined, more);
   }
 

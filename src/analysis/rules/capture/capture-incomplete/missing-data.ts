@@ -1,6 +1,7 @@
 import { sumOf } from '../../../../base/collections.ts';
 import type { SummaryRecord } from '../../../../contract/records.ts';
 import { hidesTraffic, totalOf, type Unread } from '../../../../contract/unread.ts';
+import { DROPPED_PACKETS_ADVICE } from '../../../../wording/dropped-packets.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import { unreadPhrases } from '../../../../wording/unread.ts';
 import { unreadData } from '../../../entities/connections/connections.ts';
@@ -16,8 +17,8 @@ import { type Defect, MAY_BE_MISSING } from './capture-defect.ts';
 const LOSS_WORDINGS = [
   {
     diagnostic: 'packets-dropped',
-    title: 'the capturing program dropped packets',
-    action: 'Capture again with a larger buffer (tcpdump -B 65536) or a narrower filter.',
+    title: 'the kernel dropped packets while capturing',
+    action: `${DROPPED_PACKETS_ADVICE}.`,
   },
   {
     diagnostic: 'tcp-gap',
