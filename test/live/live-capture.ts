@@ -5,6 +5,7 @@ import { cliPath } from '../helpers/run-cli.ts';
 import type { Broker } from './broker.ts';
 import type { PrintedExchange } from './printed.ts';
 import { Running } from './running.ts';
+import { tcpdumpInto } from './tcpdump.ts';
 
 const LIVE_OPTIONS = ['--strict', '--events'];
 
@@ -40,21 +41,7 @@ export class LiveCapture {
   static pipe(filter: string, { folder, keyLog }: Pick<Broker, 'folder' | 'keyLog'>): LiveCapture {
     const pipe = join(folder, 'capture');
     execFileSync('mkfifo', [pipe]);
-    const capturer = new Running('sh', [
-      '-c',
-      'exec "$@" >"$0"',
-      pipe,
-      'tcpdump',
-      '-i',
-      'lo',
-      '-U',
-      '--immediate-mode',
-      '-B',
-      '16384',
-      '-w',
-      '-',
-      filter,
-    ]);
+    const capturer = tcpdumpInto(pipe, filter);
     return new LiveCapture(
       '-',
       new Running('sh', ['-c', 'exec "$@" <"$0"', pipe, process.execPath, cliPath, ...LIVE_OPTIONS, ...keyLogOption(keyLog), '-']),

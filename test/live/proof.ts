@@ -9,12 +9,11 @@ import { LiveCapture } from './live-capture.ts';
 import { knownOf, lastPacketTimeMs } from './printed.ts';
 import type { KnownExchange } from './request-log.ts';
 import { type Running, stopAll, until } from './running.ts';
+import { MAX_DELIVERY_MS } from './tcpdump.ts';
 
 /** Long enough to also download the broker and the clients. */
 const START_TIMEOUT_MS = 10 * 60_000;
 const WAIT_MS = 15_000;
-/** Allows for a busy machine. On an idle machine the median is a few milliseconds. */
-const MAX_MEDIAN_DELAY_MS = 250;
 const PROBE = 'probe';
 /** A DescribeConfigs v1 request from client `probe`, with correlation id 1, for all keys of topic `t`. */
 const PROBE_FRAME = Buffer.from('0000001c 0020 0001 00000001 0005 70726f6265 00000001 02 0001 74 ffffffff 01'.replaceAll(' ', ''), 'hex');
@@ -104,14 +103,14 @@ export function proveLive(test: TestFn<unknown>, kafka: string, start: () => Pro
     await capture.stop();
   });
 
-  live('exchanges are printed as soon as their last packet is captured', undefined, async (t) => {
+  live('exchanges are printed as soon as tcpdump delivers their last packet', undefined, async (t) => {
     for (const { arrived, name } of captures) {
       // Probe requests are excluded, because the first ones are captured while kafka-dissect is still starting.
       const proper = arrived.filter(({ exchange }) => exchange.clientId !== PROBE);
       const delays = proper.map(({ exchange, atMs }) => atMs - lastPacketTimeMs(exchange)).sort((a, b) => a - b);
       const median = delays[delays.length >> 1] as number;
       t.log(`${name}: median ${median.toFixed(1)} ms, worst ${delays.at(-1)?.toFixed(1)} ms of ${delays.length}`);
-      t.true(median < MAX_MEDIAN_DELAY_MS);
+      t.true(median < MAX_DELIVERY_MS);
     }
   });
 

@@ -6,6 +6,7 @@ import { type Broker, SMALL_JAVA, startKafka4 } from './broker.ts';
 import { kafkaLibraries } from './libraries.ts';
 import { whyNotLive } from './proof.ts';
 import { Running, stopAll, until } from './running.ts';
+import { startTcpdump } from './tcpdump.ts';
 
 const RELEASE = '4.3.0';
 const WAIT_MS = 60_000;
@@ -79,13 +80,7 @@ liveTest(`the deliveries, lag and findings of a share group agree with what its 
   t.timeout(10 * 60_000);
   const broker = await sharedBroker();
   const capture = join(broker.folder, 'share-group.pcap');
-  const options = ['-i', 'lo', '-U', '--immediate-mode', '-B', '16384', '-w', '-', `tcp port ${broker.open.split(':')[1]}`];
-  const tcpdump = new Running('sh', ['-c', 'exec "$@" >"$0"', capture, 'tcpdump', ...options]);
-  await until(
-    () => `tcpdump: ${tcpdump.words}`,
-    () => tcpdump.words.includes('listening on'),
-    WAIT_MS,
-  );
+  const tcpdump = await startTcpdump(capture, `tcp port ${broker.open.split(':')[1]}`);
   const output = await java('ShareWithJava.java', broker, String(DELIVERY_LIMIT), String(LOCK_MS));
   await tcpdump.stop();
   const { records, deliveredAgain, lag, firstOffset, poisonOffset, slowOffset } = JSON.parse(output.match(/^{.*}$/m)?.[0] ?? output);

@@ -4,7 +4,8 @@ import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { javaScriptClients } from '../libraries.ts';
-import { Running, until } from '../running.ts';
+import { Running } from '../running.ts';
+import { startTcpdump } from '../tcpdump.ts';
 import { BOOTSTRAP, type Cluster, hostOf, PORTS } from './cluster.ts';
 
 type Role = `${'franz' | 'sarama' | 'kafkajs'}-${'producer' | 'consumer'}` | 'franz-transactions' | 'admin';
@@ -70,17 +71,8 @@ export class Recording {
   /** Starts capturing after the clients have warmed up, so that the capture begins mid-connection. */
   async capture(filter = 'tcp'): Promise<void> {
     await sleep(WARM_UP_SECONDS);
-    const options = ['-i', 'lo', '-U', '--immediate-mode', '-B', '262144', '-Z', 'root', '-w', this.#capture];
-    const tcpdump = new Running('tcpdump', [
-      ...options,
-      `net ${hostOf(0)}/24 and port (${Object.values(PORTS).join(' or ')}) and (${filter})`,
-    ]);
-    await until(
-      () => tcpdump.words,
-      () => tcpdump.words.includes('listening on'),
-      10_000,
-    );
-    this.#tcpdump = tcpdump;
+    const ports = Object.values(PORTS).join(' or ');
+    this.#tcpdump = await startTcpdump(this.#capture, `net ${hostOf(0)}/24 and port (${ports}) and (${filter})`);
     this.log(`capture of "${filter}" begins`);
   }
 
