@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import { captureOf, describeConfigs, describeTogether } from '../helpers/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { whyMissing } from '../helpers/maven.ts';
@@ -127,4 +127,47 @@ linuxTest('a missing file is reported once, before output that needs no pager', 
 (whyMissing('less') === null ? linuxTest : test.skip)('less shows arrows where no locale is set', async (t) => {
   const environment = { PAGER: 'less +d +q', NO_COLOR: '1', LANG: '', LC_ALL: '', LC_CTYPE: '' };
   t.regex(await onTerminal(`kafka_dissect -q ${CAPTURE}`, environment), / → /);
+});
+
+/** A pager's command that sends Ctrl-C to the foreground of its terminal, and survives it as less does. */
+const CTRL_C = `sh -c 'trap "" INT; kill -s INT 0; sleep 0.5'`;
+
+linuxTest('Ctrl-C in the pager does not end the reading', async (t) => {
+  const command = `trap : INT; ${LONG_OUTPUT} -q -c 200; echo "exit $?"`;
+  const whole = await shownLines(command, 'cksum');
+  t.regex(whole.join('\n'), /^\d+ \d{6,}\nexit 0$/);
+  t.deepEqual(await shownLines(command, `${CTRL_C}; ${CTRL_C}; cksum`), whole);
+});
+
+/** Sends a signal to the command once it handles signals, which is when it begins to read. */
+function signalledAtStart(t: ExecutionContext, signal: string): string {
+  const source = `let isSent = false;
+    process.on('newListener', (name) => {
+      if (name !== 'SIGTERM' || isSent) return;
+      isSent = true;
+      queueMicrotask(() => process.kill(process.pid, '${signal}'));
+    });`;
+  return `NODE_OPTIONS='--require ${scratchFile(t, 'signal.cjs', source)}'`;
+}
+
+for (const signal of ['SIGINT', 'SIGTERM']) {
+  linuxTest(`a summary that ${signal} cut short says so at the top of the pager, and after it`, async (t) => {
+    const command = 'kafka_dissect summary -q --full captures/incident-orders-retention.pcap.gz';
+    const lines = await shownLines(`stty rows 2; ${signalledAtStart(t, signal)} ${command}`);
+    t.regex(lines[0] ?? '', /^paged: kafka-dissect: warning: reading was interrupted after [\d,]+ packets/);
+    t.true(lines.some((line) => line.startsWith(`${WARNING}reading was interrupted`)));
+    t.notRegex((await shownLines(command)).join('\n'), /reading was interrupted/);
+  });
+}
+
+for (const options of ['-i', 'i', '-Pprompt', '-R']) {
+  (whyMissing('less') === null ? linuxTest : test.skip)(`less shows colours with LESS=${options}`, async (t) => {
+    const sent = await onTerminal(`kafka_dissect -q ${CAPTURE}`, { PAGER: 'less +d +q', LESS: options });
+    t.regex(sent, /\u001b\[38;5;/);
+    t.notRegex(sent, /ESC/);
+  });
+}
+
+linuxTest("the user's options for less are kept", async (t) => {
+  t.deepEqual(await shownLines(`LESS=-i kafka_dissect -q ${CAPTURE}`, 'echo "$LESS"'), ['-R -i']);
 });

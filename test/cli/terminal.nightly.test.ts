@@ -1,8 +1,12 @@
+import type { ExecutionContext } from 'ava';
+import { connectionOnPort, range } from '../helpers/group-lab.ts';
+import { captureOf, describeConfigs } from '../helpers/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { runScript } from '../helpers/run-cli.ts';
 import { sampleCapture } from '../helpers/sample-capture.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { onTerminal } from '../helpers/terminal.ts';
+import { batch, produce } from '../helpers/traffic-lab.ts';
 
 linuxTest('a terminal gets trees, in colour', async (t) => {
   const sent = await onTerminal(`kafka_dissect -q ${scratchFile(t, 'x.pcap', sampleCapture(1))}`);
@@ -100,4 +104,48 @@ linuxTest('a live summary says that it is reading, until its answer comes', asyn
   const LINE = `(cat ${capture}; for _ in {1..300}; do grep -q 'Ctrl-[C]' ${screen} && break; sleep 0.1; done) | kafka_dissect summary`;
   const { stdout } = await runScript(`export -f kafka_dissect; script -qfec "stty cols 80; $LINE" ${screen}`, { LINE, SHELL: '/bin/bash' });
   t.regex(stdout, /Reading a pipe: \d+ packets, 1 request\. Ctrl-C shows the result\..*\u001b\[0J.*DescribeConfigs/s);
+});
+
+/** Makes reading slow: the first results follow the progress line, and the last ones come long after them. */
+const SLOW_READS = `const fs = require('node:fs');
+const { readSync } = fs;
+fs.readSync = (descriptor, buffer, offset, length, position) => {
+  if (length < 100_000) return readSync(descriptor, buffer, offset, length, position);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+  return readSync(descriptor, buffer, offset, length, position);
+};
+require('node:module').syncBuiltinESMExports();`;
+
+/** Two exchanges, each after 4 MB of other traffic, and 4 MB more at the end. */
+function sparseCapture(): Uint8Array {
+  const filler = (name: string, at: number) =>
+    connectionOnPort(
+      name,
+      9000 + at,
+      range(70).map((each) => produce(at + each / 100, { 'a-0': { records: [batch(1, { valueBytes: 60_000 })] } })),
+    );
+  const asking = { script: [1.9, 2.9].map((at) => describeConfigs(at, 'topic:orders', [{ key: 'retention.ms', value: '1' }])) };
+  return captureOf(filler('first', 1), filler('second', 2), filler('third', 3), asking);
+}
+
+const PROGRESS = /[█░]{20}|Reading: /;
+
+function slowCommand(t: ExecutionContext, words: string): string {
+  const preload = scratchFile(t, 'slow.cjs', SLOW_READS);
+  return `NODE_OPTIONS='--require ${preload}' kafka_dissect ${words} ${scratchFile(t, 'x.pcap', sparseCapture())}`;
+}
+
+for (const words of ['', 'summary --rows api', '--redact=key -w -']) {
+  linuxTest(`kafka-dissect ${words} erases the progress bar before it writes into a pipe, and does not draw it again`, async (t) => {
+    const sent = await onTerminal(`${slowCommand(t, words)} | (head -c 1 > /dev/null; echo RESULT; cat > /dev/null)`);
+    const [before = '', after] = sent.split('RESULT\n');
+    t.notRegex(after ?? 'Reading: ', PROGRESS);
+    // -w writes a header at once.
+    if (!words.includes('-w')) t.regex(before, /[█░]{20}.*\u001b\[0J$/s);
+  });
+}
+
+linuxTest('the progress bar stays while results are written to a file', async (t) => {
+  const sent = await onTerminal(`${slowCommand(t, '')} > ${scratchFile(t, 'out', '')}`);
+  t.regex(sent, /[█░]{20} [7-9]\d%/);
 });

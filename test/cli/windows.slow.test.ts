@@ -141,8 +141,8 @@ linuxTest('on Windows a capture program gets no signal, and so has time to count
     const capture = await InterfaceCapture.start('none');
     capture.stop(true);
     await capture.input.stream.toArray();
-    await capture.report({ report: ({ message }) => console.log(message) });`;
+    await capture.report({ unread: [], report: ({ message }) => console.log(message) });`;
   const script = 'chmod +x "$TCPDUMP" && PATH=$(dirname "$TCPDUMP"):$PATH "$NODE" --input-type=module -e "$PROGRAM"';
   const { stdout, stderr } = await runScript(script, { TCPDUMP: tcpdump, NODE: process.execPath, PROGRAM: program });
-  t.is(stdout, '7 packets dropped by the kernel or tcpdump\n', stderr);
+  t.is(stdout, '7 packets dropped by the kernel, because its capture buffer was full\n', stderr);
 });

@@ -84,7 +84,8 @@ export class Reporter implements DiagnosticSink {
     const key = kinds.has(pattern) || kinds.size < DIAGNOSTICS_SHOWN_PER_CODE - 1 ? pattern : '';
     const known = kinds.get(key);
     if (known !== undefined) known.repeats += count;
-    else if (this.#options.isLive) {
+    // Capture programs count their drops when they end, so the closing text follows at once.
+    else if (this.#options.isLive && code !== 'packets-dropped') {
       this.#print(code, this.#lineOf(diagnostic));
       kinds.set(key, { line: null, repeats: 0 });
     } else kinds.set(key, { line: this.#lineOf(diagnostic), repeats: 0 });
