@@ -149,3 +149,9 @@ linuxTest('the progress bar stays while results are written to a file', async (t
   const sent = await onTerminal(`${slowCommand(t, '')} > ${scratchFile(t, 'out', '')}`);
   t.regex(sent, /[█░]{20} [7-9]\d%/);
 });
+
+linuxTest('quitting the pager ends the reading, although no more output follows', async (t) => {
+  const command = `stty rows 3; ${slowCommand(t, '-f tree --verbose --since +1.5s')}`;
+  t.notRegex(await onTerminal(command, { PAGER: 'head -1' }), /read \d+ packets/);
+  t.regex(await onTerminal(command, { PAGER: 'wc -l' }), /read \d+ packets/);
+});
