@@ -2,7 +2,7 @@ import test from 'ava';
 import { Chalk } from 'chalk';
 import { type FindingRow, type FlowRow, type SummaryRecord, summary, traffic, type Unread } from '../../src/index.ts';
 import { Cells } from '../../src/output/tables/cells.ts';
-import { LiveView } from '../../src/output/tables/live-view.ts';
+import { type LivePace, LiveView } from '../../src/output/tables/live-view.ts';
 import { RowTimes } from '../../src/output/tables/row-times.ts';
 import { TablePrinter } from '../../src/output/tables/table.ts';
 import { candidateRows, showAllTraffic, showTraffic } from '../../src/output/tables/traffic-view.ts';
@@ -161,6 +161,24 @@ test('the live view keeps a problem above its newer symptoms', (t) => {
   const record = { packets: 1, unread: [] as readonly Unread[] } as SummaryRecord;
   const screen = new LiveView().lines({ flows: [], groups: [], recentFindings }, record, printer, cells, 23);
   t.regex(screen.join('\n'), /of 22\n.*✖ +outage\n(.*└ +symptom-\d\n)+.*• +change$/);
+});
+
+test('the live view says below its heading how far it is behind, what to do, and when it is redrawn rarely', (t) => {
+  const record = { packets: 0, unread: [] as readonly Unread[] } as SummaryRecord;
+  const notes = (changes: Partial<LivePace>) => {
+    const pace = { behindMillis: null, intervalMillis: 500, isPiped: false, ...changes };
+    return new LiveView().lines({ flows: [], groups: [], recentFindings: [], pace }, record, printer, cells, 23).slice(1);
+  };
+  t.deepEqual(notes({}), []);
+  t.deepEqual(notes({ behindMillis: 12_900 }), [
+    'This screen is at least 12 s behind: packets arrive faster than they are read.',
+    'Capture fewer packets with --filter, or capture to a file and read that.',
+  ]);
+  t.deepEqual(notes({ behindMillis: 750_000, isPiped: true }), [
+    'This screen is at least 12 min behind: packets arrive faster than they are read.',
+    'Narrow the capture filter, or capture to a file and read that.',
+  ]);
+  t.deepEqual(notes({ intervalMillis: 8200 }), ['Redrawn about every 8 s, to leave time for reading packets.']);
 });
 
 linuxTest('a live pipe is drawn on the alternate screen, and the totals follow when it ends', async (t) => {

@@ -1,6 +1,8 @@
 import type { SummaryRecord } from '../../contract/records.ts';
+import type { LivePace } from '../../output/tables/live-view.ts';
 import { print, type Streams } from '../io/streams.ts';
 import type { LiveDisplay } from '../run/run.ts';
+import { ReadingDelay } from './reading-delay.ts';
 
 // xterm's control sequences (ctlseqs): the alternate screen, cursor home, and erasing a line and the rest of the screen.
 const ENTER = '\x1b[?1049h';
@@ -8,41 +10,50 @@ const LEAVE = '\x1b[?1049l';
 const HOME = '\x1b[H';
 const ERASE_LINE = '\x1b[2K';
 const ERASE_BELOW = '\x1b[J';
-const REDRAW_MILLIS = 1000;
-/** The redraw interval is at least this multiple of the drawing time, so that reading keeps up. */
-const MIN_INTERVAL_PER_DRAW_TIME = 5;
+const TICK_MILLIS = 1000;
+/** Nothing is read during a redraw. The next one waits this many times as long, so redraws take at most a fifth of the time. */
+const PAUSE_PER_DRAW_TIME = 4;
+/** A redraw that took longer than this multiple of its CPU time was suspended, as by Ctrl-Z or Ctrl-S. That is not its cost. */
+const MAX_TIME_PER_CPU_TIME = 10;
+/** An event loop that is busy for less than this share of the time is waiting for input. */
+const BUSY_UTILIZATION = 0.9;
 /** Defaults for a terminal that doesn't report its size. */
 const ROWS = 24;
 const COLUMNS = 80;
 
-type Draw = (record: SummaryRecord, columns: number, rows: number) => readonly string[];
+/** Call `paceNow` after the costly work, since the wait for the next redraw depends on it. */
+type Draw = (record: SummaryRecord, paceNow: () => LivePace, columns: number, rows: number) => readonly string[];
 
-/** Redraws the terminal's alternate screen every second. A pipe that ends within the first second never opens it. */
+/**
+ * Redraws the terminal's alternate screen every second, or less often if a redraw takes long. A pipe that ends within the first second
+ * never opens it.
+ */
 export class LiveScreen implements LiveDisplay {
   readonly #isPiped: boolean;
   readonly #draw: Draw;
   readonly #streams: Streams;
+  readonly #delay: ReadingDelay;
   readonly #onExit = () => this.stop();
   #timer: NodeJS.Timeout | undefined;
   #isOpen = false;
+  #loopUsage = performance.eventLoopUtilization();
+  #nextRedrawAt = 0;
 
   constructor(streams: Streams, isPiped: boolean, draw: Draw) {
     this.#streams = streams;
     this.#isPiped = isPiped;
     this.#draw = draw;
+    this.#delay = new ReadingDelay(isPiped);
   }
 
   start(recordNow: () => SummaryRecord): void {
-    const redraw = () => {
-      const began = performance.now();
+    const tick = () => {
       const record = recordNow();
-      const { terminal } = this.#streams;
-      // Until packets come through a pipe, sudo or ssh may be asking for a password on this terminal.
-      if (record.packets > 0 || !this.#isPiped) this.#show(this.#draw(record, terminal?.columns || COLUMNS, (terminal?.rows || ROWS) - 1));
-      const took = performance.now() - began;
-      this.#timer = setTimeout(redraw, Math.max(REDRAW_MILLIS, took * MIN_INTERVAL_PER_DRAW_TIME) - took);
+      this.#sampleDelay(record);
+      if (this.#isRedrawDue(record)) this.#redraw(record);
+      this.#timer = setTimeout(tick, TICK_MILLIS);
     };
-    this.#timer = setTimeout(redraw, REDRAW_MILLIS);
+    this.#timer = setTimeout(tick, TICK_MILLIS);
     process.on('uncaughtExceptionMonitor', this.#onExit);
   }
 
@@ -54,8 +65,42 @@ export class LiveScreen implements LiveDisplay {
     print(this.#streams, LEAVE);
   }
 
+  #sampleDelay({ packets, firstTime, lastTime }: SummaryRecord): void {
+    const hasWaited = performance.eventLoopUtilization(this.#loopUsage).utilization < BUSY_UTILIZATION;
+    this.#loopUsage = performance.eventLoopUtilization();
+    this.#delay.add({ packets, firstTime, lastTime, hasWaited, now: performance.timeOrigin + performance.now() });
+  }
+
+  #isRedrawDue({ packets }: SummaryRecord): boolean {
+    // Until packets come through a pipe, sudo or ssh may be asking for a password on this terminal.
+    if (this.#isPiped && packets === 0) return false;
+    return performance.now() >= this.#nextRedrawAt;
+  }
+
+  #redraw(record: SummaryRecord): void {
+    const costMillis = startCostTimer();
+    const paceNow = () => ({
+      behindMillis: this.#delay.behindMillis,
+      intervalMillis: costMillis() * (1 + PAUSE_PER_DRAW_TIME),
+      isPiped: this.#isPiped,
+    });
+    const { terminal } = this.#streams;
+    this.#show(this.#draw(record, paceNow, terminal?.columns || COLUMNS, (terminal?.rows || ROWS) - 1));
+    this.#nextRedrawAt = performance.now() + costMillis() * PAUSE_PER_DRAW_TIME;
+  }
+
   #show(lines: readonly string[]): void {
     print(this.#streams, (this.#isOpen ? '' : ENTER) + HOME + lines.map((line) => `${ERASE_LINE}${line}\n`).join('') + ERASE_BELOW);
     this.#isOpen = true;
   }
+}
+
+/** Returns a function that gives the milliseconds since now, without most of the time for which the process was suspended. */
+function startCostTimer(): () => number {
+  const began = performance.now();
+  const cpuBefore = process.cpuUsage();
+  return () => {
+    const { user, system } = process.cpuUsage(cpuBefore);
+    return Math.min(performance.now() - began, ((user + system) / 1000) * MAX_TIME_PER_CPU_TIME);
+  };
 }

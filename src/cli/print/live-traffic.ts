@@ -23,7 +23,7 @@ export async function liveTraffic(settings: ReadSettings, parsed: AnswerArgument
   function* redacted<Row extends object>(rows: Iterable<Row>): Generator<Row> {
     for (const row of rows) yield redactor?.row(row) ?? row;
   }
-  const display = new LiveScreen(streams, parsed.interface === undefined, (record, columns, height) => {
+  const display = new LiveScreen(streams, parsed.interface === undefined, (record, paceNow, columns, height) => {
     answer.scope.model.forgetReplacedConnections();
     return answer.queryLive(record, (query) => {
       const rows = {
@@ -33,7 +33,7 @@ export async function liveTraffic(settings: ReadSettings, parsed: AnswerArgument
       };
       const cells = new Cells(theme, new RowTimes(times, record), { captures: [], keyLogs: [], isRedacted: redactor !== null });
       const filter = answer.scope.filter && filterHeading(answer.scope.filter, countHiddenProblems(answer.scope), run);
-      return view.lines({ ...rows, filter }, record, new TablePrinter(columns, theme), cells, height);
+      return view.lines({ ...rows, filter, pace: paceNow() }, record, new TablePrinter(columns, theme), cells, height);
     });
   });
   return { ...answer, display };
