@@ -1,5 +1,6 @@
 import { cpus } from 'node:os';
 import yargs from 'yargs';
+import { CAPACITY_ROWS, isCapacityRow, measureCapacity } from './capacity/capacity.ts';
 import { failures, readBaselines, record } from './regression.ts';
 import { type Figure, investigation, rows } from './rows.ts';
 
@@ -7,10 +8,11 @@ const SHORT_FRACTION = 0.1;
 const RUNS = 3;
 /** A figure fails only if it fails in this many consecutive measurements, which separates a real regression from noise. */
 const ATTEMPTS = 3;
+const ALL_ROWS = [...Object.keys(rows), ...Object.keys(CAPACITY_ROWS)];
 
 const options = await yargs(process.argv.slice(2))
   .scriptName('npm run bench --')
-  .option('only', { choices: Object.keys(rows), array: true, describe: 'These rows alone' })
+  .option('only', { choices: ALL_ROWS, array: true, describe: 'These rows alone' })
   .option('fraction', { type: 'number', default: 1, describe: 'Size of the captures, as a fraction of the usual one' })
   .option('runs', { type: 'number', describe: `Runs of each command, whose median is printed (${RUNS}; 1 with --check)` })
   .option('short', { type: 'boolean', describe: `The same as --fraction ${SHORT_FRACTION}` })
@@ -24,6 +26,17 @@ const options = await yargs(process.argv.slice(2))
   })
   .option('topic', { type: 'string', implies: 'capture', describe: 'The topic in that capture whose page is measured' })
   .option('port', { type: 'number', default: 9092, describe: "The broker's port in that capture, for tshark" })
+  .option('rate', {
+    type: 'number',
+    implies: 'only',
+    conflicts: 'short',
+    describe: 'Live rows: try only this many requests a second, and fail if that is too many',
+  })
+  .option('seconds', { type: 'number', describe: 'Live rows: how long each rate lasts (15; 60 with --rate)' })
+  .option('connections', { type: 'number', default: 200, describe: 'Live rows: the connections that share the requests' })
+  .check(({ rate = 1, seconds = 1, connections }) => {
+    return (rate > 0 && seconds > 0 && connections > 0) || '--rate, --seconds and --connections must be positive numbers';
+  })
   .strict()
   .parseAsync();
 
@@ -32,7 +45,13 @@ console.log(`Node ${process.version}, ${cpus().length} processors (${cpus()[0]?.
 const { capture: file, topic, port } = options;
 if (file !== undefined && topic !== undefined) print(await investigation({ file, topic, port }, scale.runs));
 else {
-  for (const row of options.only ?? Object.keys(rows)) {
+  for (const row of options.only ?? ALL_ROWS) {
+    if (isCapacityRow(row)) {
+      if (options.short) console.log(`${row} skipped: --short leaves it out, since it depends on an idle machine`);
+      else if (!(await measureCapacity(row, options))) process.exitCode = 1;
+      continue;
+    }
+
     const figures = await run(row);
     if (options.record) record(row, figures);
     if (options.check) await check(row, figures);

@@ -1,5 +1,5 @@
 import { TcpFlag } from '../../src/pipeline/net/segment.ts';
-import type { Endpoint, PacketFile, WrittenSegment } from './packet-file.ts';
+import type { Endpoint, SegmentSink, WrittenSegment } from './packet-file.ts';
 
 /** A simulated activity. Each yielded value is the number of microseconds to wait before its next step. */
 export type Steps = Generator<number, void, undefined>;
@@ -13,15 +13,15 @@ const SEGMENTS_ACKNOWLEDGED = 2;
 
 /** Simulates both ends of a TCP connection without packet loss, as captured close to the server. */
 export class TcpPair {
-  readonly #file: PacketFile;
+  readonly #sink: SegmentSink;
   readonly #segmentBytes: number;
   readonly #ends: readonly [Endpoint, Endpoint];
   readonly #next: [number, number];
   readonly #segment: WrittenSegment;
 
   /** `client` opens the connection. `segmentBytes` is the maximum payload size of a packet. */
-  constructor(file: PacketFile, client: Endpoint, server: Endpoint, firstSeqs: readonly [number, number], segmentBytes: number) {
-    this.#file = file;
+  constructor(sink: SegmentSink, client: Endpoint, server: Endpoint, firstSeqs: readonly [number, number], segmentBytes: number) {
+    this.#sink = sink;
     this.#segmentBytes = segmentBytes;
     this.#ends = [client, server];
     this.#next = [firstSeqs[0], firstSeqs[1]];
@@ -51,6 +51,11 @@ export class TcpPair {
     yield HALF_ROUND_TRIP_MICROS;
   }
 
+  /** Sends an ACK without data from one side. */
+  acknowledge(side: 0 | 1): void {
+    this.#control(side, TcpFlag.ack);
+  }
+
   /** The client closes. */
   *close(): Steps {
     this.#control(0, TcpFlag.fin | TcpFlag.ack);
@@ -75,7 +80,7 @@ export class TcpPair {
     segment.bytes = bytes;
     segment.start = start;
     segment.end = end;
-    this.#file.segment(segment);
+    this.#sink.segment(segment);
     this.#next[side] += end - start;
   }
 }
