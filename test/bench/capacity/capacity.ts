@@ -61,8 +61,8 @@ export async function measureCapacity(row: CapacityRow, { rate, seconds, connect
     if (!(await keepsUp({ words, connections, rate: multiple * target, seconds: seconds ?? RAMP_SECONDS }))) break;
     highest = multiple * target;
   }
-  const verdict = highest >= target ? 'met' : 'MISSED';
-  console.log(`${row} highest rate: ${countText(highest)} requests/s  ${verdict}  at least ${countText(target)}`);
+  // The capture's buffer hides an overload during a short step, so the ramp can't show that a target is met.
+  console.log(`${row} highest rate: ${countText(highest)} requests/s; check the target of a minute with --rate ${target}`);
   return true;
 }
 
