@@ -183,6 +183,8 @@ export interface Diagnostic {
   path?: string;
   /** If a limit was reached, what there were too many of, such as `network paths`. It has no text from the capture. */
   limit?: string;
+  /** The API of a malformed message. */
+  apiName?: string;
   /** The number of bytes lost or affected. */
   bytes?: number;
   /** Number of occurrences, 1 if absent. 0 if it only adds bytes to an earlier occurrence. */

@@ -31,7 +31,7 @@ export function recordHead(
 ): Sparse<Omit<ExchangeRecord, 'request' | 'response' | 'error' | 'unknownTags'>> {
   const { exchange, reason } = decoded;
   const { connection, request, response } = exchange;
-  const requestFrame = frameRecord(request, decoded.captureName, captures);
+  const requestFrame = frameRecord(request, decoded.request, decoded.captureName, captures);
   return {
     type: 'exchange',
     schemaVersion: SCHEMA_VERSION,
@@ -58,7 +58,7 @@ export function recordHead(
     clientId: exchange.clientId && utf8Text(exchange.clientId),
     principal: principalOf(connection, exchange.apiKey),
     requestFrame,
-    responseFrame: response && frameRecord(response, decoded.captureName, captures),
+    responseFrame: response && frameRecord(response, decoded.response, decoded.captureName, captures),
   };
 }
 
@@ -108,7 +108,7 @@ function waitedRecord({ nanos, behind, mutedNanos }: Waited): WaitedRecord {
   return { ms: nanos / 1e6, behind: codeName(apiNames, behind), ...(mutedNanos === 0 ? {} : { mutedMs: mutedNanos / 1e6 }) };
 }
 
-function frameRecord(frame: Frame, recordCapture: string, captures: readonly string[]): FrameRecord {
+function frameRecord(frame: Frame, message: Decoded | null, recordCapture: string, captures: readonly string[]): FrameRecord {
   const { first, last } = frame;
   const capture = captureName(captures, first.capture);
   const lastCapture = last === null ? capture : captureName(captures, last.capture);
@@ -118,6 +118,7 @@ function frameRecord(frame: Frame, recordCapture: string, captures: readonly str
     time: isoTime(first),
     bytes: frame.size,
     streamOffset: frame.streamOffset,
+    ...(message?.trailingBytes ? { trailingBytes: message.trailingBytes } : {}),
     ...(capture === recordCapture ? {} : { capture }),
     ...(lastCapture === capture ? {} : { lastCapture }),
   };

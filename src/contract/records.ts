@@ -33,6 +33,11 @@ export interface FrameRecord {
   readonly bytes: Integer;
   /** The offset of the size prefix in this direction of the TCP stream, counted from the first byte seen. */
   readonly streamOffset: Count;
+  /**
+   * The number of bytes after the end of the body; absent if there are none. A response that has some is malformed, and its values may be
+   * misread, even if the exchange is `complete`. In a request, Apache Kafka ignores them.
+   */
+  readonly trailingBytes?: Count;
   /** The capture that holds `packet`, if it differs from the exchange's `capture`. */
   readonly capture?: string;
   /** The capture that holds `lastPacket`, if it differs from that of `packet`. */

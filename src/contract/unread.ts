@@ -19,6 +19,8 @@ export interface Unread {
   readonly withoutHandshake?: Count;
   /** With `limit`: what there were too many of, in words for people. Absent if the diagnostic already says that. */
   readonly limits?: readonly string[];
+  /** With `body-malformed` and `trailing-bytes`: the names of the APIs of the malformed messages, in the order of their first occurrence. */
+  readonly apiNames?: readonly string[];
   readonly count: Count;
   /** 0 if the number of bytes is unknown. */
   readonly bytes: Count;

@@ -28,10 +28,12 @@ export class DecodeReports {
       // The Kafka stage has reported the bytes that a frame lacks.
       if (frame.damage === null || isMalformed(decoded)) this.#reportError(exchange, frame, side, decoded);
     } else if (bytes > 0) {
-      const details = isMalformed(decoded) ? ({ bytes, unreadReason: 'undecodable' } as const) : { bytes };
+      const details = isMalformed(decoded) ? ({ bytes, unreadReason: 'undecodable', apiName: apiNameOf(exchange) } as const) : { bytes };
       this.#report(exchange, frame, side, 'trailing-bytes', `${pluralizeRaw(bytes, 'byte')} after the body`, details);
     } else if (isMalformed(decoded)) {
-      this.#report(exchange, frame, side, 'body-malformed', `${decoded.plan.name}: ${excessSizeText(decoded)}`);
+      this.#report(exchange, frame, side, 'body-malformed', `${decoded.plan.name}: ${excessSizeText(decoded)}`, {
+        apiName: apiNameOf(exchange),
+      });
     }
   }
 
@@ -78,7 +80,7 @@ export class DecodeReports {
     // The bytes of a damaged frame are already counted.
     const bytes = frame.damage === null ? frame.size + 4 : 0;
     const { limit } = error;
-    if (limit === undefined) this.#report(exchange, frame, side, 'body-malformed', message, { bytes });
+    if (limit === undefined) this.#report(exchange, frame, side, 'body-malformed', message, { bytes, apiName: apiNameOf(exchange) });
     else this.#report(exchange, frame, side, 'frame-size-invalid', message, { bytes, limit, unreadReason: 'limit' });
   }
 
@@ -100,7 +102,7 @@ export class DecodeReports {
   }
 
   unknownVersion(exchange: Exchange): void {
-    const name = apiNames.get(exchange.apiKey) ?? `API ${exchange.apiKey}`;
+    const name = apiNameOf(exchange);
     // A client may probe with any version of ApiVersions (KIP-511), and no result depends on the APIs that Apache Kafka lacks.
     const hidesTraffic = apiNames.has(exchange.apiKey) && exchange.apiKey !== API_VERSIONS;
     const message = `${name} version ${exchange.apiVersion} has no schema: not decoded (${knownVersionsText(exchange.apiKey)})`;
@@ -120,7 +122,7 @@ export class DecodeReports {
     side: MessageSide,
     code: Diagnostic['code'],
     message: string,
-    details: Pick<Diagnostic, 'bytes' | 'limit' | 'path' | 'unreadReason'> = {},
+    details: Pick<Diagnostic, 'apiName' | 'bytes' | 'limit' | 'path' | 'unreadReason'> = {},
   ): void {
     const { stream, client, server } = connection;
     const from: Side = side === 'request' ? 'client' : 'server';
@@ -135,4 +137,8 @@ export class DecodeReports {
       ...details,
     });
   }
+}
+
+function apiNameOf({ apiKey }: Exchange): string {
+  return apiNames.get(apiKey) ?? `API ${apiKey}`;
 }

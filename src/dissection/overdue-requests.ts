@@ -54,8 +54,13 @@ export class OverdueRequests {
     const millis = queuedMillis + allowedWaitMillis(apiKey, decoded.request);
     if (queue.oldestApi === null) oldestDue.set(connection, { from: sent, millis });
     decoded.dueAfterMillis = millis;
-    const waitedMillis = nanosBetween(sent, this.#ends[this.#tapByCapture[sent.capture] ?? 0] ?? sent) / 1e6;
+    const waitedMillis = this.millisUntilEnd(sent);
     if (responseState === 'in-flight' && request.last !== null && waitedMillis - millis >= TIMEOUT_MILLIS)
       decoded.overdueMillis = waitedMillis;
+  }
+
+  /** The time from a packet to the latest one of its capture point. */
+  millisUntilEnd(from: PacketPosition): number {
+    return nanosBetween(from, this.#ends[this.#tapByCapture[from.capture] ?? 0] ?? from) / 1e6;
   }
 }

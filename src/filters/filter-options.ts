@@ -18,7 +18,7 @@ export interface FilterOptions {
   readonly nonDefault?: boolean | undefined;
   /** Codes or names; `true` or empty for any error. */
   readonly error?: string | boolean | undefined;
-  /** `complete`, `partial`, `unanswered`, or `overdue` for a part of the unanswered ones. */
+  /** `complete`, `partial`, `unanswered`, `overdue` for a part of the unanswered ones, or `malformed`, whatever the exchange's `status`. */
   readonly status?: string | undefined;
   readonly apiVersion?: string | undefined;
   /** `200ms` */

@@ -95,3 +95,8 @@ export function configDurationText(millis: number): string {
 export function alternativesText(words: readonly string[]): string {
   return [words.slice(0, -1).join(', '), words.at(-1)].filter(Boolean).join(' or ');
 }
+
+/** `a, b and c` */
+export function enumerationText(words: readonly string[]): string {
+  return [words.slice(0, -1).join(', '), words.at(-1)].filter(Boolean).join(' and ');
+}

@@ -73,7 +73,11 @@ export const captureOptions = {
     'Diagnostics',
     "Exit with 3 if data was missing, cut off or malformed, even at the capture's start or end. TLS without keys doesn't count",
   ),
-  quiet: { ...flag('Diagnostics', 'Print only errors on stderr'), alias: 'q', conflicts: 'verbose' },
+  quiet: {
+    ...flag('Diagnostics', 'Print only errors on stderr. This also hides the warnings that a result is incomplete'),
+    alias: 'q',
+    conflicts: 'verbose',
+  },
   verbose: flag('Diagnostics', 'Print every diagnostic as it occurs, including repeats and notices, and the full closing summary'),
   ...pagerOptions,
   redact: {
@@ -107,7 +111,7 @@ export const filterOptions = {
     requiresArg: false,
     nargs: 1,
   },
-  status: listFilter('STATUSES', 'Only exchanges that are complete, partial, unanswered, or overdue at the end of the capture'),
+  status: listFilter('STATUSES', 'Only exchanges that are complete, partial, unanswered, malformed, or overdue at the end of the capture'),
   'api-version': listFilter('VERSIONS', 'Only these versions of the API: 4, 0-2'),
   'slower-than': filter('DURATION', 'Only exchanges with a higher latency (end of request to end of response): 200ms, 1.5s'),
   'delayed-by': filter('DURATION', 'Only responses with at least this delay (latency less the wait that a Fetch allows): 1s'),

@@ -1,15 +1,17 @@
+import { sumOf } from '../../base/collections.ts';
 import { withOptions } from '../../base/text/filter-words.ts';
-import { unwrapped } from '../../base/text/no-break.ts';
-import { alternativesText, countText, pluralize } from '../../base/text/quantities.ts';
+import { nonBreaking, unwrapped } from '../../base/text/no-break.ts';
+import { alternativesText, countText, enumerationText, pluralize } from '../../base/text/quantities.ts';
 import { isoTime } from '../../contract/time.ts';
 import { isOneWay, unreadConnections } from '../../contract/unread.ts';
-import type { Filter } from '../../filters/filter.ts';
+import type { CountsByApi, Totals } from '../../dissection/interfaces.ts';
+import { Filter } from '../../filters/filter.ts';
 import { commandText } from '../../output/shell.ts';
 import { wrapText } from '../../output/wrap.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
-import { inReadPart, oneWayAdvice, unreadTexts } from '../../wording/unread.ts';
+import { inReadPart, oneWayAdvice, statusOptions, unreadTexts } from '../../wording/unread.ts';
 import { NOTE_PREFIX } from '../run/reporter.ts';
 import type { Run, RunPass } from '../run/run.ts';
 import { inputWords } from '../run/suggested-command.ts';
@@ -18,6 +20,9 @@ import { refusalsText } from './refusals.ts';
 
 /** Limits the search for matches in other APIs to about a second of decoding: it only produces a hint. */
 const SEARCHED_PACKETS = 200_000;
+/** A capture up to this size is read again to check all its messages, which takes a few tenths of a second at most. */
+const MAX_CHECKED = { packets: 10_000, bytes: 10_000_000 };
+const MAX_COUNTED_APIS = 5;
 
 const SUMMARY = ['summary'];
 const LIST_ALL_APIS = ['--api', 'all', '-f', 'line'];
@@ -35,12 +40,26 @@ interface EmptyResult {
   readonly refusals: string | null;
 }
 
-interface Explanation {
-  readonly result: string;
+/** Sentences, and the commands that they lead to. */
+interface Suggestion {
   readonly hints?: readonly string[];
   /** The arguments of each command to try. */
   readonly commands?: readonly (readonly string[])[];
 }
+
+interface Explanation extends Suggestion {
+  readonly result: string;
+  /** What is wrong with the exchanges of other APIs. */
+  readonly faults?: readonly Suggestion[];
+}
+
+interface Matches {
+  readonly counts: CountsByApi;
+  /** Whether the captures were searched to their end. */
+  readonly isWhole: boolean;
+}
+
+const NOT_SEARCHED: Matches = { counts: new Map(), isWhole: false };
 
 /** Says why the default command printed no exchange, and what to try instead. */
 export async function explainEmptyResult(run: Run, filter: Filter | null, apis: RunPass['apis']): Promise<void> {
@@ -56,18 +75,21 @@ export async function explainEmptyResult(run: Run, filter: Filter | null, apis: 
     undecryptedNotes: undecryptedNote(run.unread, run),
     refusals: refusalsText(run),
   };
-  const explanation = await explanationOf(empty, filter, run);
+  const explanation = await explanationOf(empty, totals, filter, run);
   if (explanation === null) return;
 
-  const { result, hints = [], commands = [] } = withRefusals(explanation, empty.refusals);
+  const { result, faults = [], ...suggestion } = withRefusals(explanation, empty.refusals);
   const columns = run.streams.errorTerminal?.columns || Number.POSITIVE_INFINITY;
   const undecryptedLines = empty.undecryptedNotes.flatMap((text) => wrapText(text, columns - NOTE_PREFIX.length));
-  const [headline = '', ...sentences] = [...empty.oneWayNotes, ...undecryptedLines, result, ...hints];
-  const lines = sentences.flatMap((sentence) => wrapText(sentence, columns - 2)).map((line) => `  ${line}`);
-  run.note([headline, ...lines, ...commands.map((words) => `    ${commandOf(words, filter, run)}`)]);
+  const [headline = '', ...sentences] = [...empty.oneWayNotes, ...undecryptedLines, result];
+  const lines = [{ hints: sentences }, suggestion, ...faults].flatMap(({ hints = [], commands = [] }: Suggestion) => [
+    ...hints.flatMap((sentence) => wrapText(sentence, columns - 2)).map((line) => `  ${line}`),
+    ...commands.map((words) => `    ${commandOf(words, filter, run)}`),
+  ]);
+  run.note([headline, ...lines]);
 }
 
-async function explanationOf(empty: EmptyResult, filter: Filter | null, run: Run): Promise<Explanation | null> {
+async function explanationOf(empty: EmptyResult, totals: Totals, filter: Filter | null, run: Run): Promise<Explanation | null> {
   const { requestedApis, otherApis, hasKafka, oneWayNotes, undecryptedNotes } = empty;
   if (!hasKafka && oneWayNotes.length > 0) return { result: `No ${requestedApis} could be read.` };
   if (!hasKafka && undecryptedNotes.length > 0) {
@@ -82,12 +104,43 @@ async function explanationOf(empty: EmptyResult, filter: Filter | null, run: Run
   if (filter !== null) return noMatchExplanation(empty, where, filter, run);
 
   const result = `No ${requestedApis}${where || ' in this capture'}.`;
-  if (otherApis.length > 0) return { result, hints: [`It has ${apiList(otherApis)}. Try:`], commands: [SUMMARY, LIST_ALL_APIS] };
+  if (otherApis.length > 0) return { result, ...(await describeOtherApis(otherApis, totals, run)) };
   if (oneWayNotes.length + undecryptedNotes.length > 0 || empty.refusals !== null) return { result };
 
-  const connections = run.totals?.connections.other ?? 0;
+  const connections = totals.connections.other;
   if (hasKafka || connections === 0 || run.streams.terminal === null) return null;
   return { result, hints: [`No Kafka request was found in its ${pluralize(connections, 'TCP connection')}. Try:`], commands: [SUMMARY] };
+}
+
+/** What the capture has instead of the requested APIs. */
+async function describeOtherApis(apis: readonly number[], firstPass: Totals, run: Run): Promise<Omit<Explanation, 'result'>> {
+  const isSmall = firstPass.packets <= MAX_CHECKED.packets && firstPass.bytes <= MAX_CHECKED.bytes;
+  const malformed = isSmall ? await search(run, new Filter({ status: 'malformed' }), apis) : NOT_SEARCHED;
+  // The second pass has decoded the long polls, and so knows when their responses were due.
+  const { requestsByApi, unansweredByApi } = (malformed.isWhole ? run.totals : undefined) ?? firstPass;
+
+  const requests = `It has ${pluralize(sumOfCounts(requestsByApi), 'request')}: ${countsText(requestsByApi)}.`;
+  const advice = malformed.isWhole ? 'Try:' : 'Only their headers were read; summary checks the rest. Try:';
+  return {
+    hints: [`${requests} ${advice}`],
+    commands: [SUMMARY, LIST_ALL_APIS],
+    faults: [...malformedSuggestion(malformed.counts), ...unansweredSuggestion(unansweredByApi)],
+  };
+}
+
+function malformedSuggestion(counts: CountsByApi): Suggestion[] {
+  if (counts.size === 0) return [];
+
+  const hint = `It has ${pluralize(sumOfCounts(counts), 'malformed exchange')}: ${countsText(counts)}. To see why:`;
+  return [{ hints: [hint], commands: [statusOptions(Array.from(counts.keys(), apiName), 'malformed')] }];
+}
+
+function unansweredSuggestion(counts: CountsByApi): Suggestion[] {
+  if (counts.size === 0) return [];
+
+  const hint = `${pluralize(sumOfCounts(counts), 'request')} got no response: ${countsText(counts)}. Try:`;
+  // An exchange whose request is malformed or cut off is partial, with or without a response.
+  return [{ hints: [hint], commands: [['-f', 'line', ...statusOptions(Array.from(counts.keys(), apiName), 'unanswered,partial')]] }];
 }
 
 function withRefusals(explanation: Explanation, refusals: string | null): Explanation {
@@ -95,7 +148,7 @@ function withRefusals(explanation: Explanation, refusals: string | null): Explan
 
   const { result, hints = [], commands = [] } = explanation;
   if (commands.length === 0) return { result, hints: [...hints, `${refusals} Try:`], commands: [SUMMARY] };
-  return { result, hints: [refusals, ...hints], commands: commands.includes(SUMMARY) ? commands : [...commands, SUMMARY] };
+  return { ...explanation, hints: [refusals, ...hints], commands: commands.includes(SUMMARY) ? commands : [...commands, SUMMARY] };
 }
 
 async function noMatchExplanation(
@@ -105,12 +158,12 @@ async function noMatchExplanation(
   run: Run,
 ): Promise<Explanation> {
   const mayOtherApisMatch = otherApis.length > 0 && run.totals?.window?.packets !== 0;
-  const { counts, isWhole } = mayOtherApisMatch ? await search(run, filter, otherApis) : { counts: [], isWhole: true };
+  const { counts, isWhole } = mayOtherApisMatch ? await search(run, filter, otherApis) : { ...NOT_SEARCHED, isWhole: true };
 
   const matchesFilter = `matches ${filterText(filter, run)}${where}.`;
   const result = `No ${requestedApis} ${matchesFilter}`;
-  if (counts.length > 0) {
-    const otherMatches = counts.map(([key, count]) => `${countText(count)} ${apiName(key)}`).join(', ');
+  if (counts.size > 0) {
+    const otherMatches = countPhrases(counts).join(', ');
     return { result, hints: [`Other APIs do: ${isWhole ? '' : 'at least '}${otherMatches}. Try:`], commands: [LIST_ALL_APIS] };
   }
 
@@ -127,8 +180,8 @@ function oneWayNote(run: Run): string[] {
   return [...unreadTexts(oneWay), ...run.outcome.records.flatMap(oneWayAdvice)].map((text) => `${text}.`);
 }
 
-/** Reads the files again for other APIs. Returns the number of matches per API, largest first. */
-async function search(run: Run, filter: Filter, apis: readonly number[]) {
+/** Reads the files again for other APIs. */
+async function search(run: Run, filter: Filter, apis: readonly number[]): Promise<Matches> {
   const counts = new Map<number, number>();
   let isWhole = run.inputs.canReadAgain;
   const exchange = ({ exchange: { apiKey } }: DecodedExchange) => void counts.set(apiKey, (counts.get(apiKey) ?? 0) + 1);
@@ -136,8 +189,8 @@ async function search(run: Run, filter: Filter, apis: readonly number[]) {
     isWhole = (run.totals?.packets ?? 0) < SEARCHED_PACKETS;
     if (!isWhole) run.stop();
   };
-  if (isWhole) await run.read({ apis: new Set(apis), filter, exchanges: { exchange }, onWait, isRepeat: true });
-  return { counts: [...counts].sort(([, one], [, other]) => other - one), isWhole: isWhole && !run.isInterrupted };
+  if (isWhole) await run.read({ apis: new Set(apis), filter, exchanges: { exchange }, onWait, isRepeat: true, skipsDuplicates: true });
+  return { counts, isWhole: isWhole && !run.isInterrupted };
 }
 
 function commandOf(words: readonly string[], filter: Filter | null, run: Run): string {
@@ -145,6 +198,30 @@ function commandOf(words: readonly string[], filter: Filter | null, run: Run): s
   const isShown = inputs.isInterface || (inputs.captureWords.length <= 2 && !inputs.isLive);
   const input = inputWords(inputs, { isNamed: isShown, isRedacted: redactor !== null });
   return unwrapped(commandText(['kafka-dissect', ...withOptions(words, shownOptions(filter, run)), ...input]));
+}
+
+/** `900 Fetch, 12 Produce and 3 Metadata`. The rarest of many APIs are added up. */
+function countsText(counts: CountsByApi): string {
+  const phrases = countPhrases(counts);
+  if (phrases.length <= MAX_COUNTED_APIS + 1) return enumerationText(phrases);
+
+  const others = new Map(largestFirst(counts).slice(MAX_COUNTED_APIS));
+  return enumerationText([
+    ...phrases.slice(0, MAX_COUNTED_APIS),
+    `${countText(sumOfCounts(others))} of ${pluralize(others.size, 'other API')}`,
+  ]);
+}
+
+function countPhrases(counts: CountsByApi): string[] {
+  return largestFirst(counts).map(([key, count]) => nonBreaking(`${countText(count)} ${apiName(key)}`));
+}
+
+function largestFirst(counts: CountsByApi): [apiKey: number, count: number][] {
+  return [...counts].sort(([, one], [, other]) => other - one);
+}
+
+function sumOfCounts(counts: CountsByApi): number {
+  return sumOf([...counts], ([, count]) => count);
 }
 
 function apiList(apiKeys: readonly number[]): string {
