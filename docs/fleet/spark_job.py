@@ -7,7 +7,7 @@ from pathlib import Path
 
 from pyspark.sql import SparkSession
 
-DISSECT = ['kafka-dissect', '-q', '--events', '--api', 'DescribeConfigs,AlterConfigs,IncrementalAlterConfigs,SaslAuthenticate']
+DISSECT = ['kafka-dissect', '--events', '--api', 'DescribeConfigs,AlterConfigs,IncrementalAlterConfigs,SaslAuthenticate']
 
 
 def commands(folder, count):
