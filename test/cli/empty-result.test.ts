@@ -45,7 +45,7 @@ test('the rarest of many APIs of a capture without DescribeConfigs are added up'
 test('a small capture without DescribeConfigs names its malformed exchanges, but not padded requests', async (t) => {
   const script = [...withChanged('request', resizedBy(3), apiVersions(0, 'tool', '1')), ...withChanged('response', resizedBy(3), METADATA)];
   const { note, listedApis } = await answerFor(t, { script });
-  t.regex(note, /1 malformed exchange: 1 Metadata\./);
+  t.regex(note, /1 Metadata exchange is malformed\./);
   t.deepEqual(listedApis, ['Metadata']);
 });
 
@@ -103,7 +103,7 @@ for (const [name, [connection, small, large]] of Object.entries(endings)) {
       [LARGE, large],
     ] as const) {
       const { note, listedApis } = await answerFor(t, connection, other);
-      t.deepEqual(note.match(/(?<=1 request got no response: 1 )\w+/g) ?? [], apis);
+      t.deepEqual(note.match(/\w+(?= requests? got no response)/g) ?? [], apis);
       t.deepEqual(listedApis, apis);
     }
   });

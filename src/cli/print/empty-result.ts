@@ -119,7 +119,7 @@ async function describeOtherApis(apis: readonly number[], firstPass: Totals, run
   // The second pass has decoded the long polls, and so knows when their responses were due.
   const { requestsByApi, unansweredByApi } = (malformed.isWhole ? run.totals : undefined) ?? firstPass;
 
-  const requests = `It has ${pluralize(sumOfCounts(requestsByApi), 'request')}: ${countsText(requestsByApi)}.`;
+  const requests = `It has ${totalText(requestsByApi, 'request')}${breakdownText(requestsByApi)}.`;
   const advice = malformed.isWhole ? 'Try:' : 'Only their headers were read; summary checks the rest. Try:';
   return {
     hints: [`${requests} ${advice}`],
@@ -131,14 +131,15 @@ async function describeOtherApis(apis: readonly number[], firstPass: Totals, run
 function malformedSuggestion(counts: CountsByApi): Suggestion[] {
   if (counts.size === 0) return [];
 
-  const hint = `It has ${pluralize(sumOfCounts(counts), 'malformed exchange')}: ${countsText(counts)}. To see why:`;
+  const verb = sumOfCounts(counts) === 1 ? 'is' : 'are';
+  const hint = `${totalText(counts, 'exchange')} ${verb} malformed${breakdownText(counts)}. To see why:`;
   return [{ hints: [hint], commands: [statusOptions(Array.from(counts.keys(), apiName), 'malformed')] }];
 }
 
 function unansweredSuggestion(counts: CountsByApi): Suggestion[] {
   if (counts.size === 0) return [];
 
-  const hint = `${pluralize(sumOfCounts(counts), 'request')} got no response: ${countsText(counts)}. Try:`;
+  const hint = `${totalText(counts, 'request')} got no response${breakdownText(counts)}. Try:`;
   // An exchange whose request is malformed or cut off is partial, with or without a response.
   return [{ hints: [hint], commands: [['-f', 'line', ...statusOptions(Array.from(counts.keys(), apiName), 'unanswered,partial')]] }];
 }
@@ -200,16 +201,22 @@ function commandOf(words: readonly string[], filter: Filter | null, run: Run): s
   return unwrapped(commandText(['kafka-dissect', ...withOptions(words, shownOptions(filter, run)), ...input]));
 }
 
-/** `900 Fetch, 12 Produce and 3 Metadata`. The rarest of many APIs are added up. */
-function countsText(counts: CountsByApi): string {
+/** `915 requests`, or `3 Metadata requests` if all have one API. */
+function totalText(counts: CountsByApi, noun: string): string {
+  const [onlyApi] = counts.size === 1 ? counts.keys() : [];
+  return pluralize(sumOfCounts(counts), onlyApi === undefined ? noun : `${apiName(onlyApi)} ${noun}`);
+}
+
+/** `: 900 Fetch, 12 Produce and 3 Metadata`. The rarest of many APIs are added up. Empty for one API, which {@link totalText} names. */
+function breakdownText(counts: CountsByApi): string {
+  if (counts.size <= 1) return '';
+
   const phrases = countPhrases(counts);
-  if (phrases.length <= MAX_COUNTED_APIS + 1) return enumerationText(phrases);
+  if (phrases.length <= MAX_COUNTED_APIS + 1) return `: ${enumerationText(phrases)}`;
 
   const others = new Map(largestFirst(counts).slice(MAX_COUNTED_APIS));
-  return enumerationText([
-    ...phrases.slice(0, MAX_COUNTED_APIS),
-    `${countText(sumOfCounts(others))} of ${pluralize(others.size, 'other API')}`,
-  ]);
+  const rest = `${countText(sumOfCounts(others))} of ${pluralize(others.size, 'other API')}`;
+  return `: ${enumerationText([...phrases.slice(0, MAX_COUNTED_APIS), rest])}`;
 }
 
 function countPhrases(counts: CountsByApi): string[] {
