@@ -3,6 +3,7 @@ import type { SummaryRecord } from '../contract/records.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Frame, Reason } from '../pipeline/kafka/exchange.ts';
 import { isMalformed } from '../protocol/decode/malformed.ts';
+import type { ConsumerDataProblem } from '../protocol/decode/records/internal-records.ts';
 import { apiFacts } from '../protocol/schema/api-keys.ts';
 
 const reasonWords: Readonly<Record<Reason, string>> = {
@@ -35,6 +36,8 @@ export function knownVersionsText(apiKey: number): string {
 
 /** What became of a request without a response: `no response: connection reset`, `in flight when the capture ended`. */
 export function missingResponseText({ exchange, reason, overdueMillis }: DecodedExchange, response = 'response'): string {
+  const { wrongResponseId, correlationId } = exchange;
+  if (wrongResponseId !== undefined) return `the response has correlation id ${wrongResponseId} instead of ${correlationId}`;
   if (overdueMillis !== undefined) return `no ${response} for ${durationText(overdueMillis)}: capture ended`;
   // Damage to the request, or its version, doesn't explain a missing response.
   const isExplained = reason !== null && reason !== 'version-unsupported' && exchange.request.damage === null;
@@ -56,6 +59,7 @@ export function missingResponseText({ exchange, reason, overdueMillis }: Decoded
 /** The status of an exchange in words: `partial: packets missing from the capture`. */
 export function statusText(decoded: DecodedExchange): string {
   const { exchange, status, reason } = decoded;
+  if (exchange.wrongResponseId !== undefined) return `${status}: ${missingResponseText(decoded)}`;
   if (status === 'unanswered' && exchange.responseState !== 'unanswered') return missingResponseText(decoded);
   return reason === null ? status : `${status}: ${reasonWords[reason]}`;
 }
@@ -80,6 +84,12 @@ export function absenceText({ damage }: Frame): string {
 export function absentResultText({ exchange, response }: DecodedExchange): string {
   if (isMalformed(response)) return 'not decoded';
   return response?.error && exchange.response ? absenceText(exchange.response) : 'not in the response';
+}
+
+/** `malformed subscription: decoding as version 1 stopped in ownedPartitions` */
+export function consumerDataProblemText({ what, reason, isCertain }: ConsumerDataProblem): string {
+  if (isCertain) return `malformed ${what}: ${reason}`;
+  return `malformed ${what}, if this is a group of consumers: ${reason}`;
 }
 
 /** Stands in for the fields of a message. */

@@ -4,6 +4,7 @@ import type { NotKafkaRow } from '../../contract/rows.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import type { FirstRequestMistake } from '../../pipeline/kafka/first-request-mistake.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import { type Outline, outlineOf } from '../../protocol/decode/outline.ts';
@@ -118,7 +119,13 @@ export type Handler = { readonly [Name in Api]?: ExchangeHook<Name> } & {
   readonly gap?: (connectionState: ConnectionState, model: Model) => void;
   /** Called when a SASL token without a Kafka header held a secret. `first` is valid only during the call. */
   readonly secretToken?: (first: PacketPosition, connectionState: ConnectionState, model: Model) => void;
-  readonly notKafka?: (connection: KafkaConnection, protocol: NotKafkaRow['protocol'], at: PacketPosition, model: Model) => void;
+  readonly notKafka?: (
+    connection: KafkaConnection,
+    protocol: NotKafkaRow['protocol'],
+    at: PacketPosition,
+    model: Model,
+    mistake?: FirstRequestMistake,
+  ) => void;
   readonly closed?: (connection: KafkaConnection, closing: Closing, connectionState: ConnectionState, model: Model) => void;
   readonly tls?: (facts: TlsFacts, model: Model) => void;
   readonly dnsResponse?: (message: Uint8Array, host: string, at: PacketPosition, model: Model) => void;

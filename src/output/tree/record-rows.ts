@@ -7,6 +7,7 @@ import type { RecordsShown } from '../../protocol/decode/records/record-values.t
 import type { RecordsField } from '../../protocol/decode/records/records-field.ts';
 import { auxAt, bodyEntry, nodeAt } from '../../protocol/decode/walk.ts';
 import { Kind } from '../../protocol/schema/plan.ts';
+import { consumerDataProblemText } from '../../wording/reasons.ts';
 import { safeText } from '../safe-text.ts';
 import { type TreeField, TreeRow, treeField } from './tree-row.ts';
 
@@ -69,6 +70,11 @@ export class RecordRows {
   /** Emits a structure that was decoded from a byte field, below a heading with its type and version. */
   meaning(name: string, meaning: Meaning | null, depth: number, isLast: boolean): void {
     if (meaning === null) return;
+    if (meaning.problem !== undefined) {
+      this.#problem(consumerDataProblemText(meaning.problem), depth);
+      return;
+    }
+
     const { type, version, data } = meaning;
     const field = treeField(name, data?.plan.name ?? type ?? '');
     const row = data === null ? new TreeRow(field, depth, isLast) : heading(field, data, endOf(data), depth, isLast);

@@ -38,6 +38,7 @@ import { BUDGET_STEP_BYTES } from './memory-budget.ts';
 import { type PendingRequest, PendingRequests } from './pending.ts';
 import { QueueDelay } from './queue-delay.ts';
 import type { SmallFramePool } from './small-frame-pool.ts';
+import { WrongIds } from './wrong-ids.ts';
 
 /** The settings and sinks of the Kafka stage, shared by all connections of a run. */
 export interface KafkaOptions {
@@ -87,6 +88,7 @@ const FRAME_BYTES = 256;
 export class Conversation implements BufferOwner, LegTransport {
   readonly pending = new PendingRequests(MAX_PENDING_REQUESTS, MAX_PENDING_BYTES);
   readonly queueDelay = new QueueDelay();
+  readonly wrongIds = new WrongIds();
   readonly options: KafkaOptions;
   readonly counts: FrameCounts;
   readonly smallFrames: SmallFramePool;
@@ -187,6 +189,7 @@ export class Conversation implements BufferOwner, LegTransport {
   /** Passes on the header of a request. */
   began(request: PendingRequest): void {
     this.#followRedirect();
+    this.wrongIds.noteRequest(request.correlationId);
     this.options.legs?.began(this.connection, request, this);
     this.options.traffic?.request(this.connection, request, request.first);
   }
@@ -243,6 +246,7 @@ export class Conversation implements BufferOwner, LegTransport {
     if (!request.isWaiting) return;
 
     this.pending.answered(request);
+    this.wrongIds.noteResponse(request.correlationId, response.size);
     if (this.#firstAnswered < 0) this.#firstAnswered = request.ordinal;
     this.#ended(request, response.first, damage);
     const state = stateWithResponse(damage);
@@ -340,6 +344,7 @@ export class Conversation implements BufferOwner, LegTransport {
       responseState,
       waited,
       queue,
+      wrongResponseId: wrongResponseIdOf(request, responseState),
       reason: response?.damage ?? frame.damage ?? reason,
     });
   }
@@ -366,6 +371,7 @@ export class Conversation implements BufferOwner, LegTransport {
       response,
       responseState,
       waited,
+      wrongResponseId: wrongResponseIdOf(request, responseState),
       reason,
     };
     this.options.traffic.call(call);
@@ -392,6 +398,11 @@ export class Conversation implements BufferOwner, LegTransport {
   /** A correlation id identifies one request: nothing was lost, and the client has not reused an id that was in flight. */
   get areIdsReliable(): boolean {
     return !this.hasLosses && !this.idsAmbiguous;
+  }
+
+  /** Both directions were read from their first byte, and nothing is missing from either. */
+  get isComplete(): boolean {
+    return this.connection.fromStart && !this.lacksBytes && !this.hasLosses && !this.options.hasOmissions?.();
   }
 
   /** Whether there was a gap in the response direction since the request was sent. */
@@ -429,7 +440,7 @@ export class Conversation implements BufferOwner, LegTransport {
 
       const isAwaited = reason === 'capture-ended' || isClosed(reason);
       // Brokers respond in order.
-      if (isAwaited && isNextAnswered) {
+      if (isAwaited && isNextAnswered && request.wrongResponseId === undefined) {
         isNextAnswered = false;
         continue;
       }
@@ -437,7 +448,8 @@ export class Conversation implements BufferOwner, LegTransport {
       const { connection } = this;
       const { apiKey, apiVersion, correlationId, ordinal, clientId, bytes: requestBytes, first, last, frame } = request;
       const queue = { nanos: this.queueDelay.nanosUntilRead(first), oldestApi };
-      const shared = { connection, apiKey, apiVersion, correlationId, clientId, response: null, responseState, reason };
+      const { wrongResponseId } = request;
+      const shared = { connection, apiKey, apiVersion, correlationId, clientId, response: null, responseState, wrongResponseId, reason };
       calls.push({ call: { ordinal, requestBytes, first, last, ...shared }, exchange: frame && { request: frame, queue, ...shared } });
       if (isAwaited) oldestApi ??= apiKey;
     }
@@ -451,6 +463,11 @@ export class Conversation implements BufferOwner, LegTransport {
     // After a client's FIN, the broker may still respond, so the connection stays open here. But the client has stopped waiting.
     return cause === 'capture-ended' && this.#tcp.lifetime?.end ? 'connection-closed' : closeReason(cause);
   }
+}
+
+/** If the request's own response came after all, or may be lost, the one with the wrong id was an additional one. */
+function wrongResponseIdOf(request: PendingRequest, state: ResponseState): number | undefined {
+  return wasLeftWaiting(state) ? request.wrongResponseId : undefined;
 }
 
 function stateWithResponse(damage: Reason | null): ResponseState {

@@ -1,6 +1,7 @@
 import { API_VERSIONS } from '../../protocol/schema/api-keys.ts';
 import type { PacketPosition } from '../capture/packet.ts';
 import type { Encryption, Redirected } from '../tcp/stream-sink.ts';
+import type { FirstRequestMistake } from './first-request-mistake.ts';
 import type { RequestDigest } from './request-digest.ts';
 
 /** What identifies a connection in the output. */
@@ -179,6 +180,8 @@ export interface Exchange {
   readonly waited?: Waited | null;
   /** Set if the connection or the capture ended before the response. */
   readonly queue?: PlaceInQueue | undefined;
+  /** Set if `response` is null because the server's response had this correlation id instead of the request's. */
+  readonly wrongResponseId?: number | undefined;
   /** Null if both frames are complete. */
   readonly reason: Reason | null;
 }
@@ -219,6 +222,8 @@ export interface Call {
   readonly responseState: ResponseState;
   /** Null or absent if the request wasn't queued, or that isn't known. */
   readonly waited?: Waited | null;
+  /** See {@link Exchange.wrongResponseId}. */
+  readonly wrongResponseId?: number | undefined;
   /** Why the response is missing or incomplete; null if it is complete. */
   readonly reason: Reason | null;
 }
@@ -286,5 +291,6 @@ export interface TrafficSink {
   token(connection: KafkaConnection, bytes: Uint8Array, start: number, end: number, first: PacketPosition): void;
   /** A client that uses plaintext received a TLS alert. `position` is valid only during the call. */
   tlsExpected?(connection: KafkaConnection, position: PacketPosition): void;
-  notKafka(connection: KafkaConnection, protocol: string, detail: string, position: PacketPosition): void;
+  /** `mistake` is set if the client's first bytes resemble a request. */
+  notKafka(connection: KafkaConnection, protocol: string, detail: string, position: PacketPosition, mistake?: FirstRequestMistake): void;
 }

@@ -1,10 +1,13 @@
 import { int32, uint16 } from '../../base/wire/bytes.ts';
+import type { FirstRequestMistake } from './first-request-mistake.ts';
 
 /** The protocol of a connection that isn't plaintext Kafka. */
 export interface ForeignProtocol {
   readonly name: 'TLS' | 'HTTP' | 'SSH' | 'ZooKeeper' | 'unknown';
   /** A description, such as `TLS 1.3, server name "broker.example.com"`. It contains text from the wire: escape it before printing. */
   readonly detail: string;
+  /** Set if the protocol is unknown, but the client's first bytes resemble a Kafka request. */
+  readonly mistake?: FirstRequestMistake;
 }
 
 const FIRST_TLS_TYPE = 20;

@@ -39,6 +39,8 @@ export interface PendingRequest {
   earlyOutcome: Pick<Exchange, 'response' | 'responseState' | 'reason' | 'queue'> | null;
   /** A Produce with acks=0. */
   readonly expectsNoResponse: boolean;
+  /** See {@link Exchange.wrongResponseId}. */
+  wrongResponseId?: number;
 }
 
 /** The initial list fields of a request that is not yet in `PendingRequests`. */

@@ -21,7 +21,7 @@ export interface BodyReader {
 /** At most this much of a first frame is awaited. It is enough for the fields before a topic's name, and the longest such name. */
 export const EVIDENCE_BYTES = 1024;
 /** The default of `max.request.size`. A small little-endian number reads as a larger size: 1 reads as 16 MiB. */
-const USUAL_REQUEST_BYTES = 1 << 20;
+export const USUAL_REQUEST_BYTES = 1 << 20;
 
 /**
  * Whether a frame is a Kafka request, judged by its `available` bytes alone. `isCut` means that the capture lacks the next bytes, so that

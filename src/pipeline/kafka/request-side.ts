@@ -76,6 +76,7 @@ export class RequestSide extends ConversationSide {
     if (!this.#isKafka && !this.#isFirstRequest(bytes, start, available, frame)) return FrameUse.skip;
     if (this.#isToken(bytes, start, available, frame.size)) return this.#token(frame);
     const request = this.#begin(bytes, start, available, frame);
+    if (request === null) this.conversation.wrongIds.hasUnknownRequests = true;
     if (!request?.isWanted) return FrameUse.skip;
     const scan = this.isWorthScanning(request, frame) ? this.scanSpec() : null;
     if (scan !== null || !this.isTooLarge(frame)) return scan ?? FrameUse.collect;

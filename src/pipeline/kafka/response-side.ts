@@ -22,6 +22,8 @@ export class ResponseSide extends ConversationSide {
   #answered: PendingRequest | null = null;
   /** All requests that the current response may answer; empty if there is no doubt. */
   #candidates: readonly PendingRequest[] = NO_REQUESTS;
+  /** Set if the current response has a wrong correlation id. */
+  #wrongId: { readonly correlationId: number; readonly dueRequest: PendingRequest } | null = null;
 
   constructor(conversation: Conversation) {
     super(conversation, 'server');
@@ -38,8 +40,17 @@ export class ResponseSide extends ConversationSide {
     const request = conversation.areIdsReliable ? conversation.pending.oldestWithId(correlationId) : this.#pairTentatively(correlationId);
     if (request !== null) return this.#beginResponse(request, bytes, start, available, frame);
 
-    this.reportFrame('response-without-request', frame, `a response with correlation id ${correlationId} has no request`);
+    this.#reportUnpaired(correlationId, frame);
     return FrameUse.skip;
+  }
+
+  #reportUnpaired(correlationId: number, frame: FrameFacts): void {
+    const { isComplete, wrongIds, pending } = this.conversation;
+    const dueRequest = isComplete ? wrongIds.dueRequest(pending, correlationId, frame.size) : null;
+    if (dueRequest !== null) this.#wrongId = { correlationId, dueRequest };
+
+    const expected = dueRequest === null ? '' : ` (${dueRequest.correlationId} was expected)`;
+    this.reportFrame('response-without-request', frame, `a response with correlation id ${correlationId} has no request${expected}`);
   }
 
   #beginResponse(request: PendingRequest, bytes: Uint8Array, start: number, available: number, frame: FrameFacts): FrameUse {
@@ -71,6 +82,7 @@ export class ResponseSide extends ConversationSide {
   #forgetPairing(): void {
     this.#answered = null;
     this.#candidates = NO_REQUESTS;
+    this.#wrongId = null;
   }
 
   createFinder(): ResponseFinder {
@@ -112,8 +124,11 @@ export class ResponseSide extends ConversationSide {
   }
 
   onFrame(bytes: Uint8Array, start: number, end: number, frame: FrameFacts, position: PacketPosition): void {
-    const request = this.#take(bytes, start, end, frame);
     const { conversation } = this;
+    // Only a frame that ends counts, since the bytes of another protocol also read as a size and an id.
+    if (this.#wrongId !== null) conversation.wrongIds.mark(this.#wrongId.dueRequest, this.#wrongId.correlationId);
+
+    const request = this.#take(bytes, start, end, frame);
     if (request === null) {
       conversation.queueDelay.forget();
       return;

@@ -66,7 +66,8 @@ export class UnreadConnections {
   }
 
   /** Reports a connection of another protocol. `bytes` is its payload, if all of it was counted. */
-  reportForeign(connection: KafkaConnection, { name, detail }: ForeignProtocol, position: PacketPosition, bytes?: number): void {
+  reportForeign(connection: KafkaConnection, foreign: ForeignProtocol, position: PacketPosition, bytes?: number): void {
+    const { name, detail, mistake } = foreign;
     this.#options.diagnostics.report({
       code: 'not-kafka',
       message: name === 'unknown' ? `not Kafka: ${detail}` : `${detail}, not Kafka in plain text: can't be decoded`,
@@ -76,7 +77,7 @@ export class UnreadConnections {
       ...(bytes !== undefined && { bytes }),
       unreadReason: name === 'TLS' ? 'not-decrypted' : 'other-protocol',
     });
-    this.#options.traffic?.notKafka(connection, name, detail, position);
+    this.#options.traffic?.notKafka(connection, name, detail, position, mistake);
   }
 
   #brokerOf({ connection }: UnreadConnection): string | undefined {

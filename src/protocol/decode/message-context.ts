@@ -1,10 +1,20 @@
 import { MAX_UNPACKED_BYTES } from '../../limits.ts';
+import { apiKeysOf } from '../schema/api-keys.ts';
 import { Kind } from '../schema/plan.ts';
 import { contentBuffer, int64At, textAt, uuidAt } from './content.ts';
 import { DataDecoder } from './data-decoder.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
+import { isMalformed } from './malformed.ts';
 import { BatchMemo } from './records/batch-memo.ts';
-import { ConsumerProtocol, InternalRecords, internalRecordSecrets, type Meaning, type RecordMeaning } from './records/internal-records.ts';
+import {
+  type ConsumerDataName,
+  type ConsumerDataProblem,
+  ConsumerProtocol,
+  InternalRecords,
+  internalRecordSecrets,
+  type Meaning,
+  type RecordMeaning,
+} from './records/internal-records.ts';
 import type { BatchDecoders, BatchRecord, RecordBatch } from './records/record-batch.ts';
 import { batchValue, meaningValue, type RecordsShown, recordValue, showsBytes } from './records/record-values.ts';
 import { RecordsField } from './records/records-field.ts';
@@ -13,8 +23,10 @@ import { METADATA_TOPIC, TopicNames } from './topic-names.ts';
 import type { StructValue } from './values.ts';
 import { auxAt, nodeAt } from './walk.ts';
 
+const consumerDataApis = apiKeysOf('JoinGroup', 'SyncGroup', 'DescribeGroups');
+
 /** The `bytes` fields in which consumer groups exchange subscriptions and assignments, with the schema of each. */
-const consumerData: ReadonlyMap<string, 'ConsumerProtocolSubscription' | 'ConsumerProtocolAssignment'> = new Map([
+const consumerData: ReadonlyMap<string, ConsumerDataName> = new Map([
   ['metadata', 'ConsumerProtocolSubscription'],
   ['memberMetadata', 'ConsumerProtocolSubscription'],
   ['assignment', 'ConsumerProtocolAssignment'],
@@ -100,7 +112,16 @@ export class MessageContext {
       maxUnpackedBytes: this.#maxUnpackedBytes,
     };
     preceding.decoders = decoders;
-    const field = new RecordsField(topic, report, decoders, bytes, origin, origin + auxAt(decoded, index), end);
+    const field = new RecordsField(
+      topic,
+      decoded.plan.side === 'request',
+      report,
+      decoders,
+      bytes,
+      origin,
+      origin + auxAt(decoded, index),
+      end,
+    );
     // A chunk of a snapshot may begin at any byte (FetchSnapshot).
     return position === 0n || field.beginsWithBatch ? field : null;
   }
@@ -154,7 +175,7 @@ export class MessageContext {
       return { [`${jsonName}Name`]: name, ...(this.isNameInferred(decoded, index) && { [`${jsonName}NameInferred`]: true }) };
     }
     const meaning = kind === Kind.bytes ? this.consumerData(decoded, index) : null;
-    return meaning && { [`${jsonName}Decoded`]: meaningValue(meaning, shown) };
+    return meaning?.data ? { [`${jsonName}Decoded`]: meaningValue(meaning, shown) } : null;
   }
 
   #recordsValue(decoded: Decoded, index: number, shown: RecordsShown): StructValue | null {
@@ -186,12 +207,35 @@ export class MessageContext {
     }
   }
 
-  /** Decodes the bytes at `index` as a consumer's subscription or assignment; null if they are something else. */
+  /** Decodes the bytes at `index` as a consumer's subscription or assignment, or says what is wrong with them; null if they are something else. */
   consumerData(decoded: Decoded, index: number): Meaning | null {
     const name = consumerData.get(nodeAt(decoded, index).jsonName);
     if (name === undefined || auxAt(decoded, index) < 0) return null;
+
     const { protocolType } = this.#scanUpTo(decoded, index);
-    return protocolType === null || protocolType === 'consumer' ? this.#consumers.decode(name, contentBuffer(decoded, index)) : null;
+    if (protocolType !== null && protocolType !== 'consumer') return null;
+
+    const bytes = contentBuffer(decoded, index);
+    const meaning = this.#consumers.decode(name, bytes);
+    // The fields of a damaged message may be misread or incomplete.
+    if (meaning !== null || decoded.error !== null || isMalformed(decoded)) return meaning;
+
+    const reason = this.#consumers.refusal(name, bytes);
+    if (reason === null) return null;
+
+    const what = name === 'ConsumerProtocolSubscription' ? 'subscription' : 'assignment';
+    return { type: null, version: -1, data: null, problem: { what, reason, isCertain: protocolType !== null } };
+  }
+
+  /** The first subscription or assignment in a message that is certainly malformed; null if there is none. */
+  malformedConsumerData(decoded: Decoded): ConsumerDataProblem | null {
+    if (!consumerDataApis.has(decoded.plan.apiKey)) return null;
+
+    for (let index = 0; index < decoded.tapeLength; index += ENTRY_WORDS) {
+      const problem = nodeAt(decoded, index).kind === Kind.bytes ? this.consumerData(decoded, index)?.problem : undefined;
+      if (problem?.isCertain) return problem;
+    }
+    return null;
   }
 
   /** Scans the tape up to `index`. Callers ask for fields in wire order, so the scan resumes where the previous one ended. */

@@ -123,9 +123,18 @@ function phraseOf(context: Context): Phrase {
   return typeof phrase === 'string' ? { text: phrase } : phrase;
 }
 
-function shortfallText({ reason, response }: DecodedExchange): string {
+function shortfallText(decoded: DecodedExchange): string {
+  const { reason, response } = decoded;
   if (reason !== null) return `partial: ${reasonText(reason)}`;
-  return isMalformed(response) ? 'malformed: bytes after the body' : '';
+  return isMalformed(response) ? 'malformed: bytes after the body' : malformedFieldText(decoded);
+}
+
+function malformedFieldText({ request, response, context }: DecodedExchange): string {
+  for (const message of [request, response]) {
+    const problem = message && context?.malformedConsumerData(message);
+    if (problem) return `malformed ${problem.what} in the ${message.plan.side}`;
+  }
+  return '';
 }
 
 function missingText(decoded: DecodedExchange): string {

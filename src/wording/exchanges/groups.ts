@@ -82,7 +82,11 @@ function embedded<Name extends keyof Bodies>(entry: number, { decoded, message }
 
 function assignmentText(holder: { assignment: Buffer }, context: Context): string {
   const topics = embedded<'ConsumerProtocolAssignment'>(entryOf(holder, 'assignment'), context)?.assignedPartitions;
-  if (topics === undefined && holder.assignment.length > 0) return `<${pluralize(holder.assignment.length, 'byte')}>`;
+  if (topics === undefined && holder.assignment.length > 0) {
+    const isUnreadable = context.decoded.context?.consumerData(context.message, entryOf(holder, 'assignment'))?.problem;
+    return `<${pluralize(holder.assignment.length, 'byte')}${isUnreadable ? ", not a consumer's assignment" : ''}>`;
+  }
+
   const filled = topics?.filter(({ partitions }) => partitions.length > 0) ?? [];
   return shortList(filled, ({ topic, partitions }) => partitionsText(context.say.topic(topic), partitions)) || 'nothing';
 }

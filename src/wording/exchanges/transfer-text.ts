@@ -131,6 +131,7 @@ function offsetsText(part: Part, textOf: (entry: PartitionTransfer) => string): 
 
 function recordsText(part: Part): string {
   const records = sumOf(part, (each) => each.records + each.skippedRecords);
+  if (part.some(({ hasPartialBatch }) => hasPartialBatch)) return 'a batch with a wrong length';
   if (part.some(({ isUncounted }) => isUncounted)) return records === 0 ? 'uncounted records' : `at least ${pluralize(records, 'record')}`;
   return records === 0 && part[0].bytes > 0 ? 'control batch' : pluralize(records, 'record');
 }

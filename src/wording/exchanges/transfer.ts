@@ -3,7 +3,7 @@ import { durationText } from '../../base/text/quantities.ts';
 import { asCaptured, epochMillis } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { type Outline, outlineOf, type PartitionOutline, type TopicOutline } from '../../protocol/decode/outline.ts';
-import { batchesAt } from '../../protocol/decode/records/batch-headers.ts';
+import { batchesAt, hasPartialBatch } from '../../protocol/decode/records/batch-headers.ts';
 import { skippedBatchesOf } from '../../protocol/decode/records/skipped-batches.ts';
 import { shareTransfersOf, sizeOf } from '../../protocol/decode/shares.ts';
 import { viewOf } from '../../protocol/decode/views.ts';
@@ -62,6 +62,8 @@ export interface PartitionTransfer {
   abortedRecords: number;
   /** Whether there may be more records, which could not be counted. */
   isUncounted: boolean;
+  /** A Produce request's records field ends inside a batch. */
+  hasPartialBatch: boolean;
   bytes: number;
   /** The records' offsets: from `first` up to, but not including, `next`. */
   first: number;
@@ -128,6 +130,7 @@ export class Partitions {
       skippedRecords: 0,
       abortedRecords: 0,
       isUncounted: false,
+      hasPartialBatch: false,
       bytes: 0,
       first: -1,
       next: -1,
@@ -177,6 +180,7 @@ export function addTransfer(run: Transfer, later: Transfer): void {
     sum.skippedRecords += entry.skippedRecords;
     sum.abortedRecords += entry.abortedRecords;
     sum.isUncounted ||= entry.isUncounted;
+    sum.hasPartialBatch ||= entry.hasPartialBatch;
     sum.bytes += entry.bytes;
   }
 }
@@ -213,6 +217,7 @@ function produced(
     const { maxTimestamp } = batches;
     entry.records = batches.records;
     entry.isUncounted = batches.problem !== null || records === NO_ENTRY;
+    entry.hasPartialBatch = hasPartialBatch(batches) && request?.error === null;
     entry.bytes = batches.bytes;
     entry.checksum = batches.checksum;
     // A producer sends one batch for each partition. In the old record formats, a message set counts as one batch.

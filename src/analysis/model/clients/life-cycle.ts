@@ -16,6 +16,8 @@ const IDLE_CLOSE_MILLIS = 15_000;
 const TIMEOUT_MILLIS = 1000;
 /** A new connection is a reconnect after at least this long without any. If the client started again, a shorter time counts too. */
 const RECONNECT_MILLIS = 500;
+/** No process exits and starts this quickly. segmentio/kafka-go closes all its connections when it stops reading, and opens new ones at once. */
+const MIN_RESTART_MILLIS = 5;
 
 /** A client's first new connection after it had closed all its connections. */
 export interface Reconnect {
@@ -117,7 +119,7 @@ export class LifeCycle {
 
     const reconnect = { at: openedAt, awayMillis: elapsed(end.at, openedAt), isRestart: false };
     if (reconnect.awayMillis >= RECONNECT_MILLIS) this.#countReconnect(reconnect);
-    if (this.#isExit(end)) this.#possibleStart = reconnect;
+    if (reconnect.awayMillis >= MIN_RESTART_MILLIS && this.#isExit(end)) this.#possibleStart = reconnect;
   }
 
   recordRequest(request: RequestInfo): void {

@@ -2,6 +2,7 @@ import { hostOf } from '../../../base/text/endpoint.ts';
 import type { NotKafkaRow } from '../../../contract/rows.ts';
 import { MAX_CONNECTION_EVENTS, MAX_SUMMARY_ROWS } from '../../../limits.ts';
 import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';
+import type { FirstRequestMistake } from '../../../pipeline/kafka/first-request-mistake.ts';
 import type { WatchedConnections } from '../../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../../pipeline/tls/tls-facts.ts';
 import type { SecretField } from '../../../protocol/decode/secret-fields.ts';
@@ -114,7 +115,17 @@ interface Overtaken {
   readonly correlationId: number;
 }
 
-type ForeignConnection = Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & { readonly at: PacketPosition };
+/** A request that the server answered with another correlation id. */
+export interface WrongId {
+  readonly request: RequestInfo;
+  readonly correlationId: number;
+  readonly responseId: number;
+}
+
+type ForeignConnection = Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & {
+  readonly at: PacketPosition;
+  readonly mistake?: FirstRequestMistake | undefined;
+};
 
 const textLengthOf = ({ request }: { readonly request: RequestInfo }) => senderTextLength(request);
 
@@ -147,6 +158,8 @@ export class Connections extends Store {
   /** Maps the first and last packet of a response to the first packet of its request, for exchanges over {@link QUICK_MILLIS}. */
   readonly requestOfSlowResponse = new WeakMap<PacketTime, PacketTime>();
   readonly overtaken = this.list<Overtaken>('responses out of order', MAX_SUMMARY_ROWS, textLengthOf);
+  /** These requests are not in {@link unanswered}, since the server did respond. */
+  readonly wrongIds = this.list<WrongId>('responses with a wrong correlation id', MAX_SUMMARY_ROWS, textLengthOf);
   /** The latest possible trigger of a close on each connection, by stream number. */
   readonly closeTriggers = this.map<number, CloseTrigger>(
     'last requests of connections',

@@ -31,7 +31,8 @@ export function* connectionRows(scope: Scope, packets: PacketNames): Generator<S
 function* notKafkaRows(scope: Scope, packets: PacketNames): Generator<SummaryRow> {
   for (const connection of scope.model.connections.foreign.all()) {
     // `withCorrectSides` swaps the client and the server if they were mistaken for each other.
-    const { at, ...fields } = connection.protocol === 'TLS' ? withCorrectSides(scope.model, connection) : connection;
+    const { client, server, protocol, at } = connection.protocol === 'TLS' ? withCorrectSides(scope.model, connection) : connection;
+    const fields = { client, server, protocol };
     if (scope.selectsNetworkEvent({ ...fields, first: at })) yield { type: 'notKafka', ...fields, ...packets.ref(at) };
   }
 }

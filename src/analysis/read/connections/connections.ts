@@ -79,8 +79,8 @@ export const connections: Handler = {
     watched.timesReply = (stream, at) => !hasKafkaRequests(stream) && isInTimeRange(at);
   },
 
-  notKafka({ client, server }, protocol, at, model) {
-    model.connections.foreign.push({ client, server, protocol, at: copyPosition(at) });
+  notKafka({ client, server }, protocol, at, model, mistake) {
+    model.connections.foreign.push({ client, server, protocol, at: copyPosition(at), mistake });
   },
 
   tls(facts, model) {

@@ -1,15 +1,17 @@
 import { textAt } from '../../../protocol/decode/content.ts';
 import type { Decoded } from '../../../protocol/decode/decoded.ts';
+import { hasPartialBatch } from '../../../protocol/decode/records/batch-headers.ts';
 import { mayBeSecret } from '../../../protocol/decode/secrets.ts';
 import type { Bodies } from '../../../protocol/decode/views.ts';
 import { partialViewOf } from '../../../protocol/decode/views.ts';
 import { auxAt, bodyEntry, fieldsNamed, memberEntry, NO_ENTRY, nodeAt } from '../../../protocol/decode/walk.ts';
-import { METADATA, SASL_HANDSHAKE } from '../../../protocol/schema/api-keys.ts';
+import { METADATA, PRODUCE, SASL_HANDSHAKE } from '../../../protocol/schema/api-keys.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import { Kind } from '../../../protocol/schema/plan.ts';
 import type { ErrorDetails } from '../../model/requests/stored-failure.ts';
 import type { ReadExchange } from '../handler.ts';
+import { producedBatches } from './produced-batches.ts';
 
 const [LISTENER_NOT_FOUND] = errorCodesOf('LISTENER_NOT_FOUND');
 /** The most values that are listed for one field of a request. */
@@ -31,6 +33,7 @@ export const NO_DETAILS: ErrorDetails = {
   offeredMechanisms: [],
   unlistedNodeIds: [],
   hasOtherNonce: false,
+  hasPartialBatch: false,
   apiVersion: null,
   software: null,
   mayCreate: false,
@@ -67,6 +70,8 @@ export function errorDetailsOf(exchange: ReadExchange, response: Decoded, code: 
     login: hasMechanism ? { mechanism, user: null } : decoded.sasl,
     offeredMechanisms: apiKey === SASL_HANDSHAKE ? offeredMechanisms(response) : NO_DETAILS.offeredMechanisms,
     unlistedNodeIds: apiKey === METADATA && code === LISTENER_NOT_FOUND ? unlistedNodeIds(response) : NO_DETAILS.unlistedNodeIds,
+    hasPartialBatch:
+      request.apiKey === PRODUCE && decoded.request?.error === null && [...producedBatches(exchange).values()].some(hasPartialBatch),
     hasOtherNonce: connectionState.hasOtherNonce,
     apiVersion: decoded.exchange.apiVersion,
     software: connectionState.software,

@@ -11,7 +11,7 @@ import type { Model } from '../../model/model.ts';
 import type { ConnectionState, ConnectionStates } from '../connection-state.ts';
 import { previewMemberRequest } from '../groups/pending-members.ts';
 import { followerIdOf, ReadExchange } from '../handler.ts';
-import { completeUnanswered, unansweredOf } from './unanswered.ts';
+import { completeUnanswered, unansweredOf, wrongIdOf } from './unanswered.ts';
 
 /** Records requests as if the capture had ended before their responses. Everything that it changes goes through `changes`. */
 export function previewPendingRequests(
@@ -31,6 +31,12 @@ export function previewPendingRequests(
     const request = connectionState.requestInfoOf(client, call, call.first);
     model.servers.preview(request.server, changes);
     model.network.previewConnection(call.connection.stream, request, changes);
+
+    const wrongId = wrongIdOf(call, request);
+    if (wrongId !== null) {
+      changes.push(model.connections.wrongIds, wrongId);
+      continue;
+    }
 
     const previous = latestUnanswered.get(connectionState) ?? connectionState.unanswered;
     const unanswered = unansweredOf(call, request, previous, connectionState, model);

@@ -4,7 +4,7 @@ import { apiFacts, apiKeysOf, PRODUCE, preLoginApis } from '../../../protocol/sc
 import { elapsed } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { ServerState } from '../../model/brokers/servers.ts';
-import type { AllowedWait, Unanswered } from '../../model/connections/connections.ts';
+import type { AllowedWait, Unanswered, WrongId } from '../../model/connections/connections.ts';
 import type { Model } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic/traffic.ts';
 import type { ConnectionState } from '../connection-state.ts';
@@ -48,11 +48,22 @@ export function noteUnanswered(call: Call, connectionState: ConnectionState, mod
   const request = connectionState.requestInfo(model.clients, call, call.first);
   model.servers.ensure(connectionState.server);
 
+  const wrongId = wrongIdOf(call, request);
+  if (wrongId !== null) {
+    model.connections.wrongIds.push(wrongId);
+    return;
+  }
+
   const unanswered = unansweredOf(call, request, connectionState.unanswered, connectionState, model);
   const { isUnsupported, isEndedByClose, apiVersion } = unanswered;
   if (isUnsupported && isEndedByClose) model.requests.unsupported.push({ request, apiVersion, outcome: 'closed' });
   connectionState.unanswered = unanswered;
   model.connections.unanswered.push(unanswered);
+}
+
+/** Null unless the server responded, but with a wrong correlation id. */
+export function wrongIdOf({ correlationId, wrongResponseId }: Call, request: RequestInfo): WrongId | null {
+  return wrongResponseId === undefined ? null : { request, correlationId, responseId: wrongResponseId };
 }
 
 /** `previous` is the connection's latest unanswered request since its latest response. */

@@ -1,41 +1,91 @@
 import { groupByFields } from '../../../base/collections.ts';
+import { type FirstRequestMistake, MISTAKE_WORDS } from '../../../pipeline/kafka/first-request-mistake.ts';
 import { spanOf } from '../../../request/instants.ts';
-import { message } from '../../../wording/message.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
 import { speaksPlaintextKafka } from '../../entities/brokers/kafka-servers.ts';
 import { withServerAndHost } from '../../entities/connections/connections.ts';
-import { aboutServers, type Rule } from '../../findings/rule.ts';
+import { aboutServers, type Finding, type Rule } from '../../findings/rule.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 
 export const notAKafkaClient: Rule = {
   code: 'not-a-kafka-client',
   docs: {
-    title: 'Other protocol on a Kafka listener',
-    what: 'A program speaks HTTP, SSH or the ZooKeeper protocol to a Kafka listener.',
+    title: 'Other protocol, or a malformed first request',
+    what:
+      'A program speaks HTTP, SSH or the ZooKeeper protocol to a Kafka listener. Or its first bytes resemble a Kafka request, but the ' +
+      'size prefix or the header is wrong.',
     routineWhen: 'The program is a scanner or a health check.',
-    action: 'Correct the address that the program uses. The broker logs an InvalidReceiveException each time.',
+    action:
+      'Correct the address that the program uses. The broker logs an InvalidReceiveException each time. ' +
+      "For a malformed request, correct the client's encoder.",
   },
-  *find(model) {
-    const foreignConnections = model.connections.foreign
-      .all()
-      .map((each) => withServerAndHost(model, each))
-      .filter(({ protocol, server }) => protocol !== 'TLS' && protocol !== 'unknown' && speaksPlaintextKafka(model, server));
-
-    for (const group of groupByFields(foreignConnections, ({ host, server, protocol }) => [host, server, protocol])) {
-      const [{ client, host, server, protocol }] = group;
-      const connections = say.atLeastIf(model.connections.foreign.hasEvicted, say.pluralize(group.length, 'connection'));
-      yield {
-        title: message`host ${say.host(host)} speaks ${protocol} to a Kafka listener`,
-        text: [
-          message`host ${say.host(host)} sent ${protocol} to ${say.listener(model, server)} on ${connections}`,
-          message`that listener speaks only the Kafka protocol`,
-        ],
-        about: { ...aboutServers(model, [server]), hosts: [host] },
-        count: group.length,
-        ...spanOf(group.map(({ at }) => at)),
-        client,
-        server,
-        evidence: { view: 'trace', server, host },
-      };
-    }
-  },
+  find: (model) => [...otherProtocols(model), ...malformedFirstRequests(model)],
 };
+
+function* otherProtocols(model: Model): Generator<Finding> {
+  const foreignConnections = model.connections.foreign
+    .all()
+    .map((each) => withServerAndHost(model, each))
+    .filter(({ protocol, server }) => protocol !== 'TLS' && protocol !== 'unknown' && speaksPlaintextKafka(model, server));
+
+  for (const group of groupByFields(foreignConnections, ({ host, server, protocol }) => [host, server, protocol])) {
+    const [{ client, host, server, protocol }] = group;
+    const connections = say.atLeastIf(model.connections.foreign.hasEvicted, say.pluralize(group.length, 'connection'));
+    yield {
+      title: message`host ${say.host(host)} speaks ${protocol} to a Kafka listener`,
+      text: [
+        message`host ${say.host(host)} sent ${protocol} to ${say.listener(model, server)} on ${connections}`,
+        message`that listener speaks only the Kafka protocol`,
+      ],
+      about: { ...aboutServers(model, [server]), hosts: [host] },
+      count: group.length,
+      ...spanOf(group.map(({ at }) => at)),
+      client,
+      server,
+      evidence: { view: 'trace', server, host },
+    };
+  }
+}
+
+function malformedFirstRequests(model: Model): Finding[] {
+  const { foreign } = model.connections;
+  const attempts = foreign
+    .all()
+    .flatMap(({ mistake, ...connection }) => (mistake ? { ...withServerAndHost(model, connection), ...mistake } : []));
+
+  return groupByFields(attempts, ({ host, server, kind }) => [host, server, kind]).map((group) => {
+    const [{ client, host, server, kind, apiKey, apiVersion }] = group;
+    const connections = say.atLeastIf(foreign.hasEvicted, say.pluralize(group.length, 'connection'));
+    return {
+      title: message`a client on ${say.host(host)} begins with a malformed request`,
+      seen: [
+        message`its first bytes look like a request for ${say.api(apiKey)} v${apiVersion} ${literal(MISTAKE_WORDS[kind])}`,
+        message`it sent them to ${say.listener(model, server)} on ${connections}`,
+      ],
+      action: message`correct the client's encoder: ${encodingRule(kind)}`,
+      variant: 'malformed',
+      about: { ...aboutServers(model, [server]), hosts: [host] },
+      count: group.length,
+      ...spanOf(group.map(({ at }) => at)),
+      client,
+      server,
+      evidence: { view: 'trace', server, host },
+    };
+  });
+}
+
+/** The rule of Kafka's protocol guide that a mistake violates. */
+function encodingRule(kind: FirstRequestMistake['kind']): Message {
+  switch (kind) {
+    case 'no-size':
+    case 'little-endian-size':
+      return message`each request begins with the number of bytes that follow, as a big-endian int32`;
+    case 'little-endian-header':
+      return message`all integers of a fixed size are big-endian`;
+    case 'compact-client-id':
+    case 'int32-client-id':
+    case 'header':
+      return message`the client id follows the correlation id, and has an int16 length in all versions`;
+  }
+}

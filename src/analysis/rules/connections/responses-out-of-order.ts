@@ -5,19 +5,22 @@ import { recurrences } from '../../findings/repetitions.ts';
 import { aboutServers, type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
+import { joinSentences } from '../../wording/sentences.ts';
 
 export const responsesOutOfOrder: Rule = {
   code: 'responses-out-of-order',
   docs: {
-    title: 'Responses out of order',
-    what: 'A server responded out of order, or skipped a response. The protocol forbids both, and Java clients fail when it happens.',
-    causes: ['A proxy between client and broker reorders or drops responses.', 'A server that is not Apache Kafka has a bug.'],
+    title: 'Responses out of order, or with a wrong correlation id',
+    what:
+      'A server responded out of order, skipped a response, or sent one with a wrong correlation id. The protocol forbids all three, ' +
+      'and Java clients fail when it happens.',
+    causes: ['A proxy between client and broker reorders, drops or rewrites responses.', 'A server that is not Apache Kafka has a bug.'],
     routineWhen: 'Never.',
     action:
       'Connect without the proxy, if there is one, to see whether it is at fault. Then upgrade the proxy or server, or report the ' +
-      'bug: it must respond in the order of the requests.',
+      'bug: it must respond in the order of the requests, and with their correlation ids.',
   },
-  find: (model) => [...reorderedResponses(model), ...skippedResponses(model)],
+  find: (model) => [...reorderedResponses(model), ...skippedResponses(model), ...wrongIds(model)],
 };
 
 function reorderedResponses(model: Model): Finding[] {
@@ -56,6 +59,30 @@ function skippedResponses(model: Model): Finding[] {
         affectedSentence(requests),
       ],
       about: aboutServers(model, [server]),
+      unresolved: recurrences(requests.map(({ sentAt }) => sentAt)),
+      harm: { kind: 'failed', count: requests.length },
+    });
+  });
+}
+
+function wrongIds(model: Model): Finding[] {
+  return groupByFields(model.connections.wrongIds.values(), ({ request }) => request.server).map((exchanges) => {
+    const [{ request: first, correlationId, responseId }] = exchanges;
+    const requests = exchanges.map(({ request }) => request);
+    const server = say.listener(model, first.server, 'short');
+
+    return findingFromRequests(requests, {
+      title: message`${server} sent ${say.pluralize(requests.length, 'response')} with a wrong correlation id`,
+      seen: [
+        message`the response to ${say.api(first.apiKey)} had correlation id ${responseId} instead of ${correlationId}`,
+        message`the connection was captured from its start, and no bytes were missing`,
+      ],
+      impact: joinSentences(
+        message`a client can't match such a response to its request, so it fails or times out`,
+        affectedSentence(requests),
+      ),
+      action: message`correct ${server}, or any proxy in front of it: a response must have the correlation id of its request. The request may still have taken effect`,
+      about: aboutServers(model, [first.server]),
       unresolved: recurrences(requests.map(({ sentAt }) => sentAt)),
       harm: { kind: 'failed', count: requests.length },
     });

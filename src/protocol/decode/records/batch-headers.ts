@@ -66,6 +66,11 @@ export interface Batches {
 const NO_BATCHES = noBatches();
 const CUT = 'a batch is cut off';
 
+/** Whether a field ends inside a batch although it must not, as in a Produce request whose BatchLength is wrong. */
+export function hasPartialBatch({ problem }: Batches): boolean {
+  return problem === CUT;
+}
+
 /** Sums the records field at a tape entry. `isScanned`: the frame has `omittedBytes`, so the field holds only batch headers. */
 export function batchesAt(message: Decoded | null, entry: number, isScanned: boolean): Batches {
   if (message === null || entry === NO_ENTRY) return NO_BATCHES;

@@ -33,6 +33,16 @@ export interface Meaning {
   readonly version: number;
   /** Null if there is nothing besides the type and version. */
   readonly data: Decoded | null;
+  /** Set if the bytes are malformed. The other members then say nothing. */
+  readonly problem?: ConsumerDataProblem;
+}
+
+/** Why a field doesn't hold a consumer's subscription or assignment. */
+export interface ConsumerDataProblem {
+  readonly what: 'subscription' | 'assignment';
+  readonly reason: string;
+  /** The message names the protocol type `consumer`. Older versions name none, and their group may have a format of its own. */
+  readonly isCertain: boolean;
 }
 
 /** The decoded key and value of an internal record. Each is null if it is absent or couldn't be decoded. */
@@ -125,12 +135,14 @@ export class InternalRecords {
   }
 }
 
+export type ConsumerDataName = 'ConsumerProtocolSubscription' | 'ConsumerProtocolAssignment';
+
 /** Decodes the subscriptions and assignments that consumer groups exchange (`ConsumerProtocol.java`). */
 export class ConsumerProtocol {
   readonly #decoder = new DataDecoder();
 
   /** Returns null if the bytes don't match the schema. The broker doesn't interpret them, so a group may use any format. */
-  decode(name: 'ConsumerProtocolSubscription' | 'ConsumerProtocolAssignment', bytes: Uint8Array): Meaning | null {
+  decode(name: ConsumerDataName, bytes: Uint8Array): Meaning | null {
     const definition = data.get(name);
     const version = bytes.length < VERSION_BYTES ? -1 : int16(bytes, 0);
     if (definition === undefined || version < 0) return null;
@@ -138,6 +150,29 @@ export class ConsumerProtocol {
     const decoded = this.#decoder.decode(definition, Math.min(version, last), bytes, 0, VERSION_BYTES, bytes.length);
     const isOther = decoded === null || decoded.error !== null || (decoded.trailingBytes > 0 && version <= last);
     return isOther ? null : { type: null, version, data: decoded };
+  }
+
+  /**
+   * Why Kafka's Java consumer would refuse these bytes; null if it wouldn't. It reads a newer version as the last one that it knows, and
+   * ignores bytes after the end. A coordinator sends an empty field for a member that has no assignment.
+   */
+  refusal(name: ConsumerDataName, bytes: Uint8Array): string | null {
+    const definition = data.get(name);
+    if (definition === undefined || bytes.length === 0) return null;
+    if (bytes.length < VERSION_BYTES) return 'it is too short for a version';
+
+    const version = int16(bytes, 0);
+    if (version < 0) return 'its version is negative';
+
+    const error = this.#decoder.decode(
+      definition,
+      Math.min(version, lastVersion(definition)),
+      bytes,
+      0,
+      VERSION_BYTES,
+      bytes.length,
+    )?.error;
+    return error?.code === 'malformed' ? `decoding as version ${version} stopped in ${error.path}` : null;
   }
 }
 

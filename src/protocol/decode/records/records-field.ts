@@ -1,3 +1,4 @@
+import { pluralizeRaw } from '../../../base/text/quantities.ts';
 import type { StructValue } from '../values.ts';
 import { BatchSplit } from './batch-split.ts';
 import { type BatchDecoders, RecordBatch } from './record-batch.ts';
@@ -17,6 +18,8 @@ export class RecordsField {
   readonly #report: ReportRecords;
   readonly #decoders: BatchDecoders;
   readonly #bytes: Uint8Array;
+  #endsInBatch = false;
+  readonly #isProduced: boolean;
   readonly #origin: number;
   readonly #start: number;
   readonly #end: number;
@@ -24,6 +27,7 @@ export class RecordsField {
   /** Offsets count from `origin`. */
   constructor(
     topic: string | null,
+    isProduced: boolean,
     report: ReportRecords,
     decoders: BatchDecoders,
     bytes: Uint8Array,
@@ -32,6 +36,7 @@ export class RecordsField {
     end: number,
   ) {
     this.topic = topic;
+    this.#isProduced = isProduced;
     this.#report = report;
     this.#decoders = decoders;
     this.#bytes = bytes;
@@ -54,13 +59,21 @@ export class RecordsField {
       yield batch;
       if (batch.error !== null) this.#report(batch.error, split.start - this.#origin);
     }
-    if (split.error !== null) this.#report(split.error, split.start - this.#origin);
-    this.error = split.error;
     this.partialBytes = this.#end - split.start;
+    this.#endsInBatch = split.error === null && this.partialBytes > 0;
+    this.error = split.error ?? this.#partialBatchError();
+    if (this.error !== null) this.#report(this.error, split.start - this.#origin);
   }
+
+  /** A broker cuts the last batch at the size limit of a Fetch, but a producer must send whole batches. */
+  #partialBatchError(): string | null {
+    if (!this.#isProduced || !this.#endsInBatch) return null;
+    return `the field ends ${pluralizeRaw(this.partialBytes, 'byte')} into a batch, so a BatchLength is probably wrong`;
+  }
+
   /** The JSON members that follow the field's batches. Valid after {@link batches} has ended. */
   get tail(): StructValue | null {
-    if (this.error !== null) return { recordsError: this.error };
-    return this.partialBytes === 0 ? null : { partialBatchBytes: this.partialBytes };
+    const partial = this.#endsInBatch ? { partialBatchBytes: this.partialBytes } : null;
+    return this.error === null ? partial : { ...partial, recordsError: this.error };
   }
 }

@@ -41,6 +41,7 @@ const details = {
   offeredMechanisms: [],
   unlistedNodeIds: [],
   hasOtherNonce: false,
+  hasPartialBatch: false,
   apiVersion: null,
   software: null,
   mayCreate: false,

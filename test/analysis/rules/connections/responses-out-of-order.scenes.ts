@@ -28,4 +28,11 @@ export const scenes: readonly Scene[] = [
     expected: /has no response to 1 earlier request.* DescribeConfigs/,
     nearMiss: [pipelined(1)],
   },
+  {
+    code: 'responses-out-of-order',
+    about: 'a wrong id, after which the client closes at once',
+    trigger: [pipelined(1, 7)],
+    expected: /^problem: .* 1 response with a wrong correlation id .*correlation id 7 instead of 2/,
+    nearMiss: [pipelined(1, 1)],
+  },
 ];

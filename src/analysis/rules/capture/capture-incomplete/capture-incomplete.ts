@@ -52,7 +52,13 @@ function defectsOf(model: Model, record: SummaryRecord): Defect[] {
   const isEmptyBecauseDamaged = record.packets === 0 && dataDefects.length > 0;
   const isUnrecognisedBecauseOneWay = record.packets > 0 && directionDefect !== null;
   if (isEmptyBecauseDamaged || isUnrecognisedBecauseOneWay) return defects;
-  return [...defects, allEncrypted(record) ?? noKafkaTraffic(model, record)];
+
+  const encrypted = allEncrypted(record);
+  if (encrypted !== null) return [...defects, encrypted];
+
+  // The client's traffic was captured, and `not-a-kafka-client` says what is wrong with it.
+  const hasMalformedClient = model.connections.foreign.all().some(({ mistake }) => mistake !== undefined);
+  return hasMalformedClient ? defects : [...defects, noKafkaTraffic(model, record)];
 }
 
 function unsortedFiles({ unread }: SummaryRecord): Defect | null {

@@ -14,12 +14,13 @@ import { withStartOrder } from '../../replication/start-order.ts';
 import { invalidDescribeConfigsHint, unknownKeyHint } from './config-hints.ts';
 import { coordinatorHint } from './coordinator-hint.ts';
 import { type Hint, hintWithSameRowText } from './hint.ts';
-import { timestampHint, transactionHint } from './produce-hints.ts';
+import { PARTIAL_BATCH_HINT, timestampHint, transactionHint } from './produce-hints.ts';
 import { unknownTopicHint } from './unknown-topic-hint.ts';
 
 const [COORDINATOR_NOT_AVAILABLE, INVALID_CONFIG] = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'INVALID_CONFIG');
 const [INCONSISTENT_GROUP_PROTOCOL, UNKNOWN_MEMBER_ID] = errorCodesOf('INCONSISTENT_GROUP_PROTOCOL', 'UNKNOWN_MEMBER_ID');
 const [INVALID_TIMESTAMP] = errorCodesOf('INVALID_TIMESTAMP');
+const invalidBatchErrors = errorCodesOf('INVALID_RECORD', 'CORRUPT_MESSAGE');
 
 /** A hint from the rest of the capture about an error that last occurred at `last`; null if there is none. */
 export function hintOf(model: Model, failure: Failure, last: PacketPosition): Hint | null {
@@ -35,6 +36,7 @@ export function hintOf(model: Model, failure: Failure, last: PacketPosition): Hi
   if (code === INCONSISTENT_GROUP_PROTOCOL && group !== null) return assignorHint(model, group, last);
   if (code === UNKNOWN_MEMBER_ID && request.apiKey === OFFSET_COMMIT) return nonMemberHint(details);
   if (code === INVALID_TIMESTAMP) return timestampHint(details.message, failure.first);
+  if (details.hasPartialBatch && invalidBatchErrors.has(code)) return PARTIAL_BATCH_HINT;
   // This code may stand for an error of the transaction coordinator.
   if (code === NOT_ENOUGH_REPLICAS) return transactionHint(failure);
 

@@ -27,6 +27,11 @@ export function transactionHint(failure: Failure): Hint | null {
   };
 }
 
+export const PARTIAL_BATCH_HINT: Hint = {
+  sentence: message`the request's records end inside a batch, so its BatchLength is wrong, or bytes of it are missing`,
+  action: message`correct the producer's encoder, or any proxy that rewrites its requests. BatchLength counts only the bytes that follow that field`,
+};
+
 /** The error message of `LogValidator.validateTimestamp`, in epoch milliseconds. */
 const TIMESTAMP_RANGE = /Timestamp (-?\d+) of message .* should be within \[(-?\d+), (-?\d+)\]/;
 
