@@ -21,6 +21,12 @@ export interface Reported {
   readonly linked: LinkedFinding;
 }
 
+/** A time in which all packets are lost, in seconds since the first packet. */
+export interface Burst {
+  readonly from: number;
+  readonly to: number;
+}
+
 /** A recording that can be read as if it had ended earlier. A cut is the number of the last packet that is read. */
 export class Recording {
   readonly name: string;
@@ -52,6 +58,25 @@ export class Recording {
     const first = this.#packets[0] as Packet;
     const nanos = share * nanosBetween(first, this.#packets.at(-1) as Packet);
     return this.#packets.findLastIndex((packet) => nanosBetween(first, packet) <= nanos) + 1;
+  }
+
+  get seconds(): number {
+    return nanosBetween(this.#packets[0] as Packet, this.#packets.at(-1) as Packet) / 1e9;
+  }
+
+  /** The recording up to so many seconds after its first packet. */
+  until(seconds: number): Recording {
+    return new Recording(this.name, this.#packets.slice(0, this.#cutAtShareOfTime(seconds / this.seconds)), this.#keyLogs);
+  }
+
+  /** The recording without the packets in these bursts. It keeps its first and last packet, so that it covers the same time. */
+  without(bursts: readonly Burst[]): Recording {
+    const isDropped = (packet: Packet) => {
+      const seconds = nanosBetween(this.#packets[0] as Packet, packet) / 1e9;
+      return bursts.some(({ from, to }) => seconds >= from && seconds < to);
+    };
+    const kept = this.#packets.filter((packet, index) => index === 0 || index === this.lastPacket - 1 || !isDropped(packet));
+    return new Recording(this.name, kept, this.#keyLogs);
   }
 
   /** Reads a file that ends at the cut. */
@@ -95,7 +120,7 @@ export class Recording {
 function resultOf(answer: TrafficAnswer, record: SummaryRecord) {
   const { scope } = answer;
   const rows = [...answer.rows(record), ...summaryRows(scope.model, record, { packets: packetNames, showSecrets: false, scope })];
-  return { findings: findingsOf(answer), rows };
+  return { findings: findingsOf(answer), rows, record };
 }
 
 function findingsOf({ scope, failedChecks }: TrafficAnswer): Reported[] {

@@ -21,6 +21,7 @@ import { lastResumedAt } from '../capture/interruptions.ts';
 import { membersAt } from '../groups/presence.ts';
 import { isCapturedAtCoordinator } from './commit-coverage.ts';
 import { interruptionSince } from './lag/lag-coverage.ts';
+import { lastLossInGroup } from './lag/lost-commits.ts';
 import { isUnsubscribed } from './subscribers.ts';
 
 /** A member that is first seen this early was there when the capture began. Heartbeats are 3 or 5 s apart by default (KIP-848). */
@@ -105,7 +106,7 @@ export class GroupPartitions {
     const server = members[0]?.lastRequest.server;
     if (server === undefined) return [];
 
-    const visibleFrom = Math.max(commitsVisibleFrom(model, members), lastResumedAt(model, end));
+    const visibleFrom = Math.max(commitsVisibleFrom(model, members), lastResumedAt(model, end), lastLossInGroup(model, group, end));
     const offsetByPartition = new Map<Partition, CommittedOffset>();
     for (const offset of this.#offsetsByGroup.get(group) ?? []) offsetByPartition.set(offset.partition, offset);
 

@@ -1,6 +1,8 @@
 import test from 'ava';
 import { traffic } from '../../../../src/library/traffic.ts';
+import { shownLag } from '../../../../src/wording/lag.ts';
 import { runCli } from '../../../helpers/run-cli.ts';
+import { Recording } from '../../../property/cuts/recording.ts';
 import { findingsIn } from '../../rules/scene.ts';
 import { pageOf, tableOf, textOf } from '../describe/page.ts';
 
@@ -53,4 +55,26 @@ test.serial('the page of a group that resumed at the log ends says that auto.off
     textOf(page, 'Offsets'),
     /resumed from the committed offsets, so auto\.offset\.reset did not apply\. These offsets equal the log ends/,
   );
+});
+
+test('commits that the capture dropped give no false lower bound for the lag', async (t) => {
+  const group = (await traffic(recording('commits-dropped'))).find((row) => row.type === 'group');
+  const shown = group && shownLag(group);
+
+  t.truthy(shown);
+  t.true((shown?.lag ?? 0) <= 10);
+  t.true((shown?.seconds ?? 0) <= 6);
+});
+
+test('the lag of hung members keeps a lower bound after a loss of packets', async (t) => {
+  const whole = await Recording.open('test/data/progress/all-members-hang.pcap.gz');
+  const lagsOf = async (capture: Recording) => {
+    const { rows } = await capture.readFile(capture.lastPacket);
+    return rows.filter((row) => row.type === 'group').map(shownLag);
+  };
+  const [complete] = await lagsOf(whole);
+  const [lossy] = await lagsOf(whole.without([{ from: 0.1 * whole.seconds, to: 0.1 * whole.seconds + 3.5 }]));
+
+  t.true(lossy?.isLagLowerBound);
+  t.true((lossy?.lag ?? 0) > (complete?.lag ?? 0) / 2);
 });

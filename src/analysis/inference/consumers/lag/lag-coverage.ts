@@ -7,8 +7,10 @@ import { AUTO_COMMIT_MILLIS, type Member } from '../../../model/groups/members.t
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 import { showsAllBrokers } from '../../capture/capture-point.ts';
+import { dropThatHides } from '../../capture/drops.ts';
 import { interruptions } from '../../capture/interruptions.ts';
 import { isCutOffFromCoordinator } from '../../groups/sessions.ts';
+import { ownerOf } from '../consumers.ts';
 import { committerVisibleUntil, hiddenGapStart } from './committer-visibility.ts';
 
 // Decides until when a capture would show a group's commits for a partition. After that time, the lag is unknown. Times
@@ -32,7 +34,7 @@ export function commitsHiddenSince(model: Model, offset: CommittedOffset, end: n
   const lastSeenAt = secondsAt(finalOffset.committed.lastSeenAt);
   const knownUntil = gapBeforeLaterCommit(model, offset, end) ?? Math.max(lastSeenAt, visibleUntil);
 
-  const interruptedAt = interruptionSince(model, offset, end);
+  const interruptedAt = interruptionSince(model, offset, end) ?? ownerDroppedAt(model, offset, end);
   if (interruptedAt !== null) return Math.min(knownUntil, interruptedAt);
 
   const isStaleAtEnd = end - knownUntil > FRESH_SECONDS;
@@ -61,6 +63,16 @@ function committerCutOffAt(model: Model, { member, group, committed }: Committed
   // A member that kept its connection, or reconnected at once, shows that the coordinator did not move.
   const returnedAt = secondsAt(lastActiveMembers(model).get(group)?.connectedSince);
   return returnedAt - lostAt > FRESH_SECONDS ? lostAt : null;
+}
+
+/** The start of a packet drop since which neither the offset nor the member that would commit it was seen; null if there is none. */
+function ownerDroppedAt(model: Model, offset: CommittedOffset, end: number): number | null {
+  const request = (ownerOf(model, offset) ?? offset.member)?.lastRequest ?? offset.lastCommit;
+  const drop = request && dropThatHides(model, request);
+  if (drop === null) return null;
+
+  const [dropStart, dropEnd] = drop;
+  return dropStart < end && secondsAt(offset.committed.lastSeenAt) < dropEnd ? dropStart : null;
 }
 
 /** When capturing stopped after an offset was last seen; null if it went on until `end`. The group may have committed during the break. */

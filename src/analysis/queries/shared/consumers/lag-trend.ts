@@ -7,6 +7,7 @@ import { type CommittedOffset, commitTimes, lagAt } from '../../../entities/cons
 import type { Group } from '../../../entities/groups/groups.ts';
 import { memberships } from '../../../entities/groups/memberships.ts';
 import { isLogEndOld } from '../../../inference/consumers/lag/log-end-age.ts';
+import { maxLostCommit } from '../../../inference/consumers/lag/lost-commits.ts';
 import { isGone } from '../../../inference/groups/presence.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
@@ -53,10 +54,20 @@ export class LagTrend {
     // `lagOf` uses the last offsets seen, and is null if they are in doubt. `lagAt` looks a time up in their history, without that check.
     const finalLag = lagOf(offset) ?? 0;
 
+    const first = lagAt(offset, start);
+    const latest = isMeasuredAtWindowEnd ? finalLag : lagAt(offset, measuredAt);
+    const isAtCommits = commitPeriod !== null;
+
+    const lostCommit = latest > 0 ? maxLostCommit(this.#model, offset, measuredAt) : null;
+    if (lostCommit !== null) {
+      const writtenSinceLoss = Math.max(0, (offset.log?.highWatermark.at(measuredAt) ?? 0) - lostCommit);
+      if (writtenSinceLoss < latest) return { first, latest: writtenSinceLoss, isAtCommits, isLowerBound: true };
+    }
+
     return {
-      first: lagAt(offset, start),
-      latest: isMeasuredAtWindowEnd ? finalLag : lagAt(offset, measuredAt),
-      isAtCommits: commitPeriod !== null,
+      first,
+      latest,
+      isAtCommits,
       // If the high watermark was last seen long before `measuredAt`, the log may have grown in between.
       isLowerBound: offset.log ? isLogEndOld(this.#model, offset.log, measuredAt, offset.committed) : false,
     };

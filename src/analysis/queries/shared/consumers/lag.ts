@@ -17,7 +17,8 @@ import { isTrouble } from '../../../../wording/progress.ts';
 import { type CommittedOffset, firstUncommittedOffset, lagAt } from '../../../entities/consumers/offsets.ts';
 import { type ShareOffset, shareOffsetsIn } from '../../../entities/consumers/shares.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import type { Topic } from '../../../entities/topics/topics.ts';
+import type { PartitionLog, Topic } from '../../../entities/topics/topics.ts';
+import { lacksPackets } from '../../../inference/capture/coverage.ts';
 import { MAX_UNSEEN_MARKERS } from '../../../inference/consumers/consumers.ts';
 import {
   GroupPartitions,
@@ -26,6 +27,7 @@ import {
   uncommittedCount,
 } from '../../../inference/consumers/group-partitions.ts';
 import { knownLagSums } from '../../../inference/consumers/lag/lag-coverage.ts';
+import { maxLostCommit } from '../../../inference/consumers/lag/lost-commits.ts';
 import { GroupProgress, type ProgressResult } from '../../../inference/consumers/progress/progress.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/statistics/series.ts';
@@ -129,25 +131,34 @@ export class LagQuery {
     const window = this.#window;
     if (partitions.length === 0 || window === null) return null;
 
-    // The first offsets may be transaction markers, which no consumer waits for.
-    const firstRecordAt = ({ log, uncommittedFrom }: PartitionWithoutCommit) =>
-      log.highWatermark.roseAboveAt(uncommittedFrom.value + MAX_UNSEEN_MARKERS) ?? window.end;
+    const waitingSince = ({ log, uncommittedFrom }: PartitionWithoutCommit) => firstRecordAt(log, uncommittedFrom.value) ?? window.end;
     return {
       partitions: partitions.length,
       lagAtLeast: sumOf(partitions, (partition) => uncommittedCount(partition)),
-      lagSecondsAtLeast: rounded(maxOf(partitions, (partition) => window.end - firstRecordAt(partition))),
+      lagSecondsAtLeast: rounded(maxOf(partitions, (partition) => window.end - waitingSince(partition))),
     };
   }
 
   /**
    * How long the oldest uncommitted record has waited. Only a lower bound is known if the capture lacks the arrival of such a record, or if
-   * a cutoff hides whether it was committed later.
+   * a cutoff or lost packets hide whether it was committed later.
    */
   #lagInSeconds(offsets: readonly CommittedOffset[], window: LagTimeWindow): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
     const waits = offsets.filter(hasUncommittedRecords).map((offset) => {
       const cutoff = lagKnownUntil(this.#model, offset, window);
+      const until = cutoff ?? window.end;
+
+      const lostCommit = maxLostCommit(this.#model, offset, until);
+      if (lostCommit !== null && lostCommit > firstUncommittedOffset(offset))
+        return { seconds: Math.max(0, until - (firstRecordAt(offset.log, lostCommit) ?? until)), isExact: false };
+
+      // Only a Fetch response shows that an offset is a transaction marker, and the capture may have lost it.
+      const mayBeMarkers =
+        lacksPackets(this.#model) && (lagSum([offset]) ?? 0) <= MAX_UNSEEN_MARKERS && arrivalOfOldestRecord(offset) === null;
+      if (mayBeMarkers) return { seconds: 0, isExact: false };
+
       const isExact = cutoff === null && arrivalOfOldestRecord(offset) !== null;
-      return { seconds: secondsWaited(offset, cutoff ?? window.end), isExact };
+      return { seconds: secondsWaited(offset, until), isExact };
     });
     const longest = rounded(maxOf(waits, ({ seconds }) => seconds));
     return { lagSeconds: waits.every(({ isExact }) => isExact) ? longest : null, lagSecondsAtLeast: longest };
@@ -165,6 +176,11 @@ export class LagQuery {
     const lag = sumOf(offsets, (offset) => lagAt(offset, lagKnownUntil(this.#model, offset, window) ?? AFTER_ALL_EVENTS));
     return { time, lag };
   }
+}
+
+/** When a log certainly had a record beyond an offset. The first offsets may be transaction markers, which no consumer waits for. */
+function firstRecordAt(log: PartitionLog | undefined, offset: number): number | null {
+  return log?.highWatermark.roseAboveAt(offset + MAX_UNSEEN_MARKERS) ?? null;
 }
 
 function hasUncommittedRecords(offset: CommittedOffset): boolean {
