@@ -73,9 +73,9 @@ for (const [name, exchange, expected] of assignments) {
 }
 
 const batchLengthViews = [
-  [['--api', 'Produce', '-f', 'tree'], /ends 84 bytes into a batch, so a BatchLength is probably wrong/],
+  [['--api', 'Produce', '-f', 'tree'], /cut off after 84 bytes, so a BatchLength is probably wrong/],
   [['--api', 'Produce', '-f', 'line'], /a batch with a wrong length/],
-  [['--api', 'Produce', '-f', 'ndjson'], /"partialBatchBytes":84,"recordsError":"the field ends/],
+  [['--api', 'Produce', '-f', 'ndjson'], /"partialBatchBytes":84,"recordsError":"a batch is cut off/],
   [['summary', '-f', 'table'], /Cause: .*BatchLength is wrong/],
 ] as const;
 

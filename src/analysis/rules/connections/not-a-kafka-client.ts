@@ -8,6 +8,8 @@ import { aboutServers, type Finding, type Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 
+const CORRECT_THE_ADDRESS = 'Correct the address that the program uses. The broker logs an InvalidReceiveException each time.';
+
 export const notAKafkaClient: Rule = {
   code: 'not-a-kafka-client',
   docs: {
@@ -16,9 +18,7 @@ export const notAKafkaClient: Rule = {
       'A program speaks HTTP, SSH or the ZooKeeper protocol to a Kafka listener. Or its first bytes resemble a Kafka request, but the ' +
       'size prefix or the header is wrong.',
     routineWhen: 'The program is a scanner or a health check.',
-    action:
-      'Correct the address that the program uses. The broker logs an InvalidReceiveException each time. ' +
-      "For a malformed request, correct the client's encoder.",
+    action: `${CORRECT_THE_ADDRESS} For a malformed request, correct the client's encoder.`,
   },
   find: (model) => [...otherProtocols(model), ...malformedFirstRequests(model)],
 };
@@ -38,6 +38,7 @@ function* otherProtocols(model: Model): Generator<Finding> {
         message`host ${say.host(host)} sent ${protocol} to ${say.listener(model, server)} on ${connections}`,
         message`that listener speaks only the Kafka protocol`,
       ],
+      action: CORRECT_THE_ADDRESS,
       about: { ...aboutServers(model, [server]), hosts: [host] },
       count: group.length,
       ...spanOf(group.map(({ at }) => at)),

@@ -68,7 +68,7 @@ export class RecordsField {
   /** A broker cuts the last batch at the size limit of a Fetch, but a producer must send whole batches. */
   #partialBatchError(): string | null {
     if (!this.#isProduced || !this.#endsInBatch) return null;
-    return `the field ends ${pluralizeRaw(this.partialBytes, 'byte')} into a batch, so a BatchLength is probably wrong`;
+    return `a batch is cut off after ${pluralizeRaw(this.partialBytes, 'byte')}, so a BatchLength is probably wrong`;
   }
 
   /** The JSON members that follow the field's batches. Valid after {@link batches} has ended. */
