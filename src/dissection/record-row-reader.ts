@@ -126,7 +126,7 @@ export class RecordRowReader {
 
   #readPartition(source: RecordsMessage, carried: CarriedPartition, field: RecordsField, partitionContext: PartitionContext): void {
     const { context, message } = source;
-    const { baseOffset, aborted } = partitionContext;
+    const { aborted } = partitionContext;
     this.#sink.partition?.(carried, message.plan.apiKey);
 
     let recordsBefore = 0;
@@ -138,10 +138,6 @@ export class RecordRowReader {
       else recordsBefore += this.#readDataRecords(field, batch, members, { partition: partitionContext, isAborted, recordsBefore });
       if (!batch.isChecksumValid) batch.error ??= 'wrong checksum, so its records may be corrupt';
     }
-
-    // A Fetch response may end inside a batch at its size limit, and the client then fetches that batch again.
-    if (baseOffset !== null && field.error === null && field.partialBytes > 0)
-      context.report?.(message, `partition ${carried.partition}: a batch is cut off`, null);
   }
 
   #readControlRecords(context: MessageContext, field: RecordsField, batch: RecordBatch, members: BatchMembers): void {

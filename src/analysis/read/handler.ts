@@ -4,7 +4,7 @@ import type { NotKafkaRow } from '../../contract/rows.ts';
 import type { PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Call, Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
-import type { FirstRequestMistake } from '../../pipeline/kafka/first-request-mistake.ts';
+import type { FirstRequestMistake } from '../../pipeline/kafka/foreign-protocol.ts';
 import type { WatchedConnections } from '../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../pipeline/tls/tls-facts.ts';
 import { type Outline, outlineOf } from '../../protocol/decode/outline.ts';

@@ -1,7 +1,7 @@
 import { API_VERSIONS } from '../../protocol/schema/api-keys.ts';
 import type { PacketPosition } from '../capture/packet.ts';
 import type { Encryption, Redirected } from '../tcp/stream-sink.ts';
-import type { FirstRequestMistake } from './first-request-mistake.ts';
+import type { FirstRequestMistake } from './foreign-protocol.ts';
 import type { RequestDigest } from './request-digest.ts';
 
 /** What identifies a connection in the output. */

@@ -4,27 +4,12 @@
 import { int16, int32 } from '../../base/wire/bytes.ts';
 import { API_VERSIONS, apiFacts, apiNames, PRODUCE } from '../../protocol/schema/api-keys.ts';
 import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
+import { type FirstRequestMistake, MISTAKE_WORDS } from './foreign-protocol.ts';
 import { type BodyReader, EVIDENCE_BYTES, USUAL_REQUEST_BYTES } from './request-evidence.ts';
 import { FIXED_HEAD_BYTES, isPossibleHead, PAIRING_HEAD_BYTES } from './request-head.ts';
 
 /** A shorter client id is text by chance too often. */
 const MIN_CLIENT_ID_BYTES = 3;
-
-/** Each mistake, in words that follow "a request". */
-export const MISTAKE_WORDS = {
-  'no-size': 'without a size prefix',
-  'little-endian-size': 'with a little-endian size prefix',
-  'little-endian-header': 'with a little-endian size prefix and header',
-  'compact-client-id': 'whose header has the client id as a compact string',
-  'int32-client-id': 'whose header gives the length of the client id as an int32',
-  header: 'with a malformed header',
-} as const;
-
-export interface FirstRequestMistake {
-  readonly kind: keyof typeof MISTAKE_WORDS;
-  readonly apiKey: number;
-  readonly apiVersion: number;
-}
 
 /** Returns the frame as it would be without the mistake; null if the bytes can't have that mistake. */
 type Repair = (bytes: Buffer) => Buffer | null;

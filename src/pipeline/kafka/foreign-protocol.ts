@@ -1,5 +1,4 @@
 import { int32, uint16 } from '../../base/wire/bytes.ts';
-import type { FirstRequestMistake } from './first-request-mistake.ts';
 
 /** The protocol of a connection that isn't plaintext Kafka. */
 export interface ForeignProtocol {
@@ -8,6 +7,22 @@ export interface ForeignProtocol {
   readonly detail: string;
   /** Set if the protocol is unknown, but the client's first bytes resemble a Kafka request. */
   readonly mistake?: FirstRequestMistake;
+}
+
+/** The mistakes that make a client's first request pass for another protocol, in words that follow "a request". */
+export const MISTAKE_WORDS = {
+  'no-size': 'without a size prefix',
+  'little-endian-size': 'with a little-endian size prefix',
+  'little-endian-header': 'with a little-endian size prefix and header',
+  'compact-client-id': 'whose header has the client id as a compact string',
+  'int32-client-id': 'whose header gives the length of the client id as an int32',
+  header: 'with a malformed header',
+} as const;
+
+export interface FirstRequestMistake {
+  readonly kind: keyof typeof MISTAKE_WORDS;
+  readonly apiKey: number;
+  readonly apiVersion: number;
 }
 
 const FIRST_TLS_TYPE = 20;

@@ -2,7 +2,7 @@ import { hostOf } from '../../../base/text/endpoint.ts';
 import type { NotKafkaRow } from '../../../contract/rows.ts';
 import { MAX_CONNECTION_EVENTS, MAX_SUMMARY_ROWS } from '../../../limits.ts';
 import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';
-import type { FirstRequestMistake } from '../../../pipeline/kafka/first-request-mistake.ts';
+import type { FirstRequestMistake } from '../../../pipeline/kafka/foreign-protocol.ts';
 import type { WatchedConnections } from '../../../pipeline/tcp/connection-facts.ts';
 import type { TlsFacts } from '../../../pipeline/tls/tls-facts.ts';
 import type { SecretField } from '../../../protocol/decode/secret-fields.ts';

@@ -1,5 +1,5 @@
 import { groupByFields } from '../../../base/collections.ts';
-import { type FirstRequestMistake, MISTAKE_WORDS } from '../../../pipeline/kafka/first-request-mistake.ts';
+import { type FirstRequestMistake, MISTAKE_WORDS } from '../../../pipeline/kafka/foreign-protocol.ts';
 import { spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { speaksPlaintextKafka } from '../../entities/brokers/kafka-servers.ts';
