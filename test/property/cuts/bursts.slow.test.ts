@@ -47,8 +47,9 @@ for (const path of sweep(groupRecordings)) {
       const actual = await lossy.readFile(lossy.lastPacket);
 
       const trial = `${path} until ${seconds} s, without ${bursts.map(({ from, to }) => `${from} to ${to} s`).join(', ')}`;
+      const endsInBurst = bursts.some(({ to }) => seconds - to < 1);
       const lags = bursts.some((burst) => mayBeUnnoticed(burst, seconds)) ? [] : excessLags(actual, expected);
-      for (const violation of [...lags, ...newProblems(actual, expected)]) violations.push(`${trial}: ${violation}`);
+      for (const violation of [...lags, ...newProblems(actual, expected, endsInBurst)]) violations.push(`${trial}: ${violation}`);
     }
     t.deepEqual(violations, []);
   });
@@ -95,17 +96,21 @@ function* excessLags(actual: Result, expected: Result): Generator<string> {
     const isAtEnd = !row.measuredLag?.isAtCommits || shown.isLagLowerBound;
     const maxLag = (limit.lag ?? 0) + Math.max(0, limit.writtenSince);
     if (isAtEnd && (shown.lag ?? 0) > maxLag) yield `group ${row.group} has a lag of ${shown.lag} instead of ${maxLag}`;
+    // Only a Fetch response shows that an offset is a transaction marker, which waits for no consumer.
+    if ((complete.markers ?? 0) > 0) continue;
     if ((shown.seconds ?? 0) > (limit.seconds ?? 0))
       yield `group ${row.group} has a time lag of ${shown.seconds} s instead of ${limit.seconds} s`;
   }
 }
 
-function* newProblems(actual: Result, expected: Result): Generator<string> {
+function* newProblems(actual: Result, expected: Result, endsInBurst: boolean): Generator<string> {
   const harmful = expected.findings.filter(({ row }) => row.severity === 'problem' || row.causedBy);
   const showsLoss = actual.record.unread.some(({ diagnostic }) => diagnostic === 'tcp-gap');
   for (const { row } of actual.findings) {
     // If no connection continues after a burst, a lost response looks like one that was never sent.
     if (row.code === 'answer-overdue' && !showsLoss) continue;
+    // Until the first response after a burst, the broker seems to be silent.
+    if (row.code === 'broker-unresponsive' && endsInBurst) continue;
 
     const isNew = row.code !== 'capture-incomplete' && !harmful.some((each) => each.row.code === row.code);
     if (row.severity === 'problem' && isNew) yield `new problem ${row.code} (${row.title})`;

@@ -4,9 +4,10 @@
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
 import { connectionOf } from '../../entities/connections/connections.ts';
+import type { Hole } from '../../model/holes.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { type EpochInterval, epochSeconds, firstEndingAfter, IntervalIndex, middleOf } from '../statistics/intervals.ts';
-import { cutsAllConnections, gapPeriods } from './interruption-signs.ts';
+import { type EpochInterval, epochSeconds, firstEndingAfter, IntervalIndex, interval, middleOf } from '../statistics/intervals.ts';
+import { cutsAllConnections, gapPeriods, overlaps } from './interruption-signs.ts';
 import { interruptions } from './interruptions.ts';
 
 /** The periods without any packet in which some connection had traffic, in order of time. */
@@ -35,3 +36,16 @@ export function dropJustBefore(model: Model, seconds: number): EpochInterval | n
   const drop = drops(model).findLast(([start]) => start < seconds);
   return drop !== undefined && (seconds - drop[1]) * 1000 < RECOVERY_MILLIS ? drop : null;
 }
+
+/** When the first drop in a hole began; null if it has none. A hole begins earlier than its loss: with its connection's last response. */
+export function dropStartIn(model: Model, { from, to }: Hole): number | null {
+  const drop = from && firstEndingAfter(drops(model), from);
+  return drop !== null && overlaps(drop, interval(from, to)) ? drop[0] : null;
+}
+
+/** Whether the capture lacks bytes only because capturing had stopped, as between two files. */
+export const isOnlyInterrupted = memoized((model) => {
+  const certain = interruptions(model).filter(({ isCertain }) => isCertain);
+  const periods = new IntervalIndex(certain, ({ period }) => period);
+  return gapPeriods(model).every((gap) => periods.hasOverlap(gap));
+});

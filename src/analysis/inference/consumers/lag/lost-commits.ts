@@ -8,7 +8,8 @@ import type { Group } from '../../../entities/groups/groups.ts';
 import { memberships } from '../../../entities/groups/memberships.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
-import { dropJustBefore, dropThatHides } from '../../capture/drops.ts';
+import { dropJustBefore, dropStartIn, dropThatHides, isOnlyInterrupted } from '../../capture/drops.ts';
+import { lastResumedAt } from '../../capture/interruptions.ts';
 import { ownerOf } from '../consumers.ts';
 
 const NEVER = Number.NEGATIVE_INFINITY;
@@ -49,8 +50,9 @@ function lastLossOn(model: Model, request: RequestInfo, until: number): number {
   if (drop !== null && drop[0] < until && secondsOf(lastPacket) < drop[1]) return Math.min(until, drop[1]);
 
   const holes = model.connections.holes.of(request.endpoint, request.server);
-  const hole = holes.findLast(({ from }) => from === null || secondsOf(from) < until);
+  const hole = holes.findLast((each) => (dropStartIn(model, each) ?? secondsAt(each.from)) < until);
   if (hole === undefined) return NEVER;
 
-  return Math.min(until, secondsOf(hole.to ?? lastPacket));
+  const lossEnd = Math.min(until, secondsOf(hole.to ?? lastPacket));
+  return isOnlyInterrupted(model) ? lastResumedAt(model, lossEnd) : lossEnd;
 }
