@@ -3,7 +3,6 @@ import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import { type Exchange, type Frame, principalOf, type Waited } from '../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { Forwarded } from '../protocol/decode/forwarded.ts';
-import { secretTagsOffset } from '../protocol/decode/secrets.ts';
 import { apiNames } from '../protocol/schema/api-keys.ts';
 import { codeName } from '../protocol/schema/enums.ts';
 import { addressOf } from './address.ts';
@@ -133,9 +132,7 @@ function unknownTagRecords(decoded: Decoded | null): UnknownTagRecord[] {
   if (decoded === null) return [];
   const { bytes, origin, plan, unknownTags } = decoded;
   if (unknownTags.length === 0) return [];
-  const hiddenFrom = secretTagsOffset(decoded);
-  const shown = unknownTags.filter(({ start }) => start < hiddenFrom);
-  return shown.map(({ path, tag, start, end }) => ({
+  return unknownTags.map(({ path, tag, start, end }) => ({
     side: plan.side,
     path,
     tag,

@@ -9,7 +9,7 @@ import type { MessageContext } from '../protocol/decode/message-context.ts';
 import { forEachSecretField, type SecretField } from '../protocol/decode/secret-fields.ts';
 import { API_VERSIONS, apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../protocol/schema/api-keys.ts';
 import type { MessageSide } from '../protocol/schema/schemas.ts';
-import { excessSizeText } from '../wording/encoding-notes.ts';
+import { excessSizeText, maskingNote } from '../wording/encoding-notes.ts';
 import { knownVersionsText } from '../wording/reasons.ts';
 
 /** Reports what decoding finds wrong with an exchange, as diagnostics with its packet and offset. */
@@ -29,9 +29,9 @@ export class DecodeReports {
       if (frame.damage === null || isMalformed(decoded)) this.#reportError(exchange, frame, side, decoded);
     } else if (bytes > 0) {
       const details = isMalformed(decoded) ? ({ bytes, unreadReason: 'undecodable' } as const) : { bytes };
-      this.#report(exchange, frame, side, 'trailing-bytes', `${pluralizeRaw(bytes, 'byte')} after the body`, details);
+      this.#report(exchange, frame, side, 'trailing-bytes', `${pluralizeRaw(bytes, 'byte')} after the body${maskedText(decoded)}`, details);
     } else if (isMalformed(decoded)) {
-      this.#report(exchange, frame, side, 'body-malformed', `${decoded.plan.name}: ${excessSizeText(decoded)}`);
+      this.#report(exchange, frame, side, 'body-malformed', `${decoded.plan.name}: ${excessSizeText(decoded)}${maskedText(decoded)}`);
     }
   }
 
@@ -70,11 +70,12 @@ export class DecodeReports {
     this.#report(exchange, exchange.request, 'request', 'sensitive-value-exposed', message, { path: 'authBytes' });
   }
 
-  #reportError(exchange: Exchange, frame: Frame, side: MessageSide, { error, plan }: Decoded): void {
+  #reportError(exchange: Exchange, frame: Frame, side: MessageSide, decoded: Decoded): void {
+    const { error, plan } = decoded;
     // The Kafka stage has reported a wrong client id as `request-header-malformed`.
     if (error === null || error.path === 'header.clientId') return;
     const where = error.path === '' ? '' : ` at ${error.path}`;
-    const message = `${plan.name}${where}, offset ${error.offset + (frame.omittedBytes ?? 0)}: ${error.message}`;
+    const message = `${plan.name}${where}, offset ${error.offset + (frame.omittedBytes ?? 0)}: ${error.message}${maskedText(decoded)}`;
     // The bytes of a damaged frame are already counted.
     const bytes = frame.damage === null ? frame.size + 4 : 0;
     const { limit } = error;
@@ -135,4 +136,9 @@ export class DecodeReports {
       ...details,
     });
   }
+}
+
+function maskedText(decoded: Decoded): string {
+  const note = maskingNote(decoded);
+  return note === null ? '' : `; ${note}`;
 }

@@ -2,7 +2,7 @@ import { textAt } from '../protocol/decode/content.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import { auxAt, memberEntry, NO_ENTRY, nodeAt } from '../protocol/decode/walk.ts';
 import { groupStates } from '../protocol/schema/enums.ts';
-import { Kind, type PlanNode } from '../protocol/schema/plan.ts';
+import { configKeyNode, Kind, type PlanNode } from '../protocol/schema/plan.ts';
 import { keptFields, memberKinds, resourceKind } from './kinds.ts';
 import type { Pseudonyms } from './pseudonyms.ts';
 
@@ -16,18 +16,13 @@ export interface ParentEntry {
 export function pseudonymAt(decoded: Decoded, index: number, parent: ParentEntry, pseudonyms: Pseudonyms): string | null {
   const { jsonName } = parent.node.kind === Kind.array ? parent.node : nodeAt(decoded, index);
   const text = textAt(decoded, index) ?? '';
-  if (keptFields.has(jsonName) || isConfigKey(jsonName, parent.node)) return null;
+  if (keptFields.has(jsonName) || configKeyNode(parent.node) === nodeAt(decoded, index)) return null;
   if (jsonName === 'groupState' && groupStates.has(text)) return null;
   if (jsonName === 'host' || jsonName === 'clientHost') return pseudonyms.host(text);
   const { role } = nodeAt(decoded, index);
   if (role === 'topicName') return pseudonyms.of('topic', text);
   const kind = kindOf(decoded, jsonName, text, parent);
   return kind === null ? null : pseudonyms.of(kind, text);
-}
-
-/** A field `name` is a config key if its struct also has a field `value`. */
-function isConfigKey(jsonName: string, { fields }: PlanNode): boolean {
-  return jsonName === 'name' && fields.some((field) => field.jsonName === 'value');
 }
 
 function kindOf(decoded: Decoded, jsonName: string, text: string, { index }: ParentEntry): string | null {

@@ -1,7 +1,9 @@
+import { contentBytes } from '../protocol/decode/content.ts';
 import { FrameDecoder } from '../protocol/decode/decode-frame.ts';
 import { type Decoded, ENTRY_WORDS, Word } from '../protocol/decode/decoded.ts';
+import { doubtfulFields, mayBeMisread } from '../protocol/decode/doubtful-fields.ts';
 import type { MessageContext } from '../protocol/decode/message-context.ts';
-import { maskQuotedNumbers } from '../protocol/decode/secret-lengths.ts';
+import { maskQuotedNumbers, withMaskedFields } from '../protocol/decode/secret-masking.ts';
 import { nextAt, nodeAt } from '../protocol/decode/walk.ts';
 import { FETCH_SNAPSHOT } from '../protocol/schema/api-keys.ts';
 import { Kind } from '../protocol/schema/plan.ts';
@@ -17,7 +19,8 @@ const MAX_INT32 = 0x7fffffff;
  * original can reach it. It has its own offsets and sizes, but every tape entry keeps its index.
  *
  * `bytes` and `records` fields, unknown tagged fields and undecoded bytes are zeroed. Batch headers are kept and, with a `context`,
- * consumers' subscriptions and assignments are kept with pseudonyms.
+ * consumers' subscriptions and assignments are kept with pseudonyms. In a message that may be misread, doubtful fields are masked unless
+ * they get a pseudonym.
  */
 export function redactDecoded(
   decoded: Decoded,
@@ -25,6 +28,29 @@ export function redactDecoded(
   context: MessageContext | null = null,
   nameAt = pseudonymAt,
 ): Decoded {
+  if (!mayBeMisread(decoded) && decoded.masking === undefined) return rewritten(decoded, pseudonyms, context, nameAt);
+
+  // Any name may have been read as a number, or as a text that is normally kept, such as a config key.
+  const masked = new Set(decoded.masking?.fields);
+  const doubtful = new Set(doubtfulFields(decoded));
+  const numbers = [...doubtful].filter((entry) => nodeAt(decoded, entry).kind < Kind.uuid);
+  for (const entry of numbers) masked.add(entry);
+
+  const nameOrMaskAt: typeof nameAt = (message, entry, parent) => {
+    if (masked.has(entry)) return null;
+
+    const pseudonym = nameAt(message, entry, parent, pseudonyms);
+    if (pseudonym !== null || !doubtful.has(entry)) return pseudonym;
+
+    masked.add(entry);
+    return '*'.repeat(contentBytes(message, entry));
+  };
+
+  const redacted = rewritten(withMaskedFields(decoded, numbers), pseudonyms, context, nameOrMaskAt);
+  return { ...redacted, masking: { original: null, fields: [...masked], hides: 'name' } };
+}
+
+function rewritten(decoded: Decoded, pseudonyms: Pseudonyms, context: MessageContext | null, nameAt: typeof pseudonymAt): Decoded {
   const rewriter = new FrameRewriter(decoded);
   const parents: (ParentEntry & { readonly next: number })[] = [];
   for (let index = 0; index < decoded.tapeLength; index += ENTRY_WORDS) {

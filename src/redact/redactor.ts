@@ -13,7 +13,7 @@ import { brokerDefaultsIn } from '../protocol/decode/configs.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import { encodingHint } from '../protocol/decode/encoding-hint.ts';
 import type { Forwarded } from '../protocol/decode/forwarded.ts';
-import { maskQuotedNumbers } from '../protocol/decode/secret-lengths.ts';
+import { maskQuotedNumbers } from '../protocol/decode/secret-masking.ts';
 import { DESCRIBE_CONFIGS } from '../protocol/schema/api-keys.ts';
 import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
 import type { Message } from '../wording/message.ts';

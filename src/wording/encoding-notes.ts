@@ -12,19 +12,33 @@ import type { LayoutMistake } from '../protocol/schema/mistaken-plans.ts';
 import { Kind, type MessagePlan, nodeOfPath, type PlanNode } from '../protocol/schema/plan.ts';
 import type { MessageSide } from '../protocol/schema/schemas.ts';
 
+const MASKED_THINGS = { secret: 'a secret', token: 'a SASL token', name: 'a name or a secret' } as const;
+
 /** The notes on one message of an exchange. Empty if it is valid, as far as the capture has it. */
 export function encodingNotesOf(decoded: DecodedExchange, side: MessageSide): string[] {
   const message = decoded[side];
-  if (message === null || !hasEncodingFault(message)) return [];
+  if (message === null || (!hasEncodingFault(message) && maskingNote(message) === null)) return [];
 
   const hint = decoded.encodingHints ? decoded.encodingHints[side] : encodingHint(message, decoded.exchange[side]?.followingBytes);
   return encodingNotes(message, hint);
 }
 
-/** Where decoding stopped or the body ended, what was expected there, and the hint. */
+/** Where decoding stopped or the body ended, what was expected there, the hint, and what was masked. */
 export function encodingNotes(message: Decoded, hint: EncodingHint | null): string[] {
-  const notes = positionNotes(message);
-  return hint === null ? notes : [...notes, hintText(hint, message)];
+  return [...positionNotes(message), hint && hintText(hint, message), maskingNote(message)].filter((note) => note !== null);
+}
+
+/** Explains the placeholders in a message that may be misread; null if it has none. */
+export function maskingNote({ masking, error }: Decoded): string | null {
+  if (masking === undefined) return null;
+
+  const { fields, hides, original } = masking;
+  const reason = `that may be part of ${MASKED_THINGS[hides]}`;
+  const remedy = hides === 'secret' ? '; --show-secrets turns masking off' : '';
+  if (fields.length > 0) return `masked ${pluralizeRaw(fields.length, 'field')} ${reason} (text as *, numbers as -1)${remedy}`;
+
+  const masksError = original !== null && original.error?.message !== error?.message;
+  return masksError ? `** stands for a number ${reason}${remedy}` : null;
 }
 
 function positionNotes(message: Decoded): string[] {

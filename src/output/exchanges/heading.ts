@@ -3,6 +3,7 @@ import { millisText } from '../../base/text/quantities.ts';
 import { isDefective } from '../../contract/exchange-status.ts';
 import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { isMalformed } from '../../protocol/decode/malformed.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
@@ -42,10 +43,14 @@ function encodingLines(decoded: DecodedExchange, side: MessageSide, view: Exchan
   if (notes.length === 0) return [];
 
   const { theme } = view;
-  const title = isMalformed(decoded[side])
-    ? textLines(`the ${side} is malformed, so its values may be misread:`, theme.bad, view, INDENT)
-    : textLines(`the ${side} has extra bytes:`, theme.about, view, INDENT);
+  const message = decoded[side];
+  const title = textLines(`the ${side} ${faultText(message)}:`, isMalformed(message) ? theme.bad : theme.about, view, INDENT);
   return [...title, ...notes.flatMap((note) => textLines(note, theme.name, view, INDENT + STEP))];
+}
+
+function faultText(message: Decoded | null): string {
+  if (isMalformed(message)) return 'is malformed, so its values may be misread';
+  return message?.trailingBytes ? 'has extra bytes' : 'has unusual values, which may be misread';
 }
 
 function titleText({ number, exchange, start }: DecodedExchange, latencyMs: number | null, { times = 'utc' }: ExchangeView): string {

@@ -4,7 +4,8 @@ import type { Frame } from '../../pipeline/kafka/exchange.ts';
 import { decodeFrame } from '../../protocol/decode/decode-frame.ts';
 import { type Decoded, Word } from '../../protocol/decode/decoded.ts';
 import { isHugeDescribeConfigs } from '../../protocol/decode/deferred-configs.ts';
-import { mayHoldSecrets, mayLeaveTokenUndecoded, secretEntries } from '../../protocol/decode/secrets.ts';
+import { withoutMisreadSecrets } from '../../protocol/decode/secret-masking.ts';
+import { mayHoldSecrets, mayLeaveSecretUndecoded, secretEntries } from '../../protocol/decode/secrets.ts';
 import { auxAt } from '../../protocol/decode/walk.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
 import type { MessageSide, Schemas } from '../../protocol/schema/schemas.ts';
@@ -23,14 +24,16 @@ const FIXED_HEADER_END = { request: 12, response: 8 } as const;
 
 export function visibleFrame(exchange: DecodedExchange, side: MessageSide, frame: Frame): VisibleFrame {
   const decoded = exchange[side];
-  const all = frame.bytes.length;
+  // The message's bytes differ from the frame's if it was masked.
+  const { bytes } = decoded ?? frame;
+  const all = bytes.length;
   const ranges: ByteRange[] = decoded === null ? [[FIXED_HEADER_END[side], all]] : hiddenRanges(decoded, exchange.forwarded?.[side]);
   const parts: Uint8Array[] = [];
   const hidden: ByteRange[] = [];
   let room = MAX_REPORT_FRAME_BYTES;
   let length = 0;
   for (const [start, end] of [...ranges.sort(([one], [other]) => one - other), [all, all] as const]) {
-    const part = frame.bytes.subarray(length, Math.min(start, length + room));
+    const part = bytes.subarray(length, Math.min(start, length + room));
     parts.push(part);
     room -= part.length;
     length += part.length;
@@ -65,7 +68,7 @@ export function withoutHugeResponse(decoded: DecodedExchange): DecodedExchange {
   return {
     ...decoded,
     exchange: { ...exchange, response: { ...exchange.response, bytes, damage: null } },
-    response: decodeFrame(response.plan, bytes, 0, bytes.length),
+    response: withoutMisreadSecrets(decodeFrame(response.plan, bytes, 0, bytes.length), false),
     leftOut: null,
   };
 }
@@ -106,7 +109,7 @@ function hiddenRanges(decoded: Decoded, forwarded?: Decoded | null): ByteRange[]
   const isOpen = forwarded?.bytes === decoded.bytes && forwarded.error === null;
   const ranges = isOpen ? hiddenRanges(forwarded) : secretRanges(decoded);
   const { apiKey } = decoded.plan;
-  if (!recordApis.has(apiKey) && !mayHoldSecrets(apiKey, false) && !mayLeaveTokenUndecoded(decoded)) return ranges;
+  if (!recordApis.has(apiKey) && !mayHoldSecrets(apiKey, false) && !mayLeaveSecretUndecoded(decoded, false)) return ranges;
   let start = 0;
   for (const { end, region } of decodedRegions(decoded)) {
     if (region === 'record' || region === 'undecoded') ranges.push([start, end]);

@@ -3,7 +3,7 @@ import { pluralizeRaw } from '../../base/text/quantities.ts';
 import { contentBuffer, contentBytes, redactedText, textAt } from '../../protocol/decode/content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from '../../protocol/decode/decoded.ts';
 import type { MessageContext } from '../../protocol/decode/message-context.ts';
-import { mayHoldSecrets, mayLeaveTokenUndecoded, secretTagsOffset } from '../../protocol/decode/secrets.ts';
+import { mayHoldSecrets, mayLeaveSecretUndecoded } from '../../protocol/decode/secrets.ts';
 import { tagContent } from '../../protocol/decode/unknown-tags.ts';
 import { auxAt, bodyEntry, childEntries, memberEntry, NO_ENTRY, nextAt, nodeAt } from '../../protocol/decode/walk.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
@@ -82,7 +82,6 @@ class TapeWalk {
   readonly #context: MessageContext | null;
   readonly #foldDepth: number;
   readonly #foldsConfigs: boolean;
-  readonly #secretTagsOffset: number;
   #elements: RowSink['elements'];
 
   constructor(
@@ -98,7 +97,6 @@ class TapeWalk {
     this.#fields = fieldsByPlan.get(plan) ?? treeFields(plan);
     fieldsByPlan.set(plan, this.#fields);
     this.#redacted = facts.redacted;
-    this.#secretTagsOffset = secretTagsOffset(decoded);
     this.#leftOut = facts.leftOut;
     this.#leftOutText = facts.isShortened ? 'not shown' : 'left out by filters';
     this.#context = plan.hasContext ? facts.context : null;
@@ -308,7 +306,7 @@ class TapeWalk {
     const isKnown = this.#hasChildren(index);
     row.index = tag;
     if (isKnown) row.value = nodeAt(this.#decoded, index + ENTRY_WORDS).name;
-    else row.value = from < this.#secretTagsOffset ? this.#content('hex', from, row.end) : redactedText(row.end - from);
+    else row.value = this.#content('hex', from, row.end);
     row.note = ` (tag=${tag}, size=${row.end - from})`;
     if (isKnown) row.remark = 'known tagged field';
   }
@@ -327,7 +325,9 @@ class TapeWalk {
       // A length that is too small leaves the rest of a secret or record after the body.
       const isPrivate = mayHoldSecrets(plan.apiKey, showSecrets) || (recordApis.has(plan.apiKey) && !showRecords);
       row.value =
-        isPrivate || mayLeaveTokenUndecoded(this.#decoded) ? redactedText(trailingBytes) : this.#content('hex', row.start, length);
+        isPrivate || mayLeaveSecretUndecoded(this.#decoded, showSecrets)
+          ? redactedText(trailingBytes)
+          : this.#content('hex', row.start, length);
       return row;
     }
     const row = new TreeRow(undecodedField, 1, true, error.offset, Math.max(endOffset, error.offset));

@@ -1,8 +1,5 @@
 import { type Decoded, ENTRY_WORDS, Word } from '../../protocol/decode/decoded.ts';
 import { BatchSplit } from '../../protocol/decode/records/batch-split.ts';
-import { secretTagsOffset } from '../../protocol/decode/secrets.ts';
-import { tagContent } from '../../protocol/decode/unknown-tags.ts';
-import { auxAt, childEntries, nodeAt } from '../../protocol/decode/walk.ts';
 import { BATCH_HEADER_BYTES, MAGIC_OFFSET } from '../../protocol/schema/batch-layout.ts';
 import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
 import { Kind, type PlanNode } from '../../protocol/schema/plan.ts';
@@ -52,7 +49,6 @@ function* pieces(decoded: Decoded): Generator<RegionRun, void> {
   const { plan, tape, tapeLength, length } = decoded;
   let region: Region = 'frame';
   let at = ENTRY_WORDS;
-  const hiddenFrom = secretTagsOffset(decoded);
   while (at < tapeLength) {
     const node = plan.nodes[tape[at + Word.node] as number] as PlanNode;
     if (node === plan.header || node === plan.body) {
@@ -61,7 +57,6 @@ function* pieces(decoded: Decoded): Generator<RegionRun, void> {
     }
     if (node.kind === Kind.tags) {
       yield { end: tape[at + Word.start] as number, region };
-      if ((tape[at + Word.start] as number) >= hiddenFrom) yield* unknownTagPieces(decoded, at);
       yield { end: tape[at + Word.end] as number, region: 'tags' };
       at = tape[at + Word.next] as number;
     } else {
@@ -74,16 +69,6 @@ function* pieces(decoded: Decoded): Generator<RegionRun, void> {
   }
   yield { end: endOfDecoded(decoded), region };
   yield { end: length, region: 'undecoded' };
-}
-
-/** Marks the contents of unknown tagged fields in the section at `index` as not decoded. */
-function* unknownTagPieces(decoded: Decoded, index: number): Generator<RegionRun, void> {
-  const { bytes, origin, tape } = decoded;
-  for (const tag of childEntries(decoded, index)) {
-    if (nodeAt(decoded, index).known.has(auxAt(decoded, tag))) continue;
-    yield { end: tagContent(bytes, origin, tape[tag + Word.start] as number), region: 'tags' };
-    yield { end: tape[tag + Word.end] as number, region: 'undecoded' };
-  }
 }
 
 /** Splits a records field into batch headers and records. A truncated last batch is split too, and unparsable bytes count as records. */

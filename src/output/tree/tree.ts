@@ -8,11 +8,10 @@ import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import type { Forwarded } from '../../protocol/decode/forwarded.ts';
 import type { MessageContext } from '../../protocol/decode/message-context.ts';
-import { mayHoldSecrets, mayLeaveTokenUndecoded, secretEntries } from '../../protocol/decode/secrets.ts';
+import { mayHoldSecrets, mayLeaveSecretUndecoded, secretEntries, showsSignOfSecret } from '../../protocol/decode/secrets.ts';
 import { apiNames, recordApis } from '../../protocol/schema/api-keys.ts';
 import { codeName } from '../../protocol/schema/enums.ts';
 import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
-import { findToken } from '../../protocol/schema/sasl-tokens.ts';
 import { missingResponseText, NO_SCHEMA, reasonText } from '../../wording/reasons.ts';
 import type { ByteBuffer } from '../byte-buffer.ts';
 import { paint, type Theme } from '../theme.ts';
@@ -133,13 +132,13 @@ export class TreePrinter {
     // Records of Kafka's own topics may hold passwords.
     const isShown = showRecords && (showSecrets || (decoded !== null && context?.holdsInternalRecords(decoded) === false));
     const hideRecords = recordApis.has(exchange.apiKey) && !isShown;
-    const hasToken = decoded === null ? findToken(bytes) >= 0 : mayLeaveTokenUndecoded(decoded);
-    const hideUndecoded = mayHoldSecrets(exchange.apiKey, showSecrets) || hideRecords || hasToken;
+    const hidesSecrets = (isShown: boolean) => undecodedMayBeSecret(exchange.apiKey, bytes, decoded, isShown);
+    const hideUndecoded = hidesSecrets(showSecrets) || hideRecords;
     for (const line of byteLayout({ bytes, origin, length, decoded, redacted, hideUndecoded, hideRecords }, theme)) this.line(line);
 
     const hasUndecodedBytes = decoded === null || decoded.trailingBytes > 0 || (decoded.error?.offset ?? length) < length;
-    const isMaskOptional = mayHoldSecrets(exchange.apiKey, showSecrets) && !mayHoldSecrets(exchange.apiKey, true);
-    if (isMaskOptional && !hasToken && (hasUndecodedBytes || redacted !== null)) this.line(paint(theme.about, MASKED_BYTES_NOTE));
+    const isMaskOptional = hidesSecrets(showSecrets) && !hidesSecrets(true);
+    if (isMaskOptional && (hasUndecodedBytes || redacted !== null)) this.line(paint(theme.about, MASKED_BYTES_NOTE));
   }
 
   /** Prints the message inside an Envelope. Its bytes are already part of the Envelope's hex dump. */
@@ -156,6 +155,15 @@ export class TreePrinter {
     this.out.spill();
     this.out.utf8(`${text}\n`);
   }
+}
+
+/** Whether the bytes of a frame that weren't decoded must be hidden. `decoded` is null if the frame has no schema. */
+function undecodedMayBeSecret(apiKey: number, bytes: Uint8Array, decoded: Decoded | null, showSecrets: boolean): boolean {
+  if (mayHoldSecrets(apiKey, showSecrets)) return true;
+  if (decoded !== null) return mayLeaveSecretUndecoded(decoded, showSecrets);
+
+  // Nothing is known about a vendor's API, and an unknown key may be the result of a malformed header.
+  return (!showSecrets && !apiNames.has(apiKey)) || showsSignOfSecret(bytes, showSecrets);
 }
 
 function factsOf({ leftOut, context }: DecodedExchange, side: keyof HiddenEntries, hidden: HiddenEntries | null): SideFacts {

@@ -1,4 +1,5 @@
 import { int16 } from '../../base/wire/bytes.ts';
+import { clientIdMayBeSecret, MASKED_CLIENT_ID } from '../../protocol/decode/secret-client-ids.ts';
 import { apiFacts, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
 import { beginsGssapiToken } from '../../protocol/schema/sasl-tokens.ts';
 import { copyPosition, isSamePacket, type PacketPosition } from '../capture/packet.ts';
@@ -150,7 +151,7 @@ export class RequestSide extends ConversationSide {
 
     const { conversation } = this;
     conversation.counts.requests++;
-    const clientId = hasValidClientId ? this.#readClientId(bytes, start, available, clientIdLength) : null;
+    const clientId = hasValidClientId ? this.#readClientId(bytes, start, available, clientIdLength, frame) : null;
     const isCompared = conversation.options.legs?.compares(conversation.connection, this.#requests, apiKey);
     const request: PendingRequest = {
       correlationId,
@@ -186,12 +187,14 @@ export class RequestSide extends ConversationSide {
   }
 
   /** Null if the client id is null or incomplete. Consecutive requests with the same client id share one copy of it. */
-  #readClientId(bytes: Uint8Array, start: number, available: number, length: number): Uint8Array | null {
+  #readClientId(bytes: Uint8Array, start: number, available: number, length: number, { size }: FrameFacts): Uint8Array | null {
     if (length < 0 || available < FIXED_HEAD_BYTES + length) return null;
     const at = start + FIXED_HEAD_BYTES;
     const last = this.clientId;
     if (last?.length === length && isAt(bytes, at, last)) return last;
     const clientId = new Uint8Array(bytes.subarray(at, at + length));
+    if (clientIdMayBeSecret(clientId, int16(bytes, start + 4), 4 + size - FIXED_HEAD_BYTES - length)) return MASKED_CLIENT_ID;
+
     if (length <= MAX_REMEMBERED_ID_BYTES) this.clientId = clientId;
     return clientId;
   }

@@ -7,7 +7,7 @@
 // - Reading a tape: `walk.ts` (navigation), `content.ts` (field values), `values.ts` (JSON), `views.ts` (typed objects), `outline.ts`
 //   (Produce and Fetch).
 // - Finding things in a message: `mentions.ts`, `resources.ts`, `configs.ts`, `first-error.ts`, `forwarded.ts` (Envelope), `sasl.ts`.
-// - Secrets that must not be shown: `secrets.ts` and `secret-*.ts`.
+// - Secrets that must not be shown: `secrets.ts`, `secret-*.ts` and `doubtful-fields.ts`.
 // - Fields that need context: `message-context.ts`, `topic-names.ts`, and `records/` for record batches.
 
 import type { MessagePlan } from '../schema/plan.ts';
@@ -95,6 +95,17 @@ export interface Decoded {
   sensitive: { readonly entries: ReadonlySet<number> | null } | null;
   /** Caches the result of `outlineOf`, which is its only reader; null before the first call. */
   outline: object | null;
+  /** Set if this is the masked copy of a message in which a secret, or with `--redact` a name, may have been misread as other fields. */
+  readonly masking?: Masking;
+}
+
+export interface Masking {
+  /** The message as it was sent, which must never be printed. Null in a redacted message. */
+  readonly original: Decoded | null;
+  /** The tape entries that were overwritten. There may be none, if only the error or the undecoded bytes can reveal the secret. */
+  readonly fields: readonly number[];
+  /** What the fields may hold. No option prints a SASL token. */
+  readonly hides: 'secret' | 'token' | 'name';
 }
 
 /**

@@ -33,6 +33,7 @@ const MIN_FRAME_BYTES = 8;
 /** `followingBytes` came right after the frame, in its last packet. Null for a valid message, and if nothing points to the mistake. */
 export function encodingHint(message: Decoded, followingBytes = 0): EncodingHint | null {
   if (!hasEncodingFault(message)) return null;
+  if (message.masking?.original) return encodingHint(message.masking.original, followingBytes);
 
   const endsAtLastByte = message.error === null && message.trailingBytes === 0;
   if (endsAtLastByte) return { kind: 'size-too-large' };

@@ -4,6 +4,8 @@ import type { MessageSide, Schemas } from '../schema/schemas.ts';
 import { contentBuffer, contentBytes, textAt } from './content.ts';
 import { FrameDecoder } from './decode-frame.ts';
 import { type Decoded, Word } from './decoded.ts';
+import { clientIdMayBeSecret, MASKED_CLIENT_ID } from './secret-client-ids.ts';
+import { withoutMisreadSecrets } from './secret-masking.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from './walk.ts';
 
 /** Offsets of the fields in a request header. */
@@ -33,12 +35,14 @@ export interface Forwarded {
 /** Decodes the messages inside Envelopes. Tapes are reused, so a result is valid only until the next call. */
 export class ForwardedDecoder {
   readonly #schemas: Schemas;
+  readonly #showSecrets: boolean;
   readonly #requests = new FrameDecoder();
   readonly #responses = new FrameDecoder();
   readonly #principals = new FrameDecoder();
 
-  constructor(schemas: Schemas) {
+  constructor(schemas: Schemas, showSecrets = false) {
     this.#schemas = schemas;
+    this.#showSecrets = showSecrets;
   }
 
   /** Returns null if `requestData` is missing or too short for a request header. */
@@ -52,7 +56,7 @@ export class ForwardedDecoder {
       apiKey,
       apiVersion,
       correlationId: int32(header, CORRELATION_ID_OFFSET),
-      clientId: requestHeaderVersion(apiKey, apiVersion) === 0 ? null : clientIdOf(header),
+      clientId: requestHeaderVersion(apiKey, apiVersion) === 0 ? null : clientIdOf(header, apiKey),
       principal: this.#principal(request),
       clientAddress: addressOf(request),
       request: this.#message(apiKey, apiVersion, 'request', request, data, this.#requests),
@@ -64,7 +68,8 @@ export class ForwardedDecoder {
     const plan = this.#schemas.embeddedPlan(apiKey, version, side);
     if (plan === null || data === NO_ENTRY || auxAt(outer, data) < 0) return null;
     const { bytes, origin, tape } = outer;
-    return decoder.decodeInside(plan, bytes, origin, origin + auxAt(outer, data), origin + (tape[data + Word.end] as number));
+    const message = decoder.decodeInside(plan, bytes, origin, origin + auxAt(outer, data), origin + (tape[data + Word.end] as number));
+    return withoutMisreadSecrets(message, this.#showSecrets);
   }
 
   /** Reads the format of `DefaultKafkaPrincipalBuilder`. Brokers with a custom principal builder may write another. */
@@ -84,9 +89,13 @@ function member(decoded: Decoded, name: string): number {
   return memberEntry(decoded, bodyEntry(decoded), name);
 }
 
-function clientIdOf(header: Uint8Array): Uint8Array | null {
+function clientIdOf(header: Uint8Array, apiKey: number): Uint8Array | null {
   const length = int16(header, CLIENT_ID_OFFSET);
-  return length < 0 ? null : header.subarray(FIXED_HEADER_BYTES, FIXED_HEADER_BYTES + length);
+  if (length < 0) return null;
+
+  const end = FIXED_HEADER_BYTES + length;
+  const clientId = header.subarray(FIXED_HEADER_BYTES, end);
+  return clientIdMayBeSecret(clientId, apiKey, header.length - end) ? MASKED_CLIENT_ID : clientId;
 }
 
 function addressOf(request: Decoded): Uint8Array | null {

@@ -1,3 +1,4 @@
+import { utf8Text } from '../../base/wire/text.ts';
 import { isNonSecretBrokerConfig } from '../schema/broker-configs.ts';
 import { BROKER, codeName, configTypes } from '../schema/enums.ts';
 
@@ -16,6 +17,9 @@ const SECRET_KEYS: readonly RegExp[] = [
 /** The last three letters of the keys above. `certificates` is tested separately, because it ends like every `.bytes` key. */
 const ENDINGS = new Set(['ord', 'swd', 'ase', 'ret', 'ets', 'ken', 'ial', 'als', 'key', 'fig', 'ain', 'nfo'].map(endingOf));
 const CERTIFICATES = endingOf('ate');
+
+/** Enough for the longest suffix that marks a key as secret. */
+const KEY_SUFFIX_BYTES = 32;
 
 function endingOf(letters: string): number {
   return endingAt(Buffer.from(letters), letters.length);
@@ -39,6 +43,13 @@ export function mayHoldSecret(configType: number): boolean {
 /** Whether a config key is named like a secret. */
 export function isSecretKey(key: string): boolean {
   return SECRET_KEYS.some((pattern) => pattern.test(key));
+}
+
+/** Whether any text among these bytes ends like the key of a secret. */
+export function containsSecretKey(bytes: Uint8Array): boolean {
+  for (let end = 1; end <= bytes.length; end++)
+    if (mayBeSecretKey(bytes, end) && isSecretKey(utf8Text(bytes, Math.max(0, end - KEY_SUFFIX_BYTES), end))) return true;
+  return false;
 }
 
 /**

@@ -5,7 +5,7 @@ import { Kind, type PlanNode } from '../schema/plan.ts';
 import { findToken } from '../schema/sasl-tokens.ts';
 import { contentBytes, textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
-import { isSecretConfig, isSecretKey, mayBeSecretKey, mayHoldSecret } from './secret-keys.ts';
+import { containsSecretKey, isSecretConfig, isSecretKey, mayBeSecretKey, mayHoldSecret } from './secret-keys.ts';
 import { auxAt, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 
 /** Fields that are always secret, by API key. An Envelope (58) embeds a whole message, which may contain any secret. */
@@ -55,22 +55,17 @@ export function mayHoldSecrets(apiKey: number, showSecrets: boolean): boolean {
 }
 
 /**
- * Whether a frame of any API has undecoded bytes and contains a SASL token. A size prefix that is too large can cause this, by making the
+ * Whether a frame of any API has undecoded bytes that may hold a secret. A size prefix that is too large can cause this, by making the
  * frame include the next one.
  */
-export function mayLeaveTokenUndecoded({ bytes, origin, length, error, trailingBytes }: Decoded): boolean {
-  return (error !== null || trailingBytes > 0) && findToken(bytes.subarray(origin, origin + length)) >= 0;
+export function mayLeaveSecretUndecoded(decoded: Decoded, showSecrets: boolean): boolean {
+  const { bytes, origin, length, error, trailingBytes } = decoded.masking?.original ?? decoded;
+  return (error !== null || trailingBytes > 0) && showsSignOfSecret(bytes.subarray(origin, origin + length), showSecrets);
 }
 
-/**
- * The offset from which the contents of unknown tagged fields must be hidden; Infinity if none must. If a secret's length prefix is too
- * small, the rest of the secret is decoded as tagged fields, and the frame then has an error or trailing bytes.
- */
-export function secretTagsOffset(decoded: Decoded): number {
-  const { unknownTags, error, trailingBytes } = decoded;
-  const isSuspect = unknownTags.length > 0 && (error !== null || trailingBytes > 0);
-  const [first] = (isSuspect && secretEntries(decoded, false)) || [];
-  return first === undefined ? Number.POSITIVE_INFINITY : auxAt(decoded, first);
+/** Whether bytes of unknown meaning contain a SASL token or, without `showSecrets`, the key of a secret config. */
+export function showsSignOfSecret(bytes: Uint8Array, showSecrets: boolean): boolean {
+  return findToken(bytes) >= 0 || (!showSecrets && containsSecretKey(bytes));
 }
 
 /** Whether a field of this name may hold a secret in an API's messages. */

@@ -99,3 +99,8 @@ export function nodeOfPath({ header, body }: MessagePlan, path: string): PlanNod
     node = step.startsWith('[') ? (node?.element ?? undefined) : node?.fields.find(({ jsonName }) => jsonName === step);
   return node;
 }
+
+/** The field that holds the key, if a struct is a config: it has the fields `name` and `value`. */
+export function configKeyNode({ fields }: PlanNode): PlanNode | undefined {
+  return fields.some(({ jsonName }) => jsonName === 'value') ? fields.find(({ jsonName }) => jsonName === 'name') : undefined;
+}

@@ -1,0 +1,24 @@
+import { EXPIRE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, SASL_AUTHENTICATE } from '../schema/api-keys.ts';
+import { findToken } from '../schema/sasl-tokens.ts';
+import { mayHoldSecrets, showsSignOfSecret } from './secrets.ts';
+
+/** For the APIs whose request body begins with a secret, the least size of that body: an empty token, or an HMAC and a period. */
+const MIN_BODY_BYTES: ReadonlyMap<number, number> = new Map([
+  [SASL_AUTHENTICATE, 3],
+  [RENEW_DELEGATION_TOKEN, 28],
+  [EXPIRE_DELEGATION_TOKEN, 28],
+]);
+
+/** Stands for a client id that may be a misread secret. */
+export const MASKED_CLIENT_ID: Uint8Array = Buffer.from('***');
+
+/** Whether what was read as a client id may be a secret of the request's body. `bytesAfter` is the size of the rest of the frame. */
+export function clientIdMayBeSecret(clientId: Uint8Array, apiKey: number, bytesAfter: number): boolean {
+  // If the header lacks its client id, the secret takes its place.
+  const lacksRoomForBody = bytesAfter < (MIN_BODY_BYTES.get(apiKey) ?? 0);
+  if (lacksRoomForBody && clientId.length > bytesAfter) return true;
+  if (apiKey === SASL_AUTHENTICATE && findToken(clientId) >= 0) return true;
+
+  // A length that is too large makes the id include the beginning of the body, which has a zero byte.
+  return clientId.includes(0) && (mayHoldSecrets(apiKey, false) || showsSignOfSecret(clientId, false));
+}

@@ -1,0 +1,66 @@
+// `secrets.ts` finds secrets by the names of their fields, which is not enough in a message that may be misread. This file overwrites the
+// doubtful fields of such a message before anything else reads it, so that no command or format can print them.
+
+import { Kind, type MessagePlan } from '../schema/plan.ts';
+import { copyOf, type Decoded, Word } from './decoded.ts';
+import { doubtfulFields, mayBeMisread } from './doubtful-fields.ts';
+import { configApis, mayBeSecret, mayHoldSecrets, secretEntries, showsSignOfSecret } from './secrets.ts';
+import { tagContent } from './unknown-tags.ts';
+import { auxAt, nodeAt } from './walk.ts';
+
+/** The numbers that `Interpreter` quotes from the wire. Each can be up to five bytes of a misread value. */
+const QUOTED_NUMBER = /\b(length|count|size|tag) -?\d+/g;
+const ASTERISK = 0x2a;
+/** Every byte of -1, which Kafka uses for "none". */
+const MINUS_ONE = 0xff;
+
+/** `string length ** exceeds the frame: 9 bytes left` */
+export function maskQuotedNumbers(errorText: string): string {
+  return errorText.replaceAll(QUOTED_NUMBER, '$1 **');
+}
+
+/** The message itself, or a masked copy if it may be misread and may hold a secret. With `showSecrets`, only SASL tokens count. */
+export function withoutMisreadSecrets(message: Decoded, showSecrets: boolean): Decoded {
+  if (!mayBeMisread(message) || !mayHaveSecret(message, showSecrets)) return message;
+
+  // Every output hides the fields that are always secret, and logins and Envelopes are read from them. Records need `--show-records`.
+  const alwaysSecret = configApis.has(message.plan.apiKey) ? null : secretEntries(message, false);
+  const fields = doubtfulFields(message).filter((entry) => !alwaysSecret?.has(entry) && nodeAt(message, entry).kind !== Kind.records);
+  const hides = mayHaveSecret(message, true) ? 'token' : 'secret';
+  const error = message.error && { ...message.error, message: maskQuotedNumbers(message.error.message) };
+  return { ...withMaskedFields(message, fields), error, masking: { original: message, fields, hides } };
+}
+
+/** A copy in which these texts and bytes are asterisks, and these numbers are -1. All fields keep their offsets and lengths. */
+export function withMaskedFields(message: Decoded, fields: readonly number[]): Decoded {
+  const bytes = Buffer.from(message.bytes);
+  const tape = message.tape.slice(0, message.tapeLength);
+  const frame = bytes.subarray(message.origin);
+
+  for (const entry of fields) {
+    const { kind, size } = nodeAt(message, entry);
+    const start = tape[entry + Word.start] as number;
+    const end = tape[entry + Word.end] as number;
+    if (size > 0) {
+      frame.fill(MINUS_ONE, start, end);
+      tape[entry + Word.aux] = kind === Kind.bool ? MINUS_ONE : -1;
+    } else if (kind === Kind.tag) {
+      frame.fill(ASTERISK, tagContent(frame, 0, start), end);
+    } else {
+      frame.fill(ASTERISK, auxAt(message, entry), end);
+    }
+  }
+  return { ...copyOf(message, bytes, tape, null), sensitive: null };
+}
+
+/** A wrong API key, or a size prefix that includes the next frame, puts a secret into a message of any API. */
+function mayHaveSecret({ plan, bytes, origin, length }: Decoded, showSecrets: boolean): boolean {
+  return hasSecretFields(plan, showSecrets) || showsSignOfSecret(bytes.subarray(origin, origin + length), showSecrets);
+}
+
+function hasSecretFields({ apiKey, side, nodes }: MessagePlan, showSecrets: boolean): boolean {
+  if (!mayHoldSecrets(apiKey, showSecrets)) return false;
+
+  const mayEchoSecret = side === 'response' && configApis.has(apiKey);
+  return mayEchoSecret || nodes.some(({ jsonName }) => mayBeSecret(apiKey, jsonName));
+}

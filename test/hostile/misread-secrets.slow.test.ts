@@ -1,0 +1,154 @@
+import { readFileSync } from 'node:fs';
+import test, { type ExecutionContext } from 'ava';
+import { DESCRIBE_CONFIGS, SASL_AUTHENTICATE } from '../../src/protocol/schema/api-keys.ts';
+import { alter, apiVersions, captureOf, frame, metadata, saslHandshake } from '../helpers/lab.ts';
+import { runCli } from '../helpers/run-cli.ts';
+import { scratchFile } from '../helpers/scratch.ts';
+import { sweep } from '../helpers/sweep.ts';
+import { unpackPage } from '../report/incident.ts';
+import { CARRIERS, HASH, LONG_PASSWORD, NAME, PASSWORD, VALUE, type WrongExchange, wrongExchanges } from './misread-secrets.ts';
+
+const EDITS_PER_VERSION = Number(process.env['TEST_EDITS'] || 40);
+/** Each paste takes a run of its own. */
+const PASTE_STEP = 5;
+const PIECE_BYTES = 6;
+
+/** Matches any six consecutive bytes of these, as text or in hexadecimal. */
+function patternOf(...secrets: readonly (string | Buffer)[]): RegExp {
+  const pieces = secrets.flatMap((secret) => {
+    const bytes = Buffer.from(secret);
+    return Array.from({ length: bytes.length - PIECE_BYTES + 1 }, (_, at) => bytes.toString('hex', at, at + PIECE_BYTES));
+  });
+  return new RegExp([...new Set(pieces)].flatMap((hex) => [hex, hex.replaceAll(/../g, '\\x$&')]).join('|'));
+}
+
+const SECRETS = patternOf(PASSWORD, LONG_PASSWORD, HASH);
+const SECRETS_AND_NAMES = patternOf(PASSWORD, LONG_PASSWORD, HASH, VALUE, NAME);
+
+/** The bytes of all hex dumps without their spaces and line breaks, and the numbers that are too large for an int32, in hexadecimal. */
+function hexadecimalForms(output: string): string {
+  const dumped = Array.from(output.matchAll(/^[\da-f]{4}((?: {1,2}(?:[\da-f]{2}|\*\*)){1,16})/gm), ([, row = '']) =>
+    row.replaceAll(' ', ''),
+  );
+  const numbers = Array.from(output.matchAll(/-?\d{14,}/g), ([number]) => BigInt.asUintN(64, BigInt(number)).toString(16));
+  return `${dumped.join('')} ${numbers.join(' ')}`;
+}
+
+const EXTRACT = 'EXTRACT';
+/** These have every byte of every message that is printed at all. */
+const COMPLETE_VIEWS = [
+  ['--api', 'all', '-f', 'tree', '--full', '--hex', '--verbose'],
+  ['--api', 'all', '-f', 'ndjson', '--events'],
+  ['--redact=k', '--api', 'all', '-w', EXTRACT],
+];
+const OTHER_VIEWS = [
+  ['--api', 'all', '-f', 'line', '--full'],
+  ['--api', 'all', '-f', 'table', '--full'],
+  ['-f', 'table', '--full'],
+  ['-f', 'configs'],
+  ['--rows', 'config', '-f', 'csv'],
+  ['show', '2', '--api', 'all', '-f', 'tree'],
+  ...['summary', 'describe', 'timeline', 'trace', 'traffic'].flatMap((command) =>
+    ['ndjson', 'table'].map((format) => [command, '-f', format]),
+  ),
+  ['report'],
+  ['--redact=k', '--api', 'all', '-f', 'tree', '--full', '--hex', '--verbose'],
+  ['--redact=k', '--api', 'all', '-f', 'ndjson', '--events'],
+  ['--redact=k', '-f', 'table', '--full'],
+  ['summary', '--redact=k', '-f', 'ndjson'],
+  ['report', '--redact=k'],
+];
+
+/** A capture with one connection for each exchange. */
+function captureWith(exchanges: readonly WrongExchange[]): Uint8Array {
+  const connections = exchanges.map(({ plan, request, response }, index) => ({
+    client: `10.0.0.9:${10_000 + index}`,
+    script: [
+      plan.apiKey === SASL_AUTHENTICATE ? saslHandshake(index, 'PLAIN') : apiVersions(index, 'tool', '1'),
+      { from: 'client' as const, at: index + 0.1, bytes: request },
+      { from: 'server' as const, at: index + 0.2, bytes: response },
+    ],
+  }));
+  return captureOf(...connections);
+}
+
+async function outputOf(t: ExecutionContext, view: readonly string[], file: string): Promise<string> {
+  const extract = `${file}.pcapng`;
+  const { code, stdout, stderr } = await runCli([...view.map((word) => (word === EXTRACT ? extract : word)), file]);
+  t.is(code, 0, `${view.join(' ')}: ${stderr.slice(0, 500)}`);
+
+  if (view.includes(EXTRACT)) return readFileSync(extract, 'latin1') + stderr;
+  if (view[0] === 'report') return unpackPage(stdout).everything + stderr;
+  return stdout + stderr + hexadecimalForms(stdout);
+}
+
+/** The titles of the exchanges that make a view reveal a secret, each with an excerpt. */
+async function leaksIn(
+  t: ExecutionContext,
+  view: readonly string[],
+  exchanges: readonly WrongExchange[],
+  file?: string,
+): Promise<string[]> {
+  const output = await outputOf(t, view, file ?? scratchFile(t, 'part.pcap', captureWith(exchanges)));
+  const at = output.search(view.includes('--redact=k') ? SECRETS_AND_NAMES : SECRETS);
+  if (at < 0) return [];
+
+  const leak = `${view.join(' ')}: ${JSON.stringify(output.slice(Math.max(0, at - 60), at + 20))}`;
+  if (exchanges.length === 1) return [`${exchanges[0]?.title}: ${leak}`];
+
+  const middle = exchanges.length >> 1;
+  const leaks = [...(await leaksIn(t, view, exchanges.slice(0, middle))), ...(await leaksIn(t, view, exchanges.slice(middle)))];
+  return leaks.length === 0 ? [leak] : leaks;
+}
+
+/** The same for `decode`, which gets the frames with and without their size prefixes. */
+async function leaksInPastes(exchanges: readonly WrongExchange[]): Promise<string[]> {
+  const leaks: string[] = [];
+  for (const [index, { title, isEdit, request, response }] of sweep(exchanges.filter((_, index) => index % PASTE_STEP === 0).entries())) {
+    // Without a size prefix, `decode` guesses what a frame is, and random bytes can make it look like a request of another API.
+    const start = index % 3 === 0 && !isEdit ? 4 : 0;
+    const frames = [request, response].map((bytes) => Buffer.from(bytes).toString('hex', start));
+    const { stdout, stderr } = await runCli(['decode', '-f', index % 2 === 0 ? 'tree' : 'ndjson', ...frames]);
+    if (SECRETS.test(stdout + stderr + hexadecimalForms(stdout))) leaks.push(`${title}: decode ${frames.join(' ')}`);
+  }
+  return leaks;
+}
+
+for (const carrier of CARRIERS) {
+  test.serial(`no mistake in ${carrier.title} reveals a secret`, async (t) => {
+    const all = wrongExchanges(carrier, EDITS_PER_VERSION);
+    const exchanges = [...all.filter(({ isEdit }) => !isEdit), ...sweep(all.filter(({ isEdit }) => isEdit))];
+    const file = scratchFile(t, 'all.pcap', captureWith(exchanges));
+    const views = [...COMPLETE_VIEWS, ...sweep(OTHER_VIEWS)];
+    if (carrier.exchange.api === SASL_AUTHENTICATE) views.push(...COMPLETE_VIEWS.slice(0, 2).map((view) => [...view, '--show-secrets']));
+    if (carrier.exchange.api === DESCRIBE_CONFIGS) views.push(['diff', '-f', 'table', 'captures/kafka2.8-franz-v4.pcap']);
+
+    const leaks = await leaksInPastes(exchanges);
+    for (const view of views) leaks.push(...(await leaksIn(t, view, exchanges, file)));
+    t.deepEqual(leaks, []);
+  });
+}
+
+test.serial('the search for secrets finds those that --show-secrets prints, also in hex dumps and numbers', async (t) => {
+  const exchanges = CARRIERS.filter(({ title }) => title.endsWith('(binary)')).flatMap((carrier) => wrongExchanges(carrier, 0));
+  const output = await outputOf(
+    t,
+    ['--api', 'all', '-f', 'tree', '--hex', '--show-secrets'],
+    scratchFile(t, 'a.pcap', captureWith(exchanges)),
+  );
+  t.regex(hexadecimalForms(output), SECRETS);
+  t.regex(hexadecimalForms(`timestamp = ${HASH.readBigInt64BE(3)}`), SECRETS);
+  t.regex(`name = "${PASSWORD.slice(3, 9)}"`, SECRETS);
+});
+
+test.serial('a size prefix that includes the next request does not reveal its password', async (t) => {
+  const header = { correlationId: 7, clientId: 'tool' };
+  const first = metadata(0, []);
+  const write = alter(0, 'broker:1', [['ssl.key.password', 0, PASSWORD]]);
+  const bytes = Buffer.concat([first, write].map(({ api, version, request }) => frame(api, version, 'request', header, request)));
+  bytes.writeInt32BE(bytes.length - 4);
+  const file = scratchFile(t, 'a.pcap', captureOf({ script: [apiVersions(0, 'tool', '1'), { from: 'client', at: 1, bytes }] }));
+
+  for (const view of [...COMPLETE_VIEWS, ['report']]) t.notRegex(await outputOf(t, view, file), SECRETS);
+  t.regex(await outputOf(t, ['--api', 'all', '-f', 'tree', '--hex', '--show-secrets'], file), SECRETS);
+});
