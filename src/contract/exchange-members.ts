@@ -118,6 +118,7 @@ function frameRecord(frame: Frame, message: Decoded | null, recordCapture: strin
     bytes: frame.size,
     streamOffset: frame.streamOffset,
     ...(message?.trailingBytes ? { trailingBytes: message.trailingBytes } : {}),
+    ...(message?.masking?.fields.length ? { maskedFields: message.masking.fields.length } : {}),
     ...(capture === recordCapture ? {} : { capture }),
     ...(lastCapture === capture ? {} : { lastCapture }),
   };

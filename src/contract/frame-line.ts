@@ -34,6 +34,8 @@ export interface FrameLine {
   readonly unknownTags?: readonly UnknownTagRecord[];
   /** Bytes after the end of the body. */
   readonly trailingBytes?: Count;
+  /** The number of fields of a malformed message whose text is replaced by asterisks, or whose number by -1, since they may hold a secret. */
+  readonly maskedFields?: Count;
 }
 
 /** All members but the bodies. */
@@ -51,5 +53,6 @@ export function frameHead(frame: PastedFrame): Omit<FrameLine, 'body' | 'forward
     size,
     ...recordTail({ request: null, response: null, [side]: decoded, sasl: null, leftOut: null }),
     ...(decoded?.trailingBytes ? { trailingBytes: decoded.trailingBytes } : {}),
+    ...(decoded?.masking?.fields.length ? { maskedFields: decoded.masking.fields.length } : {}),
   };
 }

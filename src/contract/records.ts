@@ -38,6 +38,8 @@ export interface FrameRecord {
    * misread, even if the exchange is `complete`. In a request, Apache Kafka ignores them.
    */
   readonly trailingBytes?: Count;
+  /** The number of fields of a malformed message whose text is replaced by asterisks, or whose number by -1, since they may hold a secret. */
+  readonly maskedFields?: Count;
   /** The capture that holds `packet`, if it differs from the exchange's `capture`. */
   readonly capture?: string;
   /** The capture that holds `lastPacket`, if it differs from that of `packet`. */

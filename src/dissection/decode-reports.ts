@@ -10,7 +10,7 @@ import { forEachSecretField, type SecretField } from '../protocol/decode/secret-
 import { API_VERSIONS, apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../protocol/schema/api-keys.ts';
 import type { MessageSide } from '../protocol/schema/schemas.ts';
 import { excessSizeText, maskingNote } from '../wording/encoding-notes.ts';
-import { knownVersionsText } from '../wording/reasons.ts';
+import { consumerDataProblemText, knownVersionsText } from '../wording/reasons.ts';
 
 /** Reports what decoding finds wrong with an exchange, as diagnostics with its packet and offset. */
 export class DecodeReports {
@@ -33,6 +33,19 @@ export class DecodeReports {
     } else if (isMalformed(decoded)) {
       const message = `${decoded.plan.name}: ${excessSizeText(decoded)}${maskedText(decoded)}`;
       this.#report(exchange, frame, side, 'body-malformed', message, { apiName: apiNameOf(exchange) });
+    }
+  }
+
+  /** Reports a subscription or assignment that consumers can't read. The broker passes it on unread. */
+  consumerData({ exchange, request, response }: DecodedExchange, context: MessageContext): void {
+    for (const message of [request, response]) {
+      const problem = message && context.malformedConsumerData(message);
+      if (!problem) continue;
+
+      const { name, side } = message.plan;
+      const frame = side === 'request' ? exchange.request : exchange.response;
+      const text = `${name}: ${consumerDataProblemText(problem)}`;
+      if (frame !== null) this.#report(exchange, frame, side, 'body-malformed', text, { apiName: apiNameOf(exchange) });
     }
   }
 

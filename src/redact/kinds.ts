@@ -18,6 +18,7 @@ export const keptMembers: ReadonlySet<string> = new Set([
     'key',
     'field',
     'apiName',
+    'apiNames',
     'errorName',
     'resourceTypeName',
     'sourceName',

@@ -140,5 +140,5 @@ function malformedFieldText({ request, response, context }: DecodedExchange): st
 function missingText(decoded: DecodedExchange): string {
   const { exchange, reason } = decoded;
   if (exchange.response === null) return missingResponseText(decoded);
-  return reason === null ? 'not decoded' : `not decoded: ${reasonText(reason)}`;
+  return `not decoded: ${reason === null ? 'malformed' : reasonText(reason)}`;
 }

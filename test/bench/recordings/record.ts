@@ -2,7 +2,8 @@ import { join } from 'node:path';
 import { execute } from '../../helpers/tool-cache.ts';
 import { SMALL_JAVA, startKafka4 } from '../../live/broker.ts';
 import { kafkaLibraries } from '../../live/libraries.ts';
-import { Running, stopAll, until } from '../../live/running.ts';
+import { Running, stopAll } from '../../live/running.ts';
+import { startTcpdump } from '../../live/tcpdump.ts';
 
 // Records the benchmark's real traffic from the live tests' broker:
 //
@@ -25,12 +26,7 @@ const filter = `tcp port ${broker.open.split(':')[1]}`;
 for (const [name, { codecs, rounds, records, bytes }] of Object.entries(LOADS)) {
   if (!process.argv.includes(name)) continue;
   const capture = join(broker.folder, `${name}.pcap`);
-  const tcpdump = new Running('sh', ['-c', 'exec tcpdump -i lo --immediate-mode -B 262144 -w - "$0" > "$1"', filter, capture]);
-  await until(
-    () => `tcpdump: ${tcpdump.words}`,
-    () => tcpdump.words.includes('listening'),
-    30_000,
-  );
+  const tcpdump = await startTcpdump(capture, filter);
   const load = [join(FOLDER, 'Load.java'), broker.open, name, codecs, rounds, records, bytes].map(String);
   await new Running('java', [...SMALL_JAVA, '-cp', kafkaLibraries(RELEASE), ...load]).keepStdout().succeeded();
   await tcpdump.stop();
