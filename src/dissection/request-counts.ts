@@ -10,7 +10,7 @@ import type { CountsByApi } from './interfaces.ts';
 const API_KEY_LIMIT = Math.max(...apiNames.keys()) + 1;
 
 /** The requests that were pending when their connection or the capture ended. A broker responds in order, so the oldest holds up the rest. */
-interface Backlog {
+interface PendingRequests {
   readonly apiKeys: number[];
   readonly oldestSentAt: PacketPosition;
   /** How long after `oldestSentAt` the response was due. Infinite if that isn't known. */
@@ -27,15 +27,15 @@ interface Backlog {
 export class RequestCounts {
   readonly #requests = new Float64Array(API_KEY_LIMIT);
   readonly #unanswered = new Float64Array(API_KEY_LIMIT);
-  readonly #backlogs = new WeakMap<KafkaConnection, Backlog>();
-  readonly #backlogsAtEnd: Backlog[] = [];
+  readonly #pendingByConnection = new WeakMap<KafkaConnection, PendingRequests>();
+  readonly #pendingAtEnd: PendingRequests[] = [];
 
   /** Takes each request once its outcome is known. `reason` says why its response is missing or incomplete. */
   ended(connection: KafkaConnection, request: LegRequest, hasResponse: boolean, reason: Reason | null): void {
     if (connection.duplicateOf !== undefined) return;
 
     increment(this.#requests, request.apiKey);
-    if (!hasResponse && (reason === 'capture-ended' || isClosed(reason))) this.#addToBacklog(connection, request, reason);
+    if (!hasResponse && (reason === 'capture-ended' || isClosed(reason))) this.#addPending(connection, request, reason);
   }
 
   /** Takes what only a decoded exchange shows. Call it after {@link ended}. */
@@ -46,23 +46,23 @@ export class RequestCounts {
     const isSkipped = responseState === 'unanswered' && reason === 'not-answered-in-order';
     if (isSkipped) increment(this.#unanswered, apiKey);
 
-    const backlog = this.#backlogs.get(connection);
-    if (backlog?.apiKeys.length === 1 && queue?.oldestApi === null && dueAfterMillis !== undefined) backlog.dueAfterMillis = dueAfterMillis;
+    const pending = this.#pendingByConnection.get(connection);
+    if (pending?.apiKeys.length === 1 && queue?.oldestApi === null && dueAfterMillis !== undefined) pending.dueAfterMillis = dueAfterMillis;
   }
 
   closed(connection: KafkaConnection, { by, at }: Closing): void {
-    const backlog = this.#backlogs.get(connection);
-    if (backlog === undefined) return;
+    const pending = this.#pendingByConnection.get(connection);
+    if (pending === undefined) return;
 
-    this.#backlogs.delete(connection);
-    const delayMillis = nanosBetween(backlog.oldestSentAt, at) / 1e6 - backlog.dueAfterMillis;
-    if (by === 'server' || delayMillis >= LATE_MILLIS) this.#countUnanswered(backlog);
+    this.#pendingByConnection.delete(connection);
+    const delayMillis = nanosBetween(pending.oldestSentAt, at) / 1e6 - pending.dueAfterMillis;
+    if (by === 'server' || delayMillis >= LATE_MILLIS) this.#countUnanswered(pending);
   }
 
   /** Call it after the last exchange. */
   end(millisUntilEnd: (sentAt: PacketPosition) => number): void {
-    for (const backlog of this.#backlogsAtEnd.splice(0)) {
-      if (millisUntilEnd(backlog.oldestSentAt) - backlog.dueAfterMillis >= TIMEOUT_MILLIS) this.#countUnanswered(backlog);
+    for (const pending of this.#pendingAtEnd.splice(0)) {
+      if (millisUntilEnd(pending.oldestSentAt) - pending.dueAfterMillis >= TIMEOUT_MILLIS) this.#countUnanswered(pending);
     }
   }
 
@@ -74,17 +74,17 @@ export class RequestCounts {
     return countsByApi(this.#unanswered);
   }
 
-  #addToBacklog(connection: KafkaConnection, { apiKey, first }: LegRequest, reason: Reason | null): void {
-    let backlog = this.#backlogs.get(connection);
-    if (backlog === undefined) {
-      backlog = { apiKeys: [], oldestSentAt: first, dueAfterMillis: allowedWaitMillis(apiKey, null) };
-      this.#backlogs.set(connection, backlog);
-      if (reason === 'capture-ended') this.#backlogsAtEnd.push(backlog);
+  #addPending(connection: KafkaConnection, { apiKey, first }: LegRequest, reason: Reason | null): void {
+    let pending = this.#pendingByConnection.get(connection);
+    if (pending === undefined) {
+      pending = { apiKeys: [], oldestSentAt: first, dueAfterMillis: allowedWaitMillis(apiKey, null) };
+      this.#pendingByConnection.set(connection, pending);
+      if (reason === 'capture-ended') this.#pendingAtEnd.push(pending);
     }
-    backlog.apiKeys.push(apiKey);
+    pending.apiKeys.push(apiKey);
   }
 
-  #countUnanswered({ apiKeys }: Backlog): void {
+  #countUnanswered({ apiKeys }: PendingRequests): void {
     for (const apiKey of apiKeys) increment(this.#unanswered, apiKey);
   }
 }

@@ -14,7 +14,8 @@ export const TIME_LAG = 'time lag';
 export const LAG_AT_COMMITS = 'While a group commits, its lag is measured at its commits';
 
 /** Explains the lower bound for a partition whose committed offset is unknown. */
-export const LAG_WITHOUT_COMMIT = 'Where no commit was seen, the lag is at least what was written during the capture';
+export const LAG_WITHOUT_COMMIT =
+  'Where no commit was seen, the lag is at least what was written since the capture began or last lost packets';
 
 /** `12 s`, `≥ 12 s` */
 export function timeLagText(seconds: number, isLowerBound: boolean): string {

@@ -63,7 +63,7 @@ const cases: [title: string, pending: Moment[], last: Moment, end: BacklogEnd][]
 for (const [title, pending, last, end] of cases) {
   test(`the backlog after a signal: ${title}`, (t) => {
     const backlog = new Backlog(progressOf({ at: 0, idle: 0, mib: 0, packetAt: null }));
-    for (const moment of pending) t.is(backlog.endAt(progressOf(moment)), null);
-    t.is(backlog.endAt(progressOf(last)), end);
+    for (const moment of pending) t.is(backlog.reasonToStop(progressOf(moment)), null);
+    t.is(backlog.reasonToStop(progressOf(last)), end);
   });
 }

@@ -109,7 +109,7 @@ test('a capture without DescribeConfigs says which APIs it has, and how to print
   new DataView(request.buffer).setInt16(4, METADATA);
   const input = pcapFile(tcpConversation({ messages }));
   const hint =
-    /^kafka-dissect: No DescribeConfigs in this capture\.\n {2}It has 1 Metadata request.*\n.* summary .*\n.* --api all -f line /;
+    /^kafka-dissect: No DescribeConfigs in this capture\.\n {2}The capture has 1 Metadata request.*\n.* summary .*\n.* --api all -f line /;
   t.regex((await spawnCli(['-'], { input })).stderr, hint);
   for (const words of [['-q'], ['--api', 'all'], ['summary']]) t.notRegex((await spawnCli([...words, '-'], { input })).stderr, hint);
 });

@@ -27,13 +27,13 @@ async function answerFor(t: ExecutionContext, ...connections: ScriptedConnection
 
 test('a capture without DescribeConfigs gets the number of requests of each API, largest first', async (t) => {
   const { note } = await answerFor(t, { script: [apiVersions(0, 'tool', '1'), METADATA, metadata(2, [])] });
-  t.regex(note, /It has 3 requests: 2 Metadata and 1 ApiVersions\. Try:/);
+  t.regex(note, /The capture has 3 requests: 2 Metadata and 1 ApiVersions\. Try:/);
   t.notRegex(note, /malformed|no response|headers/);
 });
 
 test('the rarest of many APIs of a capture without DescribeConfigs are added up', async (t) => {
   const { stderr } = await runCli(['--api', 'DeleteAcls', 'captures/incident-max-message-bytes.pcap.gz']);
-  const [, total = '', counts = ''] = /It has ([\d,]+) requests: (.* of \d+ other APIs)\./.exec(stderr) ?? [];
+  const [, total = '', counts = ''] = /The capture has ([\d,]+) requests: (.* of \d+ other APIs)\./.exec(stderr) ?? [];
   const numbers = counts.replaceAll(',', '').match(/(?<!of )\b\d+/g) ?? [];
   t.is(numbers.length, 6);
   t.is(
@@ -51,7 +51,7 @@ test('a small capture without DescribeConfigs names its malformed exchanges, but
 
 test('a large capture without DescribeConfigs is not read again, and the note says what was not checked', async (t) => {
   const { note } = await answerFor(t, LARGE, { script: withChanged('response', resizedBy(3), METADATA) });
-  t.regex(note, /It has 5,001 requests: 5,000 ApiVersions and 1 Metadata\. Only their headers were read/);
+  t.regex(note, /The capture has 5,001 requests: 5,000 ApiVersions and 1 Metadata\. Only their headers were read/);
   t.notRegex(note, /malformed/);
 });
 

@@ -185,3 +185,26 @@ test('a password is not printed as a number if decoding lost its place before th
   };
   t.regex(await listOf(t, edited(exchange, 'request', resourceNameUpToSecret)), /configs: array count \*\* exceeds/);
 });
+
+test('NDJSON counts the masked fields of a malformed message, and the warning names --show-secrets', async (t) => {
+  const write = alter(0, 'broker:1', [['plugin.pin', 0, SECRET]]);
+  const file = scratchFile(t, 'a.pcap', captureOf({ script: edited(write, 'request', withoutLastByte) }));
+
+  const masked = await runCli(['--api', 'all', '-f', 'ndjson', file]);
+  t.is(JSON.parse(masked.stdout).requestFrame.maskedFields, 2);
+  t.regex(masked.stderr, /masked 2 fields.*--show-secrets/);
+
+  const shown = await runCli(['--api', 'all', '-f', 'ndjson', '--show-secrets', file]);
+  t.is(JSON.parse(shown.stdout).requestFrame.maskedFields, undefined);
+  t.true(shown.stdout.includes(SECRET));
+});
+
+test('a malformed subscription is selected by --status malformed, and fails --strict', async (t) => {
+  const { code, stdout } = await runCli(['--api', 'all', '--status', 'malformed', '--strict', '-f', 'ndjson', recording('subscription')]);
+  const apis = stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line).apiName);
+  t.deepEqual(apis, ['JoinGroup', 'JoinGroup', 'JoinGroup']);
+  t.is(code, 3);
+});

@@ -119,7 +119,7 @@ async function describeOtherApis(apis: readonly number[], firstPass: Totals, run
   // The second pass has decoded the long polls, and so knows when their responses were due.
   const { requestsByApi, unansweredByApi } = (malformed.isWhole ? run.totals : undefined) ?? firstPass;
 
-  const requests = `It has ${totalText(requestsByApi, 'request')}${breakdownText(requestsByApi)}.`;
+  const requests = `The capture has ${totalText(requestsByApi, 'request')}${breakdownText(requestsByApi)}.`;
   const advice = malformed.isWhole ? 'Try:' : 'Only their headers were read; summary checks the rest. Try:';
   return {
     hints: [`${requests} ${advice}`],

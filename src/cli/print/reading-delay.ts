@@ -21,7 +21,7 @@ export interface ReadingSample extends Pick<SummaryRecord, 'packets' | 'firstTim
  * Estimates how far reading is behind a live capture, from a sample every second or so.
  *
  * The age of the latest packet alone doesn't tell: the network may be quiet, and a pipe may carry an old file or come from a host with
- * another clock. So only packets that were just read count, and only by how much they are older than the youngest ever were.
+ * another clock. So only packets that were just read count, and only by how much their age exceeds the smallest age seen.
  */
 export class ReadingDelay {
   /** A lower bound of the delay, or null if reading keeps up. */

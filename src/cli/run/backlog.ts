@@ -31,7 +31,7 @@ export class Backlog {
   }
 
   /** Null while packets may be left. Call this at short intervals. */
-  endAt(now: ReadProgress): BacklogEnd | null {
+  reasonToStop(now: ReadProgress): BacklogEnd | null {
     const signal = this.#atSignal;
     if (now.inputBytes - signal.inputBytes > MAX_BACKLOG_BYTES) return 'too-long';
 

@@ -263,11 +263,11 @@ export class Run {
 
     const backlog = new Backlog(readProgress(reading.totals));
     const poll = () => {
-      const end = backlog.endAt(readProgress(reading.totals));
+      const end = backlog.reasonToStop(readProgress(reading.totals));
       if (end !== null) void this.#endLiveInput(current, end);
     };
     const explain = () => {
-      if (!this.isQuiet) this.#writeStderr(noteText(['still reading the packets captured so far; Ctrl-C quits without them']));
+      if (!this.isQuiet) this.#writeStderr(noteText(['still reading the packets captured so far; Ctrl-C again quits without a result']));
     };
     this.#backlogTimers = [setInterval(poll, BACKLOG_POLL_MILLIS), setTimeout(explain, BACKLOG_NOTE_MILLIS)];
   }

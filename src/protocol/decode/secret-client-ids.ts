@@ -1,13 +1,20 @@
-import { EXPIRE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, SASL_AUTHENTICATE } from '../schema/api-keys.ts';
+import { apiKeysOf, EXPIRE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, SASL_AUTHENTICATE } from '../schema/api-keys.ts';
 import { findToken } from '../schema/sasl-tokens.ts';
-import { mayHoldSecrets, showsSignOfSecret } from './secrets.ts';
+import { showsSignOfSecret } from './secrets.ts';
 
-/** For the APIs whose request body begins with a secret, the least size of that body: an empty token, or an HMAC and a period. */
+/** For the APIs whose request body begins with a secret, the least size of that body: an empty token, or an HMAC and a duration. */
 const MIN_BODY_BYTES: ReadonlyMap<number, number> = new Map([
   [SASL_AUTHENTICATE, 3],
   [RENEW_DELEGATION_TOKEN, 28],
   [EXPIRE_DELEGATION_TOKEN, 28],
 ]);
+
+const secretRequestApis = apiKeysOf(
+  ...['CreateTopics', 'AlterConfigs', 'IncrementalAlterConfigs', 'AlterUserScramCredentials', 'Envelope'],
+  ...['SaslAuthenticate', 'RenewDelegationToken', 'ExpireDelegationToken'],
+);
+/** Fewer bytes after a zero byte are too few for a secret and its length. An id that is merely padded with zeros has none. */
+const MIN_INCLUDED_BYTES = 4;
 
 /** Stands for a client id that may be a misread secret. */
 export const MASKED_CLIENT_ID: Uint8Array = Buffer.from('***');
@@ -20,5 +27,9 @@ export function clientIdMayBeSecret(clientId: Uint8Array, apiKey: number, bytesA
   if (apiKey === SASL_AUTHENTICATE && findToken(clientId) >= 0) return true;
 
   // A length that is too large makes the id include the beginning of the body, which has a zero byte.
-  return clientId.includes(0) && (mayHoldSecrets(apiKey, false) || showsSignOfSecret(clientId, false));
+  const zeroAt = clientId.indexOf(0);
+  if (zeroAt < 0) return false;
+  if (showsSignOfSecret(clientId, false)) return true;
+
+  return secretRequestApis.has(apiKey) && clientId.subarray(zeroAt).filter((byte) => byte !== 0).length >= MIN_INCLUDED_BYTES;
 }

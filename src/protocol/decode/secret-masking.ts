@@ -21,12 +21,13 @@ export function maskQuotedNumbers(errorText: string): string {
 
 /** The message itself, or a masked copy if it may be misread and may hold a secret. With `showSecrets`, only SASL tokens count. */
 export function withoutMisreadSecrets(message: Decoded, showSecrets: boolean): Decoded {
-  if (!mayBeMisread(message) || !mayHaveSecret(message, showSecrets)) return message;
+  if (!mayBeMisread(message) || !needsMasking(message, showSecrets)) return message;
 
-  // Every output hides the fields that are always secret, and logins and Envelopes are read from them. Records need `--show-records`.
+  // Records, and fields that are always secret, are skipped: the output hides them anyway, and reading logins and Envelopes needs their bytes.
   const alwaysSecret = configApis.has(message.plan.apiKey) ? null : secretEntries(message, false);
   const fields = doubtfulFields(message).filter((entry) => !alwaysSecret?.has(entry) && nodeAt(message, entry).kind !== Kind.records);
-  const hides = mayHaveSecret(message, true) ? 'token' : 'secret';
+  const isMaskedWithShowSecrets = needsMasking(message, true);
+  const hides = isMaskedWithShowSecrets ? 'token' : 'secret';
   const error = message.error && { ...message.error, message: maskQuotedNumbers(message.error.message) };
   return { ...withMaskedFields(message, fields), error, masking: { original: message, fields, hides } };
 }
@@ -54,11 +55,11 @@ export function withMaskedFields(message: Decoded, fields: readonly number[]): D
 }
 
 /** A wrong API key, or a size prefix that includes the next frame, puts a secret into a message of any API. */
-function mayHaveSecret({ plan, bytes, origin, length }: Decoded, showSecrets: boolean): boolean {
-  return hasSecretFields(plan, showSecrets) || showsSignOfSecret(bytes.subarray(origin, origin + length), showSecrets);
+function needsMasking({ plan, bytes, origin, length }: Decoded, showSecrets: boolean): boolean {
+  return schemaHasSecrets(plan, showSecrets) || showsSignOfSecret(bytes.subarray(origin, origin + length), showSecrets);
 }
 
-function hasSecretFields({ apiKey, side, nodes }: MessagePlan, showSecrets: boolean): boolean {
+function schemaHasSecrets({ apiKey, side, nodes }: MessagePlan, showSecrets: boolean): boolean {
   if (!mayHoldSecrets(apiKey, showSecrets)) return false;
 
   const mayEchoSecret = side === 'response' && configApis.has(apiKey);

@@ -26,9 +26,17 @@ test('the load of the capacity benchmark is read as a healthy broker whose group
 
 test('a rate counts only if it was sent, every packet was read, and the screen kept up', (t) => {
   const trial = { words: [], rate: 100, seconds: 10, connections: 4 };
-  const result = { requests: 999, packetsSent: 4000, packetsRead: 4000, wasBehind: false, cpuSeconds: 1, loadCpuSeconds: 1 };
+  const result = {
+    requests: 999,
+    packetsSent: 4000,
+    packetsRead: 4000,
+    packetsDropped: 0,
+    wasBehind: false,
+    cpuSeconds: 1,
+    loadCpuSeconds: 1,
+  };
   t.is(faultOf(trial, result), null);
-  t.is(faultOf(trial, { ...result, packetsRead: 3999 }), 'read 3,999 of 4,000 packets');
+  t.is(faultOf(trial, { ...result, packetsRead: 3999, packetsDropped: 1 }), 'read 3,999 of 4,000 packets, and reported 1 as dropped');
   t.is(faultOf(trial, { ...result, wasBehind: true }), 'the screen fell behind');
   t.is(faultOf(trial, { ...result, requests: 900 }), 'the load reached only 90 requests/s');
 });

@@ -67,8 +67,10 @@ export async function measureCapacity(row: CapacityRow, { rate, seconds, connect
 }
 
 /** Says why the command can't be said to keep up with the rate, or returns null if it does. */
-export function faultOf({ rate, seconds }: Trial, { requests, packetsSent, packetsRead, wasBehind }: TrialResult): string | null {
-  if (packetsRead !== packetsSent) return `read ${countText(packetsRead)} of ${countText(packetsSent)} packets`;
+export function faultOf({ rate, seconds }: Trial, result: TrialResult): string | null {
+  const { requests, packetsSent, packetsRead, packetsDropped, wasBehind } = result;
+  if (packetsRead !== packetsSent)
+    return `read ${countText(packetsRead)} of ${countText(packetsSent)} packets, and reported ${countText(packetsDropped)} as dropped`;
   if (wasBehind) return 'the screen fell behind';
   if (requests < MIN_SENT_SHARE * rate * seconds) return `the load reached only ${countText(Math.round(requests / seconds))} requests/s`;
   return null;

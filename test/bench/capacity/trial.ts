@@ -21,6 +21,8 @@ export interface TrialResult {
   readonly requests: number;
   readonly packetsSent: number;
   readonly packetsRead: number;
+  /** The number that the command reported as dropped by the kernel. */
+  readonly packetsDropped: number;
   /** Whether the screen ever said that it is behind. */
   readonly wasBehind: boolean;
   /** User plus system time of the command and its tcpdump. */
@@ -101,13 +103,15 @@ async function send(load: Load, socket: PacketSocket, { rate, seconds }: Trial):
 }
 
 /** The output ends with the command's closing line, and then the shell's times: its own, and those of its children. */
-function figuresIn(output: string): Pick<TrialResult, 'packetsRead' | 'wasBehind' | 'cpuSeconds'> {
+function figuresIn(output: string): Pick<TrialResult, 'packetsRead' | 'packetsDropped' | 'wasBehind' | 'cpuSeconds'> {
   const packets = [...output.matchAll(/read ([\d,]+) packets/g)].at(-1)?.[1];
   if (packets === undefined) throw new Error(`the command did not count its packets: ${output.slice(-2000)}`);
 
+  const dropped = [...output.matchAll(/([\d,]+) packets? dropped by the kernel/g)].at(-1)?.[1] ?? '0';
   const times = [...output.matchAll(/(\d+)m([\d.]+)s/g)].slice(-2);
   return {
     packetsRead: Number(packets.replaceAll(',', '')),
+    packetsDropped: Number(dropped.replaceAll(',', '')),
     wasBehind: /This screen is at least .* behind/.test(output),
     cpuSeconds: times.reduce((sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds), 0),
   };

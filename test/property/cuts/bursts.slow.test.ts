@@ -47,9 +47,8 @@ for (const path of sweep(groupRecordings)) {
       const actual = await lossy.readFile(lossy.lastPacket);
 
       const trial = `${path} until ${seconds} s, without ${bursts.map(({ from, to }) => `${from} to ${to} s`).join(', ')}`;
-      const endsInBurst = bursts.some(({ to }) => seconds - to < 1);
       const lags = bursts.some((burst) => mayBeUnnoticed(burst, seconds)) ? [] : excessLags(actual, expected);
-      for (const violation of [...lags, ...newProblems(actual, expected, endsInBurst)]) violations.push(`${trial}: ${violation}`);
+      for (const violation of [...lags, ...newProblems(actual, expected)]) violations.push(`${trial}: ${violation}`);
     }
     t.deepEqual(violations, []);
   });
@@ -103,14 +102,12 @@ function* excessLags(actual: Result, expected: Result): Generator<string> {
   }
 }
 
-function* newProblems(actual: Result, expected: Result, endsInBurst: boolean): Generator<string> {
+function* newProblems(actual: Result, expected: Result): Generator<string> {
   const harmful = expected.findings.filter(({ row }) => row.severity === 'problem' || row.causedBy);
   const showsLoss = actual.record.unread.some(({ diagnostic }) => diagnostic === 'tcp-gap');
   for (const { row } of actual.findings) {
     // If no connection continues after a burst, a lost response looks like one that was never sent.
     if (row.code === 'answer-overdue' && !showsLoss) continue;
-    // Until the first response after a burst, the broker seems to be silent.
-    if (row.code === 'broker-unresponsive' && endsInBurst) continue;
 
     const isNew = row.code !== 'capture-incomplete' && !harmful.some((each) => each.row.code === row.code);
     if (row.severity === 'problem' && isNew) yield `new problem ${row.code} (${row.title})`;

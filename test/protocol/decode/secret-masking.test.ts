@@ -113,6 +113,8 @@ for (const [title, clientId, apiKey, bytesAfter, mayBeSecret] of [
   ['an ordinary id', 'adminclient-1', 44, 80, false],
   ['a long id before a short token', 'a'.repeat(60), 36, 9, false],
   ['a zero byte in a Metadata request', 'a\0b', 3, 9, false],
+  ['an id that is padded with zeros', 'tool\0\0\0\0\0\0', 44, 80, false],
+  ['a zero byte in a DescribeConfigs request', 'a\0bcdefg', 32, 80, false],
   ['an id that includes the body of a write', 'ool\0\x02\x04\x021', 44, 80, true],
   ['a secret key under another API', 'ool\0\x11ssl.key.password\x05abcd', 3, 9, true],
   ['a bearer token', 'n,,\x01auth=Bearer abc', 36, 90, true],

@@ -10,7 +10,7 @@ import { type EpochInterval, epochSeconds, firstEndingAfter, IntervalIndex, inte
 import { cutsAllConnections, gapPeriods, overlaps } from './interruption-signs.ts';
 import { interruptions } from './interruptions.ts';
 
-/** The periods without any packet in which some connection had traffic, in order of time. */
+/** The periods in which traffic flowed but nothing was captured, in order of time. */
 const drops = memoized((model) => {
   const gaps = new IntervalIndex(gapPeriods(model), (period) => period);
   const interrupted = new Set(interruptions(model).map(({ period }) => period));

@@ -7,7 +7,9 @@ import { brokerAt } from '../../../entities/brokers/brokers.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import { type ResponseSilence, SILENCE_MILLIS } from '../../../model/brokers/servers.ts';
 import { type Model, memoized } from '../../../model/model.ts';
+import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 import { wouldShowTraffic } from '../../capture/coverage.ts';
+import { dropJustBefore } from '../../capture/drops.ts';
 import { isrExits } from '../../replication/isr.ts';
 import { leaderMoves } from '../../replication/leader-moves.ts';
 import type { ResponseWait } from '../waits.ts';
@@ -34,11 +36,22 @@ export function provesFreeze(
 
   const isBetweenResponses = silence.from !== null && silence.to !== null;
   const mayBeCaptureGap = isBetweenResponses && !wouldShowTraffic(model, { server }, frozeAt, silence.to);
-  if (mayBeCaptureGap) return false;
+  if (mayBeCaptureGap || endsInPacketDrop(model, silence, frozeAt)) return false;
 
   // A single stuck connection may have a problem of its own, so it needs confirmation.
   const connectionCount = unique(blockedWaits, ({ request }) => request.endpoint).length;
   return connectionCount > 1 || wasFenced(model, silence, frozeAt);
+}
+
+/** Until the first response after a packet drop, a healthy broker seems to have been silent throughout the drop. */
+function endsInPacketDrop(model: Model, { to }: ResponseSilence, frozeAt: PacketPosition): boolean {
+  const end = secondsAt(model.capture.end);
+  const drop = to === null ? dropJustBefore(model, end) : null;
+  if (drop === null) return false;
+
+  const [dropStart, dropEnd] = drop;
+  const capturedSeconds = Math.max(0, dropStart - secondsOf(frozeAt)) + (end - dropEnd);
+  return capturedSeconds * 1000 < SILENCE_MILLIS;
 }
 
 /** A healthy leader with a frozen follower also delays acks=all, so waiting requests alone do not show which broker is at fault. */

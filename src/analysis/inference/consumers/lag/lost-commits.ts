@@ -1,4 +1,4 @@
-// Bytes that are missing from a consumer's connection may have held a commit. Such a commit can't exceed the log end of its time, so the
+// A commit is lost if the capture lacks the bytes that held it; the broker still got it. It can't exceed the log end of its time, so the
 // records that were written after the loss are still known to be uncommitted. Times are seconds since 1970.
 
 import type { RequestInfo } from '../../../../request/request-info.ts';
