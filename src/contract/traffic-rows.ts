@@ -181,7 +181,7 @@ export interface MeasuredLag {
    * Otherwise they are `firstLag`, and `lag` or that of `lastKnown`.
    */
   readonly isAtCommits: boolean;
-  /** A high watermark is older than the measurement, and the log may have grown since. `first` is then null. */
+  /** A high watermark is older than the measurement, so the log may have grown since and `first` is null. Or the capture may lack a commit. */
   readonly isLowerBound: boolean;
 }
 

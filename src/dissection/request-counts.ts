@@ -21,8 +21,8 @@ interface PendingRequests {
  * Counts the requests of each API that Kafka has, and those that were left without a response. Their headers are enough for that, but a
  * long poll is known to be late only if it was decoded. A request that the capture has twice counts once.
  *
- * Requests that are pending in healthy traffic don't count as unanswered: those that were not yet overdue when the capture ended, and
- * those whose client closed the connection before the response was late.
+ * Requests that are pending in healthy traffic don't count as unanswered: those that were less than {@link TIMEOUT_MILLIS} past due
+ * when the capture ended, and those that were less than {@link LATE_MILLIS} past due when their client closed the connection.
  */
 export class RequestCounts {
   readonly #requests = new Float64Array(API_KEY_LIMIT);
@@ -31,14 +31,14 @@ export class RequestCounts {
   readonly #pendingAtEnd: PendingRequests[] = [];
 
   /** Takes each request once its outcome is known. `reason` says why its response is missing or incomplete. */
-  ended(connection: KafkaConnection, request: LegRequest, hasResponse: boolean, reason: Reason | null): void {
+  requestEnded(connection: KafkaConnection, request: LegRequest, hasResponse: boolean, reason: Reason | null): void {
     if (connection.duplicateOf !== undefined) return;
 
     increment(this.#requests, request.apiKey);
     if (!hasResponse && (reason === 'capture-ended' || isClosed(reason))) this.#addPending(connection, request, reason);
   }
 
-  /** Takes what only a decoded exchange shows. Call it after {@link ended}. */
+  /** Takes what only a decoded exchange shows. Call it after {@link requestEnded}. */
   decoded({ exchange, dueAfterMillis }: DecodedExchange): void {
     const { connection, apiKey, responseState, reason, queue } = exchange;
     if (exchange.response !== null || connection.duplicateOf !== undefined) return;
@@ -60,7 +60,7 @@ export class RequestCounts {
   }
 
   /** Call it after the last exchange. */
-  end(millisUntilEnd: (sentAt: PacketPosition) => number): void {
+  captureEnded(millisUntilEnd: (sentAt: PacketPosition) => number): void {
     for (const pending of this.#pendingAtEnd.splice(0)) {
       if (millisUntilEnd(pending.oldestSentAt) - pending.dueAfterMillis >= TIMEOUT_MILLIS) this.#countUnanswered(pending);
     }

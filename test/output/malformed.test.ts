@@ -208,3 +208,9 @@ test('a malformed subscription is selected by --status malformed, and fails --st
   t.deepEqual(apis, ['JoinGroup', 'JoinGroup', 'JoinGroup']);
   t.is(code, 3);
 });
+
+test('an error code in a malformed response is marked as uncertain', async (t) => {
+  const refused = describeConfigs(0, 'topic:orders', [], { errorCode: 3 });
+  t.regex(await listOf(t, edited(refused, 'response', padded)), /UNKNOWN_TOPIC_OR_PARTITION \(may be misread\)/);
+  t.notRegex(await listOf(t, [refused]), /misread/);
+});

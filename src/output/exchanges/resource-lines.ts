@@ -67,7 +67,7 @@ interface TableContents {
 export function resourceLines(facts: ResourceFacts, listing: Listing, view: ExchangeView): string[] {
   const { resource, keys, differences, endedError } = facts;
   const { theme, full } = view;
-  if (resource.error !== null) return errorLines(resource, view);
+  if (resource.error !== null) return errorLines(facts, view);
 
   const unconfirmedKeys = new Set(facts.unconfirmed.map(({ key }) => key));
   const hasNews = differences.length > 0 || unconfirmedKeys.size > 0 || endedError !== null;
@@ -226,9 +226,10 @@ function absentKeysText(keys: readonly string[], { type, configs }: ShownResourc
   return absent.length === 0 ? '' : `asked for, but not in the response: ${parts.join('; ')}`;
 }
 
-function errorLines({ title, error, errorMessage }: ShownResource, view: ExchangeView): string[] {
+function errorLines({ resource, mayBeMisread }: ResourceFacts, view: ExchangeView): string[] {
+  const { title, error, errorMessage } = resource;
   return [
-    ...textLines(`${title}: ${error}`, view.theme.bad, view, INDENT),
+    ...textLines(`${title}: ${error}${mayBeMisread ? ' (may be misread)' : ''}`, view.theme.bad, view, INDENT),
     ...(errorMessage ? textLines(errorMessage, view.theme.name, view, INDENT + STEP, INDENT + STEP) : []),
   ];
 }

@@ -27,8 +27,8 @@ const ORDINARY_BELOW: Readonly<Record<number, number>> = { 1: 2 ** 3, 2: 2 ** 8,
 const EXTREME_INT32: readonly number[] = [2 ** 31 - 1, -(2 ** 31)];
 
 /**
- * Whether decoding may have lost its place. A message that lacks bytes in the capture can be malformed too, but then only its values show
- * that.
+ * Whether decoding may have lost its place. If it stopped only because the capture lacks bytes, the values that were decoded must show
+ * signs of that.
  */
 export function mayBeMisread(message: Decoded): boolean {
   if (message.trailingBytes > 0 || isMalformed(message)) return true;
