@@ -1,5 +1,6 @@
 // Kafka's messages don't describe themselves, so bytes often decode under the wrong schema too. The values then give it away.
 
+import { getOrCreate } from '../../base/collections.ts';
 import { int16, int32 } from '../../base/wire/bytes.ts';
 import { hasNoControls } from '../../base/wire/text.ts';
 import { batchProblem, LENGTH_OFFSET, MAGIC_OFFSET } from '../schema/batch-layout.ts';
@@ -103,9 +104,13 @@ function mayBeginBatch(bytes: Uint8Array): boolean {
   return bytes.length <= MAGIC_OFFSET || batchProblem(bytes[MAGIC_OFFSET] as number, int32(bytes, LENGTH_OFFSET)) === null;
 }
 
+/** With a short snapshot length, nearly every message is judged, so the patterns are matched only once for each field name. */
+const rangesByName = new Map<string, (typeof RANGES)[number] | null>();
+
 function isInRange({ role, jsonName }: PlanNode, value: number): boolean {
-  const range = RANGES.find(([field]) => field.test(role ?? jsonName));
-  return range === undefined || (value >= range[1] && value <= range[2]);
+  const name = role ?? jsonName;
+  const range = getOrCreate(rangesByName, name, () => RANGES.find(([field]) => field.test(name)) ?? null);
+  return range === null || (value >= range[1] && value <= range[2]);
 }
 
 /** Whether the bytes end inside a field, and the part of it that is there suits its type. */
