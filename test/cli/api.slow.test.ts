@@ -175,6 +175,6 @@ test('a Produce with acks=0 is complete without a response', async (t) => {
   t.is(record?.reason, 'no-answer-asked');
   t.regex(
     JSON.stringify(record?.request),
-    /"partitionData":\[\{"index":0,"recordsSizeInBytes":3,"recordBatches":\[\],"partialBatchBytes":3\}\]/,
+    /"partitionData":\[\{"index":0,"recordsSizeInBytes":3,"recordBatches":\[\],"partialBatchBytes":3,"recordsError":"[^"]+"\}\]/,
   );
 });

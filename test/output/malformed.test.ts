@@ -131,8 +131,7 @@ test('a size prefix that is too small is not mistaken for an older version', asy
 test('the list, show and decode have the same notes', async (t) => {
   const script = edited(retention(0, '1'), 'response', (bytes) => sized([bytes.subarray(0, 8), bytes.subarray(12)]));
   const notes = (await listOf(t, script)).match(/(?<=^ {6}).+/gm) ?? [];
-  t.is(notes.at(-2), 'the message fits the schema without throttleTimeMs');
-  t.regex(notes.at(-1) ?? '', /--show-secrets/);
+  t.is(notes.at(-1), 'the message fits the schema without throttleTimeMs');
 
   const shown = await runCli(['show', '1', '-f', 'tree', scratchFile(t, 'a.pcap', captureOf({ script }))]);
   const decoded = await runCli(['decode', '-f', 'tree', ...script.map(({ bytes }) => Buffer.from(bytes).toString('hex'))]);

@@ -18,6 +18,9 @@ const NAME = /^[\w.-]+$/;
 const NUMBER_OR_BOOLEAN = /^(?:-?\d+(?:\.\d+)?|true|false)$/;
 const TEXT_TYPES: readonly string[] = ['STRING', 'LIST', 'CLASS', 'PASSWORD'];
 
+/** Such a text reveals no more of a secret than a misread length does. */
+const MAX_HARMLESS_TEXT_BYTES = 2;
+
 /**
  * The magnitude below which a number is ordinary, by its size in bytes. Its first byte is then not text, and seldom that of a hash. The
  * limits have room for error codes, for sizes up to 64 MiB, and for timestamps until the year 2109.
@@ -161,7 +164,7 @@ function isHarmless(message: Decoded, entry: number): boolean {
   if (kind !== Kind.string) return false;
 
   const text = textAt(message, entry) ?? '';
-  if (text === '' || isKnownKey(text)) return true;
+  if (contentBytes(message, entry) <= MAX_HARMLESS_TEXT_BYTES || isKnownKey(text)) return true;
 
   return isClientId(message, entry) ? isOrdinary(message, entry) : fitsKey(keyBefore(message, entry) ?? '', text);
 }

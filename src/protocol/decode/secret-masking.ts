@@ -2,7 +2,7 @@
 // doubtful fields of such a message before anything else reads it, so that no command or format can print them.
 
 import { Kind, type MessagePlan } from '../schema/plan.ts';
-import { copyOf, type Decoded, Word } from './decoded.ts';
+import { copyOf, type Decoded, type DecodeError, Word } from './decoded.ts';
 import { doubtfulFields, mayBeMisread } from './doubtful-fields.ts';
 import { configApis, mayBeSecret, mayHoldSecrets, secretEntries, showsSignOfSecret } from './secrets.ts';
 import { tagContent } from './unknown-tags.ts';
@@ -28,7 +28,7 @@ export function withoutMisreadSecrets(message: Decoded, showSecrets: boolean): D
   const fields = doubtfulFields(message).filter((entry) => !alwaysSecret?.has(entry) && nodeAt(message, entry).kind !== Kind.records);
   const isMaskedWithShowSecrets = needsMasking(message, true);
   const hides = isMaskedWithShowSecrets ? 'token' : 'secret';
-  const error = message.error && { ...message.error, message: maskQuotedNumbers(message.error.message) };
+  const error = fields.length > 0 || mayQuoteSecret(message) ? maskedError(message) : message.error;
   return { ...withMaskedFields(message, fields), error, masking: { original: message, fields, hides } };
 }
 
@@ -52,6 +52,17 @@ export function withMaskedFields(message: Decoded, fields: readonly number[]): D
     }
   }
   return { ...copyOf(message, bytes, tape, null), sensitive: null };
+}
+
+function maskedError({ error }: Decoded): DecodeError | null {
+  return error && { ...error, message: maskQuotedNumbers(error.message) };
+}
+
+/** Most config messages have no secret, and the number in their error helps to find the mistake. */
+function mayQuoteSecret(message: Decoded): boolean {
+  const { plan, bytes, origin, length } = message;
+  if (!configApis.has(plan.apiKey)) return true;
+  return secretEntries(message, false) !== null || showsSignOfSecret(bytes.subarray(origin, origin + length), false);
 }
 
 /** A wrong API key, or a size prefix that includes the next frame, puts a secret into a message of any API. */

@@ -58,6 +58,7 @@ for (const [title, exchange, edit, shown, masked] of [
   ['a text after the last known key', described(RETENTION, DIRS), withoutLastByte, ['log.dirs'], ['/data']],
   ['an unknown key that a later key confirms', described(VENDOR, DIRS), padded, ['vendor.tier'], ['gold']],
   ['an unknown key at the end', described(RETENTION, VENDOR), padded, ['12345'], ['vendor.tier', 'gold']],
+  ['texts of one or two bytes', described(['a', '12']), padded, ['a', '12'], []],
   ['a valid message', described(DIRS, VENDOR), unchanged, ['/data', 'vendor.tier', 'gold'], []],
 ] as const) {
   test(`masking a response: ${title}`, (t) => {
@@ -124,3 +125,12 @@ for (const [title, clientId, apiKey, bytesAfter, mayBeSecret] of [
     t.is(clientIdMayBeSecret(Buffer.from(clientId), apiKey, bytesAfter), mayBeSecret);
   });
 }
+
+test('the number in an error is masked only if the message shows a sign of a secret', (t) => {
+  const errorOf = (...pairs: (readonly [string, string])[]) => {
+    const message = decodedOf(described(...pairs), 'response', insertBefore('orders', -6, 127));
+    return withoutMisreadSecrets(message, false).error?.message ?? '';
+  };
+  t.regex(errorOf(RETENTION), /^array count 126 /);
+  t.regex(errorOf(['ssl.key.password', 'hunter2']), /^array count \*\* /);
+});
