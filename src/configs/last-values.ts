@@ -1,9 +1,9 @@
 import { groupBy } from '../base/collections.ts';
 import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { isSecretConfig } from '../protocol/decode/secret-keys.ts';
 import { configKey, configKeys } from '../protocol/schema/config-keys.ts';
 import { isSameValue, type ReportedConfig } from '../protocol/schema/config-verdicts.ts';
 import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, STATIC_BROKER_CONFIG } from '../protocol/schema/enums.ts';
+import { isSecretConfig } from '../protocol/schema/secret-keys.ts';
 import { compareTimes, elapsed, isAfter, type Span } from '../request/instants.ts';
 import type { Server } from '../request/server.ts';
 import { PROPAGATION_MILLIS } from '../request/timings.ts';

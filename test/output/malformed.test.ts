@@ -213,3 +213,11 @@ test('an error code in a malformed response is marked as uncertain', async (t) =
   t.regex(await listOf(t, edited(refused, 'response', padded)), /UNKNOWN_TOPIC_OR_PARTITION \(may be misread\)/);
   t.notRegex(await listOf(t, [refused]), /misread/);
 });
+
+test('decode does not print a padded SASL response as the Produce request that it also is', async (t) => {
+  const login = { ...saslAuthenticate(0, 'n,,n=alice,r=abc', `r=abc,s=${SECRET},i=4096`), version: 1 };
+  const script = edited(login, 'response', (bytes) => sized([bytes, Buffer.alloc(2)]));
+  const { stdout, stderr } = await runCli(['decode', ...script.map(({ bytes }) => Buffer.from(bytes).toString('hex'))]);
+  t.regex(stdout, /SaslAuthenticate/);
+  t.notRegex(stdout + stderr, /hunter2/);
+});

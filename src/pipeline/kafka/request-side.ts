@@ -1,7 +1,7 @@
 import { int16 } from '../../base/wire/bytes.ts';
-import { clientIdMayBeSecret, MASKED_CLIENT_ID } from '../../protocol/decode/secret-client-ids.ts';
 import { apiFacts, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
 import { beginsGssapiToken } from '../../protocol/schema/sasl-tokens.ts';
+import { clientIdMayBeSecret, MASKED_CLIENT_ID } from '../../protocol/schema/secret-client-ids.ts';
 import { copyPosition, isSamePacket, type PacketPosition } from '../capture/packet.ts';
 import type { Conversation } from './conversation.ts';
 import { ConversationSide } from './conversation-side.ts';

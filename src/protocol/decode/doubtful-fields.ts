@@ -5,12 +5,13 @@ import { hasNoControls } from '../../base/wire/text.ts';
 import { isNonSecretBrokerConfig, isNonSecretOtherConfig, listenerConfig } from '../schema/broker-configs.ts';
 import { configKeys } from '../schema/config-keys.ts';
 import { configKeyNode, Kind } from '../schema/plan.ts';
+import { clientIdMayBeSecret } from '../schema/secret-client-ids.ts';
+import { showsSignOfSecret } from '../schema/secret-keys.ts';
 import { contentBuffer, contentBytes, numberAt, textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS } from './decoded.ts';
 import { isMalformed } from './malformed.ts';
 import { firstImplausibleEntry } from './plausibility.ts';
-import { clientIdMayBeSecret } from './secret-client-ids.ts';
-import { mayHoldSecrets, showsSignOfSecret } from './secrets.ts';
+import { mayHoldSecrets } from './secrets.ts';
 import { auxAt, bodyEntry, headerEntry, memberEntry, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 
 /** The characters that Kafka allows in a topic name (`Topic.LEGAL_CHARS`). Its config keys and node ids have no others. */

@@ -1,10 +1,10 @@
 import { int16, int32 } from '../../base/wire/bytes.ts';
 import { requestHeaderVersion } from '../schema/headers.ts';
 import type { MessageSide, Schemas } from '../schema/schemas.ts';
+import { clientIdMayBeSecret, MASKED_CLIENT_ID } from '../schema/secret-client-ids.ts';
 import { contentBuffer, contentBytes, textAt } from './content.ts';
 import { FrameDecoder } from './decode-frame.ts';
 import { type Decoded, Word } from './decoded.ts';
-import { clientIdMayBeSecret, MASKED_CLIENT_ID } from './secret-client-ids.ts';
 import { withoutMisreadSecrets } from './secret-masking.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from './walk.ts';
 

@@ -2,9 +2,10 @@
 // doubtful fields of such a message before anything else reads it, so that no command or format can print them.
 
 import { Kind, type MessagePlan } from '../schema/plan.ts';
+import { showsSignOfSecret } from '../schema/secret-keys.ts';
 import { copyOf, type Decoded, type DecodeError, Word } from './decoded.ts';
 import { doubtfulFields, mayBeMisread } from './doubtful-fields.ts';
-import { configApis, mayBeSecret, mayHoldSecrets, secretEntries, showsSignOfSecret } from './secrets.ts';
+import { configApis, mayBeSecret, mayHoldSecrets, secretEntries } from './secrets.ts';
 import { tagContent } from './unknown-tags.ts';
 import { auxAt, nodeAt } from './walk.ts';
 

@@ -2,10 +2,9 @@ import { DESCRIBE_CONFIGS, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../schema/a
 import { apiSet } from '../schema/api-set.ts';
 import { TOPIC, UNKNOWN_TYPE } from '../schema/enums.ts';
 import { Kind, type PlanNode } from '../schema/plan.ts';
-import { findToken } from '../schema/sasl-tokens.ts';
+import { isSecretConfig, isSecretKey, mayBeSecretKey, mayHoldSecret, showsSignOfSecret } from '../schema/secret-keys.ts';
 import { contentBytes, textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
-import { containsSecretKey, isSecretConfig, isSecretKey, mayBeSecretKey, mayHoldSecret } from './secret-keys.ts';
 import { auxAt, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
 
 /** Fields that are always secret, by API key. An Envelope (58) embeds a whole message, which may contain any secret. */
@@ -61,11 +60,6 @@ export function mayHoldSecrets(apiKey: number, showSecrets: boolean): boolean {
 export function mayLeaveSecretUndecoded(decoded: Decoded, showSecrets: boolean): boolean {
   const { bytes, origin, length, error, trailingBytes } = decoded.masking?.original ?? decoded;
   return (error !== null || trailingBytes > 0) && showsSignOfSecret(bytes.subarray(origin, origin + length), showSecrets);
-}
-
-/** Whether bytes of unknown meaning contain a SASL token or, without `showSecrets`, the key of a secret config. */
-export function showsSignOfSecret(bytes: Uint8Array, showSecrets: boolean): boolean {
-  return findToken(bytes) >= 0 || (!showSecrets && containsSecretKey(bytes));
 }
 
 /** Whether a field of this name may hold a secret in an API's messages. */

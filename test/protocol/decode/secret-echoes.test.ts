@@ -1,5 +1,5 @@
 import test from 'ava';
-import { isSecretKey, mayBeSecretKey } from '../../../src/protocol/decode/secret-keys.ts';
+import { isSecretKey, mayBeSecretKey } from '../../../src/protocol/schema/secret-keys.ts';
 import { describeConfigsRequest, request, response, string } from '../../helpers/kafka-script.ts';
 import { pcapFile, tcpConversation } from '../../helpers/packets.ts';
 import { runCli } from '../../helpers/run-cli.ts';

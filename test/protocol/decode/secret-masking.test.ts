@@ -1,12 +1,12 @@
 import test from 'ava';
 import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
 import { encodingHint } from '../../../src/protocol/decode/encoding-hint.ts';
-import { clientIdMayBeSecret } from '../../../src/protocol/decode/secret-client-ids.ts';
 import { withoutMisreadSecrets } from '../../../src/protocol/decode/secret-masking.ts';
 import { secretEntries } from '../../../src/protocol/decode/secrets.ts';
 import { bodyValue } from '../../../src/protocol/decode/values.ts';
 import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
+import { clientIdMayBeSecret } from '../../../src/protocol/schema/secret-client-ids.ts';
 import { maskingNote } from '../../../src/wording/encoding-notes.ts';
 import { alter, describeConfigs, frame, metadata, replaceAll, type ScriptedExchange, saslAuthenticate } from '../../helpers/lab.ts';
 import { planOf } from '../../helpers/messages.ts';

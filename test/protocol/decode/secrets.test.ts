@@ -3,13 +3,13 @@ import test from 'ava';
 import { dissect } from '../../../src/index.ts';
 import { decodeFrame } from '../../../src/protocol/decode/decode-frame.ts';
 import type { Decoded } from '../../../src/protocol/decode/decoded.ts';
-import { isSecretConfig } from '../../../src/protocol/decode/secret-keys.ts';
 import { mayHoldSecrets, secretEntries } from '../../../src/protocol/decode/secrets.ts';
 import { bodyValue, type StructValue } from '../../../src/protocol/decode/values.ts';
 import { encodeFrame } from '../../../src/protocol/encode/encode.ts';
 import { BROKER, TOPIC } from '../../../src/protocol/schema/enums.ts';
 import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
+import { isSecretConfig } from '../../../src/protocol/schema/secret-keys.ts';
 import { planOf } from '../../helpers/messages.ts';
 
 const schemas = new Schemas();

@@ -1,7 +1,7 @@
 import { unique } from '../../../base/collections.ts';
-import { isSecretKey } from '../../../protocol/decode/secret-keys.ts';
 import { dottedKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
+import { isSecretKey } from '../../../protocol/schema/secret-keys.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { message } from '../../../wording/message.ts';

@@ -3,9 +3,9 @@
 import type { ConfigResource } from '../../../../configs/facts.ts';
 import { type ResponseRun, runsOf, varyingKeys } from '../../../../configs/series.ts';
 import { isStaticOrDefault } from '../../../../configs/values.ts';
-import { isSecretConfig } from '../../../../protocol/decode/secret-keys.ts';
 import { isSameValue } from '../../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
+import { isSecretConfig } from '../../../../protocol/schema/secret-keys.ts';
 import type { Server } from '../../../../request/server.ts';
 import type { Broker } from '../../../entities/brokers/brokers.ts';
 import { descriptionsByBroker } from '../../../entities/resources.ts';

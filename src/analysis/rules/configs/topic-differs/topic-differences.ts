@@ -5,9 +5,9 @@ import type { ConfigResource, ConfigWrite, ResourceDescription } from '../../../
 import type { ConfigEdit } from '../../../../configs/values.ts';
 import { valueMessage } from '../../../../configs/wording.ts';
 import { allDescriptions, isAccepted } from '../../../../configs/writes.ts';
-import { isSecretConfig } from '../../../../protocol/decode/secret-keys.ts';
 import { isSameValue, listItems } from '../../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
+import { isSecretConfig } from '../../../../protocol/schema/secret-keys.ts';
 import { elapsed, isAfter } from '../../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';

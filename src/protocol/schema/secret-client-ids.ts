@@ -1,6 +1,6 @@
-import { apiKeysOf, EXPIRE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, SASL_AUTHENTICATE } from '../schema/api-keys.ts';
-import { findToken } from '../schema/sasl-tokens.ts';
-import { showsSignOfSecret } from './secrets.ts';
+import { apiKeysOf, EXPIRE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, SASL_AUTHENTICATE } from './api-keys.ts';
+import { findToken } from './sasl-tokens.ts';
+import { showsSignOfSecret } from './secret-keys.ts';
 
 /** For the APIs whose request body begins with a secret, the least size of that body: an empty token, or an HMAC and a duration. */
 const MIN_BODY_BYTES: ReadonlyMap<number, number> = new Map([

@@ -1,6 +1,6 @@
-import { utf8Text } from '../../base/wire/text.ts';
-import { isNonSecretBrokerConfig } from '../schema/broker-configs.ts';
-import { BROKER, codeName, configTypes } from '../schema/enums.ts';
+import { isNonSecretBrokerConfig } from './broker-configs.ts';
+import { BROKER, codeName, configTypes } from './enums.ts';
+import { findToken } from './sasl-tokens.ts';
 
 /**
  * Config keys whose values are secret: Kafka's configs of type PASSWORD, with or without a listener prefix, and the suffixes that other
@@ -45,10 +45,16 @@ export function isSecretKey(key: string): boolean {
   return SECRET_KEYS.some((pattern) => pattern.test(key));
 }
 
+/** Whether bytes of unknown meaning contain a SASL token or, without `showSecrets`, the key of a secret config. */
+export function showsSignOfSecret(bytes: Uint8Array, showSecrets: boolean): boolean {
+  return findToken(bytes) >= 0 || (!showSecrets && containsSecretKey(bytes));
+}
+
 /** Whether any text among these bytes ends like the key of a secret. */
-export function containsSecretKey(bytes: Uint8Array): boolean {
+function containsSecretKey({ buffer, byteOffset, length }: Uint8Array): boolean {
+  const bytes = Buffer.from(buffer, byteOffset, length);
   for (let end = 1; end <= bytes.length; end++)
-    if (mayBeSecretKey(bytes, end) && isSecretKey(utf8Text(bytes, Math.max(0, end - KEY_SUFFIX_BYTES), end))) return true;
+    if (mayBeSecretKey(bytes, end) && isSecretKey(bytes.toString('latin1', Math.max(0, end - KEY_SUFFIX_BYTES), end))) return true;
   return false;
 }
 
