@@ -4,7 +4,7 @@ import { type Decoded, ENTRY_WORDS, Word } from '../protocol/decode/decoded.ts';
 import { doubtfulFields, mayBeMisread } from '../protocol/decode/doubtful-fields.ts';
 import type { MessageContext } from '../protocol/decode/message-context.ts';
 import { maskQuotedNumbers, withMaskedFields } from '../protocol/decode/secret-masking.ts';
-import { nextAt, nodeAt } from '../protocol/decode/walk.ts';
+import { isUnknownTag, nextAt, nodeAt } from '../protocol/decode/walk.ts';
 import { FETCH_SNAPSHOT } from '../protocol/schema/api-keys.ts';
 import { Kind } from '../protocol/schema/plan.ts';
 import { type ParentEntry, pseudonymAt } from './frame-pseudonyms.ts';
@@ -73,7 +73,7 @@ function rewritten(decoded: Decoded, pseudonyms: Pseudonyms, context: MessageCon
 /** Whether an entry's content is not decoded: a `bytes` or `records` field, or an unknown tagged field. */
 function isOpaque(decoded: Decoded, index: number): boolean {
   const { kind } = nodeAt(decoded, index);
-  return kind === Kind.bytes || kind === Kind.records || (kind === Kind.tag && nextAt(decoded, index) === index + ENTRY_WORDS);
+  return kind === Kind.bytes || kind === Kind.records || isUnknownTag(decoded, index);
 }
 
 /** `bytes` replace `[start, end)` of the old frame. */

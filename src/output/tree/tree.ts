@@ -133,12 +133,12 @@ export class TreePrinter {
     // Records of Kafka's own topics may hold passwords.
     const isShown = showRecords && (showSecrets || (decoded !== null && context?.holdsInternalRecords(decoded) === false));
     const hideRecords = recordApis.has(exchange.apiKey) && !isShown;
-    const hidesSecrets = (isShown: boolean) => undecodedMayBeSecret(exchange.apiKey, bytes, decoded, isShown);
-    const hideUndecoded = hidesSecrets(showSecrets) || hideRecords;
+    const hidesSecrets = undecodedMayBeSecret(exchange.apiKey, bytes, decoded, showSecrets);
+    const hideUndecoded = hidesSecrets || hideRecords;
     for (const line of byteLayout({ bytes, origin, length, decoded, redacted, hideUndecoded, hideRecords }, theme)) this.line(line);
 
     const hasUndecodedBytes = decoded === null || decoded.trailingBytes > 0 || (decoded.error?.offset ?? length) < length;
-    const isMaskOptional = hidesSecrets(showSecrets) && !hidesSecrets(true);
+    const isMaskOptional = hidesSecrets && !undecodedMayBeSecret(exchange.apiKey, bytes, decoded, true);
     if (isMaskOptional && (hasUndecodedBytes || redacted !== null)) this.line(paint(theme.about, MASKED_BYTES_NOTE));
   }
 

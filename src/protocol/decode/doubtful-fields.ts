@@ -12,7 +12,7 @@ import { type Decoded, ENTRY_WORDS } from './decoded.ts';
 import { isMalformed } from './malformed.ts';
 import { firstImplausibleEntry } from './plausibility.ts';
 import { mayHoldSecrets } from './secrets.ts';
-import { auxAt, bodyEntry, headerEntry, memberEntry, NO_ENTRY, nextAt, nodeAt } from './walk.ts';
+import { auxAt, bodyEntry, headerEntry, isUnknownTag, memberEntry, NO_ENTRY, nodeAt } from './walk.ts';
 
 /** The characters that Kafka allows in a topic name (`Topic.LEGAL_CHARS`). Its config keys and node ids have no others. */
 const NAME = /^[\w.-]+$/;
@@ -94,10 +94,6 @@ function* valueEntries(message: Decoded): Generator<number> {
 
   for (let entry = first; entry < message.tapeLength; entry += ENTRY_WORDS)
     if (nodeAt(message, entry).kind < Kind.array || isUnknownTag(message, entry)) yield entry;
-}
-
-function isUnknownTag(message: Decoded, entry: number): boolean {
-  return nodeAt(message, entry).kind === Kind.tag && nextAt(message, entry) === entry + ENTRY_WORDS;
 }
 
 /** Whether Kafka defines this config key, perhaps with the prefix of a listener. */

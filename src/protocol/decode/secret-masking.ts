@@ -2,10 +2,9 @@
 // doubtful fields of such a message before anything else reads it, so that no command or format can print them.
 
 import { Kind, type MessagePlan } from '../schema/plan.ts';
-import { showsSignOfSecret } from '../schema/secret-keys.ts';
 import { copyOf, type Decoded, type DecodeError, Word } from './decoded.ts';
 import { doubtfulFields, mayBeMisread } from './doubtful-fields.ts';
-import { configApis, mayBeSecret, mayHoldSecrets, secretEntries } from './secrets.ts';
+import { configApis, frameShowsSignOfSecret, mayBeSecret, mayHoldSecrets, secretEntries } from './secrets.ts';
 import { tagContent } from './unknown-tags.ts';
 import { auxAt, nodeAt } from './walk.ts';
 
@@ -61,14 +60,13 @@ function maskedError({ error }: Decoded): DecodeError | null {
 
 /** Most config messages have no secret, and the number in their error helps to find the mistake. */
 function mayQuoteSecret(message: Decoded): boolean {
-  const { plan, bytes, origin, length } = message;
-  if (!configApis.has(plan.apiKey)) return true;
-  return secretEntries(message, false) !== null || showsSignOfSecret(bytes.subarray(origin, origin + length), false);
+  if (!configApis.has(message.plan.apiKey)) return true;
+  return secretEntries(message, false) !== null || frameShowsSignOfSecret(message, false);
 }
 
 /** A wrong API key, or a size prefix that includes the next frame, puts a secret into a message of any API. */
-function needsMasking({ plan, bytes, origin, length }: Decoded, showSecrets: boolean): boolean {
-  return schemaHasSecrets(plan, showSecrets) || showsSignOfSecret(bytes.subarray(origin, origin + length), showSecrets);
+function needsMasking(message: Decoded, showSecrets: boolean): boolean {
+  return schemaHasSecrets(message.plan, showSecrets) || frameShowsSignOfSecret(message, showSecrets);
 }
 
 function schemaHasSecrets({ apiKey, side, nodes }: MessagePlan, showSecrets: boolean): boolean {

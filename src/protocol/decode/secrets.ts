@@ -1,7 +1,7 @@
 import { DESCRIBE_CONFIGS, SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../schema/api-keys.ts';
 import { apiSet } from '../schema/api-set.ts';
 import { TOPIC, UNKNOWN_TYPE } from '../schema/enums.ts';
-import { Kind, type PlanNode } from '../schema/plan.ts';
+import { configKeyNode, type PlanNode } from '../schema/plan.ts';
 import { isSecretConfig, isSecretKey, mayBeSecretKey, mayHoldSecret, showsSignOfSecret } from '../schema/secret-keys.ts';
 import { contentBytes, textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
@@ -37,7 +37,7 @@ export function secretEntries(decoded: Decoded, showSecrets: boolean): ReadonlyS
   if (names !== undefined) return entriesOf(decoded, names);
   if (!configApis.has(apiKey)) return null;
   for (const node of decoded.plan.nodes) {
-    if (node.kind !== Kind.struct || member(node, 'name') === null || member(node, 'value') === null) continue;
+    if (configKeyNode(node) === undefined) continue;
     if (member(node, 'isSensitive') !== null) {
       decoded.sensitive ??= { entries: sensitiveValues(decoded, node) };
       return decoded.sensitive.entries;
@@ -58,8 +58,13 @@ export function mayHoldSecrets(apiKey: number, showSecrets: boolean): boolean {
  * frame include the next one.
  */
 export function mayLeaveSecretUndecoded(decoded: Decoded, showSecrets: boolean): boolean {
-  const { bytes, origin, length, error, trailingBytes } = decoded.masking?.original ?? decoded;
-  return (error !== null || trailingBytes > 0) && showsSignOfSecret(bytes.subarray(origin, origin + length), showSecrets);
+  const original = decoded.masking?.original ?? decoded;
+  return (original.error !== null || original.trailingBytes > 0) && frameShowsSignOfSecret(original, showSecrets);
+}
+
+/** {@link showsSignOfSecret} for all bytes of a message, whether or not they were decoded. */
+export function frameShowsSignOfSecret({ bytes, origin, length }: Decoded, showSecrets: boolean): boolean {
+  return showsSignOfSecret(bytes.subarray(origin, origin + length), showSecrets);
 }
 
 /** Whether a field of this name may hold a secret in an API's messages. */

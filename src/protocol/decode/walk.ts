@@ -20,6 +20,11 @@ export function nextAt(decoded: Decoded, index: number): number {
   return decoded.tape[index + Word.next] as number;
 }
 
+/** Whether the entry at `index` is a tagged field that is not in the schema. Only one that is has a child. */
+export function isUnknownTag(decoded: Decoded, index: number): boolean {
+  return nodeAt(decoded, index).kind === Kind.tag && nextAt(decoded, index) === index + ENTRY_WORDS;
+}
+
 /** Where the entry at `index` lies in the message's `bytes`. */
 export function byteRangeOf({ origin, tape }: Decoded, index: number): [start: number, end: number] {
   return [origin + (tape[index + Word.start] ?? 0), origin + (tape[index + Word.end] ?? 0)];
