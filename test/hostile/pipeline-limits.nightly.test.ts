@@ -345,7 +345,7 @@ const summaryCases: LimitCases = {
     (limit) => conversation([{ ...topicNames(0), response: { ...topicNames(0).response, topics: namedTopics(limit + 1) } }]),
     /topic names/,
   ],
-  MAX_FLOWS: [(limit) => many(limit / 100 + 1, (clientId) => ({ ...written(`${LONG_TOPIC}-0`), clientId })), /further flows/],
+  MAX_CLIENT_TOPICS: [(limit) => many(limit / 100 + 1, (clientId) => ({ ...written(`${LONG_TOPIC}-0`), clientId })), /further flows/],
   MAX_TRAFFIC_PARTITIONS: [
     (limit) => {
       const write = written('orders-0');

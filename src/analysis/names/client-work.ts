@@ -1,7 +1,7 @@
 import { getOrCreate, unique } from '../../base/collections.ts';
 import type { Client } from '../../request/request-info.ts';
 import { byServiceKey, isGenericId, serviceKey } from '../../wording/service-name.ts';
-import { flowsByClient } from '../entities/topics/topics.ts';
+import { trafficByClient } from '../entities/topics/topics.ts';
 import { type Model, memoized } from '../model/model.ts';
 
 // A generic id, such as `sarama` or `producer-1`, is shared by unrelated applications. Such clients are told apart by their work: the
@@ -25,8 +25,8 @@ export function workOf(model: Model, client: Client): Work | null {
   const [group, ...otherGroups] = groupsByHost(model).get(client.host) ?? [];
   if (group !== undefined && otherGroups.length === 0) return { kind: 'group', name: group };
 
-  const flows = flowsByClient(model).get(client) ?? [];
-  const writes = flows.filter(({ role, topic }) => role === 'producer' && !topic.isUnnamed);
+  const traffic = trafficByClient(model).get(client) ?? [];
+  const writes = traffic.filter(({ role, topic }) => role === 'producer' && !topic.isUnnamed);
   const [busiest] = writes.sort((one, other) => other.records - one.records);
   return busiest === undefined ? null : { kind: 'topic', name: busiest.topic.name };
 }

@@ -1,10 +1,10 @@
 // Groups clients into services, for every list that people read. A service is one application with all its instances, such as the pods
 // `cart-*`. wording/service-name.ts recognises the ids of one service; this file adds what only the whole capture shows.
 //
-// A generic id, such as `sarama` or `producer-1`, is shared by unrelated applications. Such clients are told apart by their work: the
-// group that they consume in, or the topic that they write to.
+// A generic id, such as `sarama` or `producer-1`, is shared by unrelated applications. Such clients are told apart by their work: the group
+// that they consume in, or the topic that they write to.
 //
-//   for (const { name, items } of byService(model, flows, ({ request }) => request.client)) …   // a row for each service
+//   for (const { name, items } of byService(model, traffic, ({ request }) => request.client)) …   // a row for each service
 //
 // A sentence lists clients with `say.clients`, which folds them by their ids alone.
 

@@ -3,7 +3,7 @@ import type { Filter } from '../../filters/filter.ts';
 import { BROKER, GROUP, TOPIC } from '../../protocol/schema/enums.ts';
 import { type Broker, brokerAt } from '../entities/brokers/brokers.ts';
 import { serverAt } from '../entities/brokers/servers.ts';
-import { flowsOf } from '../entities/topics/topics.ts';
+import { trafficOf } from '../entities/topics/topics.ts';
 import type { Finding } from '../findings/rule.ts';
 import { Names, relatedNames, statedNames } from './names.ts';
 import type { Scope } from './scope.ts';
@@ -63,7 +63,7 @@ export function namesInMatchingExchanges(scope: Scope, filter: Filter): Names {
   for (const group of matches.groups.values()) names.ofType(GROUP).add(group);
 
   // A Fetch names no group, so add the groups for which the matching clients read.
-  for (const { request, group } of flowsOf(model))
+  for (const { request, group } of trafficOf(model))
     if (group !== null && matches.clients.has(request.client)) names.ofType(GROUP).add(group.id);
 
   if (filter.isNetworkOnly) addMatchingConnections(names, scope);

@@ -3,7 +3,7 @@ import { SUBJECT_KINDS, type SubjectKind, subjectFilter } from '../../wording/su
 import { failuresOf } from '../entities/failures.ts';
 import { memberships } from '../entities/groups/memberships.ts';
 import { operationsOf } from '../entities/operations.ts';
-import { flowsOf } from '../entities/topics/topics.ts';
+import { trafficOf } from '../entities/topics/topics.ts';
 import type { Finding } from '../findings/rule.ts';
 import { memoized } from '../model/model.ts';
 import type { Scope } from './scope.ts';
@@ -56,7 +56,7 @@ const unusedAclTargets = memoized((model): ReadonlySet<unknown> => {
   const targets = new Set<unknown>(operationsOf(model).flatMap((operation) => ('target' in operation ? [operation.target] : [])));
   if (targets.size === 0) return targets;
 
-  for (const { topic } of flowsOf(model)) targets.delete(topic);
+  for (const { topic } of trafficOf(model)) targets.delete(topic);
   for (const group of memberships(model).keys()) targets.delete(group);
   for (const { topic, group } of failuresOf(model)) {
     targets.delete(topic);

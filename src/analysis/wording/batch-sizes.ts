@@ -19,7 +19,7 @@ export function batchSizeSentence(failures: readonly Failure[]): Message | null 
   const topicClause = topic && hasSeveralTopics ? message`for ${say.topic(topic)}, ` : '';
   const opening = message`${topicClause}the smallest refused batch had`;
 
-  const acceptedBatches = topic?.flows.flatMap((flow) => flow.largestAccepted ?? []) ?? [];
+  const acceptedBatches = topic?.traffic.flatMap((each) => each.largestAccepted ?? []) ?? [];
   const [accepted] = acceptedBatches.sort((one, other) => other.bytes - one.bytes);
   if (accepted === undefined) return message`${opening} ${say.bytes(refusedBytes)}`;
 

@@ -27,7 +27,7 @@ export async function liveTraffic(settings: ReadSettings, parsed: AnswerArgument
     answer.scope.model.forgetReplacedConnections();
     return answer.queryLive(record, (query) => {
       const rows = {
-        flows: redacted(query.flows()),
+        flows: redacted(query.flowRows()),
         groups: [...redacted(query.groups())],
         recentFindings: [...redacted(newestFindingRows(answer.scope))],
       };

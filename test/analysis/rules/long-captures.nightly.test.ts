@@ -1,5 +1,5 @@
 import test from 'ava';
-import { flowsOf } from '../../../src/analysis/entities/topics/topics.ts';
+import { trafficOf } from '../../../src/analysis/entities/topics/topics.ts';
 import { partialConsumersOf } from '../../../src/analysis/inference/consumers/partial-consumers.ts';
 import type { FindingCode } from '../../../src/contract/findings.ts';
 import { aclChange, quota } from '../../helpers/cluster-lab.ts';
@@ -462,8 +462,8 @@ for (const { where, incidentAt } of positions) {
           connectionOnPort('monitor', 5, leaders(0, [1, 1])),
           { ...consumerConnection(session), handshake: false },
         ]);
-        const [flow] = flowsOf(model);
-        t.is(flow && partialConsumersOf(model, flow.topic).size, isWritten ? 1 : 0);
+        const [clientTraffic] = trafficOf(model);
+        t.is(clientTraffic && partialConsumersOf(model, clientTraffic.topic).size, isWritten ? 1 : 0);
       },
     );
   }

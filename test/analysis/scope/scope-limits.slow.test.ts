@@ -2,7 +2,7 @@ import test from 'ava';
 import { Scope } from '../../../src/analysis/scope/scope.ts';
 import { Filter } from '../../../src/filters/filter.ts';
 import { summary } from '../../../src/index.ts';
-import { MAX_CONFIG_TEXT, MAX_FLOWS, MAX_SUMMARY_ROWS } from '../../../src/limits.ts';
+import { MAX_CLIENT_TOPICS, MAX_CONFIG_TEXT, MAX_SUMMARY_ROWS } from '../../../src/limits.ts';
 import { TOPIC } from '../../../src/protocol/schema/enums.ts';
 import type { RequestInfo } from '../../../src/request/request-info.ts';
 import { Server } from '../../../src/request/server.ts';
@@ -24,12 +24,12 @@ function requestIn({ model }: Scope): RequestInfo {
   };
 }
 
-test('the chosen topic gets a flow after others have taken all', (t) => {
+test('the chosen topic is counted after others have used up the budget', (t) => {
   const scope = new Scope(new Filter({ topic: 'orders' }));
-  const flowOf = (topic: string) => scope.model.traffic.recordRequest(requestIn(scope), 'producer', topic, false, 0);
-  for (let at = 0; at < MAX_FLOWS; at++) flowOf(`t${at}`);
-  t.is(flowOf('late'), null);
-  t.not(flowOf('orders'), null);
+  const trafficOf = (topic: string) => scope.model.traffic.recordRequest(requestIn(scope), 'producer', topic, false, 0);
+  for (let at = 0; at < MAX_CLIENT_TOPICS; at++) trafficOf(`t${at}`);
+  t.is(trafficOf('late'), null);
+  t.not(trafficOf('orders'), null);
   t.is(scope.model.limits.dropped.size, 0);
 });
 

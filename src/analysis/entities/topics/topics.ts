@@ -1,16 +1,16 @@
-// Topics and partitions, and the two views of their traffic: a "flow" is what one client wrote to one topic or read from it, and a "log" is
-// what all clients wrote to one partition and read from it.
+// Topics and partitions, and the two views of their traffic: by client, and by partition. A "log" is what all clients wrote to one
+// partition and read from it.
 
 import { getOrCreate, groupBy } from '../../../base/collections.ts';
 import type { Server } from '../../../request/server.ts';
 import { candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from '../../model/memory/small-index.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { ListedState } from '../../model/replication/partition-states.ts';
-import type { StoredFlow, StoredPartitionLog as StoredLog } from '../../model/traffic/traffic-entries.ts';
+import type { StoredPartitionLog as StoredLog, StoredTraffic } from '../../model/traffic/traffic-entries.ts';
 import type { PartitionEvent } from '../../model/traffic/traffic-events.ts';
 import { type Broker, brokerWithId, clusterIdOf, hasSeveralClusters } from '../brokers/brokers.ts';
 import { type Group, groupAt, groupOfConsumer } from '../groups/groups.ts';
-import { joinLogs, mergeByKey, sumOfFlows } from '../traffic.ts';
+import { joinLogs, mergeByKey, sumOfTraffic } from '../traffic.ts';
 import { provesNewTopic } from './topic-id-changes.ts';
 
 /** A topic of one cluster, whether messages gave its name or its id. There is one object for each, so `===` compares topics. */
@@ -65,8 +65,8 @@ export class Topic {
   }
 
   /** What each client wrote to the topic, or read from it. */
-  get flows(): readonly Flow[] {
-    return flowsByTopic(this.#model).get(this) ?? [];
+  get traffic(): readonly ClientTopicTraffic[] {
+    return trafficByTopic(this.#model).get(this) ?? [];
   }
 
   /** The capture shows a follower that fetches it. */
@@ -163,51 +163,51 @@ export function withPartition<Stored extends Pick<StoredLog, 'nameOrId' | 'index
   return Object.assign(stored, { topic, partition: topic.partition(stored.index) });
 }
 
-/** What one client wrote to one topic, or read from it: a stored flow whose placeholders `topic` and `group` were set in place. */
-export interface Flow extends Readonly<Omit<StoredFlow, 'topic' | 'group' | 'clientSerial'>> {
+/** The stored totals, whose placeholders `topic` and `group` were set in place. */
+export interface ClientTopicTraffic extends Readonly<Omit<StoredTraffic, 'topic' | 'group' | 'clientSerial'>> {
   readonly topic: Topic;
   /** Null for producers and followers, and where the capture shows no group or several. */
   readonly group: Group | null;
 }
 
-/** One flow for each client, topic and role. `traffic` may be the counts of only those exchanges that match a filter. */
-export function flowsOf(model: Model, traffic = model.traffic): readonly Flow[] {
-  const isUnfiltered = traffic === model.traffic;
-  if (isUnfiltered) return allFlows(model);
+/** One entry for each client, topic and role. `table` may have the counts of only those exchanges that match a filter. */
+export function trafficOf(model: Model, table = model.traffic): readonly ClientTopicTraffic[] {
+  const isUnfiltered = table === model.traffic;
+  if (isUnfiltered) return allTraffic(model);
 
-  // Take each group from the unfiltered flow, because a share group may be named only in exchanges that the filter left out.
-  const unfilteredGroups = new Map(allFlows(model).map((flow) => [keyOfFlow(flow), flow.group]));
-  return resolvedFlows(model, traffic).map((flow) => {
-    const group = unfilteredGroups.get(keyOfFlow(flow)) ?? flow.group;
-    return Object.assign(flow, { group });
+  // Take each group from the unfiltered traffic, because a share group may be named only in exchanges that the filter left out.
+  const unfilteredGroups = new Map(allTraffic(model).map((each) => [clientTopicRoleKey(each), each.group]));
+  return resolvedTraffic(model, table).map((clientTraffic) => {
+    const group = unfilteredGroups.get(clientTopicRoleKey(clientTraffic)) ?? clientTraffic.group;
+    return Object.assign(clientTraffic, { group });
   });
 }
 
-const allFlows = memoized((model) => resolvedFlows(model, model.traffic));
-const flowsByTopic = memoized((model) => groupBy(allFlows(model), ({ topic }) => topic));
+const allTraffic = memoized((model) => resolvedTraffic(model, model.traffic));
+const trafficByTopic = memoized((model) => groupBy(allTraffic(model), ({ topic }) => topic));
 
 /** What each client wrote and read. */
-export const flowsByClient = memoized((model) => groupBy(allFlows(model), ({ request }) => request.client));
+export const trafficByClient = memoized((model) => groupBy(allTraffic(model), ({ request }) => request.client));
 
-function resolvedFlows(model: Model, traffic: Model['traffic']): Flow[] {
-  const storedFlows = [...traffic.topics()].flatMap((topic) => itemsOf(topic.flows));
-  const flows = storedFlows.map((flow) => resolvedFlow(model, flow));
+function resolvedTraffic(model: Model, table: Model['traffic']): ClientTopicTraffic[] {
+  const storedTraffic = [...table.topics()].flatMap((topic) => itemsOf(topic.clients));
+  const traffic = storedTraffic.map((each) => withTopicAndGroup(model, each));
 
-  // A flow is stored in several parts if its topic's name or its server's cluster became known only after it began.
-  const mayHaveParts = hasSeveralClusters(model) || flows.some(({ topic, nameOrId }) => topic.name !== nameOrId);
-  if (!mayHaveParts) return flows;
-  return Array.from(groupBy(flows, keyOfFlow).values(), sumOfFlows);
+  // A client's traffic is stored in several parts if its topic's name or its server's cluster became known only after it began.
+  const mayHaveParts = hasSeveralClusters(model) || traffic.some(({ topic, nameOrId }) => topic.name !== nameOrId);
+  if (!mayHaveParts) return traffic;
+  return Array.from(groupBy(traffic, clientTopicRoleKey).values(), sumOfTraffic);
 }
 
-/** Sets the `topic` and `group` of a stored flow in place. */
-function resolvedFlow(model: Model, flow: StoredFlow): Flow {
-  const { request, role, shareGroup, nameOrId } = flow;
+/** Sets the `topic` and `group` in place. */
+function withTopicAndGroup(model: Model, clientTraffic: StoredTraffic): ClientTopicTraffic {
+  const { request, role, shareGroup, nameOrId } = clientTraffic;
   let group = shareGroup === null ? null : groupAt(model, shareGroup, request.server);
   if (role === 'consumer') group ??= groupOfConsumer(model, { request, topic: nameOrId });
-  return Object.assign(flow, { topic: topicAt(model, nameOrId, request.server), group });
+  return Object.assign(clientTraffic, { topic: topicAt(model, nameOrId, request.server), group });
 }
 
-function keyOfFlow({ request, role, topic }: Flow): string {
+function clientTopicRoleKey({ request, role, topic }: ClientTopicTraffic): string {
   return `${request.client.serial} ${role} ${topic.serial}`;
 }
 
@@ -239,17 +239,17 @@ export function guessByTopic<Item extends { readonly topic: Topic }>(topic: Topi
   return matches.length === 1 ? matches[0] : undefined;
 }
 
-/** Identifies a client and a topic, to join a flow with other facts about them, such as deliveries and fetch positions. */
-export function flowKey({ request, topic }: Pick<Flow, 'request' | 'topic'>): string {
+/** Identifies a client and a topic, to join their traffic with other facts about them, such as deliveries and fetch positions. */
+export function clientTopicKey({ request, topic }: Pick<ClientTopicTraffic, 'request' | 'topic'>): string {
   return `${request.client.serial} ${topic.serial}`;
 }
 
-const followedTopics = topicsWithFlow(({ role }) => role === 'follower');
-const transactionalTopics = topicsWithFlow((flow) => flow.transactionsCommitted + flow.transactionsAborted > 0);
+const followedTopics = topicsWithTraffic(({ role }) => role === 'follower');
+const transactionalTopics = topicsWithTraffic((each) => each.transactionsCommitted + each.transactionsAborted > 0);
 
-function topicsWithFlow(test: (flow: Flow) => boolean): (model: Model) => ReadonlySet<Topic> {
+function topicsWithTraffic(test: (clientTraffic: ClientTopicTraffic) => boolean): (model: Model) => ReadonlySet<Topic> {
   return memoized((model) => {
-    const flows = flowsOf(model).filter(test);
-    return new Set(flows.map(({ topic }) => topic));
+    const traffic = trafficOf(model).filter(test);
+    return new Set(traffic.map(({ topic }) => topic));
   });
 }

@@ -8,7 +8,7 @@ import { isBefore } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { mayBeOneCluster } from '../../entities/brokers/brokers.ts';
 import { offsetsByCommitter } from '../../entities/consumers/offsets.ts';
-import { type Flow, flowsByClient } from '../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, trafficByClient } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/statistics/series.ts';
 
@@ -22,10 +22,10 @@ const creationsByClient = memoized(({ configs }) =>
   ),
 );
 
-/** The flows (a client's writes to a topic, or its reads) that the sender of a request had begun in the same cluster before a time. */
-export function flowsBefore(model: Model, { client, server }: RequestInfo, time: PacketPosition) {
-  const flows = flowsByClient(model).get(client) ?? [];
-  return flows.filter(({ first, request }) => isBefore(first, time) && mayBeOneCluster(model, request.server, server));
+/** The writes and reads that the sender of a request had begun in the same cluster before a time. */
+export function trafficBefore(model: Model, { client, server }: RequestInfo, time: PacketPosition) {
+  const traffic = trafficByClient(model).get(client) ?? [];
+  return traffic.filter(({ first, request }) => isBefore(first, time) && mayBeOneCluster(model, request.server, server));
 }
 
 /** Whether the sender of a request had used this access (resource and operation) in the same cluster before the given time. */
@@ -33,7 +33,8 @@ export function hadAccess(model: Model, requester: RequestInfo, access: Access, 
   const { typeName, name, operation } = access;
   if (operation.startsWith('DESCRIBE') && describedConfigsBefore(model, requester, access, time)) return true;
   if (operation === 'CREATE') return createdTopicBefore(model, requester, time);
-  if (typeName === 'TRANSACTIONAL_ID') return flowsBefore(model, requester, time).length > 0 && usesTransactionalId(model, requester, name);
+  if (typeName === 'TRANSACTIONAL_ID')
+    return trafficBefore(model, requester, time).length > 0 && usesTransactionalId(model, requester, name);
   return usedGroupOrTopicBefore(model, requester, access, time);
 }
 
@@ -43,10 +44,10 @@ function usedGroupOrTopicBefore(
   { typeName, name, operation }: Access,
   time: PacketPosition,
 ): boolean {
-  const flows = flowsBefore(model, requester, time).filter(({ role }) => provesOperation(role, operation));
+  const traffic = trafficBefore(model, requester, time).filter(({ role }) => provesOperation(role, operation));
   // Committing an offset requires READ on the group and the topic, so a commit proves as much as consuming does.
   const commits = provesOperation('consumer', operation) ? commitsBefore(model, requester, time) : [];
-  const uses = [...commits, ...flows];
+  const uses = [...commits, ...traffic];
   return typeName === 'GROUP' ? uses.some(({ group }) => group?.id === name) : uses.some(({ topic }) => topic.name === name);
 }
 
@@ -61,7 +62,7 @@ function usesTransactionalId(model: Model, { client, server }: RequestInfo, tran
 }
 
 /** Whether successful traffic in a role proves the right to an operation. READ and WRITE imply only DESCRIBE (Kafka's `AclOperation`). */
-function provesOperation(role: Flow['role'], operation: string): boolean {
+function provesOperation(role: ClientTopicTraffic['role'], operation: string): boolean {
   if (operation === 'WRITE') return role === 'producer';
   if (operation === 'READ') return role === 'consumer';
   return operation === 'DESCRIBE';

@@ -3,11 +3,11 @@ import type { Quota } from '../../../protocol/schema/quotas.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { mayBeOneCluster } from '../../entities/brokers/brokers.ts';
 import type { Failure } from '../../entities/failures.ts';
-import { type Flow, flowsOf } from '../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, trafficOf } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
 
-// Compares a byte rate quota with what the captured clients sent or fetched. A flow is what one client wrote to one topic, or read from it.
+// Compares a byte rate quota with what the captured clients sent or fetched.
 
 /** A broker measures a rate over 10 to 11 s (`quota.window.num`). */
 const WINDOW_SECONDS = 11;
@@ -25,12 +25,12 @@ const MIN_FETCH_SECONDS = (2 * MAX_REQUEST_THROTTLE_MILLIS) / 1000;
 /** Another client is named if it used this many times as much of a shared quota as the throttled one. This is a heuristic. */
 const HEAVIER_FACTOR = 4;
 
-const roleByKey = new Map<string, Flow['role']>([
+const roleByKey = new Map<string, ClientTopicTraffic['role']>([
   ['producer_byte_rate', 'producer'],
   ['consumer_byte_rate', 'consumer'],
 ]);
 
-const flowsByRole = memoized((model) => groupBy(flowsOf(model), ({ role }) => role));
+const trafficByRole = memoized((model) => groupBy(trafficOf(model), ({ role }) => role));
 
 /** A period in seconds since 1970. */
 interface QuotaWindow {
@@ -54,8 +54,8 @@ export function isFarBelowQuota(model: Model, quota: Quota, failure: Failure): b
   if (role === 'consumer' && !areFetchedBytesEvidence) return false;
 
   let remainingBytes = significantBytes(quota, window);
-  for (const flow of flowsSharing(model, quota, failure)) {
-    remainingBytes -= bytesIn(flow, window);
+  for (const clientTraffic of trafficSharing(model, quota, failure)) {
+    remainingBytes -= bytesIn(clientTraffic, window);
     if (remainingBytes <= 0) break;
   }
   return remainingBytes > 0;
@@ -68,10 +68,10 @@ export function heavierUserOf(model: Model, quota: Quota, failure: Failure): Cli
   if (isPerClientId(quota) || principal === null) return null;
 
   const window = windowOf(model, failure);
-  const flowsOfUser = [...flowsSharing(model, quota, failure)];
-  const usages = groupByFields(flowsOfUser, ({ request }) => request.client.id).map((flows) => ({
-    client: flows[0].request.client,
-    bytes: sumOf(flows, (flow) => bytesIn(flow, window)),
+  const trafficOfUser = [...trafficSharing(model, quota, failure)];
+  const usages = groupByFields(trafficOfUser, ({ request }) => request.client.id).map((traffic) => ({
+    client: traffic[0].request.client,
+    bytes: sumOf(traffic, (each) => bytesIn(each, window)),
   }));
   if (!isNonEmpty(usages)) return null;
 
@@ -93,15 +93,17 @@ function significantBytes({ value }: Quota, { from, to }: QuotaWindow): number {
   return FAR_BELOW_FRACTION * value * (to - from);
 }
 
-/** The flows that may count towards the same quota as the throttled requests. A default quota applies to each user or id on its own. */
-function* flowsSharing(model: Model, quota: Quota, { request }: Failure): Generator<Flow> {
+/** The traffic that may count towards the same quota as the throttled requests. A default quota applies to each user or id on its own. */
+function* trafficSharing(model: Model, quota: Quota, { request }: Failure): Generator<ClientTopicTraffic> {
   const role = roleByKey.get(quota.key);
   if (role === undefined) return;
 
   const isByClientId = isPerClientId(quota);
-  for (const flow of flowsByRole(model).get(role) ?? []) {
-    const sharesQuota = isByClientId ? flow.request.client.id === request.client.id : flow.principal === request.principal;
-    if (sharesQuota && mayBeOneCluster(model, flow.request.server, request.server)) yield flow;
+  for (const clientTraffic of trafficByRole(model).get(role) ?? []) {
+    const sharesQuota = isByClientId
+      ? clientTraffic.request.client.id === request.client.id
+      : clientTraffic.principal === request.principal;
+    if (sharesQuota && mayBeOneCluster(model, clientTraffic.request.server, request.server)) yield clientTraffic;
   }
 }
 
@@ -109,7 +111,7 @@ function isPerClientId({ entity }: Quota): boolean {
   return entity.some(({ type }) => type === 'client-id');
 }
 
-function bytesIn({ volume }: Flow, { from, to }: QuotaWindow): number {
+function bytesIn({ volume }: ClientTopicTraffic, { from, to }: QuotaWindow): number {
   const firstBucketStart = volume.resolution.bucketStartOf(from);
   let totalBytes = 0;
   for (const { time, bytes } of volume.buckets()) {

@@ -62,8 +62,8 @@ function historyKeyOf(operation: AdminOperation): unknown {
 
 /** The producers and consumers that had used a topic before an operation on it. */
 export function earlierUsers(operation: AdminOperation): Client[] {
-  const flows = 'topic' in operation ? operation.topic.flows : [];
-  return flows
+  const traffic = 'topic' in operation ? operation.topic.traffic : [];
+  return traffic
     .filter(({ role, first }) => role !== 'follower' && isBefore(first, operation.request.answeredAt))
     .map(({ request }) => request.client);
 }

@@ -6,20 +6,18 @@ import { offsetsByGroup } from '../../entities/consumers/offsets.ts';
 import { fetchersByClient } from '../../entities/consumers/positions.ts';
 import type { Group } from '../../entities/groups/groups.ts';
 import { membersOf } from '../../entities/groups/memberships.ts';
-import { type Flow, flowsByClient, flowsOf, type Topic } from '../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, type Topic, trafficByClient, trafficOf } from '../../entities/topics/topics.ts';
 import type { Member } from '../../model/groups/members.ts';
 import { STORE_NAMES } from '../../model/memory/store-names.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { groupsOfFlow } from '../consumers/consumer-groups.ts';
+import { groupsOfTraffic } from '../consumers/consumer-groups.ts';
 import { wouldShowTraffic } from './coverage.ts';
-import { hasPossibleAlias, onePerKindOfTopic, representativeFlowsByRole } from './topic-aliases.ts';
+import { hasPossibleAlias, onePerKindOfTopic, representativeTrafficByRole } from './topic-aliases.ts';
 
 // Decides whether a write, a read, a commit or a member may have existed although the model lacks it. Code must check this before it says
 // that there was none. This file covers the captured hosts: capture-point.ts says which those are, and coverage.ts at which times.
-//
-// A flow is what one client wrote to one topic, or read from it.
 
-const TRAFFIC_STORES = [STORE_NAMES.flows, STORE_NAMES.partitionTraffic];
+const TRAFFIC_STORES = [STORE_NAMES.clientTraffic, STORE_NAMES.partitionTraffic];
 
 /** The stores that hold each kind of fact. */
 const STORES = {
@@ -62,11 +60,11 @@ export function blindSpotOf(model: Model, activity: ActivityKind, subject: Activ
 
   const { group, topics = [] } = subject;
   const clients = clientsOfSubject(model, subject);
-  const flows = flowsToCheck(model, clients, activity === 'writes' ? 'producer' : 'consumer');
-  if (hasPossibleAlias(topics, flows)) return 'topic-id';
+  const traffic = trafficToCheck(model, clients, activity === 'writes' ? 'producer' : 'consumer');
+  if (hasPossibleAlias(topics, traffic)) return 'topic-id';
 
   if (activity === 'reads') {
-    if (group && mayHaveUnattributedReads(model, group, topics, flows)) return 'group';
+    if (group && mayHaveUnattributedReads(model, group, topics, traffic)) return 'group';
     if (clients !== 'anybody' && clients.some((client) => hasSessionFromBeforeCapture(model, client))) return 'fetch-session';
   }
   return hasUnreadTraffic(model) ? 'unread' : null;
@@ -77,10 +75,14 @@ function clientsOfSubject(model: Model, { clients, group }: ActivitySubject): re
   return group ? clientsOfGroup(model, group) : 'anybody';
 }
 
-function flowsToCheck(model: Model, clients: readonly Client[] | 'anybody', role: 'producer' | 'consumer'): readonly Flow[] {
-  // For `hasPossibleAlias`, these few flows give the same result as all flows of the capture.
-  if (clients === 'anybody') return representativeFlowsByRole(model).get(role) ?? [];
-  return clients.flatMap((client) => flowsByClient(model).get(client) ?? []).filter((flow) => flow.role === role);
+function trafficToCheck(
+  model: Model,
+  clients: readonly Client[] | 'anybody',
+  role: 'producer' | 'consumer',
+): readonly ClientTopicTraffic[] {
+  // For `hasPossibleAlias`, these few entries give the same result as all traffic of the capture.
+  if (clients === 'anybody') return representativeTrafficByRole(model).get(role) ?? [];
+  return clients.flatMap((client) => trafficByClient(model).get(client) ?? []).filter((each) => each.role === role);
 }
 
 export const hasUnreadTraffic = memoized((model) => unreadData(model).some(hidesTraffic));
@@ -115,14 +117,19 @@ function clientsOfGroup(model: Model, group: Group): Client[] {
 }
 
 const readsWithoutGroup = memoized((model) => {
-  const flows = flowsOf(model).filter((flow) => flow.role === 'consumer' && groupsOfFlow(model, flow).length === 0);
-  return { topics: new Set(flows.map(({ topic }) => topic)), representativeFlows: onePerKindOfTopic(flows) };
+  const traffic = trafficOf(model).filter((each) => each.role === 'consumer' && groupsOfTraffic(model, each).length === 0);
+  return { topics: new Set(traffic.map(({ topic }) => topic)), representativeTraffic: onePerKindOfTopic(traffic) };
 });
 
 /** Whether some reads of the topics may be the group's, although they could not be attributed to it alone. */
-function mayHaveUnattributedReads(model: Model, group: Group, topics: readonly Topic[], readsOfItsClients: readonly Flow[]): boolean {
+function mayHaveUnattributedReads(
+  model: Model,
+  group: Group,
+  topics: readonly Topic[],
+  readsOfItsClients: readonly ClientTopicTraffic[],
+): boolean {
   const readsOfTopics = topics.length === 0 ? readsOfItsClients : readsOfItsClients.filter(({ topic }) => topics.includes(topic));
-  const areAllAttributed = readsOfTopics.every((flow) => flow.group === group && groupsOfFlow(model, flow).length === 1);
+  const areAllAttributed = readsOfTopics.every((each) => each.group === group && groupsOfTraffic(model, each).length === 1);
   if (!areAllAttributed) return true;
 
   const areMembersKnown = membersOf(model, group).length > 0 && !hasDroppedAtLimit(model, 'members');
@@ -130,7 +137,7 @@ function mayHaveUnattributedReads(model: Model, group: Group, topics: readonly T
 
   // Any consumer without a known group may be one of the unknown members.
   const ungroupedReads = readsWithoutGroup(model);
-  return topics.some((topic) => ungroupedReads.topics.has(topic)) || hasPossibleAlias(topics, ungroupedReads.representativeFlows);
+  return topics.some((topic) => ungroupedReads.topics.has(topic)) || hasPossibleAlias(topics, ungroupedReads.representativeTraffic);
 }
 
 /** Whether the client uses a fetch session although it was never seen to create one. */

@@ -7,7 +7,7 @@ import type { Server } from '../../../request/server.ts';
 import { type Broker, brokerAt, brokerCount, sharedAddressesOf } from '../../entities/brokers/brokers.ts';
 import { tcpConnections } from '../../entities/connections/connections.ts';
 import { committedOffsetsOf } from '../../entities/consumers/offsets.ts';
-import { flowsOf, logsOf } from '../../entities/topics/topics.ts';
+import { logsOf, trafficOf } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { brokersUsedByClients, capturedBroker, capturedBrokerWithoutMetadata, hasSeveralHosts } from './captured-broker.ts';
 
@@ -98,7 +98,7 @@ export function isCapturedAtServer(model: Model, server: Server): boolean {
 /** The server hosts that got writes, fetches or a group's requests from more than one client host. */
 const hostsWithSeveralClientHosts = memoized((model) => {
   const requests = [
-    ...flowsOf(model).map(({ request }) => request),
+    ...trafficOf(model).map(({ request }) => request),
     // That is one request for each client and topic, although the topic's partitions may have different leaders.
     ...[...logsOf(model).values()].flatMap(({ lastProduce }) => lastProduce ?? []),
     ...[...model.groups.members()].flatMap(({ request: firstRequest, lastRequest }) => [firstRequest, lastRequest]),

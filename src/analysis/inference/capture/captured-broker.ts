@@ -1,7 +1,7 @@
 import { groupBy, unique } from '../../../base/collections.ts';
 import { isLoopback } from '../../../contract/address.ts';
 import { type Broker, brokerAt, brokerCount, hasSeveralClusters, sharedAddressesOf } from '../../entities/brokers/brokers.ts';
-import { flowsOf } from '../../entities/topics/topics.ts';
+import { trafficOf } from '../../entities/topics/topics.ts';
 import type { HostAndServer } from '../../model/brokers/servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { paths } from '../network/paths.ts';
@@ -57,7 +57,7 @@ function brokersUsedOn(model: Model, host: string, allPaths: readonly HostAndSer
  * Unlike {@link capturedBroker}, this needs no Metadata, which a short capture of a running cluster often lacks.
  */
 export function capturedBrokerWithoutMetadata(model: Model): Broker | null {
-  const hasFollowers = flowsOf(model).some(({ role }) => role === 'follower');
+  const hasFollowers = trafficOf(model).some(({ role }) => role === 'follower');
   if (!hasFollowers) return null;
 
   const leader = soleBroker(brokersUsedByClients(model));

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import { type Flow, flowsOf, type Topic } from '../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, type Topic, trafficOf } from '../../entities/topics/topics.ts';
 import { memoized } from '../../model/model.ts';
 
 /** Whether any of the facts may concern one of the topics under another identifier. */
@@ -14,12 +14,12 @@ function mayBeSameTopic(one: Topic, other: Topic): boolean {
 }
 
 /**
- * Shrinks a list of flows for {@link hasPossibleAlias}. That test depends only on a topic's cluster, and on whether its name and its id are
- * known, so one flow for each role and each such combination gives the same result as all flows.
+ * Shrinks the traffic for {@link hasPossibleAlias}. That test depends only on a topic's cluster, and on whether its name and its id are
+ * known, so one entry for each role and each such combination gives the same result as all entries.
  */
-export function onePerKindOfTopic(flows: readonly Flow[]): Flow[] {
-  const kindOf = ({ role, topic }: Flow) => `${role} ${topic.clusterId} ${topic.isUnnamed} ${topic.id === null}`;
-  return Array.from(groupBy(flows, kindOf).values(), ([first]) => first);
+export function onePerKindOfTopic(traffic: readonly ClientTopicTraffic[]): ClientTopicTraffic[] {
+  const kindOf = ({ role, topic }: ClientTopicTraffic) => `${role} ${topic.clusterId} ${topic.isUnnamed} ${topic.id === null}`;
+  return Array.from(groupBy(traffic, kindOf).values(), ([first]) => first);
 }
 
-export const representativeFlowsByRole = memoized((model) => groupBy(onePerKindOfTopic(flowsOf(model)), ({ role }) => role));
+export const representativeTrafficByRole = memoized((model) => groupBy(onePerKindOfTopic(trafficOf(model)), ({ role }) => role));

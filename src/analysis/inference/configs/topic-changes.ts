@@ -25,9 +25,8 @@ export function isTopicSetup({ resource, op, madeBy, at, server }: ConfigChange,
   const isJustCreated = elapsed(creation.answeredAt, at) < SETUP_MILLIS;
   if (!isJustCreated) return false;
 
-  // A flow sums up one client's writes to the topic, or its reads from it.
-  const { flows } = topicOfConfig(model, { resource, server });
-  const hadRecords = flows.some(({ records, first }) => records > 0 && isBefore(first, at));
+  const { traffic } = topicOfConfig(model, { resource, server });
+  const hadRecords = traffic.some(({ records, first }) => records > 0 && isBefore(first, at));
   return !hadRecords;
 }
 

@@ -5,7 +5,7 @@ import { assignedPartitions, subscribedTopics, topicsOfMember } from '../../enti
 import type { Group } from '../../entities/groups/groups.ts';
 import { groupOfMember } from '../../entities/groups/memberships.ts';
 import { operationsOf } from '../../entities/operations.ts';
-import type { Flow, Topic } from '../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Topic } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { adminOperations } from '../admin/operations.ts';
 
@@ -20,10 +20,10 @@ export const commitsWithoutJoining = memoized((model) => {
 });
 
 /**
- * The groups in which a consumer reads a topic, as a member or without joining. A flow is one client's traffic in one topic. A Fetch names
- * no group, so there are several groups if processes with one client id on one host are in different groups.
+ * The groups in which a consumer reads a topic, as a member or without joining. A Fetch names no group, so there are several groups if
+ * processes with one client id on one host are in different groups.
  */
-export function groupsOfFlow(model: Model, { role, request, topic, group }: Flow): Group[] {
+export function groupsOfTraffic(model: Model, { role, request, topic, group }: ClientTopicTraffic): Group[] {
   const knownGroups = group ? [group] : [];
   if (role !== 'consumer') return knownGroups;
 
@@ -38,8 +38,8 @@ export function groupsOfFlow(model: Model, { role, request, topic, group }: Flow
 }
 
 /** The group in which a consumer reads a topic; null if it is in none, or in several, among which its reads can't be divided. */
-export function soleGroupOfFlow(model: Model, flow: Flow): Group | null {
-  const [group = null, ...otherGroups] = groupsOfFlow(model, flow);
+export function soleGroupOfTraffic(model: Model, clientTraffic: ClientTopicTraffic): Group | null {
+  const [group = null, ...otherGroups] = groupsOfTraffic(model, clientTraffic);
   return otherGroups.length === 0 ? group : null;
 }
 

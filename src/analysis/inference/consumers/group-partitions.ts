@@ -11,8 +11,8 @@ import { type CommittedOffset, committedOffsetsOf, hasKnownValue } from '../../e
 import { assignedPartitions, topicsOfMember } from '../../entities/groups/assignments.ts';
 import type { Group } from '../../entities/groups/groups.ts';
 import { memberships } from '../../entities/groups/memberships.ts';
-import type { Flow } from '../../entities/topics/topics.ts';
-import { flowsOf, logsOf, type Partition, type PartitionLog, type Topic } from '../../entities/topics/topics.ts';
+import type { ClientTopicTraffic } from '../../entities/topics/topics.ts';
+import { logsOf, type Partition, type PartitionLog, type Topic, trafficOf } from '../../entities/topics/topics.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Point } from '../../model/statistics/gauge-intervals.ts';
@@ -43,9 +43,9 @@ export interface PartitionWithoutCommit {
 
 export type ConsumedPartition = CommittedOffset | PartitionWithoutCommit;
 
-/** What each group fetched. A flow sums up a client's traffic in one topic. */
+/** What each group fetched. */
 export const readsByGroup = memoized((model) => {
-  const reads = flowsOf(model).filter(({ role }) => role === 'consumer');
+  const reads = trafficOf(model).filter(({ role }) => role === 'consumer');
   return groupBy(reads, ({ group }) => group);
 });
 
@@ -166,7 +166,12 @@ function lastMembersOf(model: Model, group: Group, time: number): Member[] {
  * The topics that the members are assigned. Without a captured assignment, a member that commits nothing is taken to have the topics that
  * it fetches. The other fetches of a client that does commit may be those of a second consumer without a group.
  */
-function topicsOfMembers(model: Model, members: readonly Member[], offsets: readonly CommittedOffset[], reads: readonly Flow[]): Topic[] {
+function topicsOfMembers(
+  model: Model,
+  members: readonly Member[],
+  offsets: readonly CommittedOffset[],
+  reads: readonly ClientTopicTraffic[],
+): Topic[] {
   const committers = new Set(offsets.map(({ lastCommit }) => lastCommit?.client));
   const readsByClient = groupBy(reads, ({ request }) => request.client);
 

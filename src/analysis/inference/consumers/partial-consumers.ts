@@ -4,16 +4,16 @@ import { brokerAt } from '../../entities/brokers/brokers.ts';
 import { connectionOf } from '../../entities/connections/connections.ts';
 import { fetchersByClient, positionsOf } from '../../entities/consumers/positions.ts';
 import { isMemberOf } from '../../entities/groups/memberships.ts';
-import type { Flow, Partition, Topic } from '../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Partition, Topic } from '../../entities/topics/topics.ts';
 import type { Fetcher } from '../../model/consumers/fetcher.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/statistics/series.ts';
 import { hasDroppedAtLimit } from '../capture/blind-spots.ts';
 import { coverageOf, isCapturedAtServer } from '../capture/capture-point.ts';
 import { wouldShowTraffic } from '../capture/coverage.ts';
-import { groupsOfFlow } from './consumer-groups.ts';
+import { groupsOfTraffic } from './consumer-groups.ts';
 
-// A `Flow` sums up one client's reads from one topic. A `Fetcher` is one connection that sends Fetch requests.
+// A `Fetcher` is one connection that sends Fetch requests.
 
 /** A consumer that has just started may not have found the offsets of all its partitions yet. */
 const STARTUP_SECONDS = 5;
@@ -37,13 +37,13 @@ export function partialConsumersOf(model: Model, topic: Topic): ReadonlyMap<Clie
 function findPartialConsumers(model: Model, topic: Topic): Map<Client, PartialConsumer> {
   const positionsByClient = groupBy(positionsByTopic(model).get(topic) ?? [], ({ request }) => request.client);
   const candidates: (PartialConsumer & { client: Client })[] = [];
-  for (const flow of topic.flows.filter(({ role }) => role === 'consumer')) {
-    const { client } = flow.request;
-    const isGroupMember = groupsOfFlow(model, flow).some((group) => isMemberOf(model, client, group));
+  for (const clientTraffic of topic.traffic.filter(({ role }) => role === 'consumer')) {
+    const { client } = clientTraffic.request;
+    const isGroupMember = groupsOfTraffic(model, clientTraffic).some((group) => isMemberOf(model, client, group));
     if (isGroupMember) continue;
 
     const fetched = unique(positionsByClient.get(client) ?? [], ({ partition }) => partition);
-    const omitted = omittedPartitions(model, flow, new Set(fetched));
+    const omitted = omittedPartitions(model, clientTraffic, new Set(fetched));
     if (omitted.length > 0) candidates.push({ client, fetched, omitted });
   }
 
@@ -53,9 +53,9 @@ function findPartialConsumers(model: Model, topic: Topic): Map<Client, PartialCo
   return new Map(consumers.map((consumer) => [consumer.client, consumer]));
 }
 
-/** The partitions that a client did not fetch, although the capture would show that. `flow` describes its reads from the topic. */
-function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partition>): Partition[] {
-  const { topic, first, request: lastFetch } = flow;
+/** The partitions that a client did not fetch, although the capture would show that. */
+function omittedPartitions(model: Model, clientTraffic: ClientTopicTraffic, fetched: ReadonlySet<Partition>): Partition[] {
+  const { topic, first, request: lastFetch } = clientTraffic;
   const activeSeconds = secondsOf(lastFetch.answeredAt) - secondsOf(first);
   if (fetched.size === 0 || activeSeconds < STARTUP_SECONDS || hasDroppedAtLimit(model, 'positions')) return [];
 
@@ -68,7 +68,8 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
     if (fetched.has(partition) || leader === null) return false;
 
     const leaderFetchers = fetchersByBroker.get(leader);
-    if (leaderFetchers !== undefined) return leaderFetchers.every((fetcher) => wouldNamePartition(model, flow, fetcher, partition));
+    if (leaderFetchers !== undefined)
+      return leaderFetchers.every((fetcher) => wouldNamePartition(model, clientTraffic, fetcher, partition));
 
     // The client has no connection to the leader. That proves something only if the capture was taken at the client or the leader.
     return coverageOf(model).isAtClient || leader.servers.some((server) => isCapturedAtServer(model, server));
@@ -76,8 +77,13 @@ function omittedPartitions(model: Model, flow: Flow, fetched: ReadonlySet<Partit
 }
 
 /** Whether a captured message on a connection would name the partition, if the client fetched it there. */
-function wouldNamePartition(model: Model, flow: Flow, { latestRound, reusesSessions }: Fetcher, partition: Partition): boolean {
-  const { first: start, request: lastFetch } = flow;
+function wouldNamePartition(
+  model: Model,
+  clientTraffic: ClientTopicTraffic,
+  { latestRound, reusesSessions }: Fetcher,
+  partition: Partition,
+): boolean {
+  const { first: start, request: lastFetch } = clientTraffic;
   const end = lastFetch.answeredAt;
   if (!wouldShowTraffic(model, latestRound.request, start, end)) return false;
   if (!reusesSessions) return true;

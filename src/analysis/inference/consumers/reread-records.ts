@@ -1,11 +1,11 @@
 import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import { positionsOf } from '../../entities/consumers/positions.ts';
 import { truncatedLeaderships } from '../../entities/replication/truncations.ts';
-import { type Flow, flowKey, type Partition } from '../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, clientTopicKey, type Partition } from '../../entities/topics/topics.ts';
 import { DeliveredRanges } from '../../model/consumers/delivered-ranges.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { replacementsOf } from '../topics/replacements.ts';
-import { soleGroupOfFlow } from './consumer-groups.ts';
+import { soleGroupOfTraffic } from './consumer-groups.ts';
 import { rewindsAmong } from './stalls/offset-changes.ts';
 
 export interface RereadCount {
@@ -18,14 +18,14 @@ export interface RereadCount {
 }
 
 /**
- * How many records some consumers fetched again, in the whole capture. A flow is one client's reads of one topic. The members of a group
- * count as one reader, because after a takeover another member gets the repeats.
+ * How many records some consumers fetched again, in the whole capture. The members of a group count as one reader, because after a takeover
+ * another member gets the repeats.
  *
  * Null if there were none, or if a log was truncated or replaced, so that equal offsets may have had different records.
  */
-export function countRereadRecords(model: Model, flows: readonly Flow[]): RereadCount | null {
-  const flowsByReader = groupBy(flows, (flow) => soleGroupOfFlow(model, flow) ?? flow);
-  const reads = [...flowsByReader.values()].flatMap((itsFlows) => partitionReads(model, itsFlows));
+export function countRereadRecords(model: Model, traffic: readonly ClientTopicTraffic[]): RereadCount | null {
+  const trafficByReader = groupBy(traffic, (each) => soleGroupOfTraffic(model, each) ?? each);
+  const reads = [...trafficByReader.values()].flatMap((readerTraffic) => partitionReads(model, readerTraffic));
   const rereads = reads.filter(({ delivered }) => delivered.repeatedRecords > 0);
   if (rereads.length === 0 || rereads.some((read) => mayHaveReusedOffsets(model, read))) return null;
 
@@ -42,13 +42,13 @@ interface PartitionRead {
   readonly delivered: DeliveredRanges;
 }
 
-const positionsByFlow = memoized((model) => {
+const positionsByClientTopic = memoized((model) => {
   const positions = positionsOf(model).filter(({ delivered }) => delivered !== null);
-  return groupBy(positions, flowKey);
+  return groupBy(positions, clientTopicKey);
 });
 
-function partitionReads(model: Model, flows: readonly Flow[]): PartitionRead[] {
-  const positions = unique(flows, flowKey).flatMap((key) => positionsByFlow(model).get(key) ?? []);
+function partitionReads(model: Model, traffic: readonly ClientTopicTraffic[]): PartitionRead[] {
+  const positions = unique(traffic, clientTopicKey).flatMap((key) => positionsByClientTopic(model).get(key) ?? []);
   const positionsByPartition = groupBy(positions, ({ partition }) => partition);
   return Array.from(positionsByPartition, ([partition, itsPositions]) => ({
     partition,

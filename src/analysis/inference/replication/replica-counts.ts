@@ -3,7 +3,7 @@ import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { type Broker, brokerCount, brokerWithId } from '../../entities/brokers/brokers.ts';
 import { knownPartitions } from '../../entities/replication/replicas.ts';
-import { flowsByClient, type Topic } from '../../entities/topics/topics.ts';
+import { type Topic, trafficByClient } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 interface CountRange {
@@ -33,8 +33,8 @@ export function hasFollowers(model: Model, { apiKey, client }: RequestInfo): boo
 }
 
 function producesToReplicatedTopic(model: Model, client: Client): boolean | null {
-  const flows = flowsByClient(model).get(client) ?? [];
-  const topics = flows.filter(({ role }) => role === 'producer').map(({ topic }) => topic);
+  const traffic = trafficByClient(model).get(client) ?? [];
+  const topics = traffic.filter(({ role }) => role === 'producer').map(({ topic }) => topic);
   const isReplicated = (topic: Topic) => (replicaCountRange(model, topic)?.most ?? 0) > 1 || topic.hasFollowerFetches;
   if (topics.some(isReplicated)) return true;
 

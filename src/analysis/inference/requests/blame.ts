@@ -7,7 +7,7 @@ import { type Failure, failuresOf, sameErrorsOfNamedTopics } from '../../entitie
 import { type Model, memoized } from '../../model/model.ts';
 import { THROTTLED } from '../../model/requests/errors.ts';
 import { needsAnyTopic } from '../access/acl-decisions.ts';
-import { flowsBefore } from '../access/earlier-use.ts';
+import { trafficBefore } from '../access/earlier-use.ts';
 import { loweredQuota } from '../access/lowered-quotas.ts';
 import { isFarBelowQuota } from '../access/quota-usage.ts';
 import { ONSET_MILLIS, unknownTopicErrors } from './change-effects.ts';
@@ -99,7 +99,7 @@ function errorsBeganRightAfter(model: Model, suspect: SuspectChange, firstFailur
   if (!isImmediate || !wasInEffect(model, suspect, firstFailure) || !suspect.causes(firstFailure)) return false;
 
   // The client must have produced or fetched before the change: in the failing topic, or in any topic if the error names no resource.
-  const earlierTraffic = flowsBefore(model, firstFailure.request, suspect.at);
+  const earlierTraffic = trafficBefore(model, firstFailure.request, suspect.at);
   return earlierTraffic.some(({ topic }) => firstFailure.resource === null || topic === firstFailure.topic);
 }
 

@@ -2,7 +2,7 @@
 export const STORE_NAMES = {
   topics: 'topics',
   partitionStates: 'states of partitions',
-  flows: 'Produce and Fetch results of further flows',
+  clientTraffic: 'Produce and Fetch results of further flows',
   partitionTraffic: 'Produce and Fetch results of further partitions',
   fetchers: 'fetching connections',
   fetchOffsets: 'fetch offsets of further partitions',

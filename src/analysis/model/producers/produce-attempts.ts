@@ -3,14 +3,14 @@ import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import type { Outcome } from '../../../protocol/schema/produce-outcome.ts';
 import { secondsOf } from '../statistics/series.ts';
-import { ADD, type CountFactor, countVolume, type StoredFlow, type StoredPartitionLog, SUBTRACT } from '../traffic/traffic-entries.ts';
+import { ADD, type CountFactor, countVolume, type StoredPartitionLog, type StoredTraffic, SUBTRACT } from '../traffic/traffic-entries.ts';
 import type { Produced } from '../traffic/traffic-events.ts';
 import { Retries } from './retries.ts';
 import { Splits } from './splits.ts';
 
 /** One attempt to send a batch, as it was counted. */
 interface Attempt {
-  readonly flow: StoredFlow;
+  readonly clientTraffic: StoredTraffic;
   readonly log: StoredPartitionLog;
   readonly outcome: Outcome;
   readonly batches: Batches;
@@ -18,9 +18,9 @@ interface Attempt {
 }
 
 /**
- * Counts produced records once, however often they are sent, in the totals of their client and topic (`flow`) and of their partition
- * (`log`). Each attempt is counted at once, and subtracted again if a retry follows. For example, a refused batch of 10 records counts as
- * 10 refused; after its successful retry, the totals are 0 refused and 10 accepted.
+ * Counts produced records once, however often they are sent, in the totals of their client and topic (`clientTraffic`) and of their
+ * partition (`log`). Each attempt is counted at once, and subtracted again if a retry follows. For example, a refused batch of 10 records
+ * counts as 10 refused; after its successful retry, the totals are 0 refused and 10 accepted.
  *
  * An attempt is "unconfirmed" if it may or may not have been written, as when it has no response. `topicSerial` identifies a topic and its
  * cluster.
@@ -35,7 +35,13 @@ export class ProduceAttempts {
   }
 
   /** Counts a batch, and takes back what an earlier attempt counted for the same records. Returns whether it is a part of a split batch. */
-  countLatestAttempt(flow: StoredFlow, log: StoredPartitionLog, event: Produced, outcome: Outcome, topicSerial: number): boolean {
+  countLatestAttempt(
+    clientTraffic: StoredTraffic,
+    log: StoredPartitionLog,
+    event: Produced,
+    outcome: Outcome,
+    topicSerial: number,
+  ): boolean {
     const { request, batches } = event;
     const previousAttempt = this.#retries.takeFailedAttempt(topicSerial, event);
     if (previousAttempt !== undefined) countAttempt(previousAttempt, SUBTRACT);
@@ -43,7 +49,7 @@ export class ProduceAttempts {
     // An unconfirmed attempt may have been written even though its retry is refused. In that case the unconfirmed attempt is put back into
     // the totals, instead of the retry.
     const staysUnconfirmed = previousAttempt?.outcome === 'unconfirmed' && outcome === 'refused';
-    const attempt = staysUnconfirmed ? previousAttempt : { flow, log, outcome, batches, time: secondsOf(request.sentAt) };
+    const attempt = staysUnconfirmed ? previousAttempt : { clientTraffic, log, outcome, batches, time: secondsOf(request.sentAt) };
 
     // A producer may split a batch that was refused as too large, and send the parts. All records of the large batch were counted as
     // refused, so each part subtracts its own records from that count.
@@ -70,8 +76,8 @@ function mayBeReplaced({ batches, errorCode }: Produced, outcome: Outcome): bool
   return outcome === 'refused' && errorFacts(PRODUCE, errorCode ?? 0).kind === 'retriable';
 }
 
-/** Adds an attempt to the counts of its flow and its partition, or subtracts it from them. */
-function countAttempt({ flow, log, outcome, batches, time }: Attempt, factor: CountFactor): void {
+/** Adds an attempt to the counts of its client and its partition, or subtracts it from them. */
+function countAttempt({ clientTraffic, log, outcome, batches, time }: Attempt, factor: CountFactor): void {
   log.recordsProduced ??= 0;
   log.bytesProduced ??= 0;
   log.recordsRefused ??= 0;
@@ -85,12 +91,12 @@ function countAttempt({ flow, log, outcome, batches, time }: Attempt, factor: Co
       break;
     case 'unconfirmed':
       log.recordsUnconfirmed += records;
-      flow.recordsUnconfirmed += records;
+      clientTraffic.recordsUnconfirmed += records;
       break;
     case 'refused':
       log.recordsRefused += records;
-      flow.recordsRefused += records;
+      clientTraffic.recordsRefused += records;
       break;
   }
-  if (outcome !== 'refused') countVolume(flow, time, batches, factor);
+  if (outcome !== 'refused') countVolume(clientTraffic, time, batches, factor);
 }

@@ -1,9 +1,9 @@
 import type { Instant } from '../../../contract/time.ts';
 import { MAX_TOPIC_NAMES } from '../../../limits.ts';
-import type { StoredFlow } from '../traffic/traffic-entries.ts';
+import type { StoredTraffic } from '../traffic/traffic-entries.ts';
 import type { Fetched } from '../traffic/traffic-events.ts';
 
-/** The most partitions kept for a flow, which is one client's reads of one topic. A match in one partition is enough to name the topic. */
+/** The most partitions kept for one client and topic. A match in one partition is enough to name the topic. */
 const SAMPLED_PARTITIONS = 8;
 
 /** The first offset that a consumer got from a partition, and the offset after the last one. */
@@ -20,12 +20,12 @@ interface FetchedRange {
  * name, so offset-names.ts compares the two to infer the name.
  */
 export class FetchedRanges {
-  readonly #byFlow = new Map<StoredFlow, FetchedRange[]>();
+  readonly #byClientTopic = new Map<StoredTraffic, FetchedRange[]>();
   #rangeCount = 0;
 
   /** Extends the range of the partition, or adds one if there is room. */
-  recordFetch(flow: StoredFlow, { request, partition, batches: { firstOffset: from, nextOffset: to } }: Fetched): void {
-    const ranges = this.of(flow);
+  recordFetch(clientTraffic: StoredTraffic, { request, partition, batches: { firstOffset: from, nextOffset: to } }: Fetched): void {
+    const ranges = this.of(clientTraffic);
     for (let i = 0; i < ranges.length; i++) {
       const range = ranges[i] as FetchedRange;
       if (range.partition !== partition) continue;
@@ -35,11 +35,11 @@ export class FetchedRanges {
     }
 
     if (ranges.length === SAMPLED_PARTITIONS || this.#rangeCount === MAX_TOPIC_NAMES) return;
-    this.#byFlow.set(flow, [...ranges, { partition, since: request.answeredAt, from, to }]);
+    this.#byClientTopic.set(clientTraffic, [...ranges, { partition, since: request.answeredAt, from, to }]);
     this.#rangeCount++;
   }
 
-  of(flow: StoredFlow): readonly FetchedRange[] {
-    return this.#byFlow.get(flow) ?? [];
+  of(clientTraffic: StoredTraffic): readonly FetchedRange[] {
+    return this.#byClientTopic.get(clientTraffic) ?? [];
   }
 }

@@ -10,7 +10,7 @@ import { itemsOf } from '../memory/small-index.ts';
 import type { Model } from '../model.ts';
 import type { Gauge } from '../statistics/gauge.ts';
 import { secondsOf } from '../statistics/series.ts';
-import type { StoredFlow } from '../traffic/traffic-entries.ts';
+import type { StoredTraffic } from '../traffic/traffic-entries.ts';
 
 /** A topic id and a name that may belong together. */
 interface Pair {
@@ -20,8 +20,8 @@ interface Pair {
 
 /** What one client did with the topics that lack a name or an id. */
 interface Consumer {
-  /** Its reads of the topics whose names are unknown, one flow for each topic id. */
-  readonly flows: readonly StoredFlow[];
+  /** Its reads of the topics whose names are unknown, one entry for each topic id. */
+  readonly traffic: readonly StoredTraffic[];
   /** Its commits and subscriptions under names whose ids are unknown. */
   readonly commits: readonly GroupOffset[];
   readonly subscribedNames: readonly string[];
@@ -59,8 +59,8 @@ export function inferTopicNames(model: Model): void {
 function consumersOfUnnamedTopics(model: Model): Consumer[] {
   const { traffic, topics, offsets, groups } = model;
   const unnamedTopics = [...traffic.topics()].filter(({ topic, isId }) => isId && topics.name(topic) === topic);
-  const consumerFlows = unnamedTopics.flatMap(({ flows }) => itemsOf(flows)).filter(({ role }) => role === 'consumer');
-  if (consumerFlows.length === 0) return [];
+  const consumerTraffic = unnamedTopics.flatMap(({ clients }) => itemsOf(clients)).filter(({ role }) => role === 'consumer');
+  if (consumerTraffic.length === 0) return [];
 
   // A commit belongs to the client of its group member, if it has one. The sender may be another client: in a transaction, a producer sends
   // the consumer's commits.
@@ -68,10 +68,10 @@ function consumersOfUnnamedTopics(model: Model): Consumer[] {
   const membersByClient = groupBy(groups.members(), ({ lastRequest }) => lastRequest.client);
 
   const consumers: Consumer[] = [];
-  for (const [client, flows] of groupBy(consumerFlows, ({ request }) => request.client)) {
+  for (const [client, traffic] of groupBy(consumerTraffic, ({ request }) => request.client)) {
     const commits = (commitsByClient.get(client) ?? []).filter(({ nameOrId, server }) => isNameWithoutId(model, nameOrId, server));
     const subscribedNames = (membersByClient.get(client) ?? []).flatMap((member) => subscribedNamesWithoutId(model, member));
-    if (flows.length * commits.length <= MAX_COMPARISONS) consumers.push({ flows, commits, subscribedNames });
+    if (traffic.length * commits.length <= MAX_COMPARISONS) consumers.push({ traffic, commits, subscribedNames });
   }
   return consumers;
 }
@@ -87,10 +87,10 @@ function isNameWithoutId({ offsets, topics }: Model, nameOrId: string, server: S
 
 /** The pairs in which an offset that was committed under the name is beyond the end of the id's log. */
 function refutedPairs({ traffic }: Model, consumer: Consumer): Pair[] {
-  return pairsWhere(consumer, (flow, { index: partitionIndex, committed }) => {
+  return pairsWhere(consumer, (clientTraffic, { index: partitionIndex, committed }) => {
     // Each server that served the partition has its own high watermark.
     const logEnds: { offset: number; time: number }[] = [];
-    for (const log of traffic.logsOf(flow.nameOrId, partitionIndex)) {
+    for (const log of traffic.logsOf(clientTraffic.nameOrId, partitionIndex)) {
       const { value, lastSeenAt } = log.highWatermark;
       if (lastSeenAt) logEnds.push({ offset: value ?? 0, time: secondsOf(lastSeenAt) });
     }
@@ -109,8 +109,8 @@ function lowestPossibleCommit(committed: Gauge, time: number): number {
 }
 
 function pairsByOffset({ fetchedRanges }: Model, consumer: Consumer): Pair[] {
-  return pairsWhere(consumer, (flow, { index: partitionIndex, committed }) => {
-    const range = fetchedRanges.of(flow).find(({ partition }) => partition === partitionIndex);
+  return pairsWhere(consumer, (clientTraffic, { index: partitionIndex, committed }) => {
+    const range = fetchedRanges.of(clientTraffic).find(({ partition }) => partition === partitionIndex);
     if (range === undefined) return false;
 
     // Offset 0 proves nothing, since every topic starts there.
@@ -118,30 +118,30 @@ function pairsByOffset({ fetchedRanges }: Model, consumer: Consumer): Pair[] {
   });
 }
 
-/** Tests each of a consumer's flows against each of its commits. */
-function pairsWhere({ flows, commits }: Consumer, test: (flow: StoredFlow, commit: GroupOffset) => boolean): Pair[] {
+/** Tests each topic that a consumer read against each of its commits. */
+function pairsWhere({ traffic, commits }: Consumer, test: (clientTraffic: StoredTraffic, commit: GroupOffset) => boolean): Pair[] {
   const pairs: Pair[] = [];
-  for (const flow of flows) {
-    for (const commit of commits) if (test(flow, commit)) pairs.push({ id: flow.nameOrId, name: commit.nameOrId });
+  for (const clientTraffic of traffic) {
+    for (const commit of commits) if (test(clientTraffic, commit)) pairs.push({ id: clientTraffic.nameOrId, name: commit.nameOrId });
   }
   return pairs;
 }
 
 /** Pairs a consumer's only unnamed id with its only name that lacks an id; null if it doesn't have exactly one of each. */
-function pairByElimination({ fetchedRanges }: Model, { flows, commits, subscribedNames }: Consumer): Pair | null {
+function pairByElimination({ fetchedRanges }: Model, { traffic, commits, subscribedNames }: Consumer): Pair | null {
   const names = new Set([...commits.map(({ nameOrId }) => nameOrId), ...subscribedNames]);
-  if (flows.length > 1 || names.size > 1) return null;
+  if (traffic.length > 1 || names.size > 1) return null;
 
-  const [flow] = flows;
+  const [clientTraffic] = traffic;
   const [name] = names;
-  if (flow === undefined || name === undefined) return null;
+  if (clientTraffic === undefined || name === undefined) return null;
 
-  const pair = { id: flow.nameOrId, name };
+  const pair = { id: clientTraffic.nameOrId, name };
   if (subscribedNames.length > 0) return pair;
 
   // Without a subscription, require a commit that follows fetched records with the same partition number. Otherwise the id may be an idle
   // topic, which librdkafka doesn't commit, and the name another topic that is read from a broker outside the capture.
-  for (const { partition, since } of fetchedRanges.of(flow)) {
+  for (const { partition, since } of fetchedRanges.of(clientTraffic)) {
     const partitionCommits = commits.filter(({ index }) => index === partition);
     if (partitionCommits.some(({ lastCommit }) => lastCommit !== null && isKnownBefore(since, lastCommit.sentAt))) return pair;
   }

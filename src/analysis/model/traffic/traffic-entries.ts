@@ -9,17 +9,17 @@ import { CoarseLatency } from '../statistics/coarse-latency.ts';
 import { Counter } from '../statistics/counter.ts';
 import { Gauge } from '../statistics/gauge.ts';
 import type { Resolution } from '../statistics/resolution.ts';
-import type { FlowRole } from './traffic-events.ts';
+import type { TrafficRole } from './traffic-events.ts';
 
-/** A flow: the totals of what one client wrote to one topic of one cluster, or read from that topic. */
-export interface StoredFlow {
-  readonly role: FlowRole;
-  /** A copy of `request.client.serial`, which speeds up finding the flow of each request. */
+/** The totals of what one client wrote to one topic of one cluster, or read from that topic. */
+export interface StoredTraffic {
+  readonly role: TrafficRole;
+  /** A copy of `request.client.serial`, which speeds up finding the entry of each request. */
   readonly clientSerial: number;
   /** The topic, as the messages give it. */
   readonly nameOrId: string;
   /**
-   * Placeholders for the resolved topic and group, which entities/ sets for each query. Copying all flows instead would nearly double the
+   * Placeholders for the resolved topic and group, which entities/ sets for each query. Copying all entries instead would nearly double the
    * memory.
    */
   topic: unknown;
@@ -71,7 +71,7 @@ export interface StoredFlow {
 export interface StoredPartitionLog {
   readonly nameOrId: string;
   readonly index: number;
-  /** The resolved topic and partition. entities/ writes them here for each query, as it does in a {@link StoredFlow}. */
+  /** The resolved topic and partition. entities/ writes them here for each query, as it does in a {@link StoredTraffic}. */
   topic: unknown;
   partition: unknown;
   readonly server: Server;
@@ -104,7 +104,7 @@ export interface StoredPartitionLog {
   history: LogHistory | null | undefined;
 }
 
-export function newFlow(request: RequestInfo, role: FlowRole, nameOrId: string, resolution: Resolution): StoredFlow {
+export function newTraffic(request: RequestInfo, role: TrafficRole, nameOrId: string, resolution: Resolution): StoredTraffic {
   return {
     role,
     clientSerial: request.client.serial,
@@ -170,11 +170,11 @@ export type CountFactor = typeof ADD | typeof SUBTRACT;
 export const ADD = 1;
 export const SUBTRACT = -1;
 
-export function countVolume(flow: StoredFlow, time: number, { records, bytes, count }: Batches, factor: CountFactor): void {
-  flow.records += factor * records;
-  flow.bytes += factor * bytes;
-  flow.batches += factor * count;
-  flow.volume.add(time, factor * records, factor * bytes);
+export function countVolume(clientTraffic: StoredTraffic, time: number, { records, bytes, count }: Batches, factor: CountFactor): void {
+  clientTraffic.records += factor * records;
+  clientTraffic.bytes += factor * bytes;
+  clientTraffic.batches += factor * count;
+  clientTraffic.volume.add(time, factor * records, factor * bytes);
 }
 
 /** A transaction that kept the last stable offset below the high watermark. Times are seconds since 1970. */

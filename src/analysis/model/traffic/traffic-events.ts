@@ -1,7 +1,7 @@
 import type { Batches } from '../../../protocol/decode/records/batch-headers.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 
-export type FlowRole = 'producer' | 'consumer' | 'follower';
+export type TrafficRole = 'producer' | 'consumer' | 'follower';
 
 /** What one exchange says about one partition. */
 export interface PartitionEvent {

@@ -1,4 +1,4 @@
-import { MAX_FLOWS, MAX_TRAFFIC_PARTITIONS } from '../../../limits.ts';
+import { MAX_CLIENT_TOPICS, MAX_TRAFFIC_PARTITIONS } from '../../../limits.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { isLongLived, oldestEndedQuarter, senderTextLength } from '../clients/clients.ts';
@@ -9,13 +9,13 @@ import type { Limits, PrioritizedEntry } from '../memory/store-limits.ts';
 import { STORE_NAMES } from '../memory/store-names.ts';
 import { Resolution } from '../statistics/resolution.ts';
 import type { Topics } from '../topics/topics.ts';
-import { newFlow, newLog, type StoredFlow, type StoredPartitionLog } from './traffic-entries.ts';
-import type { FlowRole, PartitionEvent } from './traffic-events.ts';
+import { newLog, newTraffic, type StoredPartitionLog, type StoredTraffic } from './traffic-entries.ts';
+import type { PartitionEvent, TrafficRole } from './traffic-events.ts';
 
-/** The estimated heap sizes of a `StoredFlow` and of a `StoredPartitionLog`. */
-const FLOW_BYTES = 1200;
+/** The estimated heap sizes of a `StoredTraffic` and of a `StoredPartitionLog`. */
+const TRAFFIC_BYTES = 1200;
 const LOG_BYTES = 700;
-/** What each distinct error code of a flow takes of the budget for flows. */
+/** What each distinct error code in a client's traffic takes of the budget for that traffic. */
 const ERROR_CODE_COST = 1;
 
 /** The traffic under one name or id of a topic. */
@@ -24,17 +24,17 @@ interface TopicTraffic {
   /** Whether `topic` is an id, and not a name. */
   isId: boolean;
   /** By the serial number of the client. */
-  flows: SmallIndex<StoredFlow>;
+  clients: SmallIndex<StoredTraffic>;
   /** By partition, one for each server. */
   logs: SmallIndex<StoredPartitionLog>;
-  /** The latest request that added a flow or a partition. */
+  /** The latest request that added a client or a partition. */
   request: RequestInfo;
 }
 
 /**
  * Stores the totals of Produce and Fetch in two kinds of entries:
  *
- * - A "flow" has the totals of one client and one topic, in one role: producer, consumer or follower.
+ * - A `StoredTraffic` has the totals of one client and one topic, in one role: producer, consumer or follower.
  * - A "log" has the totals and offsets of one partition at one server.
  *
  * Traffic for a topic id is stored under the topic's name if that is already known, and otherwise under the id. The name of a topic id and
@@ -48,7 +48,7 @@ interface TopicTraffic {
 export class TrafficTable extends Store {
   readonly resolution = new Resolution();
   readonly #topics = new Map<string, TopicTraffic>();
-  readonly #flowBudget = this.budget(STORE_NAMES.flows, MAX_FLOWS, FLOW_BYTES, () => this.#dropEndedFlows());
+  readonly #trafficBudget = this.budget(STORE_NAMES.clientTraffic, MAX_CLIENT_TOPICS, TRAFFIC_BYTES, () => this.#dropEndedTraffic());
   readonly #logBudget = this.budget(STORE_NAMES.partitionTraffic, MAX_TRAFFIC_PARTITIONS, LOG_BYTES, () => this.#dropUnusedTopics());
   protected readonly topicMetadata: Topics;
   #cachedKey = '';
@@ -87,38 +87,46 @@ export class TrafficTable extends Store {
     return this.#topics.get(topic)?.isId ?? false;
   }
 
-  /** Finds the flow of a request's client in one role, in the cluster of the request's server. */
-  protected findFlow({ client, server }: RequestInfo, role: FlowRole, topic: string): StoredFlow | undefined {
-    const flows = candidates(this.#findTopic(topic)?.flows, client.serial);
-    for (let i = 0; i < flows.length; i++) {
-      const flow = flows[i] as StoredFlow;
-      if (flow.role === role && flow.clientSerial === client.serial && this.#isInClusterOf(flow, server)) return flow;
+  /** Finds the traffic of a request's client in one role, in the cluster of the request's server. */
+  protected findTraffic({ client, server }: RequestInfo, role: TrafficRole, topic: string): StoredTraffic | undefined {
+    const traffic = candidates(this.#findTopic(topic)?.clients, client.serial);
+    for (let i = 0; i < traffic.length; i++) {
+      const clientTraffic = traffic[i] as StoredTraffic;
+      if (clientTraffic.role === role && clientTraffic.clientSerial === client.serial && this.#isInClusterOf(clientTraffic, server))
+        return clientTraffic;
     }
     return undefined;
   }
 
-  #isInClusterOf(flow: StoredFlow, server: Server): boolean {
-    if (!this.topicMetadata.hasSeveralClusters || flow.request.server === server) return true;
-    return this.topicMetadata.key(flow.nameOrId, flow.request.server) === this.topicMetadata.key(flow.nameOrId, server);
+  #isInClusterOf(clientTraffic: StoredTraffic, server: Server): boolean {
+    if (!this.topicMetadata.hasSeveralClusters || clientTraffic.request.server === server) return true;
+    return (
+      this.topicMetadata.key(clientTraffic.nameOrId, clientTraffic.request.server) ===
+      this.topicMetadata.key(clientTraffic.nameOrId, server)
+    );
   }
 
-  protected addFlow(request: RequestInfo, role: FlowRole, topic: string, isId: boolean): StoredFlow | null {
-    if (!this.#reserve(this.#flowBudget, flowCost(request, topic), { request, topic })) return null;
+  protected addTraffic(request: RequestInfo, role: TrafficRole, topic: string, isId: boolean): StoredTraffic | null {
+    if (!this.#reserve(this.#trafficBudget, trafficCost(request, topic), { request, topic })) return null;
 
     const topicTraffic = this.#ensureTopic(topic, request);
-    const flow = newFlow(request, role, topicTraffic.topic, this.resolution);
+    const clientTraffic = newTraffic(request, role, topicTraffic.topic, this.resolution);
     const wasResolvedToName = topicTraffic.topic !== topic;
     topicTraffic.isId = isId && !wasResolvedToName;
-    topicTraffic.flows = withItem(topicTraffic.flows, flow, ({ clientSerial }) => clientSerial);
-    return flow;
+    topicTraffic.clients = withItem(topicTraffic.clients, clientTraffic, ({ clientSerial }) => clientSerial);
+    return clientTraffic;
   }
 
-  recordError(flow: StoredFlow, errorCode: number): void {
-    const isNewCode = !flow.errors?.has(errorCode);
-    if (isNewCode && !this.#reserve(this.#flowBudget, ERROR_CODE_COST, { request: flow.request, topic: flow.nameOrId })) return;
+  recordError(clientTraffic: StoredTraffic, errorCode: number): void {
+    const isNewCode = !clientTraffic.errors?.has(errorCode);
+    if (
+      isNewCode &&
+      !this.#reserve(this.#trafficBudget, ERROR_CODE_COST, { request: clientTraffic.request, topic: clientTraffic.nameOrId })
+    )
+      return;
 
-    flow.errors ??= new Map();
-    flow.errors.set(errorCode, (flow.errors.get(errorCode) ?? 0) + 1);
+    clientTraffic.errors ??= new Map();
+    clientTraffic.errors.set(errorCode, (clientTraffic.errors.get(errorCode) ?? 0) + 1);
   }
 
   /** Like {@link logOf}, but adds the entry if there is none. Null if the limit has been reached. */
@@ -152,7 +160,7 @@ export class TrafficTable extends Store {
     let topicTraffic = this.#findTopic(nameOrId);
     if (topicTraffic === undefined) {
       const topic = this.topicMetadata.name(nameOrId);
-      topicTraffic = { topic, isId: false, flows: NO_ITEMS, logs: NO_ITEMS, request };
+      topicTraffic = { topic, isId: false, clients: NO_ITEMS, logs: NO_ITEMS, request };
       this.#topics.set(topic, topicTraffic);
     }
     topicTraffic.request = request;
@@ -164,17 +172,17 @@ export class TrafficTable extends Store {
     return budget.take(cost, this.limits.priorityOf(entry));
   }
 
-  /** Drops the oldest quarter of the flows whose clients have disconnected. */
-  #dropEndedFlows(): void {
-    const allFlows = [...this.topics()].flatMap(({ flows }) => itemsOf(flows));
-    const droppedFlows = oldestEndedQuarter(this.limits, allFlows, ({ request, nameOrId }) => ({ request, topic: nameOrId }));
-    if (droppedFlows.size === 0) return;
+  /** Drops the oldest quarter of the entries whose clients have disconnected. */
+  #dropEndedTraffic(): void {
+    const allTraffic = [...this.topics()].flatMap(({ clients }) => itemsOf(clients));
+    const droppedTraffic = oldestEndedQuarter(this.limits, allTraffic, ({ request, nameOrId }) => ({ request, topic: nameOrId }));
+    if (droppedTraffic.size === 0) return;
 
-    for (const flow of droppedFlows) this.#releaseFlow(flow);
+    for (const clientTraffic of droppedTraffic) this.#releaseTraffic(clientTraffic);
     for (const topicTraffic of this.topics()) {
-      const keptFlows = itemsOf(topicTraffic.flows).filter((flow) => !droppedFlows.has(flow));
-      topicTraffic.flows = buildIndex(keptFlows, ({ clientSerial }) => clientSerial);
-      const isEmpty = keptFlows.length === 0 && topicTraffic.logs === NO_ITEMS;
+      const keptTraffic = itemsOf(topicTraffic.clients).filter((each) => !droppedTraffic.has(each));
+      topicTraffic.clients = buildIndex(keptTraffic, ({ clientSerial }) => clientSerial);
+      const isEmpty = keptTraffic.length === 0 && topicTraffic.logs === NO_ITEMS;
       if (isEmpty) this.#dropTopic(topicTraffic);
     }
   }
@@ -186,7 +194,7 @@ export class TrafficTable extends Store {
   }
 
   #dropTopic(topicTraffic: TopicTraffic): void {
-    for (const flow of itemsOf(topicTraffic.flows)) this.#releaseFlow(flow);
+    for (const clientTraffic of itemsOf(topicTraffic.clients)) this.#releaseTraffic(clientTraffic);
     this.#releaseLogs(topicTraffic);
     this.#topics.delete(topicTraffic.topic);
     this.#cachedTraffic = undefined;
@@ -199,20 +207,18 @@ export class TrafficTable extends Store {
     this.#logBudget.releaseDropped(cost, logCount, this.limits.priorityOf(topicTraffic));
   }
 
-  /**
-   * Frees what `addFlow` and `recordError` reserved for a flow. Each of the flow's requests is reported to the user as a dropped result.
-   */
-  #releaseFlow({ request, nameOrId: topic, requests, errors }: StoredFlow): void {
-    const cost = flowCost(request, topic) + ERROR_CODE_COST * (errors?.size ?? 0);
-    this.#flowBudget.releaseDropped(cost, requests, this.limits.priorityOf({ request, topic }));
+  /** Frees what `addTraffic` and `recordError` reserved. Each of the entry's requests is reported to the user as a dropped result. */
+  #releaseTraffic({ request, nameOrId: topic, requests, errors }: StoredTraffic): void {
+    const cost = trafficCost(request, topic) + ERROR_CODE_COST * (errors?.size ?? 0);
+    this.#trafficBudget.releaseDropped(cost, requests, this.limits.priorityOf({ request, topic }));
   }
 }
 
-function flowCost(request: RequestInfo, topic: string): number {
+function trafficCost(request: RequestInfo, topic: string): number {
   return costInEntries(topic.length + senderTextLength(request));
 }
 
 /** Whether one of a topic's clients is connected, or keeps reconnecting. */
-function hasLongLivedClient({ flows }: TopicTraffic): boolean {
-  return itemsOf(flows).some(({ request }) => isLongLived(request.client));
+function hasLongLivedClient({ clients }: TopicTraffic): boolean {
+  return itemsOf(clients).some(({ request }) => isLongLived(request.client));
 }

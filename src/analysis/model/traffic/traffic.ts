@@ -8,8 +8,8 @@ import { addMarker, addSkipped } from '../consumers/skipped-offsets.ts';
 import { ProduceAttempts } from '../producers/produce-attempts.ts';
 import { secondsOf } from '../statistics/series.ts';
 import { recordLastStableOffset, recordLogStart, recordOffset } from './reported-offsets.ts';
-import { ADD, countVolume, type StoredFlow, type StoredPartitionLog } from './traffic-entries.ts';
-import type { Fetched, FlowRole, Produced, Watermarks } from './traffic-events.ts';
+import { ADD, countVolume, type StoredPartitionLog, type StoredTraffic } from './traffic-entries.ts';
+import type { Fetched, Produced, TrafficRole, Watermarks } from './traffic-events.ts';
 import { TrafficTable } from './traffic-table.ts';
 
 export const ACKS_ALL = -1;
@@ -18,43 +18,38 @@ const NO_APPEND_TIME = -1;
 /** Once all logs together hold this many transaction markers, a new marker replaces the oldest one of its log. */
 const MAX_MARKERS = MAX_TRAFFIC_PARTITIONS;
 
-/**
- * Counts Produce and Fetch in the two kinds of entries of a {@link TrafficTable}:
- *
- * - A "flow" has the totals of one client and one topic, in one role: producer, consumer or follower.
- * - A "log" has the totals and offsets of one partition at one server.
- */
+/** Counts Produce and Fetch in a {@link TrafficTable}. A "log" has the totals and offsets of one partition at one server. */
 export class Traffic extends TrafficTable {
-  /** Whether to record the latency of each Fetch, once for each topic that it names. Only the commands that print flows need it. */
+  /** Whether to record the latency of each Fetch, once for each topic that it names. Only the commands that print it need it. */
   measuresFetchLatency = false;
   readonly #attempts = new ProduceAttempts();
   /** How many offsets of transaction markers all logs hold together. */
   #markerCount = 0;
 
   /**
-   * Records that a request or its response names a topic. Returns the flow in which to count the topic's partitions; null if the budget is
+   * Records that a request or its response names a topic. Returns the entry in which to count the topic's partitions; null if the budget is
    * used up. `latencyNanos` is NaN if the request has no whole response.
    */
-  recordRequest(request: RequestInfo, role: FlowRole, topic: string, isId: boolean, latencyNanos: number): StoredFlow | null {
-    const existingFlow = this.findFlow(request, role, topic);
+  recordRequest(request: RequestInfo, role: TrafficRole, topic: string, isId: boolean, latencyNanos: number): StoredTraffic | null {
+    const existingTraffic = this.findTraffic(request, role, topic);
     // A request and its response may both name the topic, but the exchange counts once.
-    const isAlreadyCounted = existingFlow?.request === request;
-    if (isAlreadyCounted) return existingFlow;
+    const isAlreadyCounted = existingTraffic?.request === request;
+    if (isAlreadyCounted) return existingTraffic;
 
-    const flow = existingFlow ?? this.addFlow(request, role, topic, isId);
-    if (flow === null) return null;
+    const clientTraffic = existingTraffic ?? this.addTraffic(request, role, topic, isId);
+    if (clientTraffic === null) return null;
 
     // Answered requests are recorded in order. An unanswered one may be recorded after newer ones, when its connection ends.
-    const isLatest = request.responseState === 'answered' || isAfter(request.answeredAt, flow.request.answeredAt);
-    if (isLatest) flow.request = request;
-    if (isBefore(request.sentAt, flow.first)) flow.first = request.sentAt;
-    flow.principal = request.principal ?? flow.principal;
-    flow.requests++;
+    const isLatest = request.responseState === 'answered' || isAfter(request.answeredAt, clientTraffic.request.answeredAt);
+    if (isLatest) clientTraffic.request = request;
+    if (isBefore(request.sentAt, clientTraffic.first)) clientTraffic.first = request.sentAt;
+    clientTraffic.principal = request.principal ?? clientTraffic.principal;
+    clientTraffic.requests++;
 
     const hasWholeResponse = latencyNanos >= 0;
-    flow.hasResponse ||= hasWholeResponse;
-    if (role === 'producer' || this.measuresFetchLatency) flow.latency.add(latencyNanos);
-    return flow;
+    clientTraffic.hasResponse ||= hasWholeResponse;
+    if (role === 'producer' || this.measuresFetchLatency) clientTraffic.latency.add(latencyNanos);
+    return clientTraffic;
   }
 
   /**
@@ -62,32 +57,32 @@ export class Traffic extends TrafficTable {
    *
    * Returns whether the producer split this batch from one that was refused as too large.
    */
-  recordProduce(flow: StoredFlow, log: StoredPartitionLog | null, event: Produced, appendTime: number | null): boolean {
+  recordProduce(clientTraffic: StoredTraffic, log: StoredPartitionLog | null, event: Produced, appendTime: number | null): boolean {
     const { request, acks, batches, errorCode } = event;
-    flow.acks = acks;
-    flow.codecs |= batches.codecs;
-    if (errorCode) this.recordError(flow, errorCode);
-    if (batches.problem !== null) flow.uncounted++;
+    clientTraffic.acks = acks;
+    clientTraffic.codecs |= batches.codecs;
+    if (errorCode) this.recordError(clientTraffic, errorCode);
+    if (batches.problem !== null) clientTraffic.uncounted++;
     if (log === null || batches.count === 0) return false;
 
     const outcome = outcomeOf(errorCode);
-    if (outcome === 'refused') flow.recordsInRefusedAttempts += batches.records;
+    if (outcome === 'refused') clientTraffic.recordsInRefusedAttempts += batches.records;
     const isAnsweredWithoutError = errorCode === 0;
     if (isAnsweredWithoutError) {
       recordLogStart(log, request, event.logStartOffset);
-      recordLargestBatch(flow, event);
+      recordLargestBatch(clientTraffic, event);
       log.timestampType = timestampTypeOf(batches, appendTime) ?? log.timestampType;
     }
 
     // A duplicate is another copy of an idempotent batch that has been counted as accepted. The broker writes such a batch only once.
-    const topicSerial = this.topicMetadata.ensureSerial(flow.nameOrId, request.server);
+    const topicSerial = this.topicMetadata.ensureSerial(clientTraffic.nameOrId, request.server);
     const isDuplicate = this.#attempts.trackDuplicate(topicSerial, event, outcome);
     if (isDuplicate) {
-      if (outcome === 'accepted') flow.recordsDeduplicated += batches.records;
+      if (outcome === 'accepted') clientTraffic.recordsDeduplicated += batches.records;
       return false;
     }
 
-    const isPartOfSplit = this.#attempts.countLatestAttempt(flow, log, event, outcome, topicSerial);
+    const isPartOfSplit = this.#attempts.countLatestAttempt(clientTraffic, log, event, outcome, topicSerial);
     // With acks=0 the broker sends no response, so the batch is assumed to be written.
     if (outcome === 'accepted' || acks === 0) log.lastProduce = request;
     if (isAnsweredWithoutError) this.#inferHighWatermark(log, event);
@@ -100,23 +95,23 @@ export class Traffic extends TrafficTable {
   }
 
   /** Counts one partition of a Fetch response. Returns its entry; null after an error, or if the limit has been reached. */
-  recordFetch(flow: StoredFlow, event: Fetched): StoredPartitionLog | null {
+  recordFetch(clientTraffic: StoredTraffic, event: Fetched): StoredPartitionLog | null {
     const { errorCode, batches } = event;
     if (errorCode !== 0) {
-      this.recordError(flow, errorCode);
+      this.recordError(clientTraffic, errorCode);
       return null;
     }
 
-    flow.codecs |= batches.codecs;
-    if (batches.problem !== null) flow.uncounted++;
-    if (batches.bytes > 0) countVolume(flow, secondsOf(event.request.answeredAt), batches, ADD);
+    clientTraffic.codecs |= batches.codecs;
+    if (batches.problem !== null) clientTraffic.uncounted++;
+    if (batches.bytes > 0) countVolume(clientTraffic, secondsOf(event.request.answeredAt), batches, ADD);
 
     const log = this.recordWatermarks(event);
     if (log === null) return null;
 
     recordFetchedTimestampType(log, batches);
 
-    if (flow.role === 'follower') log.bytesReplicated = (log.bytesReplicated ?? 0) + batches.bytes;
+    if (clientTraffic.role === 'follower') log.bytesReplicated = (log.bytesReplicated ?? 0) + batches.bytes;
     else log.bytesConsumed = (log.bytesConsumed ?? 0) + batches.bytes;
     return log;
   }
@@ -165,10 +160,10 @@ export class Traffic extends TrafficTable {
   }
 }
 
-function recordLargestBatch(flow: StoredFlow, { request, batches }: Produced): void {
-  const largestBytes = flow.largestAccepted?.bytes ?? 0;
+function recordLargestBatch(clientTraffic: StoredTraffic, { request, batches }: Produced): void {
+  const largestBytes = clientTraffic.largestAccepted?.bytes ?? 0;
   // `batches.bytes` is a total, so it is the size of a batch only if there is just one.
-  if (batches.count === 1 && batches.bytes > largestBytes) flow.largestAccepted = { bytes: batches.bytes, at: request.sentAt };
+  if (batches.count === 1 && batches.bytes > largestBytes) clientTraffic.largestAccepted = { bytes: batches.bytes, at: request.sentAt };
 }
 
 function recordFetchedTimestampType(log: StoredPartitionLog, { isLogAppendTime }: Batches): void {

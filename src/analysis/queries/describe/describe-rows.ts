@@ -77,8 +77,8 @@ function* trafficRows(facts: ScopeFacts, { topics, groups, clients }: Subjects):
   const senders = new Set(clients.map(({ id, host }) => `${hostText(host)} ${id}`));
 
   const chosenClients = new Set(clients);
-  const clientFlows = facts.flows.filter(({ request }) => chosenClients.has(request.client));
-  const clientGroupIds = new Set(clientFlows.flatMap((flow) => facts.groupsOf(flow)).map(({ id }) => id));
+  const trafficOfClients = facts.traffic.filter(({ request }) => chosenClients.has(request.client));
+  const clientGroupIds = new Set(trafficOfClients.flatMap((each) => facts.groupsOf(each)).map(({ id }) => id));
 
   const isChosen = (row: TrafficRow) => {
     if (row.topic !== null && topicNames.has(row.topic)) return true;

@@ -96,7 +96,7 @@ function generalCaveats(facts: ScopeFacts): Message[] {
 
 /** Why the counts of the whole capture may be incomplete, or under a wrong name. */
 export function trafficCaveats(facts: ScopeFacts): Sentences {
-  return [...clusterCaveats(facts, facts.serverUsages), damageCaveat(facts.damagedUsages), ...inferredNameCaveats(facts.flows)];
+  return [...clusterCaveats(facts, facts.serverUsages), damageCaveat(facts.damagedUsages), ...inferredNameCaveats(facts.traffic)];
 }
 
 /** `3 topics`, `1 group` and so on, for the kinds of which there are any. */

@@ -4,7 +4,7 @@ import { isCaveat } from '../../../contract/findings.ts';
 import { affectedIn } from '../../findings/affected.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
 import type { RenderedFinding } from '../shared/findings/finding-rows.ts';
-import { ANY_SUBJECT, flowsAbout, indexedLookup, offsetsAbout } from '../shared/lookups.ts';
+import { ANY_SUBJECT, indexedLookup, offsetsAbout, trafficAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { lookupKeysOf, type Subjects } from '../shared/subjects.ts';
 import { activityOf } from './clients/client-work.ts';
@@ -33,7 +33,7 @@ export function findingsAbout(facts: ScopeFacts, subjects: Subjects): readonly R
   const names = [...lookupKeysOf({ ...subjects, clients, groups }), ...servers, ...clients.map(({ id }) => idKey(id))];
 
   const groupTopics = subjects.groups.flatMap((group) =>
-    topicsOfGroup(facts, group, flowsAbout(facts, [group]), offsetsAbout(facts, [group])),
+    topicsOfGroup(facts, group, trafficAbout(facts, [group]), offsetsAbout(facts, [group])),
   );
   const coordinators = subjects.groups.flatMap((group) => coordinatorsOf(facts, group));
   const dependencies = lookupKeysOf({ topics: [...activity.topics, ...groupTopics], brokers: coordinators });

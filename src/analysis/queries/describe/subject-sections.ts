@@ -1,4 +1,4 @@
-// The lists of topics, groups and brokers. A "flow" is what one client wrote to one topic, or read from it.
+// The lists of topics, groups and brokers.
 
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
@@ -8,33 +8,33 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { type Broker, brokerAt, hasSeveralClusters } from '../../entities/brokers/brokers.ts';
 import { topicsByGroup } from '../../entities/groups/assignments.ts';
 import type { Group } from '../../entities/groups/groups.ts';
-import type { Flow, Topic } from '../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Topic } from '../../entities/topics/topics.ts';
 import { blindSpotOf } from '../../inference/capture/blind-spots.ts';
 import type { Member } from '../../model/groups/members.ts';
 import * as say from '../../names/say.ts';
 import { type Lag, lagColumns, lagOver } from '../shared/consumers/group-lag.ts';
 import type { Offset } from '../shared/consumers/offset-lag.ts';
 import { isOutOfSight } from '../shared/groups/member-states.ts';
-import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
+import { offsetsAbout, trafficAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import { listOf, name, sizeCell, topicName } from '../shared/tables/cells.ts';
 import { countOrLowerBound, type Quantity, quantityColumn } from '../shared/tables/quantity.ts';
 import { table } from '../shared/tables/table.ts';
 import { type Column, prefixedWith } from '../shared/tables/table-column.ts';
 import { ABNORMAL_WEIGHT } from '../shared/tables/table-rows.ts';
-import { volumeOf } from '../shared/traffic/flow-counts.ts';
+import { volumeOf } from '../shared/traffic/traffic-counts.ts';
 import { volumeColumns } from './requests/request-sections.ts';
 
 const NOT_FOUND = message`"Not found": a broker answered that it has no such topic, and no response lists the topic's partitions or configs`;
 
 /** Topics without traffic are only counted, unless there are no others or the page is printed in full. */
 export function topicSection(facts: ScopeFacts, topics: readonly Topic[]): Section {
-  const flowsByTopic = groupBy(facts.flows, ({ topic }) => topic);
-  const flowsOf = (topic: Topic) => flowsByTopic.get(topic) ?? [];
-  const bytesOf = (topic: Topic) => sumOf(flowsOf(topic), ({ bytes }) => bytes);
+  const trafficByTopic = groupBy(facts.traffic, ({ topic }) => topic);
+  const trafficOf = (topic: Topic) => trafficByTopic.get(topic) ?? [];
+  const bytesOf = (topic: Topic) => sumOf(trafficOf(topic), ({ bytes }) => bytes);
 
-  const busyTopics = topics.filter((topic) => flowsByTopic.has(topic));
-  const idleTopics = topics.filter((topic) => !flowsByTopic.has(topic));
+  const busyTopics = topics.filter((topic) => trafficByTopic.has(topic));
+  const idleTopics = topics.filter((topic) => !trafficByTopic.has(topic));
   const omitsIdleTopics = busyTopics.length > 0 && !facts.isFull;
   const listedTopics = omitsIdleTopics ? busyTopics : topics;
   const missingTopics = topicsNotFound(facts);
@@ -47,11 +47,11 @@ export function topicSection(facts: ScopeFacts, topics: readonly Topic[]): Secti
     [
       { heading: 'topic', of: (topic) => message`${topicName(topic)}${isMissing(topic) ? ' (not found)' : ''}`, isName: true },
       clusterColumn(facts),
-      { heading: 'requests', of: (topic) => (flowsByTopic.has(topic) ? sumOf(flowsOf(topic), ({ requests }) => requests) : null) },
-      quantityColumn(facts, 'records in', (topic: Topic) => volumeOf(facts, flowsOf(topic), 'producer', 'records')),
-      quantityColumn(facts, 'bytes in', (topic: Topic) => volumeOf(facts, flowsOf(topic), 'producer', 'bytes'), sizeCell),
-      quantityColumn(facts, 'records out', (topic: Topic) => volumeOf(facts, flowsOf(topic), 'consumer', 'records')),
-      quantityColumn(facts, 'bytes out', (topic: Topic) => volumeOf(facts, flowsOf(topic), 'consumer', 'bytes'), sizeCell),
+      { heading: 'requests', of: (topic) => (trafficByTopic.has(topic) ? sumOf(trafficOf(topic), ({ requests }) => requests) : null) },
+      quantityColumn(facts, 'records in', (topic: Topic) => volumeOf(facts, trafficOf(topic), 'producer', 'records')),
+      quantityColumn(facts, 'bytes in', (topic: Topic) => volumeOf(facts, trafficOf(topic), 'producer', 'bytes'), sizeCell),
+      quantityColumn(facts, 'records out', (topic: Topic) => volumeOf(facts, trafficOf(topic), 'consumer', 'records')),
+      quantityColumn(facts, 'bytes out', (topic: Topic) => volumeOf(facts, trafficOf(topic), 'consumer', 'bytes'), sizeCell),
       { ...quantityColumn(facts, 'partitions', (topic: Topic) => facts.partitionCountOf(topic)), omitIfNarrow: true },
     ],
     {
@@ -82,7 +82,7 @@ function idleTopicsNote({ model }: ScopeFacts, topics: readonly Topic[]): Messag
 interface GroupRow extends Lag {
   readonly group: Group;
   readonly clusterId: string | null;
-  readonly flows: readonly Flow[];
+  readonly traffic: readonly ClientTopicTraffic[];
   readonly topics: readonly Topic[];
   readonly members: readonly Member[];
   readonly isInTrouble: boolean;
@@ -96,7 +96,7 @@ export function groupSection(facts: ScopeFacts, groups: readonly Group[], pageTo
   const rows = groupRowsOf(facts, groups, pageTopic);
   const isOverview = pageTopic === undefined;
   const isOfGroup = true;
-  const readVolume = ({ flows }: GroupRow, unit: 'records' | 'bytes') => volumeOf(facts, flows, 'consumer', unit, isOfGroup);
+  const readVolume = ({ traffic }: GroupRow, unit: 'records' | 'bytes') => volumeOf(facts, traffic, 'consumer', unit, isOfGroup);
 
   return table(
     facts,
@@ -124,14 +124,14 @@ export function groupSection(facts: ScopeFacts, groups: readonly Group[], pageTo
 function groupRowsOf(facts: ScopeFacts, groups: readonly Group[], pageTopic: Topic | undefined): GroupRow[] {
   const offsetsByGroup = groupBy(pageTopic ? offsetsAbout(facts, [pageTopic]) : facts.offsets, ({ group }) => group);
   const rows = groups.map((group) => {
-    const flows = flowsAbout(facts, [group]);
+    const traffic = trafficAbout(facts, [group]);
     const offsets = offsetsByGroup.get(group) ?? [];
-    const topics = topicsOfGroup(facts, group, flows, offsets).filter((topic) => pageTopic === undefined || topic === pageTopic);
+    const topics = topicsOfGroup(facts, group, traffic, offsets).filter((topic) => pageTopic === undefined || topic === pageTopic);
     const members = facts.membersOf(group);
     return {
       group,
       clusterId: group.clusterId,
-      flows,
+      traffic,
       topics,
       members,
       isInTrouble: facts.lag.isInTrouble(group, pageTopic),
@@ -142,8 +142,13 @@ function groupRowsOf(facts: ScopeFacts, groups: readonly Group[], pageTopic: Top
 }
 
 /** The topics that a group reads or has offsets in, and those that its members name. */
-export function topicsOfGroup({ model }: ScopeFacts, group: Group, flows: readonly Flow[], offsets: readonly Offset[]): Topic[] {
-  const usedTopics = [...flows, ...offsets].map(({ topic }) => topic);
+export function topicsOfGroup(
+  { model }: ScopeFacts,
+  group: Group,
+  traffic: readonly ClientTopicTraffic[],
+  offsets: readonly Offset[],
+): Topic[] {
+  const usedTopics = [...traffic, ...offsets].map(({ topic }) => topic);
   const memberTopics = topicsByGroup(model).get(group) ?? [];
   return [...new Set([...usedTopics, ...memberTopics])];
 }
@@ -161,8 +166,8 @@ function presentMemberCount(facts: ScopeFacts, members: readonly Member[]): Quan
  * A long table keeps the groups in trouble, and then those that are furthest behind: by their lag, plus what was written since the lag was
  * measured. The extra 1 breaks ties in favour of groups that were reading.
  */
-function weightOfGroup({ lag, writtenSince, flows, isInTrouble }: GroupRow): number {
-  return (isInTrouble ? ABNORMAL_WEIGHT : 0) + (lag?.value ?? 0) + writtenSince + (flows.length > 0 ? 1 : 0);
+function weightOfGroup({ lag, writtenSince, traffic, isInTrouble }: GroupRow): number {
+  return (isInTrouble ? ABNORMAL_WEIGHT : 0) + (lag?.value ?? 0) + writtenSince + (traffic.length > 0 ? 1 : 0);
 }
 
 export function brokerSection(facts: ScopeFacts, brokers: readonly Broker[]): Section {

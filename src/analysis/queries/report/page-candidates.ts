@@ -65,7 +65,7 @@ function weighSubjects(facts: ScopeFacts): WeightOf {
     for (const subject of subjects) weights.set(subject, (weights.get(subject) ?? 0) + weight);
   };
 
-  for (const flow of facts.flows) addWeight([flow.topic, ...facts.groupsOf(flow)], flow.bytes);
+  for (const clientTraffic of facts.traffic) addWeight([clientTraffic.topic, ...facts.groupsOf(clientTraffic)], clientTraffic.bytes);
   for (const { request, requests } of facts.usages) addWeight([request.client, brokerAt(facts.model, request.server)], requests);
   return (subjects) => sumOf(subjects, (subject) => weights.get(subject) ?? 0);
 }

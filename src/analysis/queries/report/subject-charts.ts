@@ -1,7 +1,7 @@
 import type { Chart } from '../../../wording/report.ts';
 import type { ChartActivity } from '../../model/traffic/activity.ts';
 import { isOfConsumerGroup } from '../shared/consumers/offset-lag.ts';
-import { flowsAbout, offsetsAbout } from '../shared/lookups.ts';
+import { offsetsAbout, trafficAbout } from '../shared/lookups.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';
 import { latencyChart } from './brokers.ts';
@@ -24,14 +24,14 @@ export function subjectCharts(
   const { topics, groups, clients, brokers } = subjects;
   if (brokers.length > 0) return latencyChart(context, activity, ({ subject }) => subject === label.subject);
 
-  const flows = flowsAbout(facts, [...topics, ...groups, ...clients]);
+  const traffic = trafficAbout(facts, [...topics, ...groups, ...clients]);
   const offsets = offsetsAbout(facts, [...topics, ...groups]).filter(isOfConsumerGroup);
   const split = topics.length > 0 ? perUser : perTopic;
   const charts: Chart[] = [];
 
   // A group's members may also write, but not as part of the group.
-  if (groups.length === 0) charts.push(...recordsChart(context, 'producer', flows, split));
-  charts.push(...recordsChart(context, 'consumer', flows, split), ...lagChart(context, offsets, split));
+  if (groups.length === 0) charts.push(...recordsChart(context, 'producer', traffic, split));
+  charts.push(...recordsChart(context, 'consumer', traffic, split), ...lagChart(context, offsets, split));
 
   // DescribeConfigs requests are counted by client id, so a host's page can't have that chart.
   if (label.subject.startsWith('client ')) {

@@ -1,16 +1,16 @@
-// The report's charts and table of traffic. Their items are flows (one client's writes or reads of one topic) and committed offsets.
-// `perTopic` groups the items into one line for each topic, and `perUser` into one line for each consumer group or application.
+// The report's charts and table of traffic. Their items are the clients' traffic and committed offsets. `perTopic` groups the items into
+// one line for each topic, and `perUser` into one line for each consumer group or application.
 
 import { maxOf, sumOf } from '../../../base/collections.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { typed } from '../../../wording/message.ts';
 import type { Chart, Series, TopicTraffic, Values } from '../../../wording/report.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/consumers/offsets.ts';
-import type { Flow } from '../../entities/topics/topics.ts';
+import type { ClientTopicTraffic } from '../../entities/topics/topics.ts';
 import { isWithoutCommit, uncommittedCount } from '../../inference/consumers/group-partitions.ts';
 import { knownLagSums } from '../../inference/consumers/lag/lag-coverage.ts';
 import type { ReportContext } from './context.ts';
-import { isFlow, perTopic, perUser, type Split, type TrafficItem, type TrafficLine } from './traffic-lines.ts';
+import { isTraffic, perTopic, perUser, type Split, type TrafficItem, type TrafficLine } from './traffic-lines.ts';
 
 /** The number of table lines for the producers and consumers of all topics together. */
 const CLIENT_LINES = 4 * MAX_REPORT_ROWS;
@@ -24,20 +24,25 @@ const MAX_TOPIC_NAMES = 4 * MAX_REPORT_ROWS;
  * topic that was only read, and so is missing from the first chart.
  */
 export function throughputChart(context: ReportContext): Chart[] {
-  const { flows } = context.traffic;
-  const producedCharts = recordsChart(context, 'producer', flows, perTopic);
+  const { traffic } = context.traffic;
+  const producedCharts = recordsChart(context, 'producer', traffic, perTopic);
 
-  const writtenTopics = new Set(flowsIn(flows, 'producer').map(({ topic }) => topic));
-  const readsWithoutWrites = flowsIn(flows, 'consumer').filter(({ topic, records }) => records > 0 && !writtenTopics.has(topic));
+  const writtenTopics = new Set(trafficIn(traffic, 'producer').map(({ topic }) => topic));
+  const readsWithoutWrites = trafficIn(traffic, 'consumer').filter(({ topic, records }) => records > 0 && !writtenTopics.has(topic));
   const lacksProblemTopic = readsWithoutWrites.some(({ topic }) => context.isFeatured(context.topicLabel(topic).subject));
   if (producedCharts.length > 0 && !lacksProblemTopic) return producedCharts;
 
-  return [...producedCharts, ...recordsChart(context, 'consumer', flows, perTopic)];
+  return [...producedCharts, ...recordsChart(context, 'consumer', traffic, perTopic)];
 }
 
-export function recordsChart(context: ReportContext, role: 'producer' | 'consumer', flows: readonly Flow[], split: Split): Chart[] {
-  const activeFlows = flowsIn(flows, role).filter(({ records, recordsRefused }) => records + recordsRefused > 0);
-  const lines = split(context, activeFlows).map(({ name, subject, weight, items }) => ({
+export function recordsChart(
+  context: ReportContext,
+  role: 'producer' | 'consumer',
+  traffic: readonly ClientTopicTraffic[],
+  split: Split,
+): Chart[] {
+  const activeTraffic = trafficIn(traffic, role).filter(({ records, recordsRefused }) => records + recordsRefused > 0);
+  const lines = split(context, activeTraffic).map(({ name, subject, weight, items }) => ({
     name,
     subject,
     weight,
@@ -57,9 +62,9 @@ export function lagChart(context: ReportContext, offsets = context.traffic.lags,
 
 /** The table of topics, each with its producers and consumers. */
 export function topicTraffic(context: ReportContext): TopicTraffic[] {
-  const { flows, lags } = context.traffic;
-  const clientFlows = flows.filter(({ role }) => role !== 'follower');
-  const rankedTopics = context.ranked(perTopic(context, [...clientFlows, ...lags]));
+  const { traffic, lags } = context.traffic;
+  const trafficOfClients = traffic.filter(({ role }) => role !== 'follower');
+  const rankedTopics = context.ranked(perTopic(context, [...trafficOfClients, ...lags]));
   const topicLines = context.takeAndCountOmitted(rankedTopics, MAX_REPORT_ROWS, 'topic');
 
   // All cells get an equal part of the table's lines.
@@ -71,8 +76,8 @@ export function topicTraffic(context: ReportContext): TopicTraffic[] {
 
   return topicLines.map((topicLine) => {
     const { items } = topicLine;
-    const writes = flowsIn(items, 'producer');
-    const readsAndOffsets = items.filter((item) => !isFlow(item) || item.role === 'consumer');
+    const writes = trafficIn(items, 'producer');
+    const readsAndOffsets = items.filter((item) => !isTraffic(item) || item.role === 'consumer');
     return {
       ...recordSeries(context, topicLine, 'producer'),
       isUnnamed: items[0].topic.isUnnamed,
@@ -88,14 +93,14 @@ export function topicTraffic(context: ReportContext): TopicTraffic[] {
 
 /** Topic names by topic id, for exchanges that contain only the id. */
 export function topicNames(context: ReportContext): Record<string, string> {
-  const flows = context.traffic.flows.filter(({ topic }) => !topic.isUnnamed && topic.id !== null);
-  const topLines = context.ranked(perTopic(context, flows)).slice(0, MAX_TOPIC_NAMES);
+  const traffic = context.traffic.traffic.filter(({ topic }) => !topic.isUnnamed && topic.id !== null);
+  const topLines = context.ranked(perTopic(context, traffic)).slice(0, MAX_TOPIC_NAMES);
   const topics = topLines.map(({ items }) => items[0].topic);
   const unquoted = (name: string) => context.text(typed('topic', name, name));
   return Object.fromEntries(topics.map(({ id, name }) => [id, unquoted(name)]));
 }
 
-function recordSeries(context: ReportContext, { name, subject, items }: TrafficLine, role: Flow['role']): Series {
+function recordSeries(context: ReportContext, { name, subject, items }: TrafficLine, role: ClientTopicTraffic['role']): Series {
   return { name, subject, values: context.counts(volumesOf(items, role)) };
 }
 
@@ -115,14 +120,14 @@ function lagValues(context: ReportContext, items: readonly TrafficItem[]): Value
   return context.withoutStaleValues(lags);
 }
 
-function volumesOf(items: readonly TrafficItem[], role: Flow['role']): Flow['volume'][] {
-  return flowsIn(items, role).map(({ volume }) => volume);
+function volumesOf(items: readonly TrafficItem[], role: ClientTopicTraffic['role']): ClientTopicTraffic['volume'][] {
+  return trafficIn(items, role).map(({ volume }) => volume);
 }
 
-function flowsIn(items: readonly TrafficItem[], role: Flow['role']): Flow[] {
-  return items.filter(isFlow).filter((flow) => flow.role === role);
+function trafficIn(items: readonly TrafficItem[], role: ClientTopicTraffic['role']): ClientTopicTraffic[] {
+  return items.filter(isTraffic).filter((each) => each.role === role);
 }
 
 function offsetsWithLag(items: readonly TrafficItem[]): CommittedOffset[] {
-  return items.filter((item): item is CommittedOffset => !isFlow(item) && !isWithoutCommit(item) && knownSince(item) !== null);
+  return items.filter((item): item is CommittedOffset => !isTraffic(item) && !isWithoutCommit(item) && knownSince(item) !== null);
 }

@@ -3,7 +3,7 @@
 import { unique } from '../../../base/collections.ts';
 import type { Band, MeasuredAt } from '../../../wording/report.ts';
 import { brokerCount } from '../../entities/brokers/brokers.ts';
-import { flowsOf } from '../../entities/topics/topics.ts';
+import { trafficOf } from '../../entities/topics/topics.ts';
 import { brokerOf } from '../../inference/brokers/outages/outage.ts';
 import { outages } from '../../inference/brokers/outages/outages.ts';
 import { coverageOf, onlyClientHost } from '../../inference/capture/capture-point.ts';
@@ -59,9 +59,9 @@ function interruptionPeriods({ model }: Labels): UnseenPeriod[] {
 /** For each server that clients wrote to or read from: the times before and after it was captured, and the gaps in between. */
 function uncapturedServerPeriods(labels: Labels): UnseenPeriod[] {
   const { model } = labels;
-  const clientFlows = flowsOf(model).filter(({ role }) => role !== 'follower');
+  const trafficOfClients = trafficOf(model).filter(({ role }) => role !== 'follower');
 
-  return unique(clientFlows, ({ request }) => request.server).flatMap((server) => {
+  return unique(trafficOfClients, ({ request }) => request.server).flatMap((server) => {
     const since = capturedSince(model, server);
     const until = capturedUntil(model, server);
     const gaps = uncapturedPeriods(model).get(server)?.overlapping(interval(since, until)) ?? [];

@@ -18,20 +18,20 @@ export function allClients({ model, scope, usages }: ScopeFacts): Client[] {
   return [...new Set([...usages.map(({ request }) => request.client), ...profiledClients])];
 }
 
-export function allTopics({ model, listedTopics, flows, offsets, failures }: ScopeFacts): Topic[] {
+export function allTopics({ model, listedTopics, traffic, offsets, failures }: ScopeFacts): Topic[] {
   return [
-    ...[...flows, ...offsets, ...failures].flatMap(({ topic }) => topic ?? []),
+    ...[...traffic, ...offsets, ...failures].flatMap(({ topic }) => topic ?? []),
     ...Array.from(model.configs.inEachCluster(TOPIC), ({ resource, server }) => topicAt(model, resource.name, server)),
     ...listedTopics.keys(),
     ...operationsOf(model).flatMap((operation) => ('topic' in operation ? operation.topic : [])),
   ];
 }
 
-export function allGroups({ model, details, flows, offsets, failures }: ScopeFacts): Group[] {
+export function allGroups({ model, details, traffic, offsets, failures }: ScopeFacts): Group[] {
   return [
     ...memberships(model).keys(),
     ...[...descriptions(model)].flatMap(([group, { members }]) => (members.length > 0 ? group : [])),
-    ...[...flows, ...offsets, ...failures].flatMap(({ group }) => group ?? []),
+    ...[...traffic, ...offsets, ...failures].flatMap(({ group }) => group ?? []),
     ...Array.from(model.configs.inEachCluster(GROUP), ({ resource, server }) => groupAt(model, resource.name, server)),
     ...Array.from(details.partitions.uncommitted.values(), ({ group, request }) => groupAt(model, group, request.server)),
     ...operationsOf(model).flatMap((operation) => ('group' in operation ? operation.group : [])),

@@ -13,8 +13,7 @@ import { currentDescription, type MemberTopics } from '../../entities/groups/ass
 import type { Group } from '../../entities/groups/groups.ts';
 import { membersOf } from '../../entities/groups/memberships.ts';
 import {
-  type Flow,
-  flowsOf,
+  type ClientTopicTraffic,
   type InPartition,
   inPartition,
   logsOf,
@@ -22,9 +21,10 @@ import {
   type PartitionLog,
   type Topic,
   topicAt,
+  trafficOf,
 } from '../../entities/topics/topics.ts';
 import { hasDroppedAtLimit } from '../../inference/capture/blind-spots.ts';
-import { groupsOfFlow } from '../../inference/consumers/consumer-groups.ts';
+import { groupsOfTraffic } from '../../inference/consumers/consumer-groups.ts';
 import type { Absence } from '../../inference/groups/presence.ts';
 import { absenceOf } from '../../inference/groups/presence.ts';
 import type { ApiUsage } from '../../model/details/api-usage.ts';
@@ -74,7 +74,7 @@ export class ScopeFacts {
   readonly brokers: BrokerQuery;
   readonly replicas: ReplicaQuery;
   /** What each client wrote to each topic or read from it, the largest first. */
-  readonly flows: readonly Flow[];
+  readonly traffic: readonly ClientTopicTraffic[];
   readonly offsets: readonly Offset[];
   readonly shareDeliveries: readonly ShareDelivery[];
   readonly failures: readonly FailurePart[];
@@ -117,7 +117,7 @@ export class ScopeFacts {
     this.brokers = new BrokerQuery(scope, details.nodes, this.leaders);
     this.replicas = new ReplicaQuery(scope, details.replicas, this.leaders);
 
-    this.flows = flowsOf(model, counts.volumes.traffic).toSorted((one, other) => other.bytes - one.bytes);
+    this.traffic = trafficOf(model, counts.volumes.traffic).toSorted((one, other) => other.bytes - one.bytes);
     this.offsets = this.lag.offsets;
     this.shareDeliveries = shareDeliveriesIn(model, counts.volumes.shares);
     this.failures = failurePartsOf(model, counts.requests.errors);
@@ -198,12 +198,15 @@ export class ScopeFacts {
     return { value: count, asOf: isListedAfterWindow ? isoTime(listing.at) : null };
   }
 
-  groupsOf(flow: Flow): Group[] {
-    return groupsOfFlow(this.model, flow);
+  groupsOf(clientTraffic: ClientTopicTraffic): Group[] {
+    return groupsOfTraffic(this.model, clientTraffic);
   }
 
-  /** Whether a flow's counts may be too low: a limit was reached, batch headers are missing, or its client has damaged exchanges. */
-  isUndercounted({ uncounted, role, request: { client } }: Flow): boolean {
+  /**
+   * Whether a client's counts in a topic may be too low: a limit was reached, batch headers are missing, or its client has damaged
+   * exchanges.
+   */
+  isUndercounted({ uncounted, role, request: { client } }: ClientTopicTraffic): boolean {
     if (hasDroppedAtLimit(this.model, role === 'producer' ? 'writes' : 'reads')) return true;
 
     const apiKeys = role === 'producer' ? [PRODUCE] : [FETCH, SHARE_FETCH];

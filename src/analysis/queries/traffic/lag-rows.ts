@@ -2,8 +2,8 @@ import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { isoTime } from '../../../contract/time.ts';
 import type { GroupRow, LagRow } from '../../../contract/traffic-rows.ts';
 import type { Group } from '../../entities/groups/groups.ts';
-import { type Flow, logsOf, type Topic } from '../../entities/topics/topics.ts';
-import { soleGroupOfFlow } from '../../inference/consumers/consumer-groups.ts';
+import { type ClientTopicTraffic, logsOf, type Topic } from '../../entities/topics/topics.ts';
+import { soleGroupOfTraffic } from '../../inference/consumers/consumer-groups.ts';
 import { isShareGroup, isWithoutCommit } from '../../inference/consumers/group-partitions.ts';
 import { committedCountIfResumedAtLogEnd } from '../../inference/consumers/resumptions.ts';
 import { isUnsubscribed } from '../../inference/consumers/subscribers.ts';
@@ -31,7 +31,7 @@ interface GroupInTopic {
 
 interface ChosenTraffic {
   readonly offsets: readonly Offset[];
-  readonly flows: readonly Flow[];
+  readonly traffic: readonly ClientTopicTraffic[];
 }
 
 /** The `group` rows of `traffic`: one for each group and topic, the largest lag first. Groups in trouble don't count towards `maxRows`. */
@@ -54,15 +54,15 @@ export function listedGroups(model: Model, chosen: ChosenTraffic): GroupInTopic[
     return { group, topic, offsets };
   });
 
-  return [...withOffsets, ...groupsWithoutOffsets(model, chosen.flows, withOffsets)];
+  return [...withOffsets, ...groupsWithoutOffsets(model, chosen.traffic, withOffsets)];
 }
 
 /** The groups that only fetched. A Fetch names no group, so the reads of a client in several groups count for none of them. */
-function groupsWithoutOffsets(model: Model, flows: readonly Flow[], withOffsets: readonly GroupInTopic[]): GroupInTopic[] {
+function groupsWithoutOffsets(model: Model, traffic: readonly ClientTopicTraffic[], withOffsets: readonly GroupInTopic[]): GroupInTopic[] {
   const groupsWithOffsets = new Set(withOffsets.map(({ group }) => group));
-  const uses = flows.flatMap((flow) => {
-    const group = flow.role === 'consumer' ? soleGroupOfFlow(model, flow) : null;
-    return group === null || groupsWithOffsets.has(group) ? [] : [{ group, topic: flow.topic, offsets: [] }];
+  const uses = traffic.flatMap((clientTraffic) => {
+    const group = clientTraffic.role === 'consumer' ? soleGroupOfTraffic(model, clientTraffic) : null;
+    return group === null || groupsWithOffsets.has(group) ? [] : [{ group, topic: clientTraffic.topic, offsets: [] }];
   });
   return groupByFields(uses, ({ group, topic }) => [group.serial, topic.serial]).map(([first]) => first);
 }

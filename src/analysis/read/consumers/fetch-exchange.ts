@@ -1,17 +1,16 @@
-// Records a Fetch request and its response. A "flow" counts what one client read from one topic. An "outline" has the topics, partitions
-// and offsets of a message, without its records.
+// Records a Fetch request and its response. An "outline" has the topics, partitions and offsets of a message, without its records.
 
 import { fetcherRole, type TopicOutline } from '../../../protocol/decode/outline.ts';
 import type { Fetcher } from '../../model/consumers/fetcher.ts';
 import type { CountingStores } from '../../model/counts.ts';
 import type { Model } from '../../model/model.ts';
-import type { StoredFlow } from '../../model/traffic/traffic-entries.ts';
+import type { StoredTraffic } from '../../model/traffic/traffic-entries.ts';
 import type { PartitionHandler, ReadExchange } from '../handler.ts';
 import { batchesOf, lacksPartitions, latencyNanos } from '../traffic/partitions.ts';
 import { readFetcher } from './fetch-positions.ts';
 import { type CountedFetch, recordFetchedPartition } from './fetched-records.ts';
 
-/** How much is recorded: only the flows, or also each connection's fetch session and the consumer's position in each partition. */
+/** How much is recorded: only the traffic, or also each connection's fetch session and the consumer's position in each partition. */
 type FetchDetail = 'volumes' | 'positions';
 
 /** What the request and the response of one Fetch are read with. */
@@ -48,10 +47,10 @@ export function readFetch(
 }
 
 /**
- * Counts the exchange in its client's flow for a topic, unless it is already counted there. Returns the flow; null if the client's role or
- * the topic is unknown, or if the limit on flows has been reached.
+ * Counts the exchange in its client's traffic for a topic, unless it is already counted there. Returns that traffic; null if the client's
+ * role or the topic is unknown, or if its limit has been reached.
  */
-function countOnceInFlow(context: FetchContext, { topic, isId }: TopicOutline): StoredFlow | null {
+function countOnceInTopic(context: FetchContext, { topic, isId }: TopicOutline): StoredTraffic | null {
   if (context.role === null || topic === '') return null;
   return context.counts.traffic.recordRequest(context.exchange.request, context.role, topic, isId, context.latencyNanos);
 }
@@ -66,10 +65,10 @@ function readRequestedTopic(context: FetchContext, requestedTopic: TopicOutline)
   const { request, responseOutline } = exchange;
   const { topic, isId, partitions } = requestedTopic;
 
-  const flow = countOnceInFlow(context, requestedTopic);
+  const clientTraffic = countOnceInTopic(context, requestedTopic);
   // If the whole request failed, the response lists no topics, so its error counts for each requested one.
-  if (flow && responseOutline?.errorCode && responseOutline.topics.length === 0)
-    counts.traffic.recordError(flow, responseOutline.errorCode);
+  if (clientTraffic && responseOutline?.errorCode && responseOutline.topics.length === 0)
+    counts.traffic.recordError(clientTraffic, responseOutline.errorCode);
   if (role === 'follower') return;
 
   for (const { partition, offset } of partitions) {
@@ -90,9 +89,9 @@ function readFetchedTopic(context: FetchContext, fetchedTopic: TopicOutline): vo
   const { request, decoded } = exchange;
   const { topic, isId, partitions } = fetchedTopic;
 
-  const flow = countOnceInFlow(context, fetchedTopic);
-  // `uncounted` marks the flow's record count as incomplete.
-  if (flow && lacksPartitions(fetchedTopic)) flow.uncounted++;
+  const clientTraffic = countOnceInTopic(context, fetchedTopic);
+  // `uncounted` marks the client's record count as incomplete.
+  if (clientTraffic && lacksPartitions(fetchedTopic)) clientTraffic.uncounted++;
 
   for (const outline of partitions) {
     const { partition, errorCode, highWatermark, lastStableOffset, logStartOffset, records: recordsEntry } = outline;
@@ -100,7 +99,7 @@ function readFetchedTopic(context: FetchContext, fetchedTopic: TopicOutline): vo
     if (errorCode === null) continue;
 
     const batches = batchesOf(decoded, 'response', outline);
-    const position = flow === null ? null : ensurePosition(context, topic, partition);
+    const position = clientTraffic === null ? null : ensurePosition(context, topic, partition);
     const event = {
       request,
       topic,
@@ -115,8 +114,8 @@ function readFetchedTopic(context: FetchContext, fetchedTopic: TopicOutline): vo
       position,
     };
 
-    if (flow) {
-      recordFetchedPartition(context, outline, flow, event);
+    if (clientTraffic) {
+      recordFetchedPartition(context, outline, clientTraffic, event);
       if (fetcher) model.fetchers.recordPartition(fetcher, position, event);
     }
     partitionHandler?.fetched?.(event, exchange, model);

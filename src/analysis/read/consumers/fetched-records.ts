@@ -1,5 +1,4 @@
-// A "flow" counts what one client read from one topic. An "outline" has the topics, partitions and offsets of a message, without its
-// records.
+// An "outline" has the topics, partitions and offsets of a message, without its records.
 //
 // The first pass over an exchange builds the model. If the user gave a filter, a second pass counts the exchange again in separate stores.
 // So whatever changes the model itself is guarded by `isFirstPass`.
@@ -11,7 +10,7 @@ import { NO_ENTRY } from '../../../protocol/decode/walk.ts';
 import type { CountingStores } from '../../model/counts.ts';
 import type { Model } from '../../model/model.ts';
 import { isSampled } from '../../model/topics/batch-names.ts';
-import type { StoredFlow, StoredPartitionLog } from '../../model/traffic/traffic-entries.ts';
+import type { StoredPartitionLog, StoredTraffic } from '../../model/traffic/traffic-entries.ts';
 import type { Fetched } from '../../model/traffic/traffic-events.ts';
 import { isFirstPass } from '../first-pass.ts';
 import type { ReadExchange } from '../handler.ts';
@@ -27,20 +26,25 @@ export interface CountedFetch {
 }
 
 /** Counts the records in one partition of a Fetch response, and reads what they show about the log. */
-export function recordFetchedPartition(context: CountedFetch, outline: PartitionOutline, flow: StoredFlow, event: FetchedPartition): void {
+export function recordFetchedPartition(
+  context: CountedFetch,
+  outline: PartitionOutline,
+  clientTraffic: StoredTraffic,
+  event: FetchedPartition,
+): void {
   const { exchange, model, counts } = context;
   const { batches } = event;
   reportProblem(exchange.decoded, 'response', event.partition, batches);
-  const log = counts.traffic.recordFetch(flow, event);
+  const log = counts.traffic.recordFetch(clientTraffic, event);
 
   if (isFirstPass(counts, model)) {
     if (log !== null) readTruncationEvidence(context, outline, log, event);
-    if (batches.count > 0) sampleForTopicNames(model, flow, event);
+    if (batches.count > 0) sampleForTopicNames(model, clientTraffic, event);
   }
-  if (flow.role === 'consumer' && batches.bytes > 0) {
+  if (clientTraffic.role === 'consumer' && batches.bytes > 0) {
     // Brokers list aborted transactions only for read_committed. For other consumers, the count stays unknown.
-    if (exchange.requestOutline?.isolationLevel === READ_COMMITTED) flow.recordsAborted ??= 0;
-    readMarkersAndAborts(context, outline, flow, event);
+    if (exchange.requestOutline?.isolationLevel === READ_COMMITTED) clientTraffic.recordsAborted ??= 0;
+    readMarkersAndAborts(context, outline, clientTraffic, event);
   }
 }
 
@@ -67,20 +71,20 @@ function readTruncationEvidence(
 }
 
 /** The name of a topic id can be inferred from batches that were also produced by name, or from offsets that were committed by name. */
-function sampleForTopicNames({ topics, fetchedRanges }: Model, flow: StoredFlow, event: FetchedPartition): void {
+function sampleForTopicNames({ topics, fetchedRanges }: Model, clientTraffic: StoredTraffic, event: FetchedPartition): void {
   const { checksum, firstOffset, bytes } = event.batches;
-  const batchesSoFar = flow.batches;
+  const batchesSoFar = clientTraffic.batches;
   if (isSampled(batchesSoFar, checksum)) topics.batchNames.recordBatch(event, event.isId, firstOffset, checksum);
 
-  const isKnownOnlyById = event.isId && flow.nameOrId === event.topic;
-  if (isKnownOnlyById && flow.role === 'consumer' && bytes > 0) fetchedRanges.recordFetch(flow, event);
+  const isKnownOnlyById = event.isId && clientTraffic.nameOrId === event.topic;
+  if (isKnownOnlyById && clientTraffic.role === 'consumer' && bytes > 0) fetchedRanges.recordFetch(clientTraffic, event);
 }
 
 /** Records the transaction markers and the aborted records, which a consumer fetches but doesn't pass to its application. */
 function readMarkersAndAborts(
   { exchange, model, counts }: CountedFetch,
   outline: PartitionOutline,
-  flow: StoredFlow,
+  clientTraffic: StoredTraffic,
   event: Fetched,
 ): void {
   const { decoded } = exchange;
@@ -94,7 +98,7 @@ function readMarkersAndAborts(
   const { markers, abortedRecords, skippedFromOffset } = skippedBatchesOf(decoded.response, outline, hasOmittedRecords(exchange));
   if (skippedFromOffset >= 0) counts.traffic.recordSkippedOffsets(event, skippedFromOffset);
   for (const { offset } of markers) counts.traffic.recordMarker(event, offset);
-  if (abortedRecords > 0) flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
+  if (abortedRecords > 0) clientTraffic.recordsAborted = (clientTraffic.recordsAborted ?? 0) + abortedRecords;
 
   if (isFirstPass(counts, model)) {
     for (const marker of markers) model.transactions.recordFetchedMarker(event, marker);

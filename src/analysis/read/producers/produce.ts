@@ -3,7 +3,7 @@ import type { CountingStores } from '../../model/counts.ts';
 import type { Model } from '../../model/model.ts';
 import type { ProducerConnection } from '../../model/replication/offset-ranges.ts';
 import { isSampled } from '../../model/topics/batch-names.ts';
-import type { StoredFlow } from '../../model/traffic/traffic-entries.ts';
+import type { StoredTraffic } from '../../model/traffic/traffic-entries.ts';
 import { isFirstPass } from '../first-pass.ts';
 import type { Handler, PartitionHandler, ReadExchange } from '../handler.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, type ProducedPartition, reportProblem } from '../traffic/partitions.ts';
@@ -67,16 +67,15 @@ export function readProduce(
     const hasNameOrId = sentTopic.topic !== '';
     if (!hasNameOrId) continue;
 
-    // A flow counts what one client wrote to one topic.
-    const flow = counts.traffic.recordRequest(request, 'producer', sentTopic.topic, sentTopic.isId, latencyNanos(decoded));
-    if (flow === null) continue;
-    if (lacksPartitions(sentTopic)) flow.uncounted++;
+    const clientTraffic = counts.traffic.recordRequest(request, 'producer', sentTopic.topic, sentTopic.isId, latencyNanos(decoded));
+    if (clientTraffic === null) continue;
+    if (lacksPartitions(sentTopic)) clientTraffic.uncounted++;
 
     for (const sentPartition of sentTopic.partitions) {
       const result = findResult?.(sentTopic.topic, sentPartition.partition);
       const event = producedPartition(context, sentTopic, sentPartition, result);
       reportProblem(decoded, 'request', sentPartition.partition, event.batches);
-      countProduced(context, flow, event, result?.logAppendTimeMs ?? null);
+      countProduced(context, clientTraffic, event, result?.logAppendTimeMs ?? null);
       partitionHandler?.produced?.(event, exchange, model);
     }
   }
@@ -103,20 +102,25 @@ function producedPartition(
   };
 }
 
-function countProduced(context: ProduceContext, flow: StoredFlow, event: ProducedPartition, logAppendTimeMs: number | null): void {
+function countProduced(
+  context: ProduceContext,
+  clientTraffic: StoredTraffic,
+  event: ProducedPartition,
+  logAppendTimeMs: number | null,
+): void {
   const { exchange, model, withVolumes, transactionalId, tracksLossesAndNames, connection } = context;
   const { traffic, errors } = context.counts;
   const { batches, errorCode } = event;
   const log = traffic.ensureLog(event);
 
   if (withVolumes) {
-    const isSentAgain = traffic.recordProduce(flow, log, event, logAppendTimeMs);
+    const isSentAgain = traffic.recordProduce(clientTraffic, log, event, logAppendTimeMs);
     if (isSentAgain) errors.recordResentRecords(event.request, event.topic, batches.records);
   }
 
   if (tracksLossesAndNames) {
     // If a consumer fetches the same batch, that may show which topic name belongs to which topic id.
-    const isSample = errorCode === 0 && batches.count > 0 && isSampled(flow.batches, batches.checksum);
+    const isSample = errorCode === 0 && batches.count > 0 && isSampled(clientTraffic.batches, batches.checksum);
     if (isSample) model.topics.batchNames.recordBatch(event, event.isId, event.baseOffset, batches.checksum);
   }
 
@@ -125,7 +129,7 @@ function countProduced(context: ProduceContext, flow: StoredFlow, event: Produce
 
   if (transactionalId) {
     const isV2 = exchange.decoded.exchange.apiVersion >= TRANSACTIONS_V2;
-    model.transactions.recordProduce(traffic, flow, event, transactionalId, isV2);
+    model.transactions.recordProduce(traffic, clientTraffic, event, transactionalId, isV2);
   }
 }
 

@@ -94,8 +94,8 @@ function disputedChangeOf({ configs }: Model, shortfalls: readonly Shortfall[]):
 function acceptedAcksAll(model: Model, topic: Topic, since: PacketPosition): boolean {
   const write = logsOf(model).get(topic.partition(0))?.lastProduce;
   if (!write || !isAfter(write.sentAt, since)) return false;
-  // The request doesn't record its acks. They are taken from the flow, which sums up that client's writes to the topic.
-  return topic.flows.some(({ request, acks }) => request.client === write.client && acks === ACKS_ALL);
+  // The request doesn't record its acks. They are taken from that client's writes to the topic.
+  return topic.traffic.some(({ request, acks }) => request.client === write.client && acks === ACKS_ALL);
 }
 
 function replicaCountClause(topics: readonly Topic[], count: number): Message {

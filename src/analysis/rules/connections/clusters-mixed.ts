@@ -3,7 +3,7 @@ import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { message, typed } from '../../../wording/message.ts';
-import { flowsByClient } from '../../entities/topics/topics.ts';
+import { trafficByClient } from '../../entities/topics/topics.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import type { SeenIds } from '../../model/connections/bootstraps.ts';
 import type { Model } from '../../model/model.ts';
@@ -42,9 +42,9 @@ function describe(model: Model, client: Client, { ids, alternates }: SeenIds): F
   const servers = ids.map(({ request }) => request.server);
   const clusters = say.list(ids.map(({ id, request }) => message`${typed('cluster', id)} (${say.server(request.server)})`));
 
-  // A flow sums up one client's traffic for one topic of one cluster. So several flows with one topic name go to different clusters.
-  const writes = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
-  const splitWrites = groupByFields(writes, ({ topic }) => topic.name).filter((flows) => flows.length > 1);
+  // Traffic is counted by cluster, so several entries with one topic name go to different clusters.
+  const writes = (trafficByClient(model).get(client) ?? []).filter(({ role }) => role === 'producer');
+  const splitWrites = groupByFields(writes, ({ topic }) => topic.name).filter((traffic) => traffic.length > 1);
 
   // A client picks a bootstrap server at random each time it starts. That can explain a return to an earlier cluster (A, B, A), but only
   // with a start for each cluster and one more for the return.

@@ -123,7 +123,7 @@ function hadConsumerWithOldOffset(model: Model, { topic, last: lastMissingAt }: 
 /** Failed requests count too, because clients send Produce or Fetch only to partitions whose leader they have learned. */
 function writesAndReadsOf(model: Model, topic: Topic | null) {
   const failures = produceAndFetchFailures(model).get(topic) ?? [];
-  return [...(topic?.flows ?? []), ...failures];
+  return [...(topic?.traffic ?? []), ...failures];
 }
 
 /** Whether the capture had only just begun, and the client's connection is older. */

@@ -15,7 +15,7 @@ export const topicReplaced: Rule = {
   *find(model) {
     for (const replacement of replacements(model).filter(({ wasTemporary }) => !wasTemporary)) {
       // A new topic id alone is no harm: a client that lists all topics also sees those that tests elsewhere create and delete.
-      const isOfConcern = replacement.deletion || replacement.topic.flows.length > 0 || failuresDuring(model, replacement).length > 0;
+      const isOfConcern = replacement.deletion || replacement.topic.traffic.length > 0 || failuresDuring(model, replacement).length > 0;
       yield {
         ...replacementFinding(model, replacement),
         unresolved: PAST_EVENT,

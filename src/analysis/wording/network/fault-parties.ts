@@ -6,7 +6,7 @@ import type { Client } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { type CapturedConnection, connectionsOf } from '../../entities/connections/connections.ts';
-import { flowsOf } from '../../entities/topics/topics.ts';
+import { trafficOf } from '../../entities/topics/topics.ts';
 import { aboutServers } from '../../findings/rule.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import { clientsOf, type NetworkPath } from '../../inference/network/paths.ts';
@@ -53,19 +53,19 @@ export function partiesOf(model: Model, fault: PathFault): Parties {
   return { clients, connectedClients, hosts, servers, names, clientCount: Math.max(clients.length, hosts.length) };
 }
 
-const flowsByClient = memoized((model) => groupBy(flowsOf(model), ({ request }) => request.client));
+const trafficByClient = memoized((model) => groupBy(trafficOf(model), ({ request }) => request.client));
 
 /** Whether a client wrote or read records during a fault. A cut hides that from the capture, so the same time before it counts too. */
 function wasActive(model: Model, client: Client, { kind, first, millis }: PathFault): boolean {
-  const flows = flowsByClient(model).get(client) ?? [];
+  const traffic = trafficByClient(model).get(client) ?? [];
   // A short snapshot length hides the records of Produce requests.
-  const hasUnreadRecords = flows.every(({ bytes }) => bytes === 0) && model.profiles.of(client)?.requests.get(PRODUCE) !== undefined;
+  const hasUnreadRecords = traffic.every(({ bytes }) => bytes === 0) && model.profiles.of(client)?.requests.get(PRODUCE) !== undefined;
   if (hasUnreadRecords) return true;
 
   const seconds = millis / 1000;
   const start = secondsOf(first);
   const from = kind === 'cut' ? start - seconds : start;
-  return flows.some(({ volume }) => volume.hasAddedWithin(from, start + seconds));
+  return traffic.some(({ volume }) => volume.hasAddedWithin(from, start + seconds));
 }
 
 /** The clients of a path, except those whose connections on it were all opened after the fault or closed before it. */

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { blindSpotOf, hasDroppedAtLimit } from '../../../../src/analysis/inference/capture/blind-spots.ts';
 import { Model } from '../../../../src/analysis/model/model.ts';
-import { MAX_COMMITTED_OFFSETS, MAX_FETCH_POSITIONS, MAX_FLOWS, MAX_GROUP_MEMBERS } from '../../../../src/limits.ts';
+import { MAX_CLIENT_TOPICS, MAX_COMMITTED_OFFSETS, MAX_FETCH_POSITIONS, MAX_GROUP_MEMBERS } from '../../../../src/limits.ts';
 import { Server } from '../../../../src/request/server.ts';
 
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
@@ -25,9 +25,9 @@ test('commits are not denied once committed offsets were dropped', (t) => {
   t.deepEqual(blindSpots(model), [null, null, 'limit']);
 });
 
-test('writes and reads are not denied once flows were dropped', (t) => {
+test('writes and reads are not denied once traffic was dropped', (t) => {
   const model = new Model();
-  for (let topic = 0; topic <= MAX_FLOWS; topic++) model.traffic.recordRequest(request, 'consumer', `t${topic}`, false, 0);
+  for (let topic = 0; topic <= MAX_CLIENT_TOPICS; topic++) model.traffic.recordRequest(request, 'consumer', `t${topic}`, false, 0);
   t.deepEqual(blindSpots(model), ['limit', 'limit', null]);
 });
 

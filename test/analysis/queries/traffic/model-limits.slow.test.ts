@@ -6,9 +6,9 @@ import { Gauge } from '../../../../src/analysis/model/statistics/gauge.ts';
 import { Resolution } from '../../../../src/analysis/model/statistics/resolution.ts';
 import { sumOf } from '../../../../src/base/collections.ts';
 import {
+  MAX_CLIENT_TOPICS,
   MAX_COMMITTED_OFFSETS,
   MAX_FETCH_POSITIONS,
-  MAX_FLOWS,
   MAX_RETRIED_BATCHES,
   MAX_SERIES_POINTS,
   MAX_TRAFFIC_PARTITIONS,
@@ -32,22 +32,22 @@ const request: RequestInfo = {
 /** Takes the room of 100 entries. */
 const topic = 't'.repeat(99 * 256);
 
-test('flows beyond MAX_FLOWS are refused and reported', (t) => {
+test('traffic beyond MAX_CLIENT_TOPICS is refused and reported', (t) => {
   const { traffic, limits } = new Model();
-  for (let serial = 0; serial <= MAX_FLOWS / 100; serial++)
+  for (let serial = 0; serial <= MAX_CLIENT_TOPICS / 100; serial++)
     traffic.recordRequest({ ...request, client: { ...request.client, serial } }, 'producer', topic, false, 1);
   t.deepEqual([...limits.dropped.values()], [1]);
   t.is(traffic.recordRequest(request, 'producer', topic, false, 1)?.requests, 2);
 });
 
-test('at MAX_FLOWS, the flows of ended clients make room for that of a new one', (t) => {
+test('at MAX_CLIENT_TOPICS, the traffic of ended clients makes room for that of a new one', (t) => {
   const { traffic, limits } = new Model();
   const requestsOf = (serial: number, openConnections: number) =>
     traffic.recordRequest({ ...request, client: { ...request.client, serial, openConnections } }, 'producer', topic, false, 1)?.requests;
   requestsOf(0, 1);
-  for (let serial = 1; serial < MAX_FLOWS / 100; serial++) requestsOf(serial, 0);
-  t.deepEqual([requestsOf(MAX_FLOWS, 1), requestsOf(0, 1)], [1, 2]);
-  t.deepEqual([...limits.dropped.values()], [MAX_FLOWS / 100 / 4]);
+  for (let serial = 1; serial < MAX_CLIENT_TOPICS / 100; serial++) requestsOf(serial, 0);
+  t.deepEqual([requestsOf(MAX_CLIENT_TOPICS, 1), requestsOf(0, 1)], [1, 2]);
+  t.deepEqual([...limits.dropped.values()], [MAX_CLIENT_TOPICS / 100 / 4]);
 });
 
 test('partitions beyond MAX_TRAFFIC_PARTITIONS are refused and reported', (t) => {

@@ -3,7 +3,7 @@ import { elapsed } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { topicsOfMember } from '../../../entities/groups/assignments.ts';
-import { flowsOf, type Topic } from '../../../entities/topics/topics.ts';
+import { type Topic, trafficOf } from '../../../entities/topics/topics.ts';
 import { HEARTBEATS_PER_SESSION, type Member } from '../../../model/groups/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
@@ -70,6 +70,6 @@ function lastFetchTime(model: Model, client: Client, topic: Topic): number {
 }
 
 const fetchesByConsumer = memoized((model) => {
-  const fetches = flowsOf(model).filter(({ role }) => role === 'consumer');
+  const fetches = trafficOf(model).filter(({ role }) => role === 'consumer');
   return groupBy(fetches, ({ request, topic }) => `${request.client.serial} ${topic.serial}`);
 });

@@ -2,7 +2,7 @@ import { groupBy, sumOf, unique } from '../../../../base/collections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import { membersOf } from '../../../entities/groups/memberships.ts';
-import { flowsByClient, type PartitionLog, type Topic } from '../../../entities/topics/topics.ts';
+import { type PartitionLog, type Topic, trafficByClient } from '../../../entities/topics/topics.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { membersAt } from '../../groups/presence.ts';
@@ -54,8 +54,8 @@ export function evidenceOf(model: Model, groupPartitions: GroupPartitions, group
 }
 
 function fetchedTopics(model: Model, members: readonly Member[]): Topic[] {
-  const flows = members.flatMap(({ lastRequest }) => flowsByClient(model).get(lastRequest.client) ?? []);
-  return flows.filter(({ role }) => role === 'consumer').map(({ topic }) => topic);
+  const traffic = members.flatMap(({ lastRequest }) => trafficByClient(model).get(lastRequest.client) ?? []);
+  return traffic.filter(({ role }) => role === 'consumer').map(({ topic }) => topic);
 }
 
 /** Whether the group had members, and has none at the end. */

@@ -4,7 +4,7 @@ import type { Client } from '../../../../request/request-info.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import { fetchersByClient } from '../../../entities/consumers/positions.ts';
 import { memberships } from '../../../entities/groups/memberships.ts';
-import { flowsByClient } from '../../../entities/topics/topics.ts';
+import { trafficByClient } from '../../../entities/topics/topics.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import { STORE_NAMES } from '../../../model/memory/store-names.ts';
@@ -30,9 +30,9 @@ export type FetchActivity = 'none' | 'empty' | 'active' | 'unknown';
 export function fetchActivityOf(model: Model, client: Client, { from, to }: SecondsSpan): FetchActivity {
   if (model.limits.dropped.has(STORE_NAMES.fetchers)) return 'unknown';
 
-  // A fetcher is a connection that sent Fetch requests. A flow sums up a client's traffic in one topic.
+  // A fetcher is a connection that sent Fetch requests.
   const fetchers = fetchersByClient(model).get(client) ?? [];
-  const reads = (flowsByClient(model).get(client) ?? []).filter(({ role }) => role === 'consumer');
+  const reads = (trafficByClient(model).get(client) ?? []).filter(({ role }) => role === 'consumer');
   if (fetchers.length === 0 && reads.length === 0) {
     const wouldShowFetch = wouldShowFetches(model) && !hasUnreadTraffic(model);
     return wouldShowFetch ? 'none' : 'unknown';

@@ -2,7 +2,7 @@ import { sumOf } from '../../../../base/collections.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
-import type { StoredFlow, StoredPartitionLog } from '../../traffic/traffic-entries.ts';
+import type { StoredPartitionLog, StoredTraffic } from '../../traffic/traffic-entries.ts';
 import type { Produced } from '../../traffic/traffic-events.ts';
 
 export type TransactionOutcome = 'committed' | 'aborted';
@@ -17,12 +17,12 @@ export interface TransactionalProducer {
 /** The accepted records of a transaction in one partition. */
 export interface Write {
   /** The counters of the client's writes to the topic, and those of the partition. */
-  readonly flow: StoredFlow;
+  readonly clientTraffic: StoredTraffic;
   readonly log: StoredPartitionLog;
   readonly firstOffset: number;
   nextOffset: number;
   records: number;
-  /** The outcome of the transaction has been counted in `flow` and `log`. */
+  /** The outcome of the transaction has been counted in `clientTraffic` and `log`. */
   isSettled: boolean;
 }
 
@@ -67,8 +67,8 @@ export class Transaction {
   /** Whether the capture would show the end of this producer's transactions, because it has the producer's coordinator or its markers. */
   areEndsCaptured = false;
   refusals: Refusals | null = null;
-  /** The flows whose transaction counts already include this transaction. */
-  readonly #countedFlows = new Set<StoredFlow>();
+  /** The traffic whose transaction counts already include this transaction. */
+  readonly #countedTraffic = new Set<StoredTraffic>();
   #areAllPartitionsSettled = false;
 
   constructor(producer: TransactionalProducer, client: Client, request: RequestInfo, timeoutMillis: number | null) {
@@ -117,12 +117,17 @@ export class Transaction {
     return baseOffset <= (unfilteredWrite?.nextOffset ?? -1);
   }
 
-  /** Records a batch whose outcome will be counted in `flow` and `log`, which may be filtered or unfiltered counters. */
-  recordWrite(unfilteredLog: StoredPartitionLog, flow: StoredFlow, log: StoredPartitionLog, { baseOffset, batches }: Produced): void {
+  /** Records a batch whose outcome will be counted in `clientTraffic` and `log`, which may be filtered or unfiltered counters. */
+  recordWrite(
+    unfilteredLog: StoredPartitionLog,
+    clientTraffic: StoredTraffic,
+    log: StoredPartitionLog,
+    { baseOffset, batches }: Produced,
+  ): void {
     const writes = this.writes.get(unfilteredLog) ?? [];
     let write = writes.find((each) => each.log === log);
     if (write === undefined) {
-      write = { flow, log, firstOffset: baseOffset, nextOffset: 0, records: 0, isSettled: false };
+      write = { clientTraffic, log, firstOffset: baseOffset, nextOffset: 0, records: 0, isSettled: false };
       this.writes.set(unfilteredLog, [...writes, write]);
     }
 
@@ -162,22 +167,22 @@ export class Transaction {
       if (write.isSettled) continue;
       write.isSettled = true;
       countAbortedRecords(write, outcome);
-      this.#countTransactionOnce(write.flow, outcome);
+      this.#countTransactionOnce(write.clientTraffic, outcome);
     }
   }
 
-  #countTransactionOnce(flow: StoredFlow, outcome: TransactionOutcome): void {
-    if (this.#countedFlows.has(flow)) return;
+  #countTransactionOnce(clientTraffic: StoredTraffic, outcome: TransactionOutcome): void {
+    if (this.#countedTraffic.has(clientTraffic)) return;
 
-    this.#countedFlows.add(flow);
-    if (outcome === 'aborted') flow.transactionsAborted++;
-    else flow.transactionsCommitted++;
+    this.#countedTraffic.add(clientTraffic);
+    if (outcome === 'aborted') clientTraffic.transactionsAborted++;
+    else clientTraffic.transactionsCommitted++;
   }
 }
 
 /** A commit adds 0, which turns an unknown count (null) into a known one. */
-function countAbortedRecords({ flow, log, records }: Write, outcome: TransactionOutcome): void {
+function countAbortedRecords({ clientTraffic, log, records }: Write, outcome: TransactionOutcome): void {
   const abortedRecords = outcome === 'aborted' ? records : 0;
-  flow.recordsAborted = (flow.recordsAborted ?? 0) + abortedRecords;
+  clientTraffic.recordsAborted = (clientTraffic.recordsAborted ?? 0) + abortedRecords;
   log.recordsAborted = (log.recordsAborted ?? 0) + abortedRecords;
 }

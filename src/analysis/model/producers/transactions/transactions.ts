@@ -5,7 +5,7 @@ import type { Brokers } from '../../brokers/brokers.ts';
 import { PerClusterStore } from '../../memory/per-cluster.ts';
 import type { Limits } from '../../memory/store-limits.ts';
 import type { Traffic } from '../../traffic/traffic.ts';
-import type { StoredFlow } from '../../traffic/traffic-entries.ts';
+import type { StoredTraffic } from '../../traffic/traffic-entries.ts';
 import type { Fetched, Produced } from '../../traffic/traffic-events.ts';
 import { ClientTransactions, type TransactionCounts } from './client-transactions.ts';
 import { Transaction, type TransactionalProducer, type TransactionOutcome, type Write } from './transaction.ts';
@@ -146,10 +146,10 @@ export class Transactions extends PerClusterStore {
   }
 
   /**
-   * Records one partition of a transactional Produce, whose outcome will be counted in `traffic` and its `flow`. This is called for
-   * the unfiltered traffic counts, and then again for those of each filter that matches the request.
+   * Records one partition of a transactional Produce, whose outcome will be counted in `traffic` and its `clientTraffic`. This is called
+   * for the unfiltered traffic counts, and then again for those of each filter that matches the request.
    */
-  recordProduce(traffic: Traffic, flow: StoredFlow, event: Produced, transactionalId: string, isV2: boolean): void {
+  recordProduce(traffic: Traffic, clientTraffic: StoredTraffic, event: Produced, transactionalId: string, isV2: boolean): void {
     const { request, errorCode, batches } = event;
     const producer = { transactionalId, producerId: batches.producerId, producerEpoch: batches.producerEpoch };
     this.#lastProduce = request;
@@ -162,10 +162,10 @@ export class Transactions extends PerClusterStore {
     if (isUnfilteredCount) this.#recordWriter(transactionalId, event);
     if (batches.producerId < 0) return;
 
-    this.#addToTransaction(producer, traffic, flow, event, isV2);
+    this.#addToTransaction(producer, traffic, clientTraffic, event, isV2);
   }
 
-  #addToTransaction(producer: TransactionalProducer, traffic: Traffic, flow: StoredFlow, event: Produced, isV2: boolean): void {
+  #addToTransaction(producer: TransactionalProducer, traffic: Traffic, clientTraffic: StoredTraffic, event: Produced, isV2: boolean): void {
     const transaction = this.beginOrContinue(event.request, producer);
     // Each `Traffic` has its own log object for a partition. The unfiltered one is the partition's key in `transaction.writes`.
     const partitionKey = this.#unfilteredTraffic.logOf(event);
@@ -179,7 +179,7 @@ export class Transactions extends PerClusterStore {
     if (!isCertainlySameTransaction) transaction.hasGap = true;
 
     const hasRoom = transaction.writes.has(partitionKey) || this.#budget.take();
-    if (hasRoom) transaction.recordWrite(partitionKey, flow, log, event);
+    if (hasRoom) transaction.recordWrite(partitionKey, clientTraffic, log, event);
   }
 
   /** Records an EndTxn that was accepted. `outcome` is null if it has no response. */

@@ -66,8 +66,8 @@ function ledList(partitions: readonly Partition[]): ShortenableList | null {
   return (maxItems) => message`${say.plural(partitions.length, 'partition')} ${list(maxItems)}`;
 }
 
-const undercountedFlows = indexedLookup(
-  (facts) => facts.flows.filter((flow) => facts.isUndercounted(flow)),
+const undercountedTraffic = indexedLookup(
+  (facts) => facts.traffic.filter((each) => facts.isUndercounted(each)),
   ({ role }) => [role],
 );
 
@@ -82,7 +82,7 @@ export function volumeColumn<Item>(
   logsOf: (item: Item) => readonly PartitionLog[],
 ): Column<Item> {
   const role = roleBehind(volume);
-  const undercountedTopics = new Set(undercountedFlows(facts, [role]).map(({ topic }) => topic));
+  const undercountedTopics = new Set(undercountedTraffic(facts, [role]).map(({ topic }) => topic));
   const isIncomplete = (log: PartitionLog) => undercountedTopics.has(log.topic) || (role === 'producer' && Boolean(log.recordsUnconfirmed));
 
   const sum = (item: Item) => countOrLowerBound(volumeAt(logsOf(item), volume), logsOf(item).some(isIncomplete));

@@ -4,7 +4,7 @@ import { groupBy, sumOf } from '../../../../base/collections.ts';
 import { recordApis } from '../../../../protocol/schema/api-keys.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { type Broker, brokerAt } from '../../../entities/brokers/brokers.ts';
-import type { Flow, Topic } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import { inferredNamesSentence } from '../../../findings/inferred-names.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import { onlyClientHost } from '../../../inference/capture/capture-point.ts';
@@ -84,8 +84,8 @@ export function damageCaveat(usages: readonly ApiUsage[]): Message | null {
 }
 
 /** "The records of topic t were sent with only a topic id, so the name is inferred from consumers' commits and subscriptions." */
-export function inferredNameCaveats(flows: readonly Pick<Flow, 'topic'>[]): Sentences {
-  const sentence = inferredNamesSentence(flows.map(({ topic }) => topic));
+export function inferredNameCaveats(traffic: readonly Pick<ClientTopicTraffic, 'topic'>[]): Sentences {
+  const sentence = inferredNamesSentence(traffic.map(({ topic }) => topic));
   return sentence ? [message`${sentence} from consumers' commits and subscriptions`] : [];
 }
 

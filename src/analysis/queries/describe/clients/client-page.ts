@@ -1,6 +1,5 @@
-// A client's page of `describe`. A service is the set of clients that are instances of one application. A flow holds the counts of what one
-// client wrote to one topic, or read from it. A usage (`ApiUsage`) holds the counts of the requests of one API that one client sent to one
-// server.
+// A client's page of `describe`. A service is the set of clients that are instances of one application. A usage (`ApiUsage`) holds the
+// counts of the requests of one API that one client sent to one server.
 //
 // `serviceKey` looks only at the client id. Several services can have the same key, such as a library's default id. `byService` tells them
 // apart by their work, and their common page may then be "divided" by service.
@@ -25,7 +24,7 @@ import { troubleSections } from '../consumers/progress-sections.ts';
 import { openingSections } from '../opening-sections.ts';
 import { destinationSection, requestSection } from '../requests/request-sections.ts';
 import { activeSpanOf } from './behaviour-sentences.ts';
-import { activityOf, flowViewOf, workSections } from './client-work.ts';
+import { activityOf, trafficViewOf, workSections } from './client-work.ts';
 import { activitySection, identityOf, type Profiled } from './profile-sections.ts';
 import { serviceSection } from './service-section.ts';
 
@@ -40,7 +39,7 @@ const MAX_UNDIVIDED_CLIENTS = 5;
 export function clientPage(facts: ScopeFacts, subjects: Subjects): DescribePage {
   const { clients, hosts } = subjects;
   const activity = activityOf(facts, clients);
-  const { flows, usages, topics, groups } = activity;
+  const { traffic, usages, topics, groups } = activity;
   const server = usages[0]?.request.server;
   const clusterId = server ? clusterIdOf(facts.model, server) : null;
 
@@ -48,12 +47,12 @@ export function clientPage(facts: ScopeFacts, subjects: Subjects): DescribePage 
   const isDivided = services !== null;
   const profiles = profilesOf(facts, clients.slice(0, isDivided ? MAX_PROFILED_CLIENTS_IF_DIVIDED : MAX_PROFILED_CLIENTS));
   const showsOnlyUnusual = isDivided && !facts.isFull;
-  const work = workSections(facts, activity, profiles, flowViewOf(activity, isDivided));
+  const work = workSections(facts, activity, profiles, trafficViewOf(activity, isDivided));
 
   return {
     title: clientTitle(facts, subjects),
     introduction: say.joined(', ', ...identityOf(facts, clients, profiles), usages.length > 0 && activeTime(facts, usages)),
-    caveats: punctuated([...missingBrokerCaveats(facts, hosts, usages), damageCaveat(usages), ...inferredNameCaveats(flows)]),
+    caveats: punctuated([...missingBrokerCaveats(facts, hosts, usages), damageCaveat(usages), ...inferredNameCaveats(traffic)]),
     sections: [
       ...troubleSections(facts, groups),
       ...openingSections(facts, subjects, clusterId, { topics, groups }),

@@ -1,6 +1,5 @@
-// The tables of clients in `describe`. A service is the set of clients that are instances of one application. A flow holds the counts of
-// what one client wrote to one topic, or read from it. A usage (`ApiUsage`) holds the counts of the requests of one API that one client
-// sent to one server.
+// The tables of clients in `describe`. A service is the set of clients that are instances of one application. A usage (`ApiUsage`) holds
+// the counts of the requests of one API that one client sent to one server.
 
 import { groupBy, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import type { Client } from '../../../../request/request-info.ts';
@@ -32,14 +31,14 @@ interface Row extends ClientSet {
 
 /** The list of clients in an overview, the busiest first. */
 export function clientSection(facts: ScopeFacts, clients: readonly Client[]): Section {
-  const flowsByClient = groupBy(facts.flows, ({ request }) => request.client);
-  const flowsOf = (row: Row) => row.clients.flatMap((client) => flowsByClient.get(client) ?? []);
+  const trafficByClient = groupBy(facts.traffic, ({ request }) => request.client);
+  const trafficOf = (row: Row) => row.clients.flatMap((client) => trafficByClient.get(client) ?? []);
 
   return table(
     facts,
     'Clients',
     rowsOf(facts, clients, facts.usages),
-    [...commonColumns(), { heading: 'main work', of: (row) => mainWork(row.usages, flowsOf(row)) }],
+    [...commonColumns(), { heading: 'main work', of: (row) => mainWork(row.usages, trafficOf(row)) }],
     { weightOf: ({ requests }) => requests },
   );
 }
@@ -63,7 +62,7 @@ export function brokerClientSection(facts: ScopeFacts, usages: readonly ApiUsage
     [
       ...commonColumns(),
       connectionColumn('connections', connectionsOf, (row) => row.clients.some(lacksConnections)),
-      // No flows are passed, because a flow sums over all brokers. Only the usages show a client's work at this broker.
+      // No traffic is passed, because it is summed over all brokers. Only the usages show a client's work at this broker.
       { heading: 'main work', of: (row) => mainWork(row.usages, []), omitIfNarrow: true },
       { ...connectionColumn('still open', (row: Row) => connectionsLeftOpen(facts, connectionsOf(row))), omitIfNarrow: true },
     ],

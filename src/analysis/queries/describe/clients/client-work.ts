@@ -1,5 +1,5 @@
-// What the clients on a page of `describe` wrote and read. A flow counts what one client wrote to one topic, or read from it. A
-// usage (`ApiUsage`) holds the counts of the requests of one API that one client sent to one server.
+// What the clients on a page of `describe` wrote and read. A usage (`ApiUsage`) holds the counts of the requests of one API that one client
+// sent to one server.
 
 import { groupBy, unique } from '../../../../base/collections.ts';
 import { recordApis } from '../../../../protocol/schema/api-keys.ts';
@@ -8,10 +8,10 @@ import type { Section } from '../../../../wording/description.ts';
 import { literal } from '../../../../wording/message.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import { groupOfMember } from '../../../entities/groups/memberships.ts';
-import type { Flow, Topic } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import { blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import type { ApiUsage } from '../../../model/details/api-usage.ts';
-import { failuresOfClients, flowsAbout, indexedLookup, offsetsAbout, usagesAbout } from '../../shared/lookups.ts';
+import { failuresOfClients, indexedLookup, offsetsAbout, trafficAbout, usagesAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { offsetSection } from '../consumers/offset-section.ts';
 import { readSection } from '../consumers/read-section.ts';
@@ -19,15 +19,15 @@ import { emptySection } from '../empty-sections.ts';
 import { fellowMemberSection } from '../groups/member-sections.ts';
 import { writeSection } from '../producers/write-section.ts';
 import { lossSection } from '../replication/loss-section.ts';
-import type { FlowView } from '../traffic/flow-rows.ts';
 import { timestampSection } from '../traffic/timestamp-section.ts';
+import type { TrafficView } from '../traffic/traffic-rows.ts';
 import type { Profiled } from './profile-sections.ts';
 import { settingSection } from './setting-section.ts';
 
 /** What the capture shows of the clients of a page. */
 interface ClientActivity {
   readonly clients: readonly Client[];
-  readonly flows: readonly Flow[];
+  readonly traffic: readonly ClientTopicTraffic[];
   readonly usages: readonly ApiUsage[];
   /** The topics that they used, or got errors for. */
   readonly topics: readonly Topic[];
@@ -42,36 +42,36 @@ const membersOfClients = indexedLookup(
 );
 
 export function activityOf(facts: ScopeFacts, clients: readonly Client[]): ClientActivity {
-  const flows = flowsAbout(facts, clients);
+  const traffic = trafficAbout(facts, clients);
   const usages = usagesAbout(facts, clients);
   const failures = failuresOfClients(facts, clients);
-  const topics = [...new Set([...flows, ...failures].flatMap(({ topic }) => topic ?? []))];
+  const topics = [...new Set([...traffic, ...failures].flatMap(({ topic }) => topic ?? []))];
 
   const joinedGroups = unique(membersOfClients(facts, clients), (member) => groupOfMember(facts.model, member));
   const commits = offsetsAbout(facts, clients);
-  const groups = [...new Set([...joinedGroups, ...flows.flatMap((flow) => facts.groupsOf(flow)), ...commits.map(({ group }) => group)])];
-  return { clients, flows, usages, topics, joinedGroups, groups };
+  const groups = [...new Set([...joinedGroups, ...traffic.flatMap((each) => facts.groupsOf(each)), ...commits.map(({ group }) => group)])];
+  return { clients, traffic, usages, topics, joinedGroups, groups };
 }
 
-export function flowViewOf({ clients, flows }: ClientActivity, isDividedByService: boolean): FlowView {
-  const flowsGroupedByTopic = [...groupBy(flows, ({ topic }) => topic).values()].flat();
-  if (isDividedByService) return { flows: flowsGroupedByTopic, about: 'services' };
-  return { flows: flowsGroupedByTopic, about: clients.length > 1 ? 'clients' : 'client' };
+export function trafficViewOf({ clients, traffic }: ClientActivity, isDividedByService: boolean): TrafficView {
+  const trafficGroupedByTopic = [...groupBy(traffic, ({ topic }) => topic).values()].flat();
+  if (isDividedByService) return { traffic: trafficGroupedByTopic, about: 'services' };
+  return { traffic: trafficGroupedByTopic, about: clients.length > 1 ? 'clients' : 'client' };
 }
 
 /** The sections about producing, consuming and group membership, as far as the clients do any of that. */
-export function workSections(facts: ScopeFacts, activity: ClientActivity, profiles: readonly Profiled[], view: FlowView): Section[] {
-  const { clients, flows, usages, groups, joinedGroups } = activity;
-  const isProducer = flows.some(({ role }) => role === 'producer');
-  const isConsumer = flows.some(({ role }) => role === 'consumer');
+export function workSections(facts: ScopeFacts, activity: ClientActivity, profiles: readonly Profiled[], view: TrafficView): Section[] {
+  const { clients, traffic, usages, groups, joinedGroups } = activity;
+  const isProducer = traffic.some(({ role }) => role === 'producer');
+  const isConsumer = traffic.some(({ role }) => role === 'consumer');
   const isMember = joinedGroups.length > 0;
 
   const sections: Section[] = [];
-  if (flows.length > 0 || isMember) sections.push(settingSection(facts, profiles, clients));
-  if (flows.length === 0) sections.push(noTrafficSection(facts, clients, usages));
+  if (traffic.length > 0 || isMember) sections.push(settingSection(facts, profiles, clients));
+  if (traffic.length === 0) sections.push(noTrafficSection(facts, clients, usages));
   if (isProducer) sections.push(writeSection(facts, 'Writes', view));
   sections.push(lossSection(facts, view));
-  if (isConsumer) sections.push(readSection(facts, 'Reads', view), offsetSection(facts, groups, flows, clients));
+  if (isConsumer) sections.push(readSection(facts, 'Reads', view), offsetSection(facts, groups, traffic, clients));
   sections.push(timestampSection(facts, view));
   if (isMember) sections.push(fellowMemberSection(facts, joinedGroups));
   return sections;
@@ -85,6 +85,6 @@ function noTrafficSection({ model }: ScopeFacts, clients: readonly Client[], usa
   if (isUnreadable) return { title, note: literal('unknown, since their topics could not be read') };
 
   const hasProduceOrFetch = usages.some(({ request }) => recordApis.has(request.apiKey));
-  // If there were Produce or Fetch requests but no flows, the section says why the capture may not show the reads.
+  // If there were Produce or Fetch requests but no traffic, the section says why the capture may not show the reads.
   return emptySection(title, 'writes or reads', hasProduceOrFetch ? blindSpotOf(model, 'reads', { clients }) : null);
 }

@@ -1,10 +1,9 @@
-// Names what a client mostly did. A flow counts what one client wrote to one topic, or read from it. A usage (`ApiUsage`) holds
-// the counts of the requests of one API that one client sent to one server.
+// Names what a client mostly did. A usage (`ApiUsage`) holds the counts of the requests of one API that one client sent to one server.
 
 import { groupBy, maxOf, sumOf } from '../../../../base/collections.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { message } from '../../../../wording/message.ts';
-import type { Flow } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic } from '../../../entities/topics/topics.ts';
 import { apiOutweighingRecords } from '../../../inference/main-api.ts';
 import { preparingApis } from '../../../model/clients/start-up-apis.ts';
 import type { ApiUsage } from '../../../model/details/api-usage.ts';
@@ -15,12 +14,13 @@ import { apiCounts } from '../requests/request-sections.ts';
 const verbs = { producer: 'wrote', consumer: 'read', follower: 'replicated' } as const;
 
 /** `DescribeConfigs`, `wrote orders` */
-export function mainWork(usages: readonly ApiUsage[], flows: readonly Flow[]): CellValue {
+export function mainWork(usages: readonly ApiUsage[], traffic: readonly ClientTopicTraffic[]): CellValue {
   const mainApi = outweighingApi(usages);
   if (mainApi !== undefined) return say.api(mainApi);
 
-  const flow = largestFlow(flows);
-  if (flow !== undefined) return message`${verbs[flow.role]} ${flow.topic.isUnnamed ? 'an unnamed topic' : topicName(flow.topic)}`;
+  const clientTraffic = largestTraffic(traffic);
+  if (clientTraffic !== undefined)
+    return message`${verbs[clientTraffic.role]} ${clientTraffic.topic.isUnnamed ? 'an unnamed topic' : topicName(clientTraffic.topic)}`;
 
   return listOf(mostFrequentApis(usages).map(say.api));
 }
@@ -31,11 +31,14 @@ export function outweighingApi(usages: readonly ApiUsage[]): number | undefined 
   return apiOutweighingRecords(Array.from(byApi.values(), apiCounts))?.apiKey;
 }
 
-/** Sums the bytes by role and topic, and returns a flow of the largest sum. */
-function largestFlow(flows: readonly Flow[]): Flow | undefined {
-  const byWork = groupBy(flows, ({ role, topic }) => `${role} ${topic.serial}`);
-  const totals = Array.from(byWork.values(), (workFlows) => ({ flow: workFlows[0], bytes: sumOf(workFlows, ({ bytes }) => bytes) }));
-  return totals.sort((one, other) => other.bytes - one.bytes)[0]?.flow;
+/** Sums the bytes by role and topic, and returns an entry of the largest sum. */
+function largestTraffic(traffic: readonly ClientTopicTraffic[]): ClientTopicTraffic | undefined {
+  const byWork = groupBy(traffic, ({ role, topic }) => `${role} ${topic.serial}`);
+  const totals = Array.from(byWork.values(), (workTraffic) => ({
+    clientTraffic: workTraffic[0],
+    bytes: sumOf(workTraffic, ({ bytes }) => bytes),
+  }));
+  return totals.sort((one, other) => other.bytes - one.bytes)[0]?.clientTraffic;
 }
 
 function mostFrequentApis(usages: readonly ApiUsage[]): number[] {

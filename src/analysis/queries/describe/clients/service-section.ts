@@ -2,10 +2,10 @@ import { groupBy, groupByFields, sumOf } from '../../../../base/collections.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, type Message } from '../../../../wording/message.ts';
-import type { Flow } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic } from '../../../entities/topics/topics.ts';
 import * as say from '../../../names/say.ts';
 import type { ClientService } from '../../../names/services.ts';
-import { flowsAbout } from '../../shared/lookups.ts';
+import { trafficAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { listOf, name, type ShortenableList, topicName, unshortened } from '../../shared/tables/cells.ts';
 import { table } from '../../shared/tables/table.ts';
@@ -44,21 +44,21 @@ export function serviceSection(facts: ScopeFacts, services: readonly ClientServi
 }
 
 function summaryOf(facts: ScopeFacts, { clients }: ClientService<Client>): ServiceSummary {
-  const flows = clients.flatMap((client) => flowsAbout(facts, [client]));
-  const groups = flows.flatMap((flow) => facts.groupsOf(flow));
+  const traffic = clients.flatMap((client) => trafficAbout(facts, [client]));
+  const groups = traffic.flatMap((each) => facts.groupsOf(each));
   return {
     clients,
     groups: listOf(groups.map(({ id }) => name('group', id))),
-    writtenTopic: mainTopicName(flows, 'producer'),
-    readTopic: mainTopicName(flows, 'consumer'),
+    writtenTopic: mainTopicName(traffic, 'producer'),
+    readTopic: mainTopicName(traffic, 'consumer'),
   };
 }
 
 /** The topic with the most records. */
-function mainTopicName(flows: readonly Flow[], role: Flow['role']): Message | null {
-  const activeFlows = flows.filter((flow) => flow.role === role && flow.records > 0);
-  const byTopic = groupBy(activeFlows, ({ topic }) => topic);
-  const totals = Array.from(byTopic, ([topic, topicFlows]) => ({ topic, records: sumOf(topicFlows, ({ records }) => records) }));
+function mainTopicName(traffic: readonly ClientTopicTraffic[], role: ClientTopicTraffic['role']): Message | null {
+  const activeTraffic = traffic.filter((each) => each.role === role && each.records > 0);
+  const byTopic = groupBy(activeTraffic, ({ topic }) => topic);
+  const totals = Array.from(byTopic, ([topic, topicTraffic]) => ({ topic, records: sumOf(topicTraffic, ({ records }) => records) }));
 
   const [largest] = totals.sort((one, other) => other.records - one.records);
   return largest ? topicName(largest.topic) : null;

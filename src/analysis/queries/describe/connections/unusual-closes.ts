@@ -9,7 +9,7 @@ import type { CapturedConnection } from '../../../entities/connections/connectio
 import { topicAt } from '../../../entities/topics/topics.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
 import type { Close } from '../../../model/details/request-log.ts';
-import { flowsAbout, indexedLookup } from '../../shared/lookups.ts';
+import { indexedLookup, trafficAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { lookupKeysOf, type Subjects } from '../../shared/subjects.ts';
 
@@ -43,7 +43,7 @@ const STAGES: Readonly<Record<ResponseState, ClosedConnection['stage']>> = {
  * none. So a topic also gets every connection of its clients that a server closed.
  */
 export function unusualClosesAbout(facts: ScopeFacts, subjects: Subjects): ClosedConnection[] {
-  const topicClients = flowsAbout(facts, subjects.topics).map(({ request }) => request.client);
+  const topicClients = trafficAbout(facts, subjects.topics).map(({ request }) => request.client);
   return closesWithAnyKey(facts, [...lookupKeysOf(subjects), ...topicClients.map(closedByServerKey)]);
 }
 

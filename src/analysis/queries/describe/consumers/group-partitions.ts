@@ -4,7 +4,7 @@ import { groupBy } from '../../../../base/collections.ts';
 import { spareHeapBytes } from '../../../../base/platform/heap.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import type { Flow, Partition } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Partition } from '../../../entities/topics/topics.ts';
 import type { Offset } from '../../shared/consumers/offset-lag.ts';
 import { offsetsAbout, oncePerGroup } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
@@ -28,55 +28,59 @@ const HEAP_BYTES_PER_ENTRY = 5000;
 
 /**
  * A client's page passes its `clients`, and gets only the partitions that they read or were assigned. A group's page passes null, and gets
- * all partitions of the group. A flow is what one client read from one topic.
+ * all partitions of the group.
  */
 export function groupPartitionsOf(
   facts: ScopeFacts,
   groups: readonly Group[],
-  consumerFlows: readonly Flow[],
+  consumerTraffic: readonly ClientTopicTraffic[],
   clients: readonly Client[] | null,
 ): { entries: GroupPartition[]; omittedGroups: number } {
-  const flowsByGroup = splitByGroup(facts, groups, consumerFlows);
+  const trafficByGroup = splitByGroup(facts, groups, consumerTraffic);
   const pageClients = clients && new Set(clients);
 
   // A client that uses a new group each time it starts may have more entries than the heap can hold. The loop goes backwards, so that the
   // groups at the end of the list are the ones that are kept.
   const entriesByGroup: GroupPartition[][] = [];
   let remainingEntries = spareHeapBytes() / HEAP_BYTES_PER_ENTRY;
-  for (const [group, flows] of [...flowsByGroup].reverse()) {
+  for (const [group, traffic] of [...trafficByGroup].reverse()) {
     if (remainingEntries <= 0) break;
-    const entries = entriesOfGroup(facts, group, flows, pageClients);
+    const entries = entriesOfGroup(facts, group, traffic, pageClients);
     entriesByGroup.push(entries);
     remainingEntries -= entries.length;
   }
 
-  return { entries: entriesByGroup.reverse().flat(), omittedGroups: flowsByGroup.size - entriesByGroup.length };
+  return { entries: entriesByGroup.reverse().flat(), omittedGroups: trafficByGroup.size - entriesByGroup.length };
 }
 
-/** The key null has the flows without a group. */
-function splitByGroup(facts: ScopeFacts, groups: readonly Group[], flows: readonly Flow[]): Map<Group | null, Flow[]> {
-  const flowsByGroup = new Map<Group | null, Flow[]>([...groups, null].map((group) => [group, []]));
-  for (const flow of flows) {
-    const flowGroups = facts.groupsOf(flow);
-    if (flowGroups.length === 0) flowsByGroup.get(null)?.push(flow);
-    for (const group of flowGroups) flowsByGroup.get(group)?.push(flow);
+/** The key null has the traffic without a group. */
+function splitByGroup(
+  facts: ScopeFacts,
+  groups: readonly Group[],
+  traffic: readonly ClientTopicTraffic[],
+): Map<Group | null, ClientTopicTraffic[]> {
+  const trafficByGroup = new Map<Group | null, ClientTopicTraffic[]>([...groups, null].map((group) => [group, []]));
+  for (const clientTraffic of traffic) {
+    const fetchingGroups = facts.groupsOf(clientTraffic);
+    if (fetchingGroups.length === 0) trafficByGroup.get(null)?.push(clientTraffic);
+    for (const group of fetchingGroups) trafficByGroup.get(group)?.push(clientTraffic);
   }
-  return flowsByGroup;
+  return trafficByGroup;
 }
 
 function entriesOfGroup(
   facts: ScopeFacts,
   group: Group | null,
-  flows: readonly Flow[],
+  traffic: readonly ClientTopicTraffic[],
   pageClients: ReadonlySet<ClientName> | null,
 ): GroupPartition[] {
   const { offsets, owners, expectedPartitions } = groupStateOf(facts, group, pageClients);
 
   // A Fetch names no group. So if a client is in several groups, its partitions get an entry in each group, but without its reads.
-  const attributableFlows = flows.filter((flow) => facts.groupsOf(flow).length < 2);
-  const reads = byPartition(attributableFlows.flatMap((flow) => partitionReadsOf(facts, flow)));
+  const attributableTraffic = traffic.filter((each) => facts.groupsOf(each).length < 2);
+  const reads = byPartition(attributableTraffic.flatMap((each) => partitionReadsOf(facts, each)));
 
-  const readPartitions = flows.flatMap((flow) => partitionReadsOf(facts, flow)).map(({ partition }) => partition);
+  const readPartitions = traffic.flatMap((each) => partitionReadsOf(facts, each)).map(({ partition }) => partition);
   return [...new Set([...readPartitions, ...expectedPartitions])]
     .sort((one, other) => one.topic.serial - other.topic.serial || one.index - other.index)
     .map((partition) => ({

@@ -5,7 +5,7 @@ import { LAG_WITHOUT_COMMIT } from '../../../../wording/lag.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { FetchPosition } from '../../../entities/consumers/positions.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import type { Flow } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic } from '../../../entities/topics/topics.ts';
 import { blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import { isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
 import * as say from '../../../names/say.ts';
@@ -25,18 +25,18 @@ import { committedOffsetSentences, unsubscribedSentences } from './offset-senten
 const memberCount = oncePerGroup((facts, group) => facts.membersOf(group).length);
 
 /**
- * The offsets and lag of each group in each partition. A flow is one client's traffic in one topic. A client's page passes its `clients`,
- * and gets only the partitions that they read or were assigned. A group's page passes null.
+ * The offsets and lag of each group in each partition. A client's page passes its `clients`, and gets only the partitions that they read or
+ * were assigned. A group's page passes null.
  */
 export function offsetSection(
   facts: ScopeFacts,
   groups: readonly Group[],
-  flows: readonly Flow[],
+  traffic: readonly ClientTopicTraffic[],
   clients: readonly Client[] | null,
 ): Section {
-  const consumerFlows = flows.filter(({ role }) => role === 'consumer');
-  const { entries, omittedGroups } = groupPartitionsOf(facts, groups, consumerFlows, clients);
-  const topics = unique(consumerFlows, ({ topic }) => topic);
+  const consumerTraffic = traffic.filter(({ role }) => role === 'consumer');
+  const { entries, omittedGroups } = groupPartitionsOf(facts, groups, consumerTraffic, clients);
+  const topics = unique(consumerTraffic, ({ topic }) => topic);
   const blindSpots = groups.map((group) => blindSpotOf(facts.model, 'commits', { topics, group }));
   const blindSpot = blindSpots.find((each) => each !== null) ?? null;
   if (entries.length === 0) return emptySection('Offsets', 'offsets', blindSpot);
@@ -45,7 +45,7 @@ export function offsetSection(
   const rows = offsetRowsOf(facts, entries);
   const offsets = entries.flatMap(({ groupOffset }) => groupOffset ?? []);
   const committedOffsets = offsets.filter(isCommittedOffset);
-  const hasShareGroup = offsets.some(isShareOffset) || consumerFlows.some(({ shareGroup }) => shareGroup !== null);
+  const hasShareGroup = offsets.some(isShareOffset) || consumerTraffic.some(({ shareGroup }) => shareGroup !== null);
   const content: OffsetTable = { entries, rows, committedOffsets, hasShareGroup, blindSpot };
 
   const reads = entries.flatMap((entry) => entry.reads);
@@ -63,7 +63,7 @@ export function offsetSection(
       resumeSentence(facts, reads, page),
       markerSentence(rows),
       noCommitsSentence(content),
-      ...fetchPositionSentences(facts, fetchPositionsOf(facts, consumerFlows, entries)),
+      ...fetchPositionSentences(facts, fetchPositionsOf(facts, consumerTraffic, entries)),
       ...committedOffsetSentences(facts, committedOffsets),
     ],
   });
@@ -107,9 +107,9 @@ function noCommitsSentence({ rows, committedOffsets, hasShareGroup, blindSpot }:
   return message`without commits, the capture shows what was fetched, but not whether the application keeps up with it`;
 }
 
-/** The fetch positions of the flows' clients, in the order of the table's partitions. */
-function fetchPositionsOf(facts: ScopeFacts, flows: readonly Flow[], entries: readonly GroupPartition[]): FetchPosition[] {
-  const consumers = unique(flows, ({ request }) => request.client);
+/** The fetch positions of the clients in `traffic`, in the order of the table's partitions. */
+function fetchPositionsOf(facts: ScopeFacts, traffic: readonly ClientTopicTraffic[], entries: readonly GroupPartition[]): FetchPosition[] {
+  const consumers = unique(traffic, ({ request }) => request.client);
   const byPartition = groupBy(positionsOfClients(facts, consumers), ({ partition }) => partition);
   return unique(entries, ({ partition }) => partition).flatMap((partition) => byPartition.get(partition) ?? []);
 }

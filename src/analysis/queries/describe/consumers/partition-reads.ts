@@ -3,11 +3,11 @@ import { compareTimes, isBefore } from '../../../../request/instants.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import type { ShareDelivery } from '../../../entities/consumers/shares.ts';
-import { type Flow, flowKey, type Partition } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, clientTopicKey, type Partition } from '../../../entities/topics/topics.ts';
 import type { OffsetKind, SeenOffset } from '../../../model/details/partitions.ts';
 import * as say from '../../../names/say.ts';
 import { rangeMessage } from '../../../wording/range.ts';
-import { deliveriesByFlow, offsetsByFlow } from '../../shared/lookups.ts';
+import { deliveriesByClientTopic, offsetsByClientTopic } from '../../shared/lookups.ts';
 import type { ScopeFacts, SeenOffsets } from '../../shared/scope-facts.ts';
 
 /**
@@ -38,13 +38,13 @@ interface ReadStart extends SeenOffset {
 }
 
 /** What one client read of each partition of a topic, by Fetch or by ShareFetch. */
-export function partitionReadsOf(facts: ScopeFacts, flow: Flow): PartitionRead[] {
-  const offsets = offsetsByFlow(facts).get(flowKey(flow)) ?? [];
+export function partitionReadsOf(facts: ScopeFacts, clientTraffic: ClientTopicTraffic): PartitionRead[] {
+  const offsets = offsetsByClientTopic(facts).get(clientTopicKey(clientTraffic)) ?? [];
   const fetchReads = [...groupBy(offsets, ({ partition }) => partition)]
     .map(([partition, entries]) => fetchRead(facts, partition, entries))
     .filter(({ began, lastRecord }) => began !== null || lastRecord !== null);
 
-  const deliveries = deliveriesByFlow(facts).get(flowKey(flow)) ?? [];
+  const deliveries = deliveriesByClientTopic(facts).get(clientTopicKey(clientTraffic)) ?? [];
   return [...fetchReads, ...deliveries.map(shareRead)];
 }
 

@@ -2,40 +2,40 @@ import { sumOf, unique } from '../../../../base/collections.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { totalDeliveries } from '../../../entities/consumers/shares.ts';
-import { type Flow, flowKey, type Partition } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, clientTopicKey, type Partition } from '../../../entities/topics/topics.ts';
 import { partialConsumersOf } from '../../../inference/consumers/partial-consumers.ts';
 import { countRereadRecords } from '../../../inference/consumers/reread-records.ts';
 import * as say from '../../../names/say.ts';
-import { deliveriesByFlow } from '../../shared/lookups.ts';
+import { deliveriesByClientTopic } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { listOf, name, numberRanges, type ShortenableList, sizeCell } from '../../shared/tables/cells.ts';
 import { quantityColumn } from '../../shared/tables/quantity.ts';
 import { table } from '../../shared/tables/table.ts';
 import { type Column, prefixedWith } from '../../shared/tables/table-column.ts';
-import { volumeOf } from '../../shared/traffic/flow-counts.ts';
+import { volumeOf } from '../../shared/traffic/traffic-counts.ts';
 import {
   commonHostNote,
   compressionColumn,
-  type FlowTableRow,
-  type FlowView,
-  flowRows,
   hostsHint,
   nameAndHostColumns,
-  sectionWithoutFlows,
-} from '../traffic/flow-rows.ts';
+  sectionWithoutTraffic,
+  type TrafficTableRow,
+  type TrafficView,
+  trafficRows,
+} from '../traffic/traffic-rows.ts';
 import { beginningText, type PartitionRead, partitionReadsOf } from './partition-reads.ts';
 
-/** What each consumer read from each topic. A flow is one client's traffic in one topic, and a row sums the flows in its `instances`. */
-export function readSection(facts: ScopeFacts, title: string, view: FlowView): Section {
-  const flows = view.flows.filter(({ role }) => role === 'consumer');
-  if (flows.length === 0) return sectionWithoutFlows(facts, title, 'reads', view);
+/** What each consumer read from each topic. A row sums the traffic of its `instances`. */
+export function readSection(facts: ScopeFacts, title: string, view: TrafficView): Section {
+  const traffic = view.traffic.filter(({ role }) => role === 'consumer');
+  if (traffic.length === 0) return sectionWithoutTraffic(facts, title, 'reads', view);
 
-  const rows = flowRows(facts, flows, view);
+  const rows = trafficRows(facts, traffic, view);
   const isOfGroup = view.about === 'group';
-  const volume = (row: FlowTableRow, unit: 'records' | 'bytes') => volumeOf(facts, row.instances, 'consumer', unit, isOfGroup);
-  const hasAborts = flows.some(({ recordsAborted }) => recordsAborted);
+  const volume = (row: TrafficTableRow, unit: 'records' | 'bytes') => volumeOf(facts, row.instances, 'consumer', unit, isOfGroup);
+  const hasAborts = traffic.some(({ recordsAborted }) => recordsAborted);
 
-  const columns: (Column<FlowTableRow> | false)[] = [
+  const columns: (Column<TrafficTableRow> | false)[] = [
     ...nameAndHostColumns(view, rows),
     !isOfGroup && { heading: 'group', of: (row) => groupsCell(facts, row), titleNoteIfAllEqual: prefixedWith('group') },
     view.about === 'topic' && {
@@ -51,7 +51,7 @@ export function readSection(facts: ScopeFacts, title: string, view: FlowView): S
     { heading: 'accepted', of: (row) => shareTotalsOf(facts, row)?.accepted ?? null },
     { heading: 'released', of: (row) => shareTotalsOf(facts, row)?.released ?? null },
     { heading: 'rejected', of: (row) => shareTotalsOf(facts, row)?.rejected ?? null },
-    { ...quantityColumn(facts, 'bytes', (row: FlowTableRow) => volume(row, 'bytes'), sizeCell), omitIfNarrow: true },
+    { ...quantityColumn(facts, 'bytes', (row: TrafficTableRow) => volume(row, 'bytes'), sizeCell), omitIfNarrow: true },
     compressionColumn,
   ];
 
@@ -62,26 +62,26 @@ export function readSection(facts: ScopeFacts, title: string, view: FlowView): S
       hostsHint(facts, view, rows),
       rows.some((row) => discardedRecords(facts, row) > 0) &&
         literal('a broker sends whole batches, so a client discards the records before the offset that it asked for'),
-      severalGroupsSentence(facts, flows),
-      ...flows.map((flow) => partialConsumerSentence(facts, flow)),
+      severalGroupsSentence(facts, traffic),
+      ...traffic.map((each) => partialConsumerSentence(facts, each)),
     ],
   });
 }
 
-function groupsCell(facts: ScopeFacts, { instances }: FlowTableRow): ShortenableList | null {
-  const groups = instances.flatMap((flow) => facts.groupsOf(flow));
+function groupsCell(facts: ScopeFacts, { instances }: TrafficTableRow): ShortenableList | null {
+  const groups = instances.flatMap((each) => facts.groupsOf(each));
   return listOf(groups.map(({ id }) => name('group', id)));
 }
 
-function readsOf(facts: ScopeFacts, { instances }: FlowTableRow): PartitionRead[] {
-  return instances.flatMap((flow) => partitionReadsOf(facts, flow));
+function readsOf(facts: ScopeFacts, { instances }: TrafficTableRow): PartitionRead[] {
+  return instances.flatMap((each) => partitionReadsOf(facts, each));
 }
 
-function discardedRecords(facts: ScopeFacts, row: FlowTableRow): number {
+function discardedRecords(facts: ScopeFacts, row: TrafficTableRow): number {
   return sumOf(readsOf(facts, row), ({ discarded }) => discarded);
 }
 
-function rereadRecords(facts: ScopeFacts, row: FlowTableRow): number {
+function rereadRecords(facts: ScopeFacts, row: TrafficTableRow): number {
   const shareTotals = shareTotalsOf(facts, row);
   if (shareTotals !== null) return shareTotals.deliveredAgain;
 
@@ -91,21 +91,21 @@ function rereadRecords(facts: ScopeFacts, row: FlowTableRow): number {
 }
 
 /** What share consumers (KIP-932) did with the records that they acquired; null for other consumers. */
-function shareTotalsOf(facts: ScopeFacts, { instances }: FlowTableRow) {
-  const deliveries = instances.flatMap((flow) => deliveriesByFlow(facts).get(flowKey(flow)) ?? []);
+function shareTotalsOf(facts: ScopeFacts, { instances }: TrafficTableRow) {
+  const deliveries = instances.flatMap((each) => deliveriesByClientTopic(facts).get(clientTopicKey(each)) ?? []);
   return deliveries.length > 0 ? totalDeliveries(deliveries) : null;
 }
 
-function severalGroupsSentence(facts: ScopeFacts, flows: readonly Flow[]): Message | null {
-  const ambiguousFlows = flows.filter((flow) => facts.groupsOf(flow).length > 1);
-  if (ambiguousFlows.length === 0) return null;
+function severalGroupsSentence(facts: ScopeFacts, traffic: readonly ClientTopicTraffic[]): Message | null {
+  const ambiguousTraffic = traffic.filter((each) => facts.groupsOf(each).length > 1);
+  if (ambiguousTraffic.length === 0) return null;
 
-  const clients = unique(ambiguousFlows, ({ request }) => request.client);
+  const clients = unique(ambiguousTraffic, ({ request }) => request.client);
   return message`a Fetch names no group, so the counts of ${say.clients(clients)} are of several groups together`;
 }
 
 /** Says that a client fetches only some partitions of a topic. This is judged on the whole capture, so a filtered page leaves it out. */
-function partialConsumerSentence({ model, scope }: ScopeFacts, { request: { client }, topic }: Flow): Message | undefined {
+function partialConsumerSentence({ model, scope }: ScopeFacts, { request: { client }, topic }: ClientTopicTraffic): Message | undefined {
   const consumer = scope.filter === null ? partialConsumersOf(model, topic).get(client) : undefined;
   if (consumer === undefined) return undefined;
 

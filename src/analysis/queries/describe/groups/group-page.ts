@@ -11,7 +11,7 @@ import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { configsOf } from '../../shared/configs/last-values.ts';
-import { flowsAbout, offsetsAbout } from '../../shared/lookups.ts';
+import { offsetsAbout, trafficAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { clientOption, NO_SUBJECTS, topicOption } from '../../shared/subjects.ts';
 import { name } from '../../shared/tables/cells.ts';
@@ -33,11 +33,11 @@ export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
   const members = facts.membersOf(group);
   const firstAndLastRequests = members.flatMap(({ request, lastRequest }) => [request, lastRequest]);
   const clients = unique(firstAndLastRequests, ({ client }) => client);
-  const flows = flowsAbout(facts, [group]);
-  const relatedClients = [...clients, ...flows.map(({ request }) => request.client)];
+  const traffic = trafficAbout(facts, [group]);
+  const relatedClients = [...clients, ...traffic.map(({ request }) => request.client)];
   const offsets = offsetsAbout(facts, [group]);
-  const topics = topicsOfGroup(facts, group, flows, offsets);
-  const writes = flowsAbout(facts, clients).filter(({ role }) => role === 'producer');
+  const topics = topicsOfGroup(facts, group, traffic, offsets);
+  const writes = trafficAbout(facts, clients).filter(({ role }) => role === 'producer');
   const configured = configsOf(facts, GROUP, group.id, group.clusterId);
   const coordinators = coordinatorsOf(facts, group);
 
@@ -55,7 +55,7 @@ export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
       ...coordinatorCaveats(facts, coordinators),
       ...leaderCaveats(facts, topics),
       damageCaveat(facts.damagedUsages),
-      ...inferredNameCaveats(flows),
+      ...inferredNameCaveats(traffic),
     ]),
     sections: [
       ...(isConsuming ? [progressSection(facts, group)] : []),
@@ -63,9 +63,9 @@ export function groupPage(facts: ScopeFacts, group: Group): DescribePage {
       ...(configured ? [configSection(facts, configured)] : []),
       ...groupMemberSections(facts, group),
       memberActivitySection(facts, group),
-      offsetSection(facts, [group], flows, clientFilter),
-      readSection(facts, 'Reads', { flows, about: 'group', subject: { topics, group } }),
-      ...(writes.length > 0 ? [writeSection(facts, 'Writes of its members', { flows: writes, about: 'group' })] : []),
+      offsetSection(facts, [group], traffic, clientFilter),
+      readSection(facts, 'Reads', { traffic, about: 'group', subject: { topics, group } }),
+      ...(writes.length > 0 ? [writeSection(facts, 'Writes of its members', { traffic: writes, about: 'group' })] : []),
       rebalanceSection(facts, group),
     ],
     related: [...topics.map(topicOption), ...relatedClients.map(clientOption)],

@@ -2,30 +2,32 @@ import { sumOf } from '../../../../base/collections.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { duplicatesOf } from '../../../entities/producers/duplicates.ts';
 import { topicsWrittenBy } from '../../../entities/producers/producers.ts';
-import { type Flow, flowKey } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, clientTopicKey } from '../../../entities/topics/topics.ts';
 import type { Sentences } from '../../../findings/rule.ts';
 import * as say from '../../../names/say.ts';
-import { indexedLookup, sentByFlow } from '../../shared/lookups.ts';
+import { indexedLookup, sentByClientTopic } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
-import type { FlowView } from '../traffic/flow-rows.ts';
+import type { TrafficView } from '../traffic/traffic-rows.ts';
 
 type Duplicates = ReturnType<typeof duplicatesOf>[number];
 
-/** The notes on duplicates and transactions below a table of producers. A flow is one client's traffic in one topic. */
-export function writeFootnotes(facts: ScopeFacts, flows: readonly Flow[], view: FlowView): Sentences {
-  const duplicates = duplicatesInFlows(facts, flows.map(flowKey)).filter(({ retry }) => facts.scope.isInWindow(retry.request.sentAt));
+/** The notes on duplicates and transactions below a table of producers. */
+export function writeFootnotes(facts: ScopeFacts, traffic: readonly ClientTopicTraffic[], view: TrafficView): Sentences {
+  const duplicates = duplicatesInTraffic(facts, traffic.map(clientTopicKey)).filter(({ retry }) =>
+    facts.scope.isInWindow(retry.request.sentAt),
+  );
   // A client's own page has its transactions in its profile.
   const showsTransactions = view.about === 'topic' || view.about === 'group';
 
   return [
     ...duplicates.map(duplicateSentence),
-    ...flows.flatMap((flow) => [...deduplicationSentences(facts, flow), showsTransactions && transactionSentence(facts, flow)]),
+    ...traffic.flatMap((each) => [...deduplicationSentences(facts, each), showsTransactions && transactionSentence(facts, each)]),
   ];
 }
 
-const duplicatesInFlows = indexedLookup(
+const duplicatesInTraffic = indexedLookup(
   ({ model }) => duplicatesOf(model),
-  ({ retry }) => [flowKey(retry)],
+  ({ retry }) => [clientTopicKey(retry)],
 );
 
 function duplicateSentence({ extraCopies, distinctRecords, isProven, original, retry }: Duplicates): Message {
@@ -37,12 +39,12 @@ function duplicateSentence({ extraCopies, distinctRecords, isProven, original, r
 }
 
 /** A broker takes a batch with a known sequence number for a retry, and acknowledges it without appending it. */
-function deduplicationSentences(facts: ScopeFacts, flow: Flow): Sentences {
-  const deduplicatedRecords = flow.recordsDeduplicated;
+function deduplicationSentences(facts: ScopeFacts, clientTraffic: ClientTopicTraffic): Sentences {
+  const deduplicatedRecords = clientTraffic.recordsDeduplicated;
   if (deduplicatedRecords === 0) return [];
 
-  const who = say.client(flow.request.client);
-  const newRecords = newRecordsTakenForRetries(facts, flow);
+  const who = say.client(clientTraffic.request.client);
+  const newRecords = newRecordsTakenForRetries(facts, clientTraffic);
   return [
     message`${say.pluralize(deduplicatedRecords, 'record')} of ${who} got the offset of an earlier acknowledged batch, so the broker did not append ${deduplicatedRecords > 1 ? 'them' : 'it'}`,
     newRecords > 0 &&
@@ -51,14 +53,17 @@ function deduplicationSentences(facts: ScopeFacts, flow: Flow): Sentences {
 }
 
 /** How many of the deduplicated records had the sequence number of an earlier batch, but other contents. */
-function newRecordsTakenForRetries(facts: ScopeFacts, flow: Flow): number {
-  const sentToPartitions = sentByFlow(facts).get(flowKey(flow)) ?? [];
+function newRecordsTakenForRetries(facts: ScopeFacts, clientTraffic: ClientTopicTraffic): number {
+  const sentToPartitions = sentByClientTopic(facts).get(clientTopicKey(clientTraffic)) ?? [];
   const recordsWithUsedSequence = sumOf(sentToPartitions, (each) => each.withUsedSequence);
   // The two numbers are counted separately, so the part could otherwise exceed the total.
-  return Math.min(recordsWithUsedSequence, flow.recordsDeduplicated);
+  return Math.min(recordsWithUsedSequence, clientTraffic.recordsDeduplicated);
 }
 
-function transactionSentence(facts: ScopeFacts, { request, topic, transactionsCommitted, transactionsAborted }: Flow): Message | null {
+function transactionSentence(
+  facts: ScopeFacts,
+  { request, topic, transactionsCommitted, transactionsAborted }: ClientTopicTraffic,
+): Message | null {
   const { model } = facts;
   const openTransactions = model.transactions.openOf(request.client).filter((each) => facts.isBeforeWindowEnd(each.request.sentAt));
   const hasOpen = openTransactions.some((each) => topicsWrittenBy(model, each).includes(topic));

@@ -1,11 +1,11 @@
 import { maxOf, sumOf, unique } from '../../../../base/collections.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
-import { type Flow, flowKey } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, clientTopicKey } from '../../../entities/topics/topics.ts';
 import { isPastTimeout } from '../../../inference/brokers/waits.ts';
 import { lacksResponses, type UnconfirmedRecords } from '../../../model/details/partitions.ts';
 import * as say from '../../../names/say.ts';
-import { sentByFlow } from '../../shared/lookups.ts';
+import { sentByClientTopic } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { sizeCell } from '../../shared/tables/cells.ts';
 import { countOrLowerBound, type Quantity, quantityColumn } from '../../shared/tables/quantity.ts';
@@ -15,25 +15,22 @@ import { ABNORMAL_WEIGHT } from '../../shared/tables/table-rows.ts';
 import {
   commonHostNote,
   compressionColumn,
-  type FlowTableRow,
-  type FlowView,
-  flowRows,
   hostsHint,
   nameAndHostColumns,
-  sectionWithoutFlows,
-} from '../traffic/flow-rows.ts';
+  sectionWithoutTraffic,
+  type TrafficTableRow,
+  type TrafficView,
+  trafficRows,
+} from '../traffic/traffic-rows.ts';
 import { writeFootnotes } from './write-footnotes.ts';
 
-/**
- * What each producer sent to each topic, and what became of those records. A flow is one client's traffic in one topic, and a row sums the
- * flows in its `instances`.
- */
-export function writeSection(facts: ScopeFacts, title: string, view: FlowView): Section {
-  const flows = view.flows.filter(({ role }) => role === 'producer');
-  if (flows.length === 0) return sectionWithoutFlows(facts, title, 'writes', view);
+/** What each producer sent to each topic, and what became of those records. A row sums the traffic of its `instances`. */
+export function writeSection(facts: ScopeFacts, title: string, view: TrafficView): Section {
+  const traffic = view.traffic.filter(({ role }) => role === 'producer');
+  if (traffic.length === 0) return sectionWithoutTraffic(facts, title, 'writes', view);
 
-  const rows = flowRows(facts, flows, view);
-  const columns: (Column<FlowTableRow> | false)[] = [
+  const rows = trafficRows(facts, traffic, view);
+  const columns: (Column<TrafficTableRow> | false)[] = [
     ...nameAndHostColumns(view, rows),
     { heading: 'acks', of: acksCell, titleNoteIfAllEqual: (acks) => message`acks=${acks}` },
     quantityColumn(facts, 'sent', (row) => totalSent(facts, row, 'records')),
@@ -52,35 +49,35 @@ export function writeSection(facts: ScopeFacts, title: string, view: FlowView): 
   return table(facts, title, rows, columns, {
     note: say.joined('; ', commonHostNote(view, rows), literal('counts of records, including retries')),
     weightOf: ({ bytes, recordsRefused }) => bytes + (recordsRefused > 0 ? ABNORMAL_WEIGHT : 0),
-    footnotes: [hostsHint(facts, view, rows), ...writeFootnotes(facts, flows, view)],
+    footnotes: [hostsHint(facts, view, rows), ...writeFootnotes(facts, traffic, view)],
   });
 }
 
-/** The counters of a flow for each of its partitions. */
-function sentInFlow(facts: ScopeFacts, flow: Flow): ScopeFacts['sent'] {
-  return sentByFlow(facts).get(flowKey(flow)) ?? [];
+/** The counters of a client for each of its partitions. */
+function sentByClient(facts: ScopeFacts, clientTraffic: ClientTopicTraffic): ScopeFacts['sent'] {
+  return sentByClientTopic(facts).get(clientTopicKey(clientTraffic)) ?? [];
 }
 
-function sentInRow(facts: ScopeFacts, { instances }: FlowTableRow): ScopeFacts['sent'] {
-  return instances.flatMap((flow) => sentInFlow(facts, flow));
+function sentInRow(facts: ScopeFacts, { instances }: TrafficTableRow): ScopeFacts['sent'] {
+  return instances.flatMap((each) => sentByClient(facts, each));
 }
 
-function acksCell({ acks }: FlowTableRow): Message | null {
+function acksCell({ acks }: TrafficTableRow): Message | null {
   if (acks === null) return null;
   return message`${acks === -1 ? 'all' : acks}`;
 }
 
-function totalSent(facts: ScopeFacts, row: FlowTableRow, counter: 'records' | 'acknowledged' | 'bytes'): Quantity | null {
+function totalSent(facts: ScopeFacts, row: TrafficTableRow, counter: 'records' | 'acknowledged' | 'bytes'): Quantity | null {
   const partitionCounters = sentInRow(facts, row);
   const total = sumOf(partitionCounters, (each) => each[counter]);
 
-  const isUndercounted = row.instances.some((flow) => sentInFlow(facts, flow).length === 0 || facts.isUndercounted(flow));
+  const isUndercounted = row.instances.some((each) => sentByClient(facts, each).length === 0 || facts.isUndercounted(each));
   const lacksAcknowledgements = counter === 'acknowledged' && partitionCounters.some(lacksResponses);
   return countOrLowerBound(total, isUndercounted || lacksAcknowledgements);
 }
 
-function outcomeColumns(facts: ScopeFacts): Column<FlowTableRow>[] {
-  const unconfirmedOf = (row: FlowTableRow) => sentInRow(facts, row).flatMap(({ unconfirmed }) => unconfirmed ?? []);
+function outcomeColumns(facts: ScopeFacts): Column<TrafficTableRow>[] {
+  const unconfirmedOf = (row: TrafficTableRow) => sentInRow(facts, row).flatMap(({ unconfirmed }) => unconfirmed ?? []);
   // A request is "overdue" if it has been in flight for so long that its client may time out. Later requests are queued behind it, so all
   // records in flight are overdue if the oldest request is. They are counted as unanswered instead of in flight.
   const overdueRecords = ({ oldestInFlight, inFlight }: UnconfirmedRecords) =>
@@ -89,7 +86,11 @@ function outcomeColumns(facts: ScopeFacts): Column<FlowTableRow>[] {
   return [
     quantityColumn(facts, 'acknowledged', (row) => (row.acks === 0 ? null : totalSent(facts, row, 'acknowledged'))),
     // `recordsRefused` counts only the records whose last attempt was refused, so the other refused attempts were retried.
-    { heading: 'refused, then retried', of: (flow) => flow.recordsInRefusedAttempts - flow.recordsRefused, omitIfAllZero: true },
+    {
+      heading: 'refused, then retried',
+      of: (clientTraffic) => clientTraffic.recordsInRefusedAttempts - clientTraffic.recordsRefused,
+      omitIfAllZero: true,
+    },
     { heading: 'refused', of: ({ recordsRefused }) => recordsRefused, omitIfAllZero: true },
     {
       heading: 'timed out or unanswered',
@@ -108,12 +109,12 @@ function outcomeColumns(facts: ScopeFacts): Column<FlowTableRow>[] {
 }
 
 /** In binary units, like max.message.bytes and the findings about it. */
-function largestBatchCell(facts: ScopeFacts, row: FlowTableRow): Message | null {
+function largestBatchCell(facts: ScopeFacts, row: TrafficTableRow): Message | null {
   const bytes = maxOf(sentInRow(facts, row), (sent) => sent.largestBatchBytes);
   return bytes > 0 ? say.bytes(bytes) : null;
 }
 
-function idempotenceCell({ model }: ScopeFacts, { instances }: FlowTableRow): Message | null {
+function idempotenceCell({ model }: ScopeFacts, { instances }: TrafficTableRow): Message | null {
   const values = instances.flatMap(({ request }) => model.profiles.of(request.client)?.settings.get('enable.idempotence') ?? []);
   if (values.length === 0) return null;
   return literal(unique(values, (value) => (value === 'true' ? 'yes' : 'no')).join(' or '));

@@ -2,7 +2,7 @@ import { groupByFields, sumOf } from '../../../../base/collections.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import type { RecordLoss } from '../../../entities/replication/losses.ts';
-import { flowKey } from '../../../entities/topics/topics.ts';
+import { clientTopicKey } from '../../../entities/topics/topics.ts';
 import * as say from '../../../names/say.ts';
 import { rangeMessage } from '../../../wording/range.ts';
 import { indexedLookup } from '../../shared/lookups.ts';
@@ -12,19 +12,19 @@ import { clientNames } from '../../shared/tables/cells.ts';
 import { countOrLowerBound, quantityColumn } from '../../shared/tables/quantity.ts';
 import { table } from '../../shared/tables/table.ts';
 import { prefixedWith, topicColumn } from '../../shared/tables/table-column.ts';
-import type { FlowView } from '../traffic/flow-rows.ts';
+import type { TrafficView } from '../traffic/traffic-rows.ts';
 
-const lossesInFlows = indexedLookup(
+const lossesInTraffic = indexedLookup(
   ({ scope }) => lossesIn(scope),
-  ({ request, partition: { topic } }) => [flowKey({ request, topic })],
+  ({ request, partition: { topic } }) => [clientTopicKey({ request, topic })],
 );
 
 /**
  * The acknowledged records of the page's producers that are no longer in the log. Losses share a row if they have the same connection and
  * partition, and are missing on the same broker (`laterLeader`).
  */
-export function lossSection(facts: ScopeFacts, { flows, about }: FlowView): Section {
-  const losses = lossesInFlows(facts, flows.filter(({ role }) => role === 'producer').map(flowKey));
+export function lossSection(facts: ScopeFacts, { traffic, about }: TrafficView): Section {
+  const losses = lossesInTraffic(facts, traffic.filter(({ role }) => role === 'producer').map(clientTopicKey));
   const rows = groupByFields(losses, ({ request, partition, laterLeader }) => [
     request.client.serial,
     request.endpoint,

@@ -15,7 +15,7 @@ export function keySection(facts: ScopeFacts, topic: Topic): Section {
   if (tally === undefined) return omittedSection('Keys and values');
 
   const hasReachedLimit = facts.details.records.isFull;
-  const includesAcksZero = tally.source === 'written' && topic.flows.some(({ acks }) => acks === 0);
+  const includesAcksZero = tally.source === 'written' && topic.traffic.some(({ acks }) => acks === 0);
   // For example, "the first 1,000 records written" or "20 records read". Only a limited number of records is inspected.
   const records = message`${hasReachedLimit ? 'the first ' : ''}${say.pluralize(tally.records, 'record')} ${tally.source}`;
 

@@ -3,7 +3,7 @@
 import { groupBy, groupByFields, maxOf } from '../../../../base/collections.ts';
 import { isoTime } from '../../../../contract/time.ts';
 import type { Message } from '../../../../wording/message.ts';
-import { type Flow, logsOf, type Partition, type Topic } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, logsOf, type Partition, type Topic } from '../../../entities/topics/topics.ts';
 import * as say from '../../../names/say.ts';
 import { sentToTopics } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
@@ -41,13 +41,13 @@ export function partitionRowsOf(
   facts: ScopeFacts,
   topic: Topic,
   partitions: readonly Partition[],
-  flows: readonly Flow[],
+  traffic: readonly ClientTopicTraffic[],
   replicaSizes: ReplicaSizes,
 ): PartitionTableRow[] {
   const { model, scope, leaders } = facts;
   const { hasTransactions } = topic;
-  const traffic = logsOf(model, scope.filteredCounts.volumes.traffic);
-  const writtenTo = writtenCounter(facts, topic, flows);
+  const logs = logsOf(model, scope.filteredCounts.volumes.traffic);
+  const writtenTo = writtenCounter(facts, topic, traffic);
   const sentByPartition = groupBy(sentToTopics(facts, [topic]), ({ partition }) => partition);
 
   const valuesOf = (partition: Partition): PartitionValues => {
@@ -63,7 +63,7 @@ export function partitionRowsOf(
       logEnd: offsetMove(facts, firstLogEnd, logEndOf(facts, partition)),
       lastStableOffset: blockingStableOffset(facts, partition, hasTransactions),
       written: writtenTo(partition),
-      unconfirmed: traffic.get(partition)?.recordsUnconfirmed ?? 0,
+      unconfirmed: logs.get(partition)?.recordsUnconfirmed ?? 0,
       diskSize: sizes ? say.bytes(largestReplicaBytes(sizes)) : null,
     };
   };

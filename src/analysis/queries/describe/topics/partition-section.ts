@@ -4,7 +4,7 @@ import type { Section } from '../../../../wording/description.ts';
 import { LOG_END } from '../../../../wording/lag.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { operationsOnTopic } from '../../../entities/operations.ts';
-import { type Flow, inPartition, logsOf, type Partition, type Topic } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, inPartition, logsOf, type Partition, type Topic } from '../../../entities/topics/topics.ts';
 import * as say from '../../../names/say.ts';
 import { indexedLookup } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
@@ -26,13 +26,13 @@ const partitionsWithTraffic = indexedLookup(
   ({ topic }) => [topic],
 );
 
-export function partitionSection(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Section {
+export function partitionSection(facts: ScopeFacts, topic: Topic, traffic: readonly ClientTopicTraffic[]): Section {
   const replicaSizes = groupBy(diskSizesOfTopics(facts, [topic]), ({ partition }) => partition);
   const knownPartitions = new Set([...partitionsOf(facts, topic), ...partitionsWithTraffic(facts, [topic]), ...replicaSizes.keys()]);
   const partitions = [...knownPartitions].sort((one, other) => one.index - other.index);
   if (partitions.length === 0) return { title: 'Partitions', note: literal('not seen') };
 
-  const rows = partitionRowsOf(facts, topic, partitions, flows, replicaSizes);
+  const rows = partitionRowsOf(facts, topic, partitions, traffic, replicaSizes);
 
   return table(facts, 'Partitions', rows, columnsOf(facts), {
     note: topic.hasTransactions ? literal('offsets also count transaction markers') : undefined,

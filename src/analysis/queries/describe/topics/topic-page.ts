@@ -2,12 +2,12 @@ import { sumOf, unique } from '../../../../base/collections.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import type { DescribePage, Section } from '../../../../wording/description.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import type { Flow, Topic } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import { blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import * as say from '../../../names/say.ts';
 import { rangeMessage } from '../../../wording/range.ts';
 import { configsOf } from '../../shared/configs/last-values.ts';
-import { clientOffsetsInTopics, flowsAbout, offsetsAbout } from '../../shared/lookups.ts';
+import { clientOffsetsInTopics, offsetsAbout, trafficAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { clientOption, groupOption, NO_SUBJECTS } from '../../shared/subjects.ts';
 import { name } from '../../shared/tables/cells.ts';
@@ -25,41 +25,41 @@ import { lossSection } from '../replication/loss-section.ts';
 import { reassignmentSection } from '../replication/reassignment-section.ts';
 import { topicFollowerSection } from '../replication/replica-sections.ts';
 import { groupSection } from '../subject-sections.ts';
-import type { FlowView } from '../traffic/flow-rows.ts';
 import { timestampSection } from '../traffic/timestamp-section.ts';
+import type { TrafficView } from '../traffic/traffic-rows.ts';
 import { keySection } from './key-section.ts';
 import { partitionSection } from './partition-section.ts';
 import { recordSection } from './record-sections.ts';
 
 export function topicPage(facts: ScopeFacts, topic: Topic): DescribePage {
-  const flows = flowsAbout(facts, [topic]);
+  const traffic = trafficAbout(facts, [topic]);
   const offsets = offsetsAbout(facts, [topic]);
-  const groups = [...new Set([...flows.flatMap((flow) => facts.groupsOf(flow)), ...offsets.map(({ group }) => group)])];
-  const view: FlowView = { flows, about: 'topic', subject: { topics: [topic] } };
+  const groups = [...new Set([...traffic.flatMap((each) => facts.groupsOf(each)), ...offsets.map(({ group }) => group)])];
+  const view: TrafficView = { traffic, about: 'topic', subject: { topics: [topic] } };
 
   return {
     title: say.topic(topic),
     introduction: introductionOf(facts, topic),
-    caveats: punctuated([...leaderCaveats(facts, [topic]), damageCaveat(facts.damagedUsages), ...inferredNameCaveats(flows)]),
+    caveats: punctuated([...leaderCaveats(facts, [topic]), damageCaveat(facts.damagedUsages), ...inferredNameCaveats(traffic)]),
     sections: [
       ...troubleSections(facts, groups, topic),
       ...openingSections(facts, { ...NO_SUBJECTS, topics: [topic] }, topic.clusterId),
       configSection(facts, configsOf(facts, TOPIC, topic.name, topic.clusterId)),
-      unseenWriterSection(facts, topic, flows) ?? writeSection(facts, 'Writers', view),
+      unseenWriterSection(facts, topic, traffic) ?? writeSection(facts, 'Writers', view),
       lossSection(facts, view),
       readSection(facts, 'Readers', view),
       groupSection(facts, groups, topic),
-      partitionSection(facts, topic, flows),
+      partitionSection(facts, topic, traffic),
       leaderChangeSection(facts, topic),
       reassignmentSection(facts, topic),
       topicFollowerSection(facts, topic),
-      recordSection(facts, topic, flows),
+      recordSection(facts, topic, traffic),
       keySection(facts, topic),
       timestampSection(facts, view),
     ],
     related: [
       ...groups.map(groupOption),
-      ...flows.filter(({ role }) => role !== 'follower').map(({ request }) => clientOption(request.client)),
+      ...traffic.filter(({ role }) => role !== 'follower').map(({ request }) => clientOption(request.client)),
     ],
   };
 }
@@ -81,8 +81,8 @@ function introductionOf(facts: ScopeFacts, topic: Topic): Message {
 }
 
 /** For a topic whose log grew although the capture shows no producer; otherwise null. */
-function unseenWriterSection(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Section | null {
-  if (flows.some(({ role }) => role === 'producer')) return null;
+function unseenWriterSection(facts: ScopeFacts, topic: Topic, traffic: readonly ClientTopicTraffic[]): Section | null {
+  if (traffic.some(({ role }) => role === 'producer')) return null;
 
   const partitions = unique(clientOffsetsInTopics(facts, [topic]), ({ partition }) => partition);
   const growth = sumOf(partitions, (partition) => growthOf(facts, partition));

@@ -27,7 +27,7 @@ export function configsOf(facts: ClientFacts): ProfileRow['configs'] {
  * doesn't shrink it, so an uncompressed batch implies `none` only for the Java client.
  */
 function configuredCodecs({ writes, profile }: ClientFacts): string[] {
-  const codecBits = writes.reduce((bits, { flow }) => bits | flow.codecs, 0);
+  const codecBits = writes.reduce((bits, { clientTraffic }) => bits | clientTraffic.codecs, 0);
   const usedCodecs = codecsText(codecBits)?.split(',') ?? [];
   const isJava = profile.software.length > 0 && profile.software.every(isJavaClient);
   return isJava ? usedCodecs : usedCodecs.filter((codec) => codec !== 'none');

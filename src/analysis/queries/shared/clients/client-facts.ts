@@ -2,7 +2,7 @@ import { groupBy } from '../../../../base/collections.ts';
 import type { Stage } from '../../../../contract/profile-row.ts';
 import { METADATA, SYNC_GROUP } from '../../../../protocol/schema/api-keys.ts';
 import { type Failure, failuresByClient } from '../../../entities/failures.ts';
-import { flowsByClient } from '../../../entities/topics/topics.ts';
+import { trafficByClient } from '../../../entities/topics/topics.ts';
 import { type Departure, departuresWithoutLeaving } from '../../../inference/connections/departures.ts';
 import type { Profile } from '../../../model/clients/profile.ts';
 import { type Member, NO_GENERATION } from '../../../model/groups/members.ts';
@@ -32,18 +32,18 @@ const departuresByClient = memoized((model) => groupBy(departuresWithoutLeaving(
 
 export function factsOf(model: Model, profile: Profile): ClientFacts {
   const { client } = profile;
-  const flows = (flowsByClient(model).get(client) ?? []).toSorted((one, other) => other.bytes - one.bytes);
+  const traffic = (trafficByClient(model).get(client) ?? []).toSorted((one, other) => other.bytes - one.bytes);
   // A member without a generation never completed a join.
   const members = (membersByClient(model).get(client) ?? []).filter(({ generation }) => generation > NO_GENERATION);
   const failures = failuresByClient(model).get(client) ?? [];
-  const writes = usesInRole(flows, 'producer');
-  const reads = readsOf(model, profile, members, usesInRole(flows, 'consumer'));
+  const writes = usesInRole(traffic, 'producer');
+  const reads = readsOf(model, profile, members, usesInRole(traffic, 'consumer'));
 
   return {
     profile,
     writes,
     reads,
-    replicates: usesInRole(flows, 'follower'),
+    replicates: usesInRole(traffic, 'follower'),
     members,
     departures: departuresByClient(model).get(client) ?? [],
     failures: failures.filter(({ code }) => code !== THROTTLED),
@@ -60,8 +60,8 @@ function stagesOf(profile: Profile, members: readonly Member[], writes: readonly
     metadata: servedApis.has(METADATA),
     join: members.length > 0,
     sync: servedApis.has(SYNC_GROUP) || members.some(({ assignment }) => assignment !== null),
-    read: reads.some(({ flow }) => flow.records > 0),
-    write: writes.some(({ flow }) => flow.records > 0),
+    read: reads.some(({ clientTraffic }) => clientTraffic.records > 0),
+    write: writes.some(({ clientTraffic }) => clientTraffic.records > 0),
     commit: [...(profile.commits?.values() ?? [])].some(({ sent, refused }) => sent > refused),
     leave: members.some(({ end }) => end?.how === 'left'),
   };

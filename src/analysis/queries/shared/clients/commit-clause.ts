@@ -34,7 +34,7 @@ function noCommitClause({ profile, members }: ClientFacts, reads: NonEmpty<Topic
   const [{ group }] = reads;
   const { firstDelivery, lifeCycle } = profile;
   // `commits` is null if the capture may have missed a commit. Otherwise its counts are 0 here.
-  const hasUncommittedRecords = reads.some(({ flow, commits }) => flow.records > 0 && commits !== null);
+  const hasUncommittedRecords = reads.some(({ clientTraffic, commits }) => clientTraffic.records > 0 && commits !== null);
   if (firstDelivery === null || !hasUncommittedRecords) return null;
 
   // A client that commits other topics in this group does commit. It may fetch those topics from brokers outside the capture.

@@ -106,7 +106,7 @@ function lastSeenAt({ lifeCycle: { end, lastRequest } }: Profile): PacketPositio
   return end !== null && isAfter(end.at, lastRequest.answeredAt) ? end.at : lastRequest.answeredAt;
 }
 
-function volumeOf({ flow: { topic, records, batches, codecs, uncounted } }: TopicUse): TopicWrites {
+function volumeOf({ clientTraffic: { topic, records, batches, codecs, uncounted } }: TopicUse): TopicWrites {
   return {
     topic: topic.name,
     // `uncounted` is how often batches were truncated or malformed. If no others were seen, the number of records is unknown.

@@ -17,7 +17,7 @@ const UNUSUAL_REREAD_SHARE = 0.25;
 /** What the client read in one group, or without a group. */
 export function readLine(facts: ClientFacts, reads: NonEmpty<TopicRead>): ProfileSentence {
   const [{ group }] = reads;
-  const recordCount = sumOf(reads, ({ flow }) => flow.records);
+  const recordCount = sumOf(reads, ({ clientTraffic }) => clientTraffic.records);
   const rereadCount = sumOf(reads, ({ recordsAgain }) => recordsAgain);
   const abortedCount = sumOf(reads, ({ recordsAborted }) => recordsAborted);
   const deliveries = totalDeliveries(reads.flatMap((read) => read.deliveries ?? []));

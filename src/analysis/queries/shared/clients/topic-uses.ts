@@ -3,9 +3,9 @@ import { committedOffsetsOf } from '../../../entities/consumers/offsets.ts';
 import { type FetchPosition, positionsByClient } from '../../../entities/consumers/positions.ts';
 import { shareDeliveriesIn, totalDeliveries } from '../../../entities/consumers/shares.ts';
 import { abortedRecordsRead } from '../../../entities/producers/producers.ts';
-import type { Flow, Topic } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import { hasDroppedAtLimit, wouldShowCommitsOf } from '../../../inference/capture/blind-spots.ts';
-import { soleGroupOfFlow } from '../../../inference/consumers/consumer-groups.ts';
+import { soleGroupOfTraffic } from '../../../inference/consumers/consumer-groups.ts';
 import { countRereadRecords } from '../../../inference/consumers/reread-records.ts';
 import type { Commits, Profile } from '../../../model/clients/profile.ts';
 import type { DeliveryCounts } from '../../../model/consumers/share-groups/shares.ts';
@@ -20,7 +20,7 @@ export interface TopicUse {
   /** Whether the topic is among the {@link LISTED_TOPICS} largest. */
   readonly isListed: boolean;
   /** The client's counts of records, batches and bytes in the topic. */
-  readonly flow: Flow;
+  readonly clientTraffic: ClientTopicTraffic;
 }
 
 export interface TopicRead extends TopicUse {
@@ -36,28 +36,30 @@ export interface TopicRead extends TopicUse {
 
 const deliveriesByClient = memoized((model) => groupBy(shareDeliveriesIn(model), ({ client }) => client));
 
-export function usesInRole(flowsLargestFirst: readonly Flow[], role: Flow['role']): TopicUse[] {
-  return flowsLargestFirst.filter((flow) => flow.role === role).map((flow, index) => ({ flow, isListed: index < LISTED_TOPICS }));
+export function usesInRole(trafficLargestFirst: readonly ClientTopicTraffic[], role: ClientTopicTraffic['role']): TopicUse[] {
+  return trafficLargestFirst
+    .filter((each) => each.role === role)
+    .map((clientTraffic, index) => ({ clientTraffic, isListed: index < LISTED_TOPICS }));
 }
 
 export function readsOf(model: Model, profile: Profile, members: readonly Member[], uses: readonly TopicUse[]): TopicRead[] {
   const positionsByTopic = groupBy(positionsByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
   const deliveriesByTopic = groupBy(deliveriesByClient(model).get(profile.client) ?? [], ({ topic }) => topic);
 
-  return uses.map(({ flow, isListed }) => {
-    const positions = positionsByTopic.get(flow.topic) ?? [];
-    const sentCommits = commitsIn(profile, flow.topic);
-    const group = soleGroupOfFlow(model, flow)?.id ?? null;
-    const deliveries = flow.shareGroup === null ? null : totalDeliveries(deliveriesByTopic.get(flow.topic) ?? []);
-    const recordsAborted = countAbortedRecords(model, flow, positions);
+  return uses.map(({ clientTraffic, isListed }) => {
+    const positions = positionsByTopic.get(clientTraffic.topic) ?? [];
+    const sentCommits = commitsIn(profile, clientTraffic.topic);
+    const group = soleGroupOfTraffic(model, clientTraffic)?.id ?? null;
+    const deliveries = clientTraffic.shareGroup === null ? null : totalDeliveries(deliveriesByTopic.get(clientTraffic.topic) ?? []);
+    const recordsAborted = countAbortedRecords(model, clientTraffic, positions);
 
     // The fields are repeated below because a spread takes several times the memory, and a client may have many topics.
-    if (!isListed) return { flow, isListed, group, deliveries, recordsAborted, recordsAgain: 0, commits: sentCommits[0] ?? null };
+    if (!isListed) return { clientTraffic, isListed, group, deliveries, recordsAborted, recordsAgain: 0, commits: sentCommits[0] ?? null };
 
-    const areCommitsKnown = sentCommits.length > 0 || wouldShowCommit(model, profile, members, flow, group);
+    const areCommitsKnown = sentCommits.length > 0 || wouldShowCommit(model, profile, members, clientTraffic, group);
     const commits = areCommitsKnown ? totalCommits(sentCommits) : null;
-    const recordsAgain = countRereadRecords(model, [flow])?.minRecords ?? 0;
-    return { flow, isListed, group, deliveries, recordsAborted, recordsAgain, commits };
+    const recordsAgain = countRereadRecords(model, [clientTraffic])?.minRecords ?? 0;
+    return { clientTraffic, isListed, group, deliveries, recordsAborted, recordsAgain, commits };
   });
 }
 
@@ -72,23 +74,29 @@ function totalCommits(commits: readonly Commits[]): TopicRead['commits'] {
 }
 
 /** A broker lists aborted transactions only for read_committed. Otherwise the count is inferred from the producers' EndTxn requests. */
-function countAbortedRecords(model: Model, flow: Flow, positions: readonly FetchPosition[]): number {
-  if (flow.recordsAborted !== null) return flow.recordsAborted;
+function countAbortedRecords(model: Model, clientTraffic: ClientTopicTraffic, positions: readonly FetchPosition[]): number {
+  if (clientTraffic.recordsAborted !== null) return clientTraffic.recordsAborted;
 
   const inferredCount = sumOf(positions, (position) => abortedRecordsRead(model, position));
-  return Math.min(flow.records, inferredCount);
+  return Math.min(clientTraffic.records, inferredCount);
 }
 
 /** Whether the capture would show a commit by this client, so that the lack of one proves that there was none. */
-function wouldShowCommit(model: Model, profile: Profile, members: readonly Member[], flow: Flow, group: string | null): boolean {
+function wouldShowCommit(
+  model: Model,
+  profile: Profile,
+  members: readonly Member[],
+  clientTraffic: ClientTopicTraffic,
+  group: string | null,
+): boolean {
   const groupMembers = members.filter(({ groupId }) => groupId === group);
   if (groupMembers.length === 0 || profile.isPartial || hasDroppedAtLimit(model, 'commits')) return false;
 
   // A member of a share group acknowledges records instead of committing (KIP-932).
-  if (flow.shareGroup !== null) return false;
+  if (clientTraffic.shareGroup !== null) return false;
 
   // In a transaction the producer commits for the consumer. It runs on the same host, but its client id may differ.
-  const hasCommitFromSameHost = commitKeys(model).has(commitKey(profile.client.host, flow.topic, group));
+  const hasCommitFromSameHost = commitKeys(model).has(commitKey(profile.client.host, clientTraffic.topic, group));
   if (hasCommitFromSameHost) return false;
 
   // A member commits on its connection to the coordinator, so that connection must be in the capture.

@@ -5,15 +5,15 @@ import { literal, type Message, message } from '../../../../wording/message.ts';
 import { apiOutweighingRecords } from '../../../inference/main-api.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
-import { mayOvercountRefusals } from '../traffic/flow-totals.ts';
+import { mayOvercountRefusals } from '../traffic/traffic-totals.ts';
 import type { ClientFacts } from './client-facts.ts';
 import { line, type ProfileSentence } from './line.ts';
 import { readLine } from './read-line.ts';
 import { batchClause, ifAny, topicsOf, volumeText } from './volume-clauses.ts';
 
-// The sentences of a profile on what a client produced, consumed and requested. A sentence may have traits, which mark it as unusual, and
-// a `brief` form for the client's page, whose tables already have the topics and totals. Without `brief`, the page shows the full text;
-// with an empty one, it omits the sentence. A `flow` has the counts of what one client wrote to one topic, or read from it.
+// The sentences of a profile on what a client produced, consumed and requested. A sentence may have traits, which mark it as unusual, and a
+// `brief` form for the client's page, whose tables already have the topics and totals. Without `brief`, the page shows the full text; with
+// an empty one, it omits the sentence.
 
 /** The number of consumer groups that get a sentence each. */
 const LISTED_GROUPS = 3;
@@ -64,12 +64,12 @@ function mainApiLines({ requests }: Model, { profile }: ClientFacts): ProfileSen
 }
 
 function writeLine({ writes, profile }: ClientFacts): ProfileSentence {
-  const abortedCount = sumOf(writes, ({ flow }) => flow.recordsAborted ?? 0);
-  const refusedCount = sumOf(writes, ({ flow }) => flow.recordsRefused);
-  const refusedBound = writes.some(({ flow }) => mayOvercountRefusals(flow)) ? 'up to ' : '';
-  const duplicateCount = sumOf(writes, ({ flow }) => flow.recordsDeduplicated);
+  const abortedCount = sumOf(writes, ({ clientTraffic }) => clientTraffic.recordsAborted ?? 0);
+  const refusedCount = sumOf(writes, ({ clientTraffic }) => clientTraffic.recordsRefused);
+  const refusedBound = writes.some(({ clientTraffic }) => mayOvercountRefusals(clientTraffic)) ? 'up to ' : '';
+  const duplicateCount = sumOf(writes, ({ clientTraffic }) => clientTraffic.recordsDeduplicated);
   const acksValues = profile.settings.get('acks') ?? [];
-  const hasNoAcks = acksValues.includes('0') || writes.some(({ flow }) => flow.acks === 0);
+  const hasNoAcks = acksValues.includes('0') || writes.some(({ clientTraffic }) => clientTraffic.acks === 0);
 
   const volume = message`Wrote ${topicsOf(writes)}: ${volumeText(writes)}`;
   const caveats = say.joined(

@@ -1,4 +1,4 @@
-import { type Flow, logsOf, type Partition, type Topic } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, logsOf, type Partition, type Topic } from '../../../entities/topics/topics.ts';
 import type { ScopeFacts } from '../scope-facts.ts';
 import { countOrLowerBound, type Quantity } from '../tables/quantity.ts';
 import { firstValueOf } from './partition-offsets.ts';
@@ -21,16 +21,20 @@ export function growthOf(facts: ScopeFacts, partition: Partition): number {
 }
 
 /**
- * Returns a function that tells how many records were appended to a partition of `topic`, as far as Produce responses confirm them. `flows`
- * has the traffic of each client in that topic.
+ * Returns a function that tells how many records were appended to a partition of `topic`, as far as Produce responses confirm them.
+ * `traffic` is that of the topic.
  */
-export function writtenCounter(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): (partition: Partition) => Quantity | null {
-  const traffic = logsOf(facts.model, facts.scope.filteredCounts.volumes.traffic);
-  const isUndercounted = flows.some((flow) => flow.role === 'producer' && facts.isUndercounted(flow));
+export function writtenCounter(
+  facts: ScopeFacts,
+  topic: Topic,
+  traffic: readonly ClientTopicTraffic[],
+): (partition: Partition) => Quantity | null {
+  const logs = logsOf(facts.model, facts.scope.filteredCounts.volumes.traffic);
+  const isUndercounted = traffic.some((each) => each.role === 'producer' && facts.isUndercounted(each));
   const { hasTransactions } = topic;
 
   return (partition) => {
-    const log = traffic.get(partition);
+    const log = logs.get(partition);
     const recordsProduced = log?.recordsProduced ?? null;
     // If the log grew by 100 offsets and the capture shows only 60 records, producers outside the capture wrote the rest. That doesn't
     // follow in a topic with transactions, because transaction markers take offsets too.

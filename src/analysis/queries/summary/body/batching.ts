@@ -2,7 +2,7 @@
 
 import { millisText } from '../../../../base/text/quantities.ts';
 import { literal, message } from '../../../../wording/message.ts';
-import type { Flow } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic } from '../../../entities/topics/topics.ts';
 import { RequestIntervals } from '../../../model/details/request-intervals.ts';
 import { TopicWriter } from '../../../model/details/writers.ts';
 import { roughly } from '../../shared/tables/figures.ts';
@@ -17,7 +17,7 @@ const WAIT_RATIO = 10;
 const MIN_REQUESTS_FOR_STEADY = 10;
 
 /** The records in each request, and the time between requests: `1 per request, about 100 ms apart`. */
-export function batchingClauses(writers: readonly TopicWriter[], total: Flow, instanceCount: number): Clauses {
+export function batchingClauses(writers: readonly TopicWriter[], total: ClientTopicTraffic, instanceCount: number): Clauses {
   const sentRecords = total.records + total.recordsInRefusedAttempts + total.recordsDeduplicated;
   const hasUnreadableBatches = total.uncounted > 0;
   if (total.requests < 2 || sentRecords === 0 || hasUnreadableBatches) return [];

@@ -7,7 +7,7 @@ import { TIME_LAG, timeLagText } from '../../../../wording/lag.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import { isTrouble, isUpToDate } from '../../../../wording/progress.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import type { Flow, Topic } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import { blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import { isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
 import { NORMAL_WAIT_SECONDS } from '../../../inference/consumers/progress/partitions.ts';
@@ -28,7 +28,7 @@ export interface GroupUse {
   readonly topic: Topic;
   readonly offsets: readonly Offset[];
   /** What each of the group's clients fetched from the topic. */
-  readonly flows: readonly Flow[];
+  readonly traffic: readonly ClientTopicTraffic[];
 }
 
 /** The state of a group, the rates that show it, and its lag in one topic. `hasFinding` says whether a finding is about the group. */
@@ -50,13 +50,13 @@ function clausesWithoutOffsets(facts: ScopeFacts, use: GroupUse): Clauses {
 }
 
 /** Null for a share group, which doesn't commit, and if the capture could have missed a commit. */
-function noCommitClause({ model }: ScopeFacts, { group, topic, flows }: GroupUse): Clause | null {
-  const isShareGroup = flows.some(({ shareGroup }) => shareGroup !== null);
+function noCommitClause({ model }: ScopeFacts, { group, topic, traffic }: GroupUse): Clause | null {
+  const isShareGroup = traffic.some(({ shareGroup }) => shareGroup !== null);
   if (isShareGroup || blindSpotOf(model, 'commits', { topics: [topic], group }) !== null) return null;
 
   // An OffsetCommit names a topic by its name or by its id, depending on the version.
   const topicKeys = [topic.name, topic.id].filter((key) => key !== null);
-  const hasSentCommit = flows.some(({ request }) => {
+  const hasSentCommit = traffic.some(({ request }) => {
     const commitsByTopic = model.profiles.of(request.client)?.commits;
     return topicKeys.some((key) => commitsByTopic?.has(key));
   });

@@ -1,5 +1,4 @@
 // Decides whether consumers have fetched a topic up to its log end. A position says how far one client has fetched one partition.
-// A flow holds the counts of one client's reads of one topic.
 
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { isAfter } from '../../../../request/instants.ts';
@@ -7,7 +6,7 @@ import type { Client } from '../../../../request/request-info.ts';
 import { brokerAt } from '../../../entities/brokers/brokers.ts';
 import type { FetchPosition } from '../../../entities/consumers/positions.ts';
 import { memberships } from '../../../entities/groups/memberships.ts';
-import type { Flow } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic } from '../../../entities/topics/topics.ts';
 import { onlyClientHost } from '../../../inference/capture/capture-point.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
@@ -28,18 +27,18 @@ const MAX_LOG_END_AGE_SECONDS = 7;
 type FetchProgress = 'at-log-end' | 'behind' | 'uncertain' | 'unmeasured';
 
 /** Whether the consumers of a topic had fetched all records when they disconnected, or else at the end. Null if that isn't known. */
-export function hasReachedLogEnd(facts: ScopeFacts, flows: readonly Flow[]): boolean | null {
+export function hasReachedLogEnd(facts: ScopeFacts, traffic: readonly ClientTopicTraffic[]): boolean | null {
   // Fetch positions are known only for the end of the capture, not for an earlier `--until`.
   if (facts.scope.filter?.options.until !== undefined) return null;
 
-  const positions = latestPositions(facts, flows);
+  const positions = latestPositions(facts, traffic);
   const states = positions.map((position) => progressOf(facts, position));
   if (states.includes('behind')) return false;
   if (states.includes('uncertain') || !states.includes('at-log-end')) return null;
   if (positions.some(({ errorCode }) => errorCode !== 0)) return null;
 
   // A stuck member may not fetch its partitions at all.
-  const topic = flows[0]?.topic;
+  const topic = traffic[0]?.topic;
   const writtenLogs = logsOfTopics(facts, [topic]).filter(({ recordsProduced }) => recordsProduced);
   const fetchedPartitions = new Set(positions.map(({ partition }) => partition));
   const hasUnfetchedPartition = writtenLogs.some(({ partition }) => !fetchedPartitions.has(partition));

@@ -1,63 +1,67 @@
-// The clauses on what consumers fetched, for their lines in `summary`. A flow holds the counts of one client's reads of one topic.
+// The clauses on what consumers fetched, for their lines in `summary`.
 
 import { maxOf, sumOf } from '../../../../base/collections.ts';
 import type { Clause } from '../../../../contract/block-rows.ts';
 import { literal, message } from '../../../../wording/message.ts';
-import { type Flow, flowKey } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, clientTopicKey } from '../../../entities/topics/topics.ts';
 import { type ActivitySubject, blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import { coverageOf, onlyClientHost } from '../../../inference/capture/capture-point.ts';
 import { countRereadRecords } from '../../../inference/consumers/reread-records.ts';
 import { OLD_RECORD_MILLIS } from '../../../model/details/record-times.ts';
 import * as say from '../../../names/say.ts';
 import { fetchedAgainText } from '../../../wording/consumers/reread-count.ts';
-import { deliveriesByFlow, offsetsByFlow } from '../../shared/lookups.ts';
+import { deliveriesByClientTopic, offsetsByClientTopic } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
-import { volumeOf } from '../../shared/traffic/flow-counts.ts';
+import { volumeOf } from '../../shared/traffic/traffic-counts.ts';
 import { type Clauses, clause, hidesRequests, recordsText, unusualClause } from './clauses.ts';
 import { hasReachedLogEnd } from './fetch-progress.ts';
 
-/** What some consumers fetched from one topic. Each flow has the reads of one client. */
-export function fetchClauses(facts: ScopeFacts, flows: readonly Flow[], style: { readonly maySayUpToLogEnd: boolean }): Clauses {
-  const records = volumeOf(facts, flows, 'consumer', 'records');
+/** What some consumers fetched from one topic. */
+export function fetchClauses(
+  facts: ScopeFacts,
+  traffic: readonly ClientTopicTraffic[],
+  style: { readonly maySayUpToLogEnd: boolean },
+): Clauses {
+  const records = volumeOf(facts, traffic, 'consumer', 'records');
   if (records === null) return [clause(literal('fetched records not counted'))];
 
-  const isAtLogEnd = hasReachedLogEnd(facts, flows);
+  const isAtLogEnd = hasReachedLogEnd(facts, traffic);
   const isKnownToBeBehind = isAtLogEnd === false;
 
   const subject = hidesRequests(facts) ? 'the selected requests ' : '';
   const extent = isAtLogEnd && style.maySayUpToLogEnd ? ' up to the log end' : '';
   return [
     clause(message`${subject}fetched ${recordsText(facts, records)}${extent}`),
-    records.value === 0 && errorClause(flows),
-    rereadClause(facts, flows),
-    rejectedClause(facts, flows),
+    records.value === 0 && errorClause(traffic),
+    rereadClause(facts, traffic),
+    rejectedClause(facts, traffic),
     isKnownToBeBehind && clause(literal('has not fetched up to the log end')),
-    oldRecordClause(facts, flows),
+    oldRecordClause(facts, traffic),
   ];
 }
 
-function errorClause(flows: readonly Flow[]): Clause | null {
-  const errorCodes = flows.flatMap((flow) => [...(flow.errors?.keys() ?? [])]);
+function errorClause(traffic: readonly ClientTopicTraffic[]): Clause | null {
+  const errorCodes = traffic.flatMap((each) => [...(each.errors?.keys() ?? [])]);
   return errorCodes.length > 0 ? clause(message`a Fetch failed with ${say.list(errorCodes.map(say.error))}`) : null;
 }
 
-function rereadClause(facts: ScopeFacts, flows: readonly Flow[]): Clause | null {
+function rereadClause(facts: ScopeFacts, traffic: readonly ClientTopicTraffic[]): Clause | null {
   // The count covers the whole capture.
   if (facts.scope.filter !== null) return null;
 
-  const count = countRereadRecords(facts.model, flows);
+  const count = countRereadRecords(facts.model, traffic);
   return count && clause(fetchedAgainText(count, message`${say.number(count.records)} of them`));
 }
 
 /** A share group never gets a record again that a member has rejected. */
-function rejectedClause(facts: ScopeFacts, flows: readonly Flow[]): Clause | null {
-  const deliveries = flows.flatMap((flow) => deliveriesByFlow(facts).get(flowKey(flow)) ?? []);
+function rejectedClause(facts: ScopeFacts, traffic: readonly ClientTopicTraffic[]): Clause | null {
+  const deliveries = traffic.flatMap((each) => deliveriesByClientTopic(facts).get(clientTopicKey(each)) ?? []);
   const rejected = sumOf(deliveries, (each) => each.rejected);
   return rejected > 0 ? unusualClause(message`rejected ${say.pluralize(rejected, 'record')}`) : null;
 }
 
-function oldRecordClause(facts: ScopeFacts, flows: readonly Flow[]): Clause | null {
-  const reads = flows.flatMap((flow) => offsetsByFlow(facts).get(flowKey(flow)) ?? []);
+function oldRecordClause(facts: ScopeFacts, traffic: readonly ClientTopicTraffic[]): Clause | null {
+  const reads = traffic.flatMap((each) => offsetsByClientTopic(facts).get(clientTopicKey(each)) ?? []);
   const ageMillis = maxOf(reads, ({ maxAgeMillis }) => maxAgeMillis);
   return ageMillis > OLD_RECORD_MILLIS ? unusualClause(message`its oldest record was ${say.duration(ageMillis)} old`) : null;
 }

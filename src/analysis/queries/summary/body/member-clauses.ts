@@ -1,5 +1,5 @@
 // What a group's client does with a topic, for its line in `summary`. One client may have been several members, for example after it
-// rejoined. A flow holds the counts of one client's reads of one topic.
+// rejoined.
 
 import { unique } from '../../../../base/collections.ts';
 import type { Clause } from '../../../../contract/block-rows.ts';
@@ -7,14 +7,14 @@ import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { assignedPartitions } from '../../../entities/groups/assignments.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import type { Flow, Topic } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import * as say from '../../../names/say.ts';
 import { absenceText } from '../../shared/groups/member-states.ts';
 import { offsetsAbout, positionsOfClients } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { partitionsText } from '../../shared/tables/figures.ts';
-import { volumeOf } from '../../shared/traffic/flow-counts.ts';
+import { volumeOf } from '../../shared/traffic/traffic-counts.ts';
 import { type Clauses, clause } from './clauses.ts';
 import { noFetchClause } from './fetches.ts';
 import { latestPositions } from './latest-positions.ts';
@@ -25,18 +25,18 @@ interface LineSubject {
   readonly topic: Topic;
   readonly clients: readonly Client[];
   readonly members: readonly Member[];
-  readonly flows: readonly Flow[];
+  readonly traffic: readonly ClientTopicTraffic[];
 }
 
 export function memberClauses(facts: ScopeFacts, subject: LineSubject): Clauses {
-  const { group, topic, clients, members, flows } = subject;
+  const { group, topic, clients, members, traffic } = subject;
   const ownedIndexes = ownedPartitionIndexes(facts, subject);
   const hasPartitions = ownedIndexes.length > 0;
 
   return [
     clause(hasPartitions ? partitionsText(ownedIndexes) : noPartitionText(facts, members)),
-    hasPartitions && flows.length === 0 && noFetchClause(facts, { topics: [topic], group, clients }),
-    fetchedClause(facts, flows, ownedIndexes),
+    hasPartitions && traffic.length === 0 && noFetchClause(facts, { topics: [topic], group, clients }),
+    fetchedClause(facts, traffic, ownedIndexes),
     absenceClause(facts, members),
   ];
 }
@@ -64,12 +64,12 @@ function noPartitionText(facts: ScopeFacts, members: readonly Member[]): Message
 }
 
 /** `fetched 20 records`. It adds the fetched partitions if they differ from the owned ones. */
-function fetchedClause(facts: ScopeFacts, flows: readonly Flow[], ownedIndexes: readonly number[]): Clause | null {
-  const records = volumeOf(facts, flows, 'consumer', 'records');
+function fetchedClause(facts: ScopeFacts, traffic: readonly ClientTopicTraffic[], ownedIndexes: readonly number[]): Clause | null {
+  const records = volumeOf(facts, traffic, 'consumer', 'records');
   if (records === null) return null;
 
   const count = say.atLeastIf(records.bound === 'lower', say.pluralize(records.value, 'record'));
-  const fetchedIndexes = latestPositions(facts, flows).map(({ partition }) => partition.index);
+  const fetchedIndexes = latestPositions(facts, traffic).map(({ partition }) => partition.index);
   const isSameSet = fetchedIndexes.length === ownedIndexes.length && fetchedIndexes.every((index) => ownedIndexes.includes(index));
   if (fetchedIndexes.length === 0 || isSameSet) return clause(message`fetched ${count}`);
   return clause(message`fetched ${count} from ${partitionsText(fetchedIndexes)}`);

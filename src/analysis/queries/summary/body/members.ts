@@ -1,12 +1,12 @@
-// The lines on a group's members in `summary`. A service is the set of clients that are instances of one application. A flow holds the
-// counts of one client's reads of one topic. One client may have been several members, for example after it rejoined.
+// The lines on a group's members in `summary`. A service is the set of clients that are instances of one application. One client may have
+// been several members, for example after it rejoined.
 
 import { groupBy } from '../../../../base/collections.ts';
 import type { Clause, Statement } from '../../../../contract/block-rows.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import type { Flow, Topic } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import { hasDroppedAtLimit } from '../../../inference/capture/blind-spots.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import * as say from '../../../names/say.ts';
@@ -25,17 +25,17 @@ interface MemberStatements {
   readonly members: Statement[];
 }
 
-/** Describes a group's members in the block of a topic. `flows` are the group's reads of that topic. */
-export function groupMembers(facts: ScopeFacts, group: Group, topic: Topic, flows: readonly Flow[]): MemberStatements {
+/** Describes a group's members in the block of a topic. `traffic` has the group's reads of that topic. */
+export function groupMembers(facts: ScopeFacts, group: Group, topic: Topic, traffic: readonly ClientTopicTraffic[]): MemberStatements {
   const membersByClient = groupBy(facts.membersOf(group), (member) => facts.requestOf(member).client);
-  const flowsByClient = groupBy(flows, ({ request }) => request.client);
-  const groupClients = [...new Set([...flowsByClient.keys(), ...membersByClient.keys()])];
+  const trafficByClient = groupBy(traffic, ({ request }) => request.client);
+  const groupClients = [...new Set([...trafficByClient.keys(), ...membersByClient.keys()])];
   const services = byService(facts.model, groupClients, (client) => client);
 
   const lines = splitIntoLines(facts, group, groupClients, services).map(({ name, clients }) => {
     const members = clients.flatMap((client) => membersByClient.get(client) ?? []);
-    const reads = clients.flatMap((client) => flowsByClient.get(client) ?? []);
-    return statement(name, memberClauses(facts, { group, topic, clients, members, flows: reads }), {});
+    const reads = clients.flatMap((client) => trafficByClient.get(client) ?? []);
+    return statement(name, memberClauses(facts, { group, topic, clients, members, traffic: reads }), {});
   });
   const hasMemberLines = lines.length > 0;
   return { memberCount: countClause(facts, group, services, hasMemberLines), members: lines };

@@ -1,12 +1,11 @@
-// The clauses on a topic's own line in `summary`. A flow holds the counts of what one client wrote to one topic, or read from it. A log
-// (`PartitionLog`) holds such counts for one partition, with null where no request of that kind was seen. A record is unconfirmed if it was
-// sent, but no response shows whether it was written.
+// The clauses on a topic's own line in `summary`. A log (`PartitionLog`) holds the counts of the writes and reads of one partition, with
+// null where no request of that kind was seen. A record is unconfirmed if it was sent, but no response shows whether it was written.
 
 import { sumOf } from '../../../../base/collections.ts';
 import type { Clause } from '../../../../contract/block-rows.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
-import { type Flow, logsOf, type Partition, type PartitionLog, type Topic } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, logsOf, type Partition, type PartitionLog, type Topic } from '../../../entities/topics/topics.ts';
 import { blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import * as say from '../../../names/say.ts';
 import { rangeMessage } from '../../../wording/range.ts';
@@ -29,9 +28,9 @@ export const logsOfTopics = indexedLookup(
   ({ topic }) => [topic],
 );
 
-/** A topic's partitions and replicas, and how the written records are spread over them. `flows` are those of the topic. */
-export function partitionClauses(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Clauses {
-  return [...replicaClauses(facts, topic), ...writtenClauses(facts, topic, flows)];
+/** A topic's partitions and replicas, and how the written records are spread over them. `traffic` is that of the topic. */
+export function partitionClauses(facts: ScopeFacts, topic: Topic, traffic: readonly ClientTopicTraffic[]): Clauses {
+  return [...replicaClauses(facts, topic), ...writtenClauses(facts, topic, traffic)];
 }
 
 function replicaClauses(facts: ScopeFacts, topic: Topic): Clauses {
@@ -71,14 +70,14 @@ function underReplicatedClause(facts: ScopeFacts, replications: readonly Replica
   );
 }
 
-function writtenClauses(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Clauses {
-  if (!flows.some(({ role }) => role === 'producer')) return [noWriteClause(facts, topic, flows)];
+function writtenClauses(facts: ScopeFacts, topic: Topic, traffic: readonly ClientTopicTraffic[]): Clauses {
+  if (!traffic.some(({ role }) => role === 'producer')) return [noWriteClause(facts, topic, traffic)];
 
   const logs = logsOfTopics(facts, [topic]).sort((one, other) => one.index - other.index);
   const hasConfirmedRecords = logs.some(({ recordsProduced }) => recordsProduced);
   if (!hasConfirmedRecords) return [noneConfirmedClause(facts, logs)];
 
-  const countWritten = writtenCounter(facts, topic, flows);
+  const countWritten = writtenCounter(facts, topic, traffic);
   const counts = logs.flatMap((log) => {
     const writtenCount = isProvablyUnwritten(facts, log) ? { value: 0 } : countWritten(log.partition);
     return writtenCount === null ? [] : [{ index: log.index, ...writtenCount }];
@@ -89,14 +88,14 @@ function writtenClauses(facts: ScopeFacts, topic: Topic, flows: readonly Flow[])
 }
 
 /** For a topic without producers. Null if the filter or the capture may hide them. */
-function noWriteClause(facts: ScopeFacts, topic: Topic, flows: readonly Flow[]): Clause | null {
+function noWriteClause(facts: ScopeFacts, topic: Topic, traffic: readonly ClientTopicTraffic[]): Clause | null {
   if (hidesRequests(facts) || blindSpotOf(facts.model, 'writes', { topics: [topic] }) !== null) return null;
 
   const hasGrown = logsOfTopics(facts, [topic]).some(({ partition }) => growthOf(facts, partition) > 0);
   if (hasGrown) return clause(literal('its writers are outside the capture'));
 
   // "No write seen" would seem to contradict the lines of the readers below it.
-  const isRead = flows.some(({ role }) => role === 'consumer') || offsetsAbout(facts, [topic]).length > 0;
+  const isRead = traffic.some(({ role }) => role === 'consumer') || offsetsAbout(facts, [topic]).length > 0;
   return isRead ? null : clause(literal('no write seen'));
 }
 

@@ -4,10 +4,10 @@ import type { FindingCode } from '../../../../contract/findings.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import { flowsByClient, type Topic } from '../../../entities/topics/topics.ts';
+import { type Topic, trafficByClient } from '../../../entities/topics/topics.ts';
 import { type LinkedFinding, rootCauseOf } from '../../../findings/link.ts';
 import type { LagQuery } from '../../shared/consumers/lag.ts';
-import { flowsAbout } from '../../shared/lookups.ts';
+import { trafficAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 
 /** A finding about more subjects of one kind than this, such as a broker's outage, singles out none of them. */
@@ -51,14 +51,14 @@ export class Relevance {
   /** The groups of which a problem says that they fall behind or make no progress. */
   readonly #reportedGroups = new Set<Group>();
 
-  /** `uses` are the flows and offsets that match the filter, those of the largest topic first. */
+  /** `uses` are the traffic and offsets that match the filter, those of the largest topic first. */
   constructor(facts: ScopeFacts, findings: readonly LinkedFinding[], uses: readonly Use[]) {
     this.#lag = facts.lag;
     this.#isFiltered = facts.scope.filter !== null;
     for (const [topic, topicUses] of groupBy(uses, (use) => use.topic)) {
       this.#groupsByTopic.set(topic, new Set(topicUses.map(({ group }) => group)));
     }
-    for (const client of flowsByClient(facts.model).keys()) this.#clientsByKey.set(keyOf(client), client);
+    for (const client of trafficByClient(facts.model).keys()) this.#clientsByKey.set(keyOf(client), client);
 
     for (const linked of findings) {
       // Routine events, such as health checks, make nothing relevant.
@@ -121,7 +121,7 @@ export class Relevance {
 
   #topicsOfClients(facts: ScopeFacts, clientKeys: readonly string[]): Topic[] {
     const clients = clientKeys.flatMap((key) => this.#clientsByKey.get(key) ?? []);
-    return flowsAbout(facts, clients).map(({ topic }) => topic);
+    return trafficAbout(facts, clients).map(({ topic }) => topic);
   }
 
   #raiseLevelsIfFew(subjects: readonly (Topic | Group | string)[], level: number): void {
@@ -134,7 +134,7 @@ export class Relevance {
 
 function topicsOfGroups(facts: ScopeFacts, groups: readonly Group[]): Topic[] {
   const offsets = groups.flatMap((group) => offsetsByGroup(facts.model).get(group) ?? []);
-  return [...flowsAbout(facts, groups), ...offsets].map(({ topic }) => topic);
+  return [...trafficAbout(facts, groups), ...offsets].map(({ topic }) => topic);
 }
 
 /** Clients are compared by value, since a finding may have only their id and host. */

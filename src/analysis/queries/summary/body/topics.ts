@@ -6,14 +6,14 @@ import { inferredMark } from '../../../../wording/inferred-name.ts';
 import { type Message, message, messageText, withMessages } from '../../../../wording/message.ts';
 import type { Broker } from '../../../entities/brokers/brokers.ts';
 import { topicOfConfig } from '../../../entities/resources.ts';
-import type { Flow, Topic } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import { brokerOf } from '../../../inference/brokers/outages/outage.ts';
 import { outages } from '../../../inference/brokers/outages/outages.ts';
 import { coverageOf, onlyClientHost } from '../../../inference/capture/capture-point.ts';
 import * as say from '../../../names/say.ts';
 import { byServiceInTopic } from '../../../names/services.ts';
 import { configuredResources } from '../../shared/configs/last-values.ts';
-import { flowsAbout } from '../../shared/lookups.ts';
+import { trafficAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { name, topicName } from '../../shared/tables/cells.ts';
 import { clause, countUnusual, statement } from './clauses.ts';
@@ -89,17 +89,17 @@ function describedTopics({ model }: ScopeFacts): ReadonlySet<Topic> {
 }
 
 function blockOf(facts: ScopeFacts, topic: Topic, relevance: Relevance): Block {
-  const flows = flowsAbout(facts, [topic]);
-  const flowsByRole = groupBy(flows, ({ role }) => role);
+  const traffic = trafficAbout(facts, [topic]);
+  const trafficByRole = groupBy(traffic, ({ role }) => role);
 
-  const services = byServiceInTopic(facts.model, flowsByRole.get('producer') ?? [], ({ request }: Flow) => request.client);
+  const services = byServiceInTopic(facts.model, trafficByRole.get('producer') ?? [], ({ request }: ClientTopicTraffic) => request.client);
   const writers = services.map((service) => ({ user: writerOf(facts, service), relevance: relevance.ofClients(service.clients) }));
-  const readers = readersOf(facts, topic, flowsByRole.get('consumer') ?? [], relevance);
+  const readers = readersOf(facts, topic, trafficByRole.get('consumer') ?? [], relevance);
   const users = [...mostNotableFirst(writers), ...mostNotableFirst(readers), ...idleClientsOf(facts, topic)];
 
   const cluster = topic.clusterId === null ? [] : message` of cluster ${name('cluster', topic.clusterId)}`;
   const title = message`${topicName(topic)}${cluster}${inferredMark(topic)}`;
-  return statement(title, partitionClauses(facts, topic, flows), { isRelevant: relevance.ofTopic(topic) > NO_FINDING, users });
+  return statement(title, partitionClauses(facts, topic, traffic), { isRelevant: relevance.ofTopic(topic) > NO_FINDING, users });
 }
 
 /** Sorts a topic's writers or readers. They arrive with the largest volume first, and keep that order if they are equally notable. */

@@ -7,7 +7,7 @@ import { hasDroppedAtLimit } from '../../../inference/capture/blind-spots.ts';
 import { type Coverage, coverageOf } from '../../../inference/capture/capture-point.ts';
 import * as say from '../../../names/say.ts';
 import { chosenConsumerGroups } from '../../shared/groups/chosen-groups.ts';
-import { flowsAbout, offsetsAbout } from '../../shared/lookups.ts';
+import { offsetsAbout, trafficAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { clause } from './clauses.ts';
 
@@ -35,7 +35,7 @@ export function unlistedGroupRemarks(facts: ScopeFacts): Clause[] {
 
 /** Whether a group has no offsets and no reads in any topic. */
 function isUnlisted(facts: ScopeFacts, group: Group): boolean {
-  return offsetsAbout(facts, [group]).length === 0 && flowsAbout(facts, [group]).length === 0;
+  return offsetsAbout(facts, [group]).length === 0 && trafficAbout(facts, [group]).length === 0;
 }
 
 function activityOf(facts: ScopeFacts, group: Group): Activity {

@@ -1,5 +1,5 @@
-// The lines of a topic's writers in `summary`. A service is the set of clients that are instances of one application. A flow holds the
-// counts of one client's writes to one topic. A record is unconfirmed if no response shows whether it was written.
+// The lines of a topic's writers in `summary`. A service is the set of clients that are instances of one application. A record is
+// unconfirmed if no response shows whether it was written.
 
 import { groupBy } from '../../../../base/collections.ts';
 import { millisText } from '../../../../base/text/quantities.ts';
@@ -8,8 +8,8 @@ import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { codeName } from '../../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../../protocol/schema/error-codes.ts';
 import { literal, message } from '../../../../wording/message.ts';
-import { type Flow, flowKey, topicAt } from '../../../entities/topics/topics.ts';
-import { sumOfFlows } from '../../../entities/traffic.ts';
+import { type ClientTopicTraffic, clientTopicKey, topicAt } from '../../../entities/topics/topics.ts';
+import { sumOfTraffic } from '../../../entities/traffic.ts';
 import { TopicWriter } from '../../../model/details/writers.ts';
 import { isOffScale } from '../../../model/statistics/histogram-steps.ts';
 import { ACKS_ALL } from '../../../model/traffic/traffic.ts';
@@ -17,8 +17,8 @@ import * as say from '../../../names/say.ts';
 import { type ClientService, serviceCell } from '../../../names/services.ts';
 import { oncePerCapture } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
-import { volumeOf } from '../../shared/traffic/flow-counts.ts';
-import { mayOvercountRefusals } from '../../shared/traffic/flow-totals.ts';
+import { volumeOf } from '../../shared/traffic/traffic-counts.ts';
+import { mayOvercountRefusals } from '../../shared/traffic/traffic-totals.ts';
 import { batchingClauses } from './batching.ts';
 import { type Clauses, clause, recordsText, statement, unusualClause } from './clauses.ts';
 import { keyClause } from './keys.ts';
@@ -30,33 +30,33 @@ const UNUSUAL_AGE_MILLIS = 5000;
 /** Unconfirmed records up to this share are not mentioned: a few are always in flight when the capture of a busy producer ends. */
 const IN_FLIGHT_SHARE = 0.005;
 
-const writersByFlow = oncePerCapture(({ model, details }) =>
-  groupBy(details.writers.all(), ({ request, topic }) => flowKey({ request, topic: topicAt(model, topic, request.server) })),
+const writersByClientTopic = oncePerCapture(({ model, details }) =>
+  groupBy(details.writers.all(), ({ request, topic }) => clientTopicKey({ request, topic: topicAt(model, topic, request.server) })),
 );
 
 /** What one service wrote to a topic, and how. */
-export function writerOf(facts: ScopeFacts, service: ClientService<Flow>): TopicUser {
-  // Each instance of the service has a flow. The `TopicWriter`s of a flow add the details: keys, intervals and record ages.
-  const flows = service.items;
-  const writers = flows.flatMap((flow) => writersByFlow(facts).get(flowKey(flow)) ?? []);
-  const total = sumOfFlows(flows);
+export function writerOf(facts: ScopeFacts, service: ClientService<ClientTopicTraffic>): TopicUser {
+  // The `TopicWriter`s of each instance of the service add the details: keys, intervals and record ages.
+  const traffic = service.items;
+  const writers = traffic.flatMap((each) => writersByClientTopic(facts).get(clientTopicKey(each)) ?? []);
+  const total = sumOfTraffic(traffic);
 
   const clauses = [
-    ...volumeClauses(facts, flows, total),
+    ...volumeClauses(facts, traffic, total),
     refusalClause(total),
     keyClause(writers, total.records),
-    ...batchingClauses(writers, total, flows.length),
+    ...batchingClauses(writers, total, traffic.length),
     acksClause(total),
     ...ageClauses(facts, writers),
   ];
   return statement(serviceCell(facts.model, service, total.topic.name), clauses, { kind: 'writer', members: [] } as const);
 }
 
-function volumeClauses(facts: ScopeFacts, flows: readonly Flow[], total: Flow): Clauses {
+function volumeClauses(facts: ScopeFacts, traffic: readonly ClientTopicTraffic[], total: ClientTopicTraffic): Clauses {
   // If all records were refused, `refusalClause` gives their number.
   if (total.records === 0 && total.recordsRefused > 0) return [];
 
-  const records = volumeOf(facts, flows, 'producer', 'records');
+  const records = volumeOf(facts, traffic, 'producer', 'records');
   if (records === null) return [clause(literal('records not counted'))];
 
   // With acks=0, a producer expects no confirmation, and sends nothing twice.
@@ -70,20 +70,20 @@ function volumeClauses(facts: ScopeFacts, flows: readonly Flow[], total: Flow): 
   ];
 }
 
-function refusalClause(flow: Flow): Clause | null {
-  const { recordsRefused, errors } = flow;
+function refusalClause(clientTraffic: ClientTopicTraffic): Clause | null {
+  const { recordsRefused, errors } = clientTraffic;
   if (recordsRefused === 0) return null;
 
   const errorsByFrequency = [...(errors ?? [])].sort(([, one], [, other]) => other - one);
   const names = errorsByFrequency.map(([code]) => literal(codeName(errorNames, code)));
   const maxListedErrors = 1;
   const reasons = names.length > 0 ? message` (${say.list(names, maxListedErrors)})` : [];
-  const bound = mayOvercountRefusals(flow) ? 'up to ' : '';
+  const bound = mayOvercountRefusals(clientTraffic) ? 'up to ' : '';
   return unusualClause(message`${bound}${say.pluralize(recordsRefused, 'record')} refused${reasons}`);
 }
 
 /** `acks=all, median 4 ms` */
-function acksClause({ acks, latency }: Flow): Clause | null {
+function acksClause({ acks, latency }: ClientTopicTraffic): Clause | null {
   if (acks === null) return null;
 
   const setting = message`acks=${acks === ACKS_ALL ? 'all' : acks}`;

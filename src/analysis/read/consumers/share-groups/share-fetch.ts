@@ -1,34 +1,33 @@
 import type { CountingStores } from '../../../model/counts.ts';
-import type { StoredFlow } from '../../../model/traffic/traffic-entries.ts';
+import type { StoredTraffic } from '../../../model/traffic/traffic-entries.ts';
 import type { ReadExchange } from '../../handler.ts';
 import { batchesOf, lacksPartitions, latencyNanos, NO_WATERMARKS, reportProblem } from '../../traffic/partitions.ts';
 
 /**
- * Counts the records that a member of a share group fetches. A "flow" counts what one client read from one topic. An "outline" has the
- * topics and partitions of a message, without its records.
+ * Counts the records that a member of a share group fetches. An "outline" has the topics and partitions of a message, without its records.
  */
 export function readShareFetch(
   { request, requestBody, decoded, responseOutline }: ReadExchange<'ShareFetch'>,
   { traffic }: CountingStores,
 ): void {
-  // A flow counts a request once, even if this is called for both the request and the response.
-  const countRequestFor = (topicId: string): StoredFlow | null => {
+  // A request is counted once, even if this is called for both the request and the response.
+  const countRequestFor = (topicId: string): StoredTraffic | null => {
     const isId = true;
-    const flow = traffic.recordRequest(request, 'consumer', topicId, isId, latencyNanos(decoded));
-    if (flow !== null) flow.shareGroup = requestBody?.groupId ?? flow.shareGroup;
-    return flow;
+    const clientTraffic = traffic.recordRequest(request, 'consumer', topicId, isId, latencyNanos(decoded));
+    if (clientTraffic !== null) clientTraffic.shareGroup = requestBody?.groupId ?? clientTraffic.shareGroup;
+    return clientTraffic;
   };
 
   for (const { topicId } of requestBody?.topics ?? []) {
-    const flow = countRequestFor(topicId);
-    if (flow && responseOutline?.errorCode) traffic.recordError(flow, responseOutline.errorCode);
+    const clientTraffic = countRequestFor(topicId);
+    if (clientTraffic && responseOutline?.errorCode) traffic.recordError(clientTraffic, responseOutline.errorCode);
   }
 
   for (const fetchedTopic of responseOutline?.topics ?? []) {
     const { topic } = fetchedTopic;
-    const flow = countRequestFor(topic);
-    if (!flow) continue;
-    if (lacksPartitions(fetchedTopic)) flow.uncounted++;
+    const clientTraffic = countRequestFor(topic);
+    if (!clientTraffic) continue;
+    if (lacksPartitions(fetchedTopic)) clientTraffic.uncounted++;
 
     for (const outline of fetchedTopic.partitions) {
       const { partition, errorCode } = outline;
@@ -39,7 +38,7 @@ export function readShareFetch(
       reportProblem(decoded, 'response', partition, sentBatches);
       // Whole batches are sent, but a member gets only the records that it acquired (KIP-932).
       const batches = { ...sentBatches, records: Math.min(sentBatches.records, outline.acquiredRecords) };
-      traffic.recordFetch(flow, { request, topic, partition, errorCode, ...NO_WATERMARKS, batches });
+      traffic.recordFetch(clientTraffic, { request, topic, partition, errorCode, ...NO_WATERMARKS, batches });
     }
   }
 }

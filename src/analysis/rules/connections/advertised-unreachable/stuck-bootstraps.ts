@@ -3,7 +3,7 @@ import { elapsed } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
 import { isAdvertised, mayBeOneCluster } from '../../../entities/brokers/brokers.ts';
 import { type CapturedConnection, tcpConnections } from '../../../entities/connections/connections.ts';
-import { flowsOf } from '../../../entities/topics/topics.ts';
+import { trafficOf } from '../../../entities/topics/topics.ts';
 import { isNotAccepted } from '../../../inference/brokers/connection-outcomes.ts';
 import type { Bootstrap } from '../../../model/connections/bootstraps.ts';
 import { type Model, memoized } from '../../../model/model.ts';
@@ -83,8 +83,8 @@ export function serversUsedBy(model: Model, host: string, bootstrapServer: Serve
 }
 
 const usedServersByHost = memoized((model) => {
-  const byHost = groupBy(flowsOf(model), ({ request }) => request.client.host);
-  return new Map(Array.from(byHost, ([host, flows]) => [host, unique(flows, ({ request }) => request.server)]));
+  const byHost = groupBy(trafficOf(model), ({ request }) => request.client.host);
+  return new Map(Array.from(byHost, ([host, traffic]) => [host, unique(traffic, ({ request }) => request.server)]));
 });
 
 /** Stands in for the client's host in attempts to reach a loopback address, which come from 127.0.0.1 and not from its usual address. */

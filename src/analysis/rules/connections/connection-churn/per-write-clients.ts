@@ -3,7 +3,7 @@ import { elapsed, isKnownBefore } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { wereSimilarConnectionsDropped } from '../../../entities/connections/connection-counts.ts';
 import { type CapturedConnection, connectionsOf, tcpConnections } from '../../../entities/connections/connections.ts';
-import { type Flow, flowsByClient } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, trafficByClient } from '../../../entities/topics/topics.ts';
 import { isFrequent } from '../../../inference/statistics/episodes.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { byService } from '../../../names/services.ts';
@@ -106,8 +106,8 @@ function withoutOutliers(intervals: readonly number[]): number[] {
 }
 
 /** A client's writes to each topic, those with the most records first. */
-export function writesOf(model: Model, client: Client): Flow[] {
-  return (flowsByClient(model).get(client) ?? [])
+export function writesOf(model: Model, client: Client): ClientTopicTraffic[] {
+  return (trafficByClient(model).get(client) ?? [])
     .filter(({ role }) => role === 'producer')
     .sort((one, other) => other.records - one.records);
 }

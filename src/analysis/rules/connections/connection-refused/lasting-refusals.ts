@@ -5,7 +5,7 @@ import { EARLY_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { isAdvertised } from '../../../entities/brokers/brokers.ts';
 import type { CapturedConnection } from '../../../entities/connections/connections.ts';
-import { flowsOf } from '../../../entities/topics/topics.ts';
+import { trafficOf } from '../../../entities/topics/topics.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import { isrExits } from '../../../inference/replication/isr.ts';
 import { type Model, memoized } from '../../../model/model.ts';
@@ -53,7 +53,7 @@ export function describeLastingRefusals(model: Model, words: ConnectionWords, co
 }
 
 /** The hosts that sent Produce or Fetch to some broker. */
-const hostsWithTraffic = memoized((model) => new Set(flowsOf(model).map(({ request }) => request.client.host)));
+const hostsWithTraffic = memoized((model) => new Set(trafficOf(model).map(({ request }) => request.client.host)));
 
 /**
  * The default cause and advice. Through `explainedBy`, the refusals become a symptom of any other finding that lists the same connections

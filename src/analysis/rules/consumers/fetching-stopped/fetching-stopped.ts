@@ -1,7 +1,7 @@
 import { groupByFields, maxOf, type NonEmpty, sumOf } from '../../../../base/collections.ts';
 import { message } from '../../../../wording/message.ts';
 import { type FetchPosition, positionsOf } from '../../../entities/consumers/positions.ts';
-import { flowsByClient } from '../../../entities/topics/topics.ts';
+import { trafficByClient } from '../../../entities/topics/topics.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../../findings/rule.ts';
 import { showsAllBrokers } from '../../../inference/capture/capture-point.ts';
 import { MIN_RECORDS } from '../../../inference/consumers/consumers.ts';
@@ -53,7 +53,7 @@ function isOwnChangelog({ request: { client }, topic }: FetchPosition): boolean 
   if (!hasChangelogName && !isRestoreConsumer) return false;
 
   // Match the producer by host, because Streams restores with a separate client (`ClientUtils`).
-  return topic.flows.some(({ role, request }) => role === 'producer' && request.client.host === client.host);
+  return topic.traffic.some(({ role, request }) => role === 'producer' && request.client.host === client.host);
 }
 
 /**
@@ -62,12 +62,11 @@ function isOwnChangelog({ request: { client }, topic }: FetchPosition): boolean 
  */
 function skipsOwnRecords(model: Model, stops: NonEmpty<FetchStop>): boolean {
   const { request, topic } = stops[0].position;
-  // A flow is what one client wrote to one topic, or read from it.
-  const flows = flowsByClient(model).get(request.client) ?? [];
-  const writes = flows.filter((flow) => flow.role === 'producer' && flow.topic === topic);
+  const traffic = trafficByClient(model).get(request.client) ?? [];
+  const writes = traffic.filter((each) => each.role === 'producer' && each.topic === topic);
   if (sumOf(writes, ({ records }) => records) < countUnreadRecords(stops)) return false;
 
-  const otherReads = flows.filter((flow) => flow.role === 'consumer' && flow.topic !== topic);
+  const otherReads = traffic.filter((each) => each.role === 'consumer' && each.topic !== topic);
   const middleOfStopSeconds = maxOf(stops, ({ from, to }) => (from + to) / 2);
   return otherReads.some(({ request: lastFetch }) => secondsAt(lastFetch.answeredAt) > middleOfStopSeconds);
 }

@@ -5,8 +5,8 @@ import { type Message, message } from '../../../../wording/message.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import { positionsByClient } from '../../../entities/consumers/positions.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import { flowsOf } from '../../../entities/topics/topics.ts';
-import { soleGroupOfFlow } from '../../../inference/consumers/consumer-groups.ts';
+import { trafficOf } from '../../../entities/topics/topics.ts';
+import { soleGroupOfTraffic } from '../../../inference/consumers/consumer-groups.ts';
 import { countRereadRecords } from '../../../inference/consumers/reread-records.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
@@ -39,8 +39,8 @@ export function hasCommittedBeyond(model: Model, group: Group, rewinds: readonly
 }
 
 const readsBySoleGroup = memoized((model) => {
-  const reads = flowsOf(model).filter(({ role }) => role === 'consumer');
-  return groupBy(reads, (flow) => soleGroupOfFlow(model, flow));
+  const reads = trafficOf(model).filter(({ role }) => role === 'consumer');
+  return groupBy(reads, (each) => soleGroupOfTraffic(model, each));
 });
 
 export function repeatedRecordsSentence(model: Model, group: Group): Message | null {

@@ -3,7 +3,7 @@ import { elapsed, type Span, spanOf } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import type { Broker } from '../../../entities/brokers/brokers.ts';
 import { hasOnlyKeyedSamples } from '../../../entities/producers/key-presence.ts';
-import { type Flow, logsOf, type PartitionLog, recordsWritten, type Topic } from '../../../entities/topics/topics.ts';
+import { type ClientTopicTraffic, logsOf, type PartitionLog, recordsWritten, type Topic } from '../../../entities/topics/topics.ts';
 import { aboutServers } from '../../../findings/rule.ts';
 import type { Model } from '../../../model/model.ts';
 
@@ -26,7 +26,7 @@ export interface HotPartition {
   readonly log: PartitionLog;
   readonly lastProduce: RequestInfo;
   /** The traffic of each producer of the topic. */
-  readonly flows: readonly Flow[];
+  readonly traffic: readonly ClientTopicTraffic[];
   readonly span: Span;
   readonly topicRecords: number;
   /** The number of the topic's partitions whose writes the capture would show. */
@@ -53,25 +53,25 @@ export function* hotPartitions(model: Model): Generator<HotPartition> {
 function hotPartitionAmong(model: Model, logs: NonEmpty<PartitionLog>, capturedBrokers: ReadonlySet<Broker>): HotPartition | null {
   const [busiest, ...others] = logs.sort((one, other) => recordsWritten(other) - recordsWritten(one));
   const { lastProduce, topic } = busiest;
-  const flows = topic.flows.filter(({ role, records }) => role === 'producer' && records > 0);
-  if (lastProduce === null || flows.length === 0 || !isHot(busiest, others)) return null;
+  const traffic = topic.traffic.filter(({ role, records }) => role === 'producer' && records > 0);
+  if (lastProduce === null || traffic.length === 0 || !isHot(busiest, others)) return null;
 
   // With the sticky partitioner, each producer writes to one partition at a time.
   const isWrittenAlone = !isWrittenAlongside(busiest, others);
-  const hasSeveralProducers = flows.length > 1;
-  const mayBeSticky = (isWrittenAlone || hasSeveralProducers) && !flows.every((flow) => hasOnlyKeyedSamples(model, flow));
-  const isOneStickyRun = isWrittenAlone && estimatedBytesOf(busiest, flows) <= STICKY_BYTES;
+  const hasSeveralProducers = traffic.length > 1;
+  const mayBeSticky = (isWrittenAlone || hasSeveralProducers) && !traffic.every((each) => hasOnlyKeyedSamples(model, each));
+  const isOneStickyRun = isWrittenAlone && estimatedBytesOf(busiest, traffic) <= STICKY_BYTES;
   if (isOneStickyRun) return null;
 
   const visiblePartitions = countVisiblePartitions(topic, logs, capturedBrokers);
   if (visiblePartitions < 2) return null;
 
-  const span = spanOf(flows.flatMap(({ first, request }) => [first, request.answeredAt]));
+  const span = spanOf(traffic.flatMap(({ first, request }) => [first, request.answeredAt]));
   const seconds = elapsed(span.first, span.last) / 1000;
   const isRealLoad = seconds >= MIN_SECONDS && hasBusyMinute(busiest, seconds);
   if (!isRealLoad) return null;
 
-  return { log: busiest, lastProduce, flows, span, topicRecords: sumOf(logs, recordsWritten), visiblePartitions, mayBeSticky };
+  return { log: busiest, lastProduce, traffic, span, topicRecords: sumOf(logs, recordsWritten), visiblePartitions, mayBeSticky };
 }
 
 function isHot(hot: PartitionLog, others: readonly PartitionLog[]): boolean {
@@ -101,8 +101,8 @@ function secondsWithWrites({ highWatermark }: PartitionLog): Set<number> {
 }
 
 /** The partition's records times the average size of the topic's records. */
-function estimatedBytesOf(log: PartitionLog, flows: readonly Flow[]): number {
-  return (recordsWritten(log) * sumOf(flows, (flow) => flow.bytes)) / sumOf(flows, (flow) => flow.records);
+function estimatedBytesOf(log: PartitionLog, traffic: readonly ClientTopicTraffic[]): number {
+  return (recordsWritten(log) * sumOf(traffic, (each) => each.bytes)) / sumOf(traffic, (each) => each.records);
 }
 
 /** A lower bound. The capture would show the writes to a partition if it has other traffic of that partition, or of its leader. */

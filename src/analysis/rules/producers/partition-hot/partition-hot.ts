@@ -24,7 +24,7 @@ export const partitionHot: Rule = {
 };
 
 function describe(hotPartition: HotPartition): Finding {
-  const { log, flows, span, topicRecords, visiblePartitions, mayBeSticky } = hotPartition;
+  const { log, traffic, span, topicRecords, visiblePartitions, mayBeSticky } = hotPartition;
   const { partition, topic } = log;
   const records = recordsWritten(log);
   const { clients, exampleRequest } = producersOf(hotPartition);
@@ -39,7 +39,7 @@ function describe(hotPartition: HotPartition): Finding {
     title: message`${name} received ${Math.floor((100 * records) / topicRecords)} % of the records`,
     text: [
       message`${name} took ${say.number(records)} of the ${say.pluralize(topicRecords, 'record')} written to ${allPartitions}`,
-      flows.length === 1 ? message`all came from ${say.clients(clients)}` : message`its producers include ${say.clients(clients)}`,
+      traffic.length === 1 ? message`all came from ${say.clients(clients)}` : message`its producers include ${say.clients(clients)}`,
     ],
     doubt: mayBeSticky ? message`this can be normal for records without a key, which stick to one partition for batch.size bytes` : null,
     about: { topics: [topic], clients },
@@ -52,14 +52,14 @@ function describe(hotPartition: HotPartition): Finding {
 }
 
 /** Clients that certainly wrote to the hot partition, possibly with duplicates, and a request of one of them. */
-function producersOf({ log, lastProduce, flows, topicRecords }: HotPartition) {
+function producersOf({ log, lastProduce, traffic, topicRecords }: HotPartition) {
   // A producer that sent more records than all other partitions received must have written to the hot one.
   const recordsElsewhere = topicRecords - recordsWritten(log);
-  const largeFlows = flows.filter((flow) => flow.records > recordsElsewhere);
-  if (!isNonEmpty(largeFlows)) return { clients: [lastProduce.client], exampleRequest: lastProduce };
+  const largeTraffic = traffic.filter((each) => each.records > recordsElsewhere);
+  if (!isNonEmpty(largeTraffic)) return { clients: [lastProduce.client], exampleRequest: lastProduce };
 
-  // Prefer `lastProduce`, which went to the hot partition. A flow's request may have gone to any partition of the topic.
-  const flowRequest = largeFlows[0].request;
-  const exampleRequest = lastProduce.client === flowRequest.client ? lastProduce : flowRequest;
-  return { clients: [exampleRequest.client, ...largeFlows.map(({ request }) => request.client)], exampleRequest };
+  // Prefer `lastProduce`, which went to the hot partition. The request of a client's traffic may have gone to any partition of the topic.
+  const writerRequest = largeTraffic[0].request;
+  const exampleRequest = lastProduce.client === writerRequest.client ? lastProduce : writerRequest;
+  return { clients: [exampleRequest.client, ...largeTraffic.map(({ request }) => request.client)], exampleRequest };
 }

@@ -1,5 +1,4 @@
-// A follower "confirms" records with its next Fetch, whose offset tells the leader that the follower has them. A "flow" is what one client
-// wrote to one topic.
+// A follower "confirms" records with its next Fetch, whose offset tells the leader that the follower has them.
 
 import { groupBy, isNonEmpty, maxBy, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
 import { FETCH } from '../../../../protocol/schema/api-keys.ts';
@@ -7,7 +6,7 @@ import { elapsed, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Broker } from '../../../entities/brokers/brokers.ts';
-import type { Flow } from '../../../entities/topics/topics.ts';
+import type { ClientTopicTraffic } from '../../../entities/topics/topics.ts';
 import { type Finding, type Rule, type Sentences, senderFields } from '../../../findings/rule.ts';
 import { networkFindingCodes } from '../../../inference/network/path-faults.ts';
 import {
@@ -17,7 +16,7 @@ import {
   slowFollowers,
 } from '../../../inference/replication/slow-followers.ts';
 import * as say from '../../../names/say.ts';
-import { delayedFlows } from './delayed-flows.ts';
+import { delayedTraffic } from './delayed-traffic.ts';
 
 /** More than the round trip between regions that a stretched cluster accepts by design. */
 const HARMFUL_MILLIS = 250;
@@ -38,8 +37,8 @@ export const followerSlow: Rule = {
   causedBy: [...networkFindingCodes],
   *find(model) {
     for (const periods of groupBy(slowFollowers(model), ({ broker }) => broker).values()) {
-      const flows = delayedFlows(model, periods);
-      if (isNonEmpty(flows)) yield slowFollower(periods, flows);
+      const traffic = delayedTraffic(model, periods);
+      if (isNonEmpty(traffic)) yield slowFollower(periods, traffic);
     }
   },
 };
@@ -47,16 +46,16 @@ export const followerSlow: Rule = {
 /** What the TCP round trip to the follower points to. */
 type Bottleneck = 'network' | 'follower' | 'unknown';
 
-function slowFollower(periods: NonEmpty<SlowFollowerPeriod>, flows: NonEmpty<Flow>): Finding {
+function slowFollower(periods: NonEmpty<SlowFollowerPeriod>, traffic: NonEmpty<ClientTopicTraffic>): Finding {
   const longest = maxBy(periods, ({ first, last }) => elapsed(first, last));
   const { broker, others, delayMillis, link } = longest;
   const leaders = unique(periods, (period) => period.leader);
-  const clients = unique(flows, (flow) => flow.request.client);
+  const clients = unique(traffic, (each) => each.request.client);
   const bottleneck = bottleneckOf(longest);
 
   return {
     title: message`writes with acks=all waited for ${say.broker(broker)}, a slow follower in the ISR`,
-    text: [...delaySentences(longest, leaders, bottleneck), ...impactSentences(clients, flows, delayMillis)],
+    text: [...delaySentences(longest, leaders, bottleneck), ...impactSentences(clients, traffic, delayMillis)],
     ...causeAndAdvice(bottleneck, broker, leaders),
     about: {
       brokers: [broker],
@@ -64,7 +63,7 @@ function slowFollower(periods: NonEmpty<SlowFollowerPeriod>, flows: NonEmpty<Flo
       resources: others.slice(0, 1).map((compared) => ({ typeName: 'BROKER', name: `${compared.broker.nodeId}` })),
       servers: unique(periods, (period) => period.link.request.server),
       clients,
-      topics: unique(flows, ({ topic }) => topic),
+      topics: unique(traffic, ({ topic }) => topic),
     },
     count: sumOf(periods, ({ count }) => count),
     ...spanOf(periods),
@@ -106,8 +105,8 @@ function roundTripClause({ path }: FollowerPace): Message {
   return message`, with a TCP round trip of ${say.duration(path.rttMillis)}`;
 }
 
-function impactSentences(clients: readonly Client[], flows: NonEmpty<Flow>, delayMillis: number): Sentences {
-  const latency = flows.map((flow) => flow.latency).reduce((one, other) => one.joined(other));
+function impactSentences(clients: readonly Client[], traffic: NonEmpty<ClientTopicTraffic>, delayMillis: number): Sentences {
+  const latency = traffic.map((each) => each.latency).reduce((one, other) => one.joined(other));
   const medianMillis = latency.percentiles()?.p50 ?? 0;
 
   return [
