@@ -43,10 +43,10 @@ export const throttled: Rule = {
       `quotas, run ${KAFKA_COMMANDS.describeUserClientQuotas}. Repeat that with each of the two types alone.`,
   },
   causedBy: ['change-broke-requests'],
-  find: (model) => errorGroups(model, 'throttle', senderOf).map((errors) => describe(model, summarize(errors))),
+  find: (model) => errorGroups(model, 'throttle', senderOf).map((errors) => findingOf(model, summarize(errors))),
 };
 
-function describe(model: Model, summary: ErrorSummary): Finding {
+function findingOf(model: Model, summary: ErrorSummary): Finding {
   const { errors, failures, clients, apis, longestThrottleMillis } = summary;
   const isOneSender = groupByFields(failures, senderOf).length === 1;
   // A change that caused the throttling has a finding of its own, which names the quota.

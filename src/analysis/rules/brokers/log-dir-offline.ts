@@ -29,11 +29,11 @@ export const logDirOffline: Rule = {
       `${KAFKA_COMMANDS.formatNewLogDirs}, with this cluster's id.`,
   },
   *find(model) {
-    for (const [broker, dirs] of offlineLogDirsOf(model)) yield describe(model, broker, dirs);
+    for (const [broker, dirs] of offlineLogDirsOf(model)) yield findingOf(model, broker, dirs);
   },
 };
 
-function describe(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): Finding {
+function findingOf(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>): Finding {
   const [{ request }] = dirs;
   const isRepaired = dirs.every((dir) => dir.recoveredAt !== null);
   const repairedAt = isRepaired ? spanOf(dirs.flatMap((dir) => dir.recoveredAt ?? [])).last : null;

@@ -35,12 +35,12 @@ export const brokersDisagree: Rule = {
       key,
       sides.map(({ entry }) => entry.value).sort(),
     ]);
-    return byKeyAndValues.map(describe);
+    return byKeyAndValues.map(findingOf);
   },
 };
 
 /** One finding for topics with the same disagreement. The first topic serves as the example. */
-function describe(disagreements: NonEmpty<Disagreement>): Finding {
+function findingOf(disagreements: NonEmpty<Disagreement>): Finding {
   const [{ resource, topic, key, sides }] = disagreements;
   const topics = disagreements.map((each) => each.topic);
   const changedBrokers = sides.filter(({ isLastValue }) => !isLastValue).map(({ broker }) => broker);

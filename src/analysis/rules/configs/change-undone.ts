@@ -29,12 +29,12 @@ export const changeUndone: Rule = {
       senderKeyOf(model, first),
       second?.madeBy?.client.serial,
     ]);
-    return byClientPair.map((conflicts) => describe(model, conflicts));
+    return byClientPair.map((conflicts) => findingOf(model, conflicts));
   },
 };
 
 /** Each conflict is the series of changes to one config. The two clients take turns in it, so every second change is an overwrite. */
-function describe(model: Model, conflicts: NonEmpty<Changes>): Finding {
+function findingOf(model: Model, conflicts: NonEmpty<Changes>): Finding {
   const changes = conflicts.flat();
   const [firstSeries] = conflicts;
   const original = firstSeries[0];

@@ -41,7 +41,7 @@ export const configOverridden: Rule = {
     for (const [first, ...others] of changesPerDefault) {
       // A client may set the same value on one broker after the other.
       const sameOnOtherBrokers = others.filter(({ to, madeBy }) => to.value === first.to.value && madeBy?.client === first.madeBy?.client);
-      for (const overrides of overridesOf(first, model)) yield describe(model, [first, ...sameOnOtherBrokers], overrides);
+      for (const overrides of overridesOf(first, model)) yield findingOf(model, [first, ...sameOnOtherBrokers], overrides);
     }
   },
 };
@@ -55,7 +55,7 @@ function lastingBrokerChanges(model: Model): ConfigChange[] {
 }
 
 /** `changes` set or deleted a default on brokers, and `overrides` are the topics or brokers whose own value takes precedence. */
-function describe(model: Model, changes: Changes, overrides: NonEmpty<Override>): Finding {
+function findingOf(model: Model, changes: Changes, overrides: NonEmpty<Override>): Finding {
   const [change] = changes;
   // A topic's key may differ from the broker's `change.key`, as retention.ms does from log.retention.ms.
   const overrideKey = overrides[0].key;

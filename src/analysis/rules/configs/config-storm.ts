@@ -25,13 +25,13 @@ export const configStorm: Rule = {
   *find(model) {
     for (const [clientId, usage] of model.requests.configClients) {
       const isPolling = usage.requests >= MIN_REQUESTS_PER_HOST * usage.addresses.size;
-      if (usage.isStorm && isPolling) yield describe(model, clientId, usage);
+      if (usage.isStorm && isPolling) yield findingOf(model, clientId, usage);
     }
   },
 };
 
 /** `usage` counts the DescribeConfigs requests of all hosts with this client id. */
-function describe(model: Model, clientId: string | null, usage: ConfigClient): Finding {
+function findingOf(model: Model, clientId: string | null, usage: ConfigClient): Finding {
   const hosts = [...usage.addresses];
   const clients = hosts.map((host) => ({ id: clientId, host }));
   const isPrincipalAmbiguous = hosts.length > 1 && usage.principals.length > 1;

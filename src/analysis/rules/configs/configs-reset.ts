@@ -25,12 +25,12 @@ export const configsReset: Rule = {
   },
   find(model) {
     const resets = alterations(model).filter(({ op, from, to }) => op === 'RESET' && !isSameValue(from.value, to.value));
-    return batches(model, resets).map((batch) => describe(model, batch));
+    return batches(model, resets).map((batch) => findingOf(model, batch));
   },
 };
 
 /** A batch holds one client's resets of the same keys. `changesOfOneRequest` is null if the values vary too much to list. */
-function describe(model: Model, { changes, changesOfOneRequest }: Batch): Finding {
+function findingOf(model: Model, { changes, changesOfOneRequest }: Batch): Finding {
   const [first] = changes;
   const edits = requestedEdits(changes);
   const isDeliberate = changes.every((change) => isDeliberateUndo(change, edits));

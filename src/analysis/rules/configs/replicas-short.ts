@@ -39,7 +39,7 @@ export const replicasShort: Rule = {
   },
   find(model) {
     const groups = groupByFields(shortfallsOf(model), ({ topic, replicas, minIsr }) => [topic.clusterId, replicas, minIsr.value]);
-    return groups.map((shortfalls) => describe(model, shortfalls));
+    return groups.map((shortfalls) => findingOf(model, shortfalls));
   },
 };
 
@@ -55,7 +55,7 @@ function* shortfallsOf(model: Model): Generator<Shortfall> {
   }
 }
 
-function describe(model: Model, shortfalls: NonEmpty<Shortfall>): Finding {
+function findingOf(model: Model, shortfalls: NonEmpty<Shortfall>): Finding {
   const [{ resource, topic, server, replicas, minIsr }] = shortfalls;
   const topics = shortfalls.map((each) => each.topic);
   const disputedChange = disputedChangeOf(model, shortfalls);

@@ -87,7 +87,9 @@ function missingVersionFindings(model: Model): Finding[] {
   if (idleClients.length === 0 || lacksBrokers(model)) return [];
 
   const missingVersions = idleClients.flatMap((profile) => missingVersionFor(model, profile) ?? []);
-  return groupByFields(missingVersions, ({ request, need }) => [request.server, need]).map((group) => describeMissingVersion(model, group));
+  return groupByFields(missingVersions, ({ request, need }) => [request.server, need]).map((group) =>
+    findingOfMissingVersion(model, group),
+  );
 }
 
 /** Whether a client started, learned the brokers and disconnected, without a request for any topic or other resource. */
@@ -111,7 +113,7 @@ function missingVersionFor(model: Model, { software, lifeCycle }: Profile): Miss
   return null;
 }
 
-function describeMissingVersion(model: Model, group: NonEmpty<MissingVersion>): Finding {
+function findingOfMissingVersion(model: Model, group: NonEmpty<MissingVersion>): Finding {
   const [{ request, need, offer }] = group;
   const { server } = request;
   const requests = group.map((each) => each.request);

@@ -33,12 +33,12 @@ export const clustersMixed: Rule = {
 
       // If the responses from one address alternate between clusters, the rule `address-shared` reports that instead.
       const usesSharedAddress = clusters.ids.some(({ request }) => clustersByServer.get(request.server)?.alternates);
-      if (!usesSharedAddress) yield describe(model, client, clusters);
+      if (!usesSharedAddress) yield findingOf(model, client, clusters);
     }
   },
 };
 
-function describe(model: Model, client: Client, { ids, alternates }: SeenIds): Finding {
+function findingOf(model: Model, client: Client, { ids, alternates }: SeenIds): Finding {
   const servers = ids.map(({ request }) => request.server);
   const clusters = say.list(ids.map(({ id, request }) => message`${typed('cluster', id)} (${say.server(request.server)})`));
 

@@ -55,7 +55,7 @@ export const responseTooLarge: Rule = {
     return groupByFields(responsesBeforeClose, ({ request, bytes }) => [request.client.serial, request.apiKey, bytes])
       .filter(areQuickRetries)
       .filter((responses) => exceededLimitOf(responses[0]) !== null || wereLeftUnread(model, responses))
-      .map((responses) => describe(model, responses));
+      .map((responses) => findingOf(model, responses));
   },
 };
 
@@ -88,7 +88,7 @@ function wereLeftUnread(model: Model, responses: readonly LargeResponse[]): bool
   return responses.length >= MIN_RESETS && responses.every(({ request }) => connectionOf(model, request)?.isReset);
 }
 
-function describe(model: Model, responses: NonEmpty<LargeResponse>): Finding {
+function findingOf(model: Model, responses: NonEmpty<LargeResponse>): Finding {
   const [{ request, bytes }] = responses;
   const { client } = request;
   const requests = responses.map((each) => each.request);

@@ -50,7 +50,7 @@ function* readableAlerts(model: Model): Generator<Finding> {
     // A client also sends an alert when a server closes the connection at its ClientHello.
     const isReactionToClose = lacksServerHello(handshakes) && alert.from === 'client' && serversClosingAtHello.has(server);
     const isOtherService = hasSshOrHttpPort(server.address) && !carriesKafka(model, server);
-    if (!isReactionToClose && !isOtherService) yield describeAlert(model, handshakes);
+    if (!isReactionToClose && !isOtherService) yield findingOfAlert(model, handshakes);
   }
 }
 
@@ -59,7 +59,7 @@ function lacksServerHello({ version }: AlertedHandshakes): boolean {
   return version === null;
 }
 
-function describeAlert(model: Model, handshakes: AlertedHandshakes): Finding {
+function findingOfAlert(model: Model, handshakes: AlertedHandshakes): Finding {
   const { host, server, alert, first, last, stream, count, hasOtherHosts } = handshakes;
   const { certificateSentence, ...causeAndAction } = diagnoseAlert(model, handshakes);
 

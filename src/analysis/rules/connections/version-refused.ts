@@ -38,11 +38,11 @@ export const versionRefused: Rule = {
   find(model) {
     const refusals = closings(model).filter(({ why }) => VERSION_REASONS.includes(why));
     const groups = groupByFields(refusals, ({ request, apiVersion, why }) => [versionKey(request, apiVersion), request.server, why]);
-    return groups.map((group) => describe(model, group));
+    return groups.map((group) => findingOf(model, group));
   },
 };
 
-function describe(model: Model, group: NonEmpty<UnansweredClose>): Finding {
+function findingOf(model: Model, group: NonEmpty<UnansweredClose>): Finding {
   const [{ request, apiVersion, why }] = group;
   const { client, server, apiKey } = request;
   const requests = group.map((each) => each.request);

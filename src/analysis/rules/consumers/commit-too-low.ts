@@ -58,10 +58,10 @@ function lowCommitsAmong(model: Model, topicOffsets: readonly CommittedOffset[])
   const lowOffsets = oneShortOffsets.filter((each) => hasFetchedLastRecord(model, each) && wouldShowAllCommits(model, each));
   const restarts = lowOffsets.flatMap((each) => restartsAtLastRecord(model, each));
   const occurrences = restarts.length + sumOf(lowOffsets, (each) => countUncorrectedCommits(model, each));
-  return occurrences >= MIN_OCCURRENCES ? describe(lowOffsets, occurrences, restarts) : null;
+  return occurrences >= MIN_OCCURRENCES ? findingOf(lowOffsets, occurrences, restarts) : null;
 }
 
-function describe(lowOffsets: readonly CommittedOffset[], occurrences: number, restarts: readonly RequestInfo[]): Finding | null {
+function findingOf(lowOffsets: readonly CommittedOffset[], occurrences: number, restarts: readonly RequestInfo[]): Finding | null {
   const [example, ...others] = lowOffsets;
   if (!example?.lastCommit) return null;
 

@@ -33,7 +33,7 @@ export const fetchBusyLoop: Rule = {
 
     for (const similarLoops of groupByFields(loops, keyOf)) {
       const isLasting = maxOf(similarLoops, ({ first, last }) => elapsed(first, last)) >= LEADER_SEARCH_MILLIS;
-      if (isLasting || faultySetting(similarLoops[0]) !== null) yield describe(model, similarLoops);
+      if (isLasting || faultySetting(similarLoops[0]) !== null) yield findingOf(model, similarLoops);
     }
   },
 };
@@ -51,7 +51,7 @@ function faultySetting({ minBytes, maxWaitMs, isLibrdkafka }: Loop): Message | n
   return maxWaitMs < BUSY_LOOP_MILLIS ? message`${literal(waitKeyOf(isLibrdkafka))} is ${maxWaitMs}` : null;
 }
 
-function describe(model: Model, loops: NonEmpty<Loop>): Finding {
+function findingOf(model: Model, loops: NonEmpty<Loop>): Finding {
   const requests = loops.map(({ request }) => request);
   const clients = requests.map(({ client }) => client);
   const count = sumOf(loops, (loop) => loop.count);

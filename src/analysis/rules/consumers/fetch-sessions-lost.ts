@@ -39,10 +39,10 @@ export const fetchSessionsLost: Rule = {
   *find(model) {
     for (const [broker, fetchers] of fetchersByBroker(model)) {
       const evictions = frequentLosses(fetchers, ({ sessionsEvicted }) => sessionsEvicted);
-      if (isNonEmpty(evictions)) yield describeEvictions(model, broker, evictions, leakingAmong(fetchers));
+      if (isNonEmpty(evictions)) yield findingOfEvictions(model, broker, evictions, leakingAmong(fetchers));
 
       const epochErrors = frequentLosses(fetchers, ({ wrongEpochs }) => wrongEpochs);
-      if (isNonEmpty(epochErrors)) yield describeEpochErrors(model, broker, epochErrors);
+      if (isNonEmpty(epochErrors)) yield findingOfEpochErrors(model, broker, epochErrors);
     }
   },
 };
@@ -55,7 +55,7 @@ function frequentLosses(fetchers: readonly Fetcher[], lossesOf: (fetcher: Fetche
   });
 }
 
-function describeEvictions(model: Model, broker: Broker, losses: NonEmpty<SessionLosses>, leakingFetchers: readonly Fetcher[]): Finding {
+function findingOfEvictions(model: Model, broker: Broker, losses: NonEmpty<SessionLosses>, leakingFetchers: readonly Fetcher[]): Finding {
   const fields = commonFields(model, broker, losses, FETCH_SESSION_ID_NOT_FOUND);
   return findingFromRequests(requestsOf(losses), {
     ...fields,
@@ -66,7 +66,7 @@ function describeEvictions(model: Model, broker: Broker, losses: NonEmpty<Sessio
   });
 }
 
-function describeEpochErrors(model: Model, broker: Broker, losses: NonEmpty<SessionLosses>): Finding {
+function findingOfEpochErrors(model: Model, broker: Broker, losses: NonEmpty<SessionLosses>): Finding {
   const fields = commonFields(model, broker, losses, INVALID_FETCH_SESSION_EPOCH);
   return findingFromRequests(requestsOf(losses), {
     ...fields,

@@ -48,7 +48,7 @@ export const lockExpired: Rule = {
     const errorsByTopic = groupBy(lateAcknowledgementErrors, ({ topic }) => topic);
 
     for (const expiries of groupByFields(allExpiries, ({ share }) => [share.group.serial, share.topic.serial]))
-      yield describe(model, expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
+      yield findingOf(model, expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
   },
 };
 
@@ -63,7 +63,7 @@ function repeatedExpiries({ first: { request, lockMillis }, lastRequest, hasRepe
   return hasExpiredAgain ? [{ confirmedAt: instantAt(secondsOf(lastRequest.answeredAt) + lockMillis / 1000) }] : [];
 }
 
-function describe(model: Model, expiries: NonEmpty<PartitionExpiry>, errors: readonly Failure[]): Finding {
+function findingOf(model: Model, expiries: NonEmpty<PartitionExpiry>, errors: readonly Failure[]): Finding {
   const [{ first, share }] = expiries;
   const { group, topic } = share;
   const requests = expiries.map((each) => each.first.request);

@@ -27,10 +27,10 @@ export const packetLoss: Rule = {
       'Compare the paths, and look for a link or device that only the lossy ones share. ' +
       'Check its error and drop counters, and its bandwidth limits.',
   },
-  find: (model) => perFault(model, ['loss'], (fault, parties) => describe(model, fault, parties)),
+  find: (model) => perFault(model, ['loss'], (fault, parties) => findingOf(model, fault, parties)),
 };
 
-function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
+function findingOf(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const { names, clientCount } = parties;
   const { lostSegments, capturedSegments, totalDelayMillis, longestDelayMillis } = packetLossTotals(fault);
   // Segments that were lost before the capture point are not captured, so more may have been lost than captured.

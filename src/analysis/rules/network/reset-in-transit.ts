@@ -21,10 +21,10 @@ export const resetInTransit: Rule = {
       "(connections.max.idle.ms in Java). TCP keepalive helps only if its interval is below the device's timeout; Java uses the " +
       "kernel's (net.ipv4.tcp_keepalive_time). If they were not idle, read that device's log.",
   },
-  find: (model) => perFault(model, ['reset', 'idle-reset'], (fault, parties) => describe(model, fault, parties)),
+  find: (model) => perFault(model, ['reset', 'idle-reset'], (fault, parties) => findingOf(model, fault, parties)),
 };
 
-function describe(model: Model, { stalls, kind }: PathFault, { names, clients, clientCount }: Parties): PartialFinding {
+function findingOf(model: Model, { stalls, kind }: PathFault, { names, clients, clientCount }: Parties): PartialFinding {
   // Each reset is recorded as a stall of the side that received it. The stall has a duration only if data was in flight.
   const resetReceiver = stalls[0]?.sender ?? 'client';
   const interruptedCount = stalls.filter(({ millis }) => millis > 0).length;

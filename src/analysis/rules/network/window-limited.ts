@@ -44,10 +44,10 @@ export const windowLimited: Rule = {
       'A broker that fetches as a follower uses replica.socket.receive.buffer.bytes. ' +
       'Linux caps them at net.core.wmem_max and net.core.rmem_max.',
   },
-  find: (model) => perFault(model, ['window'], (fault, parties) => describe(model, fault, parties)),
+  find: (model) => perFault(model, ['window'], (fault, parties) => findingOf(model, fault, parties)),
 };
 
-function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
+function findingOf(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const sender = fault.episodes[0]?.sender ?? 'client';
   const bottleneck = bottleneckOf(fault);
   const { sentBytes, roundTrips, limitedMillis } = windowLimitTotals(fault);

@@ -39,7 +39,7 @@ export const zeroWindow: Rule = {
 function findZeroWindows(model: Model): Finding[] {
   return perFault(model, ['client-window', 'server-window'], (fault, parties, defaultFields) => {
     const { client, server } = parties.names;
-    const description = describe(model, fault, parties);
+    const description = findingOf(model, fault, parties);
     if (fault.kind === 'client-window') {
       const action = message`check ${client.full} for a paused process, a long garbage collection or slow processing between polls`;
       // A broker's problem can't explain why a client stopped reading.
@@ -52,7 +52,7 @@ function findZeroWindows(model: Model): Finding[] {
   });
 }
 
-function describe(model: Model, fault: PathFault, parties: Parties): PartialFinding {
+function findingOf(model: Model, fault: PathFault, parties: Parties): PartialFinding {
   const longestStall = longestOf(fault.stalls);
   const pauseCount = countPauses(fault.stalls);
   const seemsIntended = pauseCount >= MIN_INTENDED_PAUSES;

@@ -23,7 +23,7 @@ export const recordsDuplicated: Rule = {
   causedBy: ['broker-unresponsive', 'broker-stopped', ...networkFindingCodes],
   find(model) {
     const identityOf = ({ retry, isProven }: Duplicate) => [retry.topic.clusterId, retry.request.client.id, isProven];
-    return groupByFields(duplicatesOf(model), identityOf).map((duplicates) => describe(model, duplicates));
+    return groupByFields(duplicatesOf(model), identityOf).map((duplicates) => findingOf(model, duplicates));
   },
 };
 
@@ -34,7 +34,7 @@ export const recordsDuplicated: Rule = {
  */
 type Duplicate = ReturnType<typeof duplicatesOf>[number];
 
-function describe(model: Model, duplicates: NonEmpty<Duplicate>): Finding {
+function findingOf(model: Model, duplicates: NonEmpty<Duplicate>): Finding {
   const [{ original, retry, isProven }] = duplicates;
   const topics = unique(duplicates, (duplicate) => duplicate.retry.topic);
   const requests = duplicates.flatMap((duplicate) => [duplicate.original.request, duplicate.lastRequest]);

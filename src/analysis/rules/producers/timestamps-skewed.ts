@@ -34,14 +34,14 @@ export const timestampsSkewed: Rule = {
       wrongUnitOf(writes),
       isInFuture(writes),
     ];
-    return groupByFields(skewedRecordsOf(model), identityOf).map(describe);
+    return groupByFields(skewedRecordsOf(model), identityOf).map(findingOf);
   },
 };
 
 /** The skewed records that one client wrote to one topic, with the `request` and the `timestamp` of the first. */
 type SkewedWrites = ReturnType<typeof skewedRecordsOf>[number];
 
-function describe(writes: NonEmpty<SkewedWrites>): Finding {
+function findingOf(writes: NonEmpty<SkewedWrites>): Finding {
   const [example] = writes;
   const records = sumOf(writes, (each) => each.records);
   const topics = unique(writes, (each) => each.topic);

@@ -24,11 +24,11 @@ export const transactionTimedOut: Rule = {
       'Check that the application sends the aborted records again. Then commit sooner, or raise transaction.timeout.ms in the producer. ' +
       "A value above the broker's transaction.max.timeout.ms is refused.",
   },
-  find: (model) => timeoutsOf(model).map((timeouts) => describe(model, timeouts)),
+  find: (model) => timeoutsOf(model).map((timeouts) => findingOf(model, timeouts)),
 };
 
 /** The finding about the transactions of one client that timed out. */
-function describe(model: Model, timeouts: Timeouts): Finding {
+function findingOf(model: Model, timeouts: Timeouts): Finding {
   const { client, transactions } = timeouts;
   const count = transactions.length;
   const topics = [...new Set(transactions.flatMap((transaction) => topicsWrittenBy(model, transaction)))];

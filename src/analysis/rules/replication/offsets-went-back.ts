@@ -26,11 +26,11 @@ export const offsetsWentBack: Rule = {
   // have sent the records again, or the topic may have been created again. All losses of one event have the same doubt.
   find: (model) =>
     lossEvents(possibleLossesOf(model)).map((losses) =>
-      losses[0].doubt === 'retry' ? describePossibleRetry(losses) : describePossibleNewTopic(losses),
+      losses[0].doubt === 'retry' ? findingOfPossibleRetry(losses) : findingOfPossibleNewTopic(losses),
     ),
 };
 
-function describePossibleNewTopic(losses: NonEmpty<RecordLoss>): Finding {
+function findingOfPossibleNewTopic(losses: NonEmpty<RecordLoss>): Finding {
   const { topicNames, acknowledgmentSentence, continuationSentence } = factsOf(losses);
   return lossFinding(losses, {
     title: message`the offsets of ${topicNames} went back`,
@@ -48,7 +48,7 @@ function describePossibleNewTopic(losses: NonEmpty<RecordLoss>): Finding {
   });
 }
 
-function describePossibleRetry(losses: NonEmpty<RecordLoss>): Finding {
+function findingOfPossibleRetry(losses: NonEmpty<RecordLoss>): Finding {
   const { topicNames, count, acksSetting, acknowledgmentSentence, continuationSentence } = factsOf(losses);
   return lossFinding(losses, {
     title: message`${topicNames} may have lost ${say.pluralize(count, 'record')} written with ${acksSetting}`,

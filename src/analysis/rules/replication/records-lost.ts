@@ -33,10 +33,10 @@ export const recordsLost: Rule = {
       'repeated records: in a compacted topic, they overwrite newer values. The suggested command may print others too, so resend ' +
       'only the named offsets.',
   },
-  find: (model) => lossEvents(lossesOf(model)).map((losses) => describe(model, losses)),
+  find: (model) => lossEvents(lossesOf(model)).map((losses) => findingOf(model, losses)),
 };
 
-function describe(model: Model, losses: NonEmpty<RecordLoss>): Finding {
+function findingOf(model: Model, losses: NonEmpty<RecordLoss>): Finding {
   const { topics, topicNames, count, acksSetting, acknowledgmentSentence } = factsOf(losses);
   const { prevention, ...explanation } = explain(model, losses);
   const lostRecords = message`${topics.length > 1 ? 'a total of ' : ''}at least ${say.pluralize(count, 'acknowledged record')}`;

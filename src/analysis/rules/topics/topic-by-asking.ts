@@ -36,7 +36,7 @@ export const topicByAsking: Rule = {
       "an automatically created topic gets the brokers' defaults.",
   },
   causedBy: ['topic-replaced'],
-  find: (model) => groupByFields(appearedTopics(model), findingKeyOf).map((appearances) => describe(model, appearances)),
+  find: (model) => groupByFields(appearedTopics(model), findingKeyOf).map((appearances) => findingOf(model, appearances)),
 };
 
 /** A topic that existed soon after a Metadata request had found it missing. */
@@ -145,7 +145,7 @@ function isProbablyAutoCreated(model: Model, { request, history }: AppearedTopic
   return history === 'new' || history === 'replaced';
 }
 
-function describe(model: Model, appearances: NonEmpty<AppearedTopic>): Finding {
+function findingOf(model: Model, appearances: NonEmpty<AppearedTopic>): Finding {
   const [{ topic, request, replacement, history }] = appearances;
   const topics = appearances.map((each) => each.topic);
   const requests = appearances.map((each) => each.request);

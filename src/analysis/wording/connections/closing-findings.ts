@@ -41,10 +41,10 @@ type Explain = (group: NonEmpty<UnansweredClose>, clients: readonly Client[]) =>
 export function closedFor(model: Model, why: CloseReason, explain: Explain): Finding[] {
   const matchingClosings = closings(model).filter((closing) => closing.why === why);
   const byServer = groupBy(matchingClosings, ({ request }) => request.server);
-  return [...byServer.values()].map((group) => describe(model, group, explain));
+  return [...byServer.values()].map((group) => findingOf(model, group, explain));
 }
 
-function describe(model: Model, group: NonEmpty<UnansweredClose>, explain: Explain): Finding {
+function findingOf(model: Model, group: NonEmpty<UnansweredClose>, explain: Explain): Finding {
   const [{ why, request, lastResponseAt, closedAfterMillis }] = group;
   const { server } = request;
   const requests = group.map((each) => each.request);

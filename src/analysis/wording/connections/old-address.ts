@@ -14,7 +14,7 @@ import { theClient } from './connection-advice.ts';
  * Describes failed attempts to reach an address at which a broker no longer responds, although it is running. Null for other attempts.
  * `failure` is the rule's own title and first sentence.
  */
-export function describeOldAddress(
+export function findingOfOldAddress(
   model: Model,
   attempts: NonEmpty<CapturedConnection>,
   failure: { readonly title: Message; readonly sentence: Message },

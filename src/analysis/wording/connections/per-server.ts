@@ -24,13 +24,13 @@ export interface ConnectionWords {
 }
 
 /**
- * Groups connections by server, and returns one finding for each. Unless `describe` overrides them, the harm is that the clients were
+ * Groups connections by server, and returns one finding for each. Unless `findingOf` overrides them, the harm is that the clients were
  * blocked, and the evidence is their trace.
  */
 export function perServer(
   model: Model,
   connections: readonly CapturedConnection[],
-  describe: (words: ConnectionWords, group: NonEmpty<CapturedConnection>) => PartialFinding,
+  findingOf: (words: ConnectionWords, group: NonEmpty<CapturedConnection>) => PartialFinding,
 ): Finding[] {
   return [...groupBy(connections, ({ server }) => server)].map(([server, group]) => {
     const [{ client, host }] = group;
@@ -55,7 +55,7 @@ export function perServer(
       about: { ...aboutServers(model, [server]), clients, hosts },
       evidence: { view: 'trace', server, host },
       harm: { kind: 'blocked', clients: hosts.length, millis: elapsed(span.first, span.last) },
-      ...describe(words, group),
+      ...findingOf(words, group),
     };
   });
 }

@@ -14,16 +14,16 @@ import { signsOfFault } from './fault-signs.ts';
 
 type DefaultFields = ReturnType<typeof faultFields>;
 
-/** One finding for each fault of these kinds. `describe` gets the default fields, and the fields that it returns replace them. */
+/** One finding for each fault of these kinds. `findingOf` gets the default fields, and the fields that it returns replace them. */
 export function perFault(
   model: Model,
   kinds: readonly PathFault['kind'][],
-  describe: (fault: PathFault, parties: Parties, fields: DefaultFields) => PartialFinding,
+  findingOf: (fault: PathFault, parties: Parties, fields: DefaultFields) => PartialFinding,
 ): Finding[] {
   return faultsOf(model, ...kinds).map((fault) => {
     const parties = partiesOf(model, fault);
     const fields = faultFields(model, fault, parties);
-    return { ...fields, ...describe(fault, parties, fields) };
+    return { ...fields, ...findingOf(fault, parties, fields) };
   });
 }
 

@@ -24,11 +24,11 @@ export const loginRefused: Rule = {
   causedBy: ['change-broke-requests'],
   *find(model) {
     for (const errors of errorGroups(model, 'login', ({ code, details }) => [code, details.login]))
-      yield describe(model, summarize(errors));
+      yield findingOf(model, summarize(errors));
   },
 };
 
-function describe(model: Model, summary: ErrorSummary): Finding {
+function findingOf(model: Model, summary: ErrorSummary): Finding {
   const { failures, failure, clients, codes, count } = summary;
   const servers = unique(failures, ({ request }) => request.server);
   const brokers = unique(failures, ({ broker }) => broker);

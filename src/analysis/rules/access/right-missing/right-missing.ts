@@ -38,7 +38,7 @@ export const rightMissing: Rule = {
   },
   causedBy: ['change-broke-requests'],
   *find(model) {
-    for (const errors of errorsByCause(model, 'acl')) for (const group of bySameAcls(model, errors)) yield describe(model, group);
+    for (const errors of errorsByCause(model, 'acl')) for (const group of bySameAcls(model, errors)) yield findingOf(model, group);
   },
 };
 
@@ -67,7 +67,7 @@ function groupClients(
   return clientGroups.map((group) => group.flat()).filter(isNonEmpty);
 }
 
-function describe(model: Model, errors: NonEmpty<ReportableError>): Finding {
+function findingOf(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const summary = summarize(errors);
   const diagnosis = diagnoseAcls(model, summary);
   const { principals, neededAcls, isGrantUseless, explanation } = diagnosis;

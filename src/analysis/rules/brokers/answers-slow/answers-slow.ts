@@ -4,7 +4,7 @@ import { lateResponses } from '../../../inference/brokers/waits.ts';
 import { networkFindingCodes } from '../../../inference/network/path-faults.ts';
 import type { Model } from '../../../model/model.ts';
 import { collectResponses } from './late-responses.ts';
-import { describeSlowGroup } from './slow-findings.ts';
+import { findingOfSlowGroup } from './slow-findings.ts';
 import { type SlowGroup, slowGroups } from './slow-groups.ts';
 
 // A response is "late" if it was delayed by 1 s or more. It is also "slow" if the server itself took that long, not counting the time
@@ -43,7 +43,7 @@ function findSlowResponses(model: Model): Finding[] {
   return groups.map((group) => {
     // A finding may also count ungrouped responses that were late at the same servers and time.
     const countedResponses = collectResponses(model, group.waits, ungroupedByServer);
-    return describeSlowGroup(model, group, countedResponses);
+    return findingOfSlowGroup(model, group, countedResponses);
   });
 }
 

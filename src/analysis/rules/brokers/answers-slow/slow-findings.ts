@@ -20,7 +20,7 @@ import { breakdownOf, type CountedResponses, describeLate } from './late-respons
 import { causesOfMinIsrErrors, isrShrinksAround, outageDuringMost } from './slow-causes.ts';
 import type { SlowGroup } from './slow-groups.ts';
 
-export function describeSlowGroup(model: Model, group: SlowGroup, responses: CountedResponses): Finding {
+export function findingOfSlowGroup(model: Model, group: SlowGroup, responses: CountedResponses): Finding {
   switch (group.kind) {
     case 'network':
       return delayedByNetwork(model, group.fault, responses);

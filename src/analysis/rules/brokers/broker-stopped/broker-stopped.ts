@@ -15,7 +15,7 @@ import { describeOutage, type OutageDescription } from '../../../wording/brokers
 import { underMinIsrPeriodsIn, withMinIsrAdvice } from '../../../wording/replication/min-isr-advice.ts';
 import { withStartOrder } from '../../../wording/replication/start-order.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
-import { describeRollingRestart, withTimeoutAdvice } from './rolling-restart.ts';
+import { findingOfRollingRestart, withTimeoutAdvice } from './rolling-restart.ts';
 import { describeStop } from './stop-wording.ts';
 
 export const brokerStopped: Rule = {
@@ -38,7 +38,7 @@ export const brokerStopped: Rule = {
       if (outage.kind !== 'unresponsive') yield findingOf(model, outage);
     }
   },
-  sumUpSeries: describeRollingRestart,
+  sumUpSeries: findingOfRollingRestart,
 };
 
 function findingOf(model: Model, outage: Outage): Finding {

@@ -14,7 +14,7 @@ import { underMinIsrPeriodsIn, withMinIsrAdvice } from '../../../wording/replica
 import { joinSentences } from '../../../wording/sentences.ts';
 
 /** Sums up the broker-stopped findings of one rolling restart, which are given with the worst first. */
-export function describeRollingRestart(findings: NonEmpty<Finding>, model: Model): PartialFinding {
+export function findingOfRollingRestart(findings: NonEmpty<Finding>, model: Model): PartialFinding {
   const [worstFinding] = findings;
   // Each finding has its outage among its subjects. Only those outages are described, since the user's filter may have left out others.
   const subjects = new Set(findings.flatMap((finding) => finding.subjects ?? []));

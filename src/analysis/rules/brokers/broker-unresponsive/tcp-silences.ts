@@ -13,7 +13,7 @@ import * as say from '../../../names/say.ts';
 import { openStalls } from '../../../wording/network/fault-signs.ts';
 
 export function findingsFromTcpAlone(model: Model): Finding[] {
-  return simultaneousStalls(model).map((stalls) => describeSilence(model, stalls));
+  return simultaneousStalls(model).map((stalls) => findingOfSilence(model, stalls));
 }
 
 /** Groups the TCP stalls of silent servers. Listeners of one host that fall silent together are assumed to belong to one process. */
@@ -24,7 +24,7 @@ function simultaneousStalls(model: Model): NonEmpty<TcpStall>[] {
   return stallsByServerHost.flatMap((stalls) => splitAtGaps(stalls, maxPauseMillis));
 }
 
-function describeSilence(model: Model, stalls: NonEmpty<TcpStall>): Finding {
+function findingOfSilence(model: Model, stalls: NonEmpty<TcpStall>): Finding {
   const [{ server }] = stalls;
   const servers = unique(stalls, (stall) => stall.server);
   const clientHosts = unique(stalls, ({ host }) => host);

@@ -6,8 +6,8 @@ import { isKeyMissing } from '../../../inference/configs/missing-keys.ts';
 import { replicasAfter } from '../../../inference/configs/read-back.ts';
 import type { Model } from '../../../model/model.ts';
 import { changeFinding } from '../../../wording/configs/change-finding.ts';
-import { describeContradicted, mayBeUndoneUnseen } from './contradicted-changes.ts';
-import { describeIgnored, describeMissing, misplacementOf } from './ignored-keys.ts';
+import { findingOfContradicted, mayBeUndoneUnseen } from './contradicted-changes.ts';
+import { findingOfIgnored, findingOfMissing, misplacementOf } from './ignored-keys.ts';
 import { ignoredValueFindings } from './ignored-values.ts';
 
 export const changeWithoutEffect: Rule = {
@@ -54,7 +54,7 @@ function* notAppliedFindings(model: Model, notApplied: readonly ConfigChange[]):
     const wasOldValueSeenLater = first.contradictedAt !== null;
     yield {
       ...changeFinding(model, changes),
-      ...(wasOldValueSeenLater ? describeContradicted(changes, model) : describeIgnored(changes)),
+      ...(wasOldValueSeenLater ? findingOfContradicted(changes, model) : findingOfIgnored(changes)),
       harm: countsAsFailure(model, first) ? { kind: 'failed', count: changes.length } : null,
     };
   }
@@ -73,5 +73,5 @@ function missingKeyFindings(model: Model): Finding[] {
   const isConfirmedByMetadata = (change: ConfigChange) => replicasAfter(change, model) !== null;
   const missing = model.configs.changes().filter((change) => isKeyMissing(change, model) && !isConfirmedByMetadata(change));
   const groups = groupByFields(missing, (change) => [senderKeyOf(model, change), change.op === 'CREATE', misplacementOf(change)]);
-  return groups.map((changes) => ({ ...changeFinding(model, changes), ...describeMissing(changes) }));
+  return groups.map((changes) => ({ ...changeFinding(model, changes), ...findingOfMissing(changes) }));
 }

@@ -17,7 +17,7 @@ import { joinSentences } from '../../../wording/sentences.ts';
 import { writeSentence } from './ignored-keys.ts';
 
 /** Describes changes after which a broker kept reporting the old value. */
-export function describeContradicted(changes: Changes, model: Model): PartialFinding {
+export function findingOfContradicted(changes: Changes, model: Model): PartialFinding {
   const [{ resource, key, from, isSecret, server }] = changes;
   const isDoubtful = mayBeUndoneUnseen(model, changes[0]);
   const description: PartialFinding = {

@@ -17,7 +17,7 @@ import {
 import { joinSentences } from '../../../wording/sentences.ts';
 
 /** Brokers ignore a key that belongs to topics or clients. */
-export function describeIgnored(changes: Changes): PartialFinding {
+export function findingOfIgnored(changes: Changes): PartialFinding {
   return {
     title: message`setting ${keysInShort(changes)} on ${resourcesInShort(changes)} had no effect`,
     cause: misplacedSentence(changes[0]),
@@ -27,7 +27,7 @@ export function describeIgnored(changes: Changes): PartialFinding {
 }
 
 /** Describes accepted keys that a later DescribeConfigs response lacks. */
-export function describeMissing(changes: Changes): PartialFinding {
+export function findingOfMissing(changes: Changes): PartialFinding {
   const isOneKey = changes.every(({ key }) => key === changes[0].key);
   if (changes[0].op === 'CREATE')
     return {

@@ -53,7 +53,7 @@ export function controllerDefaultFindings(model: Model): Finding[] {
       count,
       broker.state.value,
     ]);
-    return groups.map((group) => describe(model, group, setting));
+    return groups.map((group) => findingOf(model, group, setting));
   });
 }
 
@@ -82,7 +82,7 @@ function brokerValue({ configs }: Model, { server, sentAt }: ConfigWrite, key: s
   return null;
 }
 
-function describe(model: Model, mismatches: NonEmpty<Mismatch>, { key, name, unit }: Setting): Finding {
+function findingOf(model: Model, mismatches: NonEmpty<Mismatch>, { key, name, unit }: Setting): Finding {
   const [{ write, count, broker }] = mismatches;
   const writes = mismatches.map((each) => each.write);
   const keyName = say.configKey(key);

@@ -46,7 +46,7 @@ export const topicDiffers: Rule = {
   },
   *find(model) {
     const byClientAndDifferences = groupByFields(mismatchesOf(model), (mismatch) => identityOf(model, mismatch));
-    for (const mismatches of byClientAndDifferences) yield describe(model, mismatches);
+    for (const mismatches of byClientAndDifferences) yield findingOf(model, mismatches);
     yield* controllerDefaultFindings(model);
   },
 };
@@ -79,7 +79,7 @@ function identityOf(model: Model, { repeats, differences }: Mismatch): unknown[]
   return [clusterIdOf(model, server), client.serial, errorCode, wording];
 }
 
-function describe(model: Model, mismatches: NonEmpty<Mismatch>): Finding {
+function findingOf(model: Model, mismatches: NonEmpty<Mismatch>): Finding {
   const [{ differences }] = mismatches;
   const writes = inOrder(mismatches.flatMap(({ repeats }) => repeats));
   const first = writes[0] as ConfigWrite;

@@ -8,8 +8,8 @@ import type { Rule } from '../../../findings/rule.ts';
 import { endedLookupFailures, failedLookups, lookupOf } from '../../../inference/connections/failed-lookups.ts';
 import { isExplainedByRestart } from './restart-lookups.ts';
 import { isStuckAtBootstrap } from './stuck-bootstraps.ts';
-import { describeUnreached } from './unreached-brokers.ts';
-import { describeUnresolved } from './unresolved-names.ts';
+import { findingOfUnreached } from './unreached-brokers.ts';
+import { findingOfUnresolved } from './unresolved-names.ts';
 
 export const advertisedUnreachable: Rule = {
   code: 'advertised-unreachable',
@@ -35,16 +35,16 @@ export const advertisedUnreachable: Rule = {
     // Advertised names that DNS did not resolve, with the clients that needed them.
     for (const lookups of groupByFields(failedLookups(model), ({ request }) => request.server)) {
       const bootstraps = lookups.flatMap((lookup) => bootstrapsByLookup.get(lookup) ?? []);
-      yield describeUnresolved(model, lookups, bootstraps);
+      yield findingOfUnresolved(model, lookups, bootstraps);
     }
     const endedFailures = endedLookupFailures(model).filter((lookup) => !isExplainedByRestart(model, lookup));
-    for (const lookups of groupByFields(endedFailures, ({ request }) => request.server)) yield describeUnresolved(model, lookups, []);
+    for (const lookups of groupByFields(endedFailures, ({ request }) => request.server)) yield findingOfUnresolved(model, lookups, []);
 
     // Clients that did not reach the brokers for any other reason.
     const withoutFailedLookup = bootstrapsByLookup.get(null) ?? [];
     const stuckBootstraps = withoutFailedLookup.filter((each) => isStuckAtBootstrap(model, each));
     for (const bootstraps of groupByFields(stuckBootstraps, ({ request, advertised }) => [request.server, advertised])) {
-      yield describeUnreached(model, bootstraps);
+      yield findingOfUnreached(model, bootstraps);
     }
   },
 };

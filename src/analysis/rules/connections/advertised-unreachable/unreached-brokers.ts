@@ -18,7 +18,7 @@ import { clientIdOrCount, unresolvedAttempts } from '../../../wording/connection
 import { attemptsToReach, isAdvertisedPortWrong, serversUsedBy } from './stuck-bootstraps.ts';
 
 /** Describes clients that got the same addresses from one server, and reached none of them. */
-export function describeUnreached(model: Model, bootstraps: NonEmpty<Bootstrap>): Finding {
+export function findingOfUnreached(model: Model, bootstraps: NonEmpty<Bootstrap>): Finding {
   const [{ request, advertised }] = bootstraps;
   const clients = bootstraps.map((each) => each.request.client);
   const hosts = unique(clients, ({ host }) => host);

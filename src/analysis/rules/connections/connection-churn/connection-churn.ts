@@ -30,11 +30,11 @@ export const connectionChurn: Rule = {
     // A capture without timestamps shows no rate.
     if (Number.isNaN(elapsed(model.capture.start, model.capture.end))) return [];
 
-    return perServer(model, churningConnections(model), (words, connections) => describe(model, words, connections));
+    return perServer(model, churningConnections(model), (words, connections) => findingOf(model, words, connections));
   },
 };
 
-function describe(model: Model, words: ConnectionWords, connections: NonEmpty<CapturedConnection>): PartialFinding {
+function findingOf(model: Model, words: ConnectionWords, connections: NonEmpty<CapturedConnection>): PartialFinding {
   const usage = usageOf(model, connections);
   const clients = clientsOf(model, connections);
   const producers = usage.hasProducerPerWrite ? clientsOf(model, usage.withOneProduce) : [];

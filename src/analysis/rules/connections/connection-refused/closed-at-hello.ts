@@ -19,8 +19,8 @@ import { outageCovering } from './covering-outage.ts';
 export function* closedAtHelloFindings(model: Model): Generator<Finding> {
   const { atTlsListeners } = unansweredHellos(model);
   for (const [lacksServerName, connections] of groupBy(atTlsListeners, (each) => lacksUsualServerName(model, each))) {
-    if (lacksServerName) yield* perServer(model, connections, describeMissingServerName);
-    else yield* perServer(model, connections, (words, group) => describeClosedAtHello(model, words, group));
+    if (lacksServerName) yield* perServer(model, connections, findingOfMissingServerName);
+    else yield* perServer(model, connections, (words, group) => findingOfClosedAtHello(model, words, group));
   }
 }
 
@@ -28,7 +28,7 @@ export function* closedAtHelloFindings(model: Model): Generator<Finding> {
  * Describes connections that were closed after the ClientHello. A proxy must accept a connection and read the server name before it finds
  * that the broker is down, so it can only close the connection, not refuse it.
  */
-function describeClosedAtHello(model: Model, words: ConnectionWords, group: NonEmpty<CapturedConnection>): PartialFinding {
+function findingOfClosedAtHello(model: Model, words: ConnectionWords, group: NonEmpty<CapturedConnection>): PartialFinding {
   const { first, last } = spanOf(group);
   const outage = outageCovering(model, group);
   const isServedLater = isKnownBefore(last, successesAt(model, group[0].server).lastServed);
@@ -50,7 +50,7 @@ function describeClosedAtHello(model: Model, words: ConnectionWords, group: NonE
 }
 
 /** Describes connections that were closed after a ClientHello without a server name, at an address that accepts those with one. */
-function describeMissingServerName(words: ConnectionWords): PartialFinding {
+function findingOfMissingServerName(words: ConnectionWords): PartialFinding {
   return {
     title: message`${words.briefServer} closed ${words.connections} whose ClientHello had no server name`,
     seen: [message`every ClientHello that this address accepted had a server name (SNI)`],

@@ -10,7 +10,7 @@ import { outageConnections } from '../../../inference/brokers/outages/outage-con
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
-import { describeOldAddress } from '../../../wording/connections/old-address.ts';
+import { findingOfOldAddress } from '../../../wording/connections/old-address.ts';
 import { type ConnectionWords, perServer } from '../../../wording/connections/per-server.ts';
 import { closedAtHelloFindings } from './closed-at-hello.ts';
 import { successesAt } from './connection-successes.ts';
@@ -44,7 +44,7 @@ function refusedSynFindings(model: Model): Finding[] {
     .filter((each) => !acceptsAtOtherLocalhost(model, each.server) && !outageConnections(model).has(each));
 
   return perServer(model, refusals, (words, group) => {
-    const fields = describeRefused(model, words, group);
+    const fields = findingOfRefused(model, words, group);
     // When a broker refuses a proxy, the proxy closes the connections of its own clients. With the proxy's attempts as subjects, this
     // finding is shown as the cause of the finding about those closed connections.
     const proxyAttempts = group.filter((each) => attemptsOfLocalProxies.has(each));
@@ -61,12 +61,12 @@ function acceptsAtOtherLocalhost(model: Model, { host, port }: Server): boolean 
 }
 
 /** Describes connections whose SYNs were answered with RST. */
-function describeRefused(model: Model, words: ConnectionWords, group: NonEmpty<CapturedConnection>): PartialFinding {
+function findingOfRefused(model: Model, words: ConnectionWords, group: NonEmpty<CapturedConnection>): PartialFinding {
   const [{ server }] = group;
   const title = message`${words.briefServer} refused ${words.connections} from ${words.briefHosts}`;
   const impact = message`${words.clients} could not connect to ${say.server(server)}`;
 
-  const atOldAddress = describeOldAddress(model, group, {
+  const atOldAddress = findingOfOldAddress(model, group, {
     title,
     sentence: message`${say.server(server)} refused ${words.connections} from ${words.clients}`,
   });

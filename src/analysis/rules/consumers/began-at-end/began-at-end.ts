@@ -29,7 +29,7 @@ export const beganAtEnd: Rule = {
   *find(model) {
     const skippingStarts = groupStartsOf(model).filter((start) => skipsRecords(model, start));
     const keyOf = (start: GroupStart) => [start.group ?? start.request.client.serial, start.topic];
-    for (const starts of groupByFields(skippingStarts, keyOf)) yield describe(model, starts);
+    for (const starts of groupByFields(skippingStarts, keyOf)) yield findingOf(model, starts);
 
     yield* shareGroupsBeginningAtEnd(model);
   },
@@ -57,7 +57,7 @@ function hasReadBelow({ firstOffset, offset, furthestOffset, latestReread, mostR
   return readOffsets.some((each) => each !== undefined && each >= 0 && each < logEnd);
 }
 
-function describe(model: Model, starts: NonEmpty<GroupStart>): Finding {
+function findingOf(model: Model, starts: NonEmpty<GroupStart>): Finding {
   const [start] = starts;
   const { topic } = start;
   const requests = starts.map(({ request }) => request);

@@ -11,10 +11,10 @@ import { RESET_KEY, type ShareStart, startAtLogEnd } from './share-start-offsets
 
 export function shareGroupsBeginningAtEnd(model: Model): Finding[] {
   const starts = sharePartitionsOf(model).flatMap((share) => startAtLogEnd(model, share) ?? []);
-  return groupByFields(starts, ({ group, topic }) => [group, topic]).map(describe);
+  return groupByFields(starts, ({ group, topic }) => [group, topic]).map(findingOf);
 }
 
-function describe(starts: NonEmpty<ShareStart>): Finding {
+function findingOf(starts: NonEmpty<ShareStart>): Finding {
   const [{ group, topic }] = starts;
   const requests = starts.map(({ request }) => request);
   const isPolicyLatest = starts.every((start) => start.isPolicyLatest);

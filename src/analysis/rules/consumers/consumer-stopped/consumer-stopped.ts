@@ -5,7 +5,7 @@ import { fetchObstacles } from '../../../inference/consumers/fetch-obstacles.ts'
 import type { CommitStall } from './combined-stalls.ts';
 import { combinedStalls } from './combined-stalls.ts';
 import { doubtOf } from './stall-doubts.ts';
-import { describeStalls } from './stall-finding.ts';
+import { findingOfStalls } from './stall-finding.ts';
 
 /** A consumer that keeps fetching may just commit rarely: Connect every 60 s, Streams every 30 s. */
 const RARE_COMMIT_SECONDS = 150;
@@ -45,7 +45,7 @@ export const consumerStopped: Rule = {
       .sort((one, other) => lengthOf(other) - lengthOf(one));
 
     const keyOf = (stall: CommitStall) => [stall.group, stall.state, doubtOf(model, stall)?.doubt];
-    for (const similarStalls of groupByFields(stalls, keyOf)) yield describeStalls(model, similarStalls);
+    for (const similarStalls of groupByFields(stalls, keyOf)) yield findingOfStalls(model, similarStalls);
   },
 };
 

@@ -37,7 +37,7 @@ const START_TOLERANCE_SECONDS = MIN_STALL_SECONDS / 2;
 const evidenceApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit', 'OffsetFetch', 'LeaveGroup');
 
 /** `stalls` belong to one group and have the same state and doubt. The longest is first. Their times are seconds since 1970. */
-export function describeStalls(model: Model, stalls: NonEmpty<CommitStall>): Finding {
+export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Finding {
   const [stall] = stalls;
   const { group, from, to, committedOffset } = stall;
   const partitions = partitionsOfStalls(stalls);

@@ -16,7 +16,7 @@ import { failingRecordAdvice, HARMLESS_RETRY_MILLIS, whereStuck } from './failin
 // other partitions.
 
 /** `blocks` are of one group and topic. The first that is certainly a problem serves as the example. */
-export function describeCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
+export function findingOfCommitBlocks(blocks: NonEmpty<CommitBlock>): Finding {
   const block = blocks.find((each) => doubtAbout(each) === null) ?? blocks[0];
   const { committedOffset, offset: stuckOffset, position, advanced, survivedRestart } = block;
   const { group, topic, partition } = committedOffset;

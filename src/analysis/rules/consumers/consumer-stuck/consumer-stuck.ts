@@ -8,10 +8,10 @@ import type { CommitBlock } from '../../../inference/consumers/stalls/partition-
 import { seekLoops } from '../../../inference/consumers/stalls/seek-loops.ts';
 import { rereadLoops } from '../../../inference/consumers/stalls/stuck-waits.ts';
 import type { Model } from '../../../model/model.ts';
-import { describeCommitBlocks } from './commit-block-finding.ts';
-import { describeRereadLoops } from './reread-finding.ts';
+import { findingOfCommitBlocks } from './commit-block-finding.ts';
+import { findingOfRereadLoops } from './reread-finding.ts';
 import { isStillRestarting, restartSuspectsByGroup } from './restart-suspects.ts';
-import { describeRetriedRecords, haveRetriedSeveralRecords } from './retried-records-finding.ts';
+import { findingOfRetriedRecords, haveRetriedSeveralRecords } from './retried-records-finding.ts';
 
 // A consumer can be stuck in two ways:
 // - In a loop (`RereadLoop`), it fetches the same offset again and again, because it seeks back or restarts.
@@ -38,7 +38,7 @@ export const consumerStuck: Rule = {
     yield* loopFindings(model, loops);
 
     const blocks = blocksOutsideLoops(model, loops);
-    yield* groupByFields(blocks, ({ committedOffset: { group, topic } }) => [group, topic]).map(describeCommitBlocks);
+    yield* groupByFields(blocks, ({ committedOffset: { group, topic } }) => [group, topic]).map(findingOfCommitBlocks);
   },
 };
 
@@ -67,7 +67,7 @@ function* loopFindings(model: Model, loops: readonly RereadLoop[]): Generator<Fi
   for (const [key, topicLoops] of groupBy(loops, keyOfLoop)) {
     const [loop] = topicLoops;
     const allLoops: NonEmpty<RereadLoop> = [...topicLoops, ...(shortLoops.get(key) ?? [])];
-    if (loop.isOver && haveRetriedSeveralRecords(model, allLoops)) yield describeRetriedRecords(allLoops);
-    else yield describeRereadLoops(model, topicLoops, isStillRestarting(loop) ? suspectsByGroup.get(loop.group) : undefined);
+    if (loop.isOver && haveRetriedSeveralRecords(model, allLoops)) yield findingOfRetriedRecords(allLoops);
+    else yield findingOfRereadLoops(model, topicLoops, isStillRestarting(loop) ? suspectsByGroup.get(loop.group) : undefined);
   }
 }

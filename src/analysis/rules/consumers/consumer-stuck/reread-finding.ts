@@ -37,7 +37,7 @@ interface StuckConsumer {
   readonly haveRereadsStopped: boolean;
 }
 
-export function describeRereadLoops(model: Model, loops: NonEmpty<RereadLoop>, suspects: Suspects | undefined): Finding {
+export function findingOfRereadLoops(model: Model, loops: NonEmpty<RereadLoop>, suspects: Suspects | undefined): Finding {
   const stuck = diagnose(model, loops);
   const { loop, stuckOffsets, cause, haveRereadsStopped } = stuck;
   const { request, topic } = loop.position;

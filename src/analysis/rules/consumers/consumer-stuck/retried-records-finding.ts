@@ -29,7 +29,7 @@ export function haveRetriedSeveralRecords(model: Model, loops: readonly RereadLo
   return retriedOffsetsOf(loops).some(({ offsets }) => offsets.length > 1);
 }
 
-export function describeRetriedRecords(loops: NonEmpty<RereadLoop>): Finding {
+export function findingOfRetriedRecords(loops: NonEmpty<RereadLoop>): Finding {
   const longest = maxBy(loops, ({ first, last }) => elapsed(first, last));
   const { request, topic, partition } = longest.position;
   const consumer = { request, group: longest.group };

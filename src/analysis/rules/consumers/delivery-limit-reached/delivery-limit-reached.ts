@@ -46,11 +46,11 @@ export const deliveryLimitReached: Rule = {
       limitKnownFrom === 'default',
       outcome === 'unseen',
     ];
-    for (const similarDiscards of groupByFields(discards, keyOf)) yield describe(model, similarDiscards);
+    for (const similarDiscards of groupByFields(discards, keyOf)) yield findingOf(model, similarDiscards);
   },
 };
 
-function describe(model: Model, discards: NonEmpty<Discard>): Finding {
+function findingOf(model: Model, discards: NonEmpty<Discard>): Finding {
   const [first] = discards;
   const { group, topic } = first.share;
   const records = sumOf(discards, ({ acquisition }) => sizeOf(acquisition));

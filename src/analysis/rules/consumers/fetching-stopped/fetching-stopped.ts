@@ -36,7 +36,7 @@ export const fetchingStopped: Rule = {
       if (countUnreadRecords(topicStops) < MIN_RECORDS) continue;
 
       const isIntended = isOwnChangelog(topicStops[0].position) || skipsOwnRecords(model, topicStops);
-      if (!isIntended) yield describe(model, topicStops);
+      if (!isIntended) yield findingOf(model, topicStops);
     }
   },
 };
@@ -71,7 +71,7 @@ function skipsOwnRecords(model: Model, stops: NonEmpty<FetchStop>): boolean {
   return otherReads.some(({ request: lastFetch }) => secondsAt(lastFetch.answeredAt) > middleOfStopSeconds);
 }
 
-function describe(model: Model, stops: NonEmpty<FetchStop>): Finding {
+function findingOf(model: Model, stops: NonEmpty<FetchStop>): Finding {
   const [{ position }] = stops;
   const startSeconds = stops.reduce((earliest, stop) => Math.min(earliest, stop.from), Infinity);
   const endSeconds = maxOf(stops, (stop) => stop.to);

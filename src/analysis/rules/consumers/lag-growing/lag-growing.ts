@@ -46,13 +46,13 @@ export const lagGrowing: Rule = {
       if (growth === null) continue;
 
       if (topicLag.isOfShareGroup) growingShareLags.push(topicLag);
-      yield describe(model, topicLag, growth);
+      yield findingOf(model, topicLag, growth);
     }
     yield* reportedShareLags(model, growingShareLags);
   },
 };
 
-function describe(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding {
+function findingOf(model: Model, topicLag: TopicLag, growth: LagGrowth): Finding {
   const { requests, topic, group } = topicLag;
   const { from, peak, end, latest } = growth;
   const groups = group === null ? [] : [group];

@@ -46,11 +46,11 @@ export const recordsPassedOver: Rule = {
     }));
 
     const keyOf = ({ request: { client }, group, topic, kind }: Jump) => [client.id, group ?? client.serial, topic, kind];
-    for (const jumps of groupByFields(distinctJumps, keyOf)) yield describe(model, jumps);
+    for (const jumps of groupByFields(distinctJumps, keyOf)) yield findingOf(model, jumps);
   },
 };
 
-function describe(model: Model, jumps: NonEmpty<Jump>): Finding {
+function findingOf(model: Model, jumps: NonEmpty<Jump>): Finding {
   const [jump] = jumps;
   const { request, topic } = jump;
   const partitions = say.partitions(jumps.map((each) => each.partition));

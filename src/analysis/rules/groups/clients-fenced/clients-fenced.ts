@@ -10,7 +10,7 @@ import { millisCapturedBefore } from '../../../inference/capture/captured-spans.
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
-import { describeRepeatedCommits } from './repeated-commit-finding.ts';
+import { findingOfRepeatedCommits } from './repeated-commit-finding.ts';
 
 /** With this error the coordinator refuses the newcomer, and the first client keeps the id (KIP-848). */
 const UNRELEASED_INSTANCE_ID = 111;
@@ -43,12 +43,12 @@ export const clientsFenced: Rule = {
   *find(model) {
     for (const fencings of fencingsPerId(model)) {
       const conflicts = causedByRivals(model, fencings);
-      if (isNonEmpty(conflicts)) yield describeSharedId(model, conflicts);
+      if (isNonEmpty(conflicts)) yield findingOfSharedId(model, conflicts);
     }
 
     const repeatedCommits = model.exclusiveIds.repeatedCommits.values();
     const perHostAndCluster = groupByFields(repeatedCommits, ({ request }) => [request.client.host, clusterIdOf(model, request.server)]);
-    yield* perHostAndCluster.map(describeRepeatedCommits);
+    yield* perHostAndCluster.map(findingOfRepeatedCommits);
   },
 };
 
@@ -70,7 +70,7 @@ function causedByRivals(model: Model, fencings: Fencing[]): Fencing[] {
 }
 
 /** The id is a `group.instance.id` if the fencings have a group, and otherwise a `transactional.id`. */
-function describeSharedId(model: Model, fencings: NonEmpty<Fencing>): Finding {
+function findingOfSharedId(model: Model, fencings: NonEmpty<Fencing>): Finding {
   const [{ group, id, request, takenAt, errorCode }] = fencings;
   const requests = fencings.flatMap((each) => [each.request, each.rival]).filter((each) => each !== null);
   const clients = unique(requests, ({ client }) => client);

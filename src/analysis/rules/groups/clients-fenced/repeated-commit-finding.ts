@@ -8,7 +8,7 @@ import * as say from '../../../names/say.ts';
 
 // The finding of `clients-fenced` about EndTxn requests that were refused, but only repeated a commit that had succeeded.
 
-export function describeRepeatedCommits(repeats: NonEmpty<RepeatedCommit>): Finding {
+export function findingOfRepeatedCommits(repeats: NonEmpty<RepeatedCommit>): Finding {
   const [{ request, transaction }] = repeats;
   const requests = repeats.map((each) => each.request);
   const clients = unique(requests, ({ client }) => client);

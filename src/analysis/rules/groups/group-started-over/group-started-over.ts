@@ -31,12 +31,12 @@ export const groupStartedOver: Rule = {
 
       // A burst is a list of the times of rebalances that came close together. The largest burst is reported first.
       const bursts = burstsOf(effectiveRebalances(membership), MANY_REBALANCES).sort((one, other) => other.length - one.length);
-      for (const burst of bursts) yield describe(model, membership, { count: burst.length, ...spanOf(burst) });
+      for (const burst of bursts) yield findingOf(model, membership, { count: burst.length, ...spanOf(burst) });
     }
   },
 };
 
-function describe(model: Model, membership: Membership, rebalances: CountedSpan): Finding {
+function findingOf(model: Model, membership: Membership, rebalances: CountedSpan): Finding {
   const { group, members } = membership;
   const clients = members.map(({ request: firstRequest }) => firstRequest.client);
   const changes = changesDuring(model, members, rebalances);

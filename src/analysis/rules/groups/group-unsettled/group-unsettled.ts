@@ -15,9 +15,9 @@ import type { Member } from '../../../model/groups/members.ts';
 import { PENDING_GENERATION } from '../../../model/groups/participants.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
-import { describePollTimeouts } from './poll-timeout-finding.ts';
-import { describeLoops } from './rejoin-loop-finding.ts';
-import { describeRemovals } from './session-timeout-finding.ts';
+import { findingOfPollTimeouts } from './poll-timeout-finding.ts';
+import { findingOfLoops } from './rejoin-loop-finding.ts';
+import { findingOfRemovals } from './session-timeout-finding.ts';
 import type { LoopRebalances } from './timeout-findings.ts';
 import { unsyncedLeaderFinding } from './unsynced-leaders.ts';
 
@@ -58,16 +58,16 @@ function* findingsOfGroup(model: Model, membership: Membership): Generator<Findi
 
   const removals = membership.members.flatMap((member) => removalOf(model, member) ?? []);
   const removalLoops = loopsCausedBy(removals, loops);
-  if (isNonEmpty(removals)) yield describeRemovals(model, membership, removals, rebalancesIn(model, membership, removalLoops));
+  if (isNonEmpty(removals)) yield findingOfRemovals(model, membership, removals, rebalancesIn(model, membership, removalLoops));
 
   const pollTimeouts = pollTimeoutsOf(model, membership);
   const pollLoops = loopsCausedBy(pollTimeouts, loops);
-  if (isNonEmpty(pollTimeouts)) yield describePollTimeouts(model, membership, pollTimeouts, rebalancesIn(model, membership, pollLoops));
+  if (isNonEmpty(pollTimeouts)) yield findingOfPollTimeouts(model, membership, pollTimeouts, rebalancesIn(model, membership, pollLoops));
 
   const explainedLoops = new Set([...removalLoops, ...pollLoops]);
   const otherLoops = loops.filter((loop) => !explainedLoops.has(loop));
   const rebalances = rebalancesIn(model, membership, otherLoops);
-  if (isNonEmpty(otherLoops) && rebalances !== null) yield describeLoops(membership, otherLoops, rebalances);
+  if (isNonEmpty(otherLoops) && rebalances !== null) yield findingOfLoops(membership, otherLoops, rebalances);
 
   const unsyncedLeaders = unsyncedLeaderFinding(model, membership);
   if (unsyncedLeaders !== null) yield unsyncedLeaders;

@@ -41,7 +41,7 @@ const LAST_POLL_SIGNS: Record<PollGap['since'], string> = {
  * The finding is a problem, unless there was only one timeout and the capture doesn't prove it. `loopRebalances` are those of the consumers
  * that timed out and rejoined repeatedly, if there were any.
  */
-export function describePollTimeouts(
+export function findingOfPollTimeouts(
   model: Model,
   membership: Membership,
   timeouts: NonEmpty<PollTimeout>,

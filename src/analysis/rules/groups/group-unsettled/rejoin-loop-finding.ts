@@ -13,7 +13,7 @@ import type { LoopRebalances } from './timeout-findings.ts';
 // A loop is one consumer that rejoined its group repeatedly, each time as a new member.
 
 /** The finding about loops that no timeout explains. The longest loop is first. */
-export function describeLoops(membership: Membership, loops: NonEmpty<RejoinLoop>, { span, outcome }: LoopRebalances): Finding {
+export function findingOfLoops(membership: Membership, loops: NonEmpty<RejoinLoop>, { span, outcome }: LoopRebalances): Finding {
   const { group } = membership;
   const rejoins = loops.flatMap((loop) => loop.rejoins);
   const clients = rejoins.map(({ newMember }) => newMember.request.client);

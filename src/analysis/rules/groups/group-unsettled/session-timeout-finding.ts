@@ -27,7 +27,7 @@ interface HeartbeatGaps {
 }
 
 /** `loop` has the rebalances of the consumers that were removed and rejoined repeatedly, if there were any. */
-export function describeRemovals(model: Model, membership: Membership, removals: NonEmpty<Removal>, loop: LoopRebalances | null): Finding {
+export function findingOfRemovals(model: Model, membership: Membership, removals: NonEmpty<Removal>, loop: LoopRebalances | null): Finding {
   const longest = maxBy(removals, ({ millis }) => millis);
   // The span covers each gap between heartbeats, and the request that revealed the removal.
   const span = spanOf(removals.flatMap((removal) => [removal, removal.request]));
@@ -58,15 +58,15 @@ function unreadMillis(removals: readonly Removal[]): number {
 function explainRemovals(model: Model, removals: readonly Removal[], gaps: HeartbeatGaps): PartialFinding {
   for (const removal of removals) {
     const pollMillis = pollIntervalCausingRemoval(model, removal);
-    if (pollMillis !== null) return { ...describeLatePoll(gaps, pollMillis), action: latePollAdvice(model, gaps.clients) };
+    if (pollMillis !== null) return { ...findingOfLatePoll(gaps, pollMillis), action: latePollAdvice(model, gaps.clients) };
   }
 
   const action = sessionAdvice(model, gaps.clients, gaps.longest);
-  if (removals.every(({ wasAlreadyRemoved }) => wasAlreadyRemoved)) return { ...describeGapAfterRemoval(gaps), action };
-  return { ...describeExpiry(gaps), action };
+  if (removals.every(({ wasAlreadyRemoved }) => wasAlreadyRemoved)) return { ...findingOfGapAfterRemoval(gaps), action };
+  return { ...findingOfExpiry(gaps), action };
 }
 
-function describeExpiry(gaps: HeartbeatGaps): PartialFinding {
+function findingOfExpiry(gaps: HeartbeatGaps): PartialFinding {
   const { group, clients, count, longest } = gaps;
   const { timeout } = longest;
   const gap = say.duration(longest.millis);
@@ -93,7 +93,7 @@ function describeExpiry(gaps: HeartbeatGaps): PartialFinding {
  * The member had been removed before the gap between heartbeats that the capture shows. Probably a similar, earlier gap caused the removal,
  * by exceeding either the session timeout or the rebalance timeout.
  */
-function describeGapAfterRemoval(gaps: HeartbeatGaps): PartialFinding {
+function findingOfGapAfterRemoval(gaps: HeartbeatGaps): PartialFinding {
   const { group, clients, errors, longest } = gaps;
   return {
     title: message`a member of ${say.group(group)} was removed, and its later heartbeats were ${say.duration(longest.millis)} apart`,
@@ -108,7 +108,7 @@ function describeGapAfterRemoval(gaps: HeartbeatGaps): PartialFinding {
   };
 }
 
-function describeLatePoll(gaps: HeartbeatGaps, pollMillis: number): PartialFinding {
+function findingOfLatePoll(gaps: HeartbeatGaps, pollMillis: number): PartialFinding {
   const interval = say.duration(pollMillis);
   return {
     title: message`heartbeats in ${say.group(gaps.group)} stopped at max.poll.interval.ms (${interval}), and the session expired${howOften(gaps.count)}`,

@@ -49,7 +49,7 @@ export function unsyncedLeaderFinding(model: Model, membership: Membership): Fin
 
   // A consumer that is stopped during its first join may wait for the response, and then leave.
   const mayBeOrderlyStop = departures.length === 1 && departures[0].hasLeft;
-  return mayBeOrderlyStop ? null : describe(model, membership, departures, rebalances);
+  return mayBeOrderlyStop ? null : findingOf(model, membership, departures, rebalances);
 }
 
 function departureIn(model: Model, rebalance: Rebalance): Departure | null {
@@ -83,7 +83,7 @@ function closedRightAfter(model: Model, join: RequestInfo, { lastRequest }: Memb
   return connection?.outcome === 'closed-by-client' ? connection.ended : null;
 }
 
-function describe(model: Model, membership: Membership, departures: NonEmpty<Departure>, rebalances: readonly Rebalance[]): Finding {
+function findingOf(model: Model, membership: Membership, departures: NonEmpty<Departure>, rebalances: readonly Rebalance[]): Finding {
   const { group } = membership;
   const [first] = departures;
   const last = departures.at(-1) ?? first;

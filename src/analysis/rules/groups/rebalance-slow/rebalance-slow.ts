@@ -38,12 +38,12 @@ export const rebalanceSlow: Rule = {
   causedBy: ['group-unsettled', 'broker-stopped', 'broker-unresponsive', ...networkFindingCodes],
   *find(model) {
     const waitsByGroup = groupBy(slowRebalanceWaits(model), ({ rebalance }) => rebalance.group);
-    for (const waits of waitsByGroup.values()) yield describe(model, waits);
+    for (const waits of waitsByGroup.values()) yield findingOf(model, waits);
   },
 };
 
 /** The finding about a group's slow rebalances. It describes the longest wait. */
-function describe(model: Model, waits: NonEmpty<RebalanceWait>): Finding {
+function findingOf(model: Model, waits: NonEmpty<RebalanceWait>): Finding {
   const wait = maxBy(waits, ({ millis }) => millis);
   const { rebalance, reason, awaitedMembers, millis, membersGoneAt, partitions = [] } = wait;
   const { group, participants, lateMembers, absentMembers, first, last } = rebalance;

@@ -46,7 +46,7 @@ export const neverAcknowledged: Rule = {
   causedBy: ['broker-stopped', 'broker-unresponsive'],
   find: (model) =>
     perFault(model, unacknowledgedKinds, (fault, parties) => {
-      const description = fault.stalls.every(isUnconfirmed) ? describeUnconfirmed(fault, parties) : describeStalls(fault, parties);
+      const description = fault.stalls.every(isUnconfirmed) ? findingOfUnconfirmed(fault, parties) : findingOfStalls(fault, parties);
       const transmissions = sumOf(fault.stalls, ({ retransmissions }) => 1 + retransmissions);
       return {
         ...description,
@@ -76,7 +76,7 @@ function explainingOutages(model: Model, { stalls, first }: PathFault): Outage[]
 }
 
 /** Unconfirmed stalls are reported only if they point to an MTU problem, so the words assume one. */
-function describeUnconfirmed({ stalls }: PathFault, parties: Parties): PartialFinding {
+function findingOfUnconfirmed({ stalls }: PathFault, parties: Parties): PartialFinding {
   const direction = directionPhrase(stalls, parties, 'short');
   return {
     title: message`full-size segments ${direction} did not arrive`,
@@ -86,7 +86,7 @@ function describeUnconfirmed({ stalls }: PathFault, parties: Parties): PartialFi
   };
 }
 
-function describeStalls({ stalls, signs }: PathFault, parties: Parties): PartialFinding {
+function findingOfStalls({ stalls, signs }: PathFault, parties: Parties): PartialFinding {
   const retransmissions = sumOf(stalls, (stall) => stall.retransmissions);
   // A capture taken beyond the point of loss sees only the retransmission that got through, so it can't count the failed ones.
   const hasFailures = stalls.some(({ evidence }) => (evidence?.failedRetransmissions ?? 0) > 0);

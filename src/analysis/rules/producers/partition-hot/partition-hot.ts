@@ -20,10 +20,10 @@ export const partitionHot: Rule = {
       "Look at the record keys and at the producer's partitioner. If most records share a key and need not stay in order, use a key " +
       'with more values. Adding partitions does not spread the records of one key.',
   },
-  find: (model) => Array.from(hotPartitions(model), describe),
+  find: (model) => Array.from(hotPartitions(model), findingOf),
 };
 
-function describe(hotPartition: HotPartition): Finding {
+function findingOf(hotPartition: HotPartition): Finding {
   const { log, traffic, span, topicRecords, visiblePartitions, mayBeSticky } = hotPartition;
   const { partition, topic } = log;
   const records = recordsWritten(log);

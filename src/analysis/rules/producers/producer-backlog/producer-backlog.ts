@@ -37,13 +37,13 @@ export const producerBacklog: Rule = {
       .flatMap((connection) => backlogOf(connection) ?? [])
       .sort((one, other) => other.growthMillis - one.growthMillis);
     for (const backlogsOfClientId of groupByFields(backlogs, ({ request }) => [clusterIdOf(model, request.server), request.client.id]))
-      yield describe(backlogsOfClientId);
+      yield findingOf(backlogsOfClientId);
   },
-  sumUp: describeTogether,
+  sumUp: findingOfTogether,
 };
 
 /** The figures are those of the first backlog, which is the largest. */
-function describe(backlogs: NonEmpty<Backlog>): Finding {
+function findingOf(backlogs: NonEmpty<Backlog>): Finding {
   // The age of the sent records starts to rise at `from`, is high enough to report at `onset`, and is back down at `end`, if ever.
   const [{ request, growthMillis, from, onset, peak, end, latest }] = backlogs;
   const requests = backlogs.map((backlog) => backlog.request);
@@ -80,7 +80,7 @@ function timeBetween(from: Point, to: Point): Message {
 }
 
 /** One entry for the findings of several producers. */
-function describeTogether(findings: readonly Finding[], model: Model): PartialFinding {
+function findingOfTogether(findings: readonly Finding[], model: Model): PartialFinding {
   const clients = findings.flatMap(({ about }) => about.clients ?? []).map(({ id, host }) => model.clients.ensure(id, host));
   const services = byService(model, clients, (client) => client);
   const soleService = services.length === 1 ? services[0] : undefined;

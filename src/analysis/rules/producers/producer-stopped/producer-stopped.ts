@@ -21,11 +21,11 @@ export const producerStopped: Rule = {
   causedBy: ['clients-fenced', 'change-broke-requests', 'records-refused', 'right-missing'],
   find(model) {
     const identityOf = ({ failure, topic }: ProducerStop) => [topic.clusterId, failure.request.client.id, failure.code];
-    return groupByFields(producerStops(model), identityOf).map((stops) => describe(model, stops));
+    return groupByFields(producerStops(model), identityOf).map((stops) => findingOf(model, stops));
   },
 };
 
-function describe(model: Model, stops: NonEmpty<ProducerStop>): Finding {
+function findingOf(model: Model, stops: NonEmpty<ProducerStop>): Finding {
   const [{ failure, topic }] = stops;
   const silentMillis = stops.reduce((shortest, stop) => Math.min(shortest, stop.silentMillis), Number.POSITIVE_INFINITY);
   const longestPauseMillis = maxOf(stops, (stop) => stop.longestPauseMillis);

@@ -35,7 +35,7 @@ export function closesAfterProduce(model: Model) {
   });
 }
 
-export function describeCloses(model: Model, closes: NonEmpty<UnacknowledgedWrite>): Finding {
+export function findingOfCloses(model: Model, closes: NonEmpty<UnacknowledgedWrite>): Finding {
   const [{ request, topics }] = closes;
   const requests = closes.map((each) => each.request);
   const clients = unique(requests, ({ client }) => client);

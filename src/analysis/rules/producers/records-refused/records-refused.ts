@@ -16,7 +16,7 @@ import { impactSentence } from '../../../wording/requests/error-impact.ts';
 import { refusalFields } from '../../../wording/requests/error-reasons.ts';
 import { type ErrorSummary, summarize } from '../../../wording/requests/error-summary.ts';
 import { hintOf } from '../../../wording/requests/hints/hints.ts';
-import { closesAfterProduce, describeCloses } from './closes-after-produce.ts';
+import { closesAfterProduce, findingOfCloses } from './closes-after-produce.ts';
 
 export const recordsRefused: Rule = {
   code: 'records-refused',
@@ -42,15 +42,15 @@ export const recordsRefused: Rule = {
   ],
   *find(model) {
     const similarErrors = errorGroups(model, 'records', ({ code, effectiveCode, isResent }) => [code, effectiveCode, isResent]);
-    for (const errors of similarErrors) yield describeErrors(model, summarize(errors));
+    for (const errors of similarErrors) yield findingOfErrors(model, summarize(errors));
 
     const closesByTopics = groupByFields(closesAfterProduce(model), ({ topics }) => topics);
-    for (const closes of closesByTopics) yield describeCloses(model, closes);
+    for (const closes of closesByTopics) yield findingOfCloses(model, closes);
   },
 };
 
 /** The finding about Produce responses with an error. */
-function describeErrors(model: Model, summary: ErrorSummary): Finding {
+function findingOfErrors(model: Model, summary: ErrorSummary): Finding {
   const { failures, failure, last } = summary;
   const underReplicatedPeriods = failures.flatMap((each) => shortIsrs(model).get(each) ?? []);
   const fixingConfigChanges = new Set(failures.flatMap((each) => fixesOfUnblamedFailures(model).get(each) ?? []));

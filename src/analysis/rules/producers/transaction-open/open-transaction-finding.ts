@@ -34,7 +34,7 @@ const PAST_VERBS = { is: 'was', hasBeen: 'was', hasBlocked: 'blocked', withholds
 type Verbs = typeof PRESENT_VERBS | typeof PAST_VERBS;
 
 /** `consumers` are those that one transaction blocks in one topic, with the longest wait first. */
-export function describeOpenTransaction(model: Model, consumers: NonEmpty<BlockedConsumer>): Finding {
+export function findingOfOpenTransaction(model: Model, consumers: NonEmpty<BlockedConsumer>): Finding {
   const [longest] = consumers;
   const { position, wait, owner } = longest;
   const { topic } = position;

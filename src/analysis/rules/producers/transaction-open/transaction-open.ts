@@ -4,7 +4,7 @@ import { positionsOf } from '../../../entities/consumers/positions.ts';
 import type { Rule } from '../../../findings/rule.ts';
 import { type BlockedConsumer, blockedConsumersAt } from '../../../inference/consumers/transactions/blocked-consumers.ts';
 import { waitMillis } from '../../../model/consumers/stable-offset-waits.ts';
-import { describeOpenTransaction } from './open-transaction-finding.ts';
+import { findingOfOpenTransaction } from './open-transaction-finding.ts';
 
 export const transactionOpen: Rule = {
   code: 'transaction-open',
@@ -31,6 +31,6 @@ export const transactionOpen: Rule = {
       .flatMap((position) => blockedConsumersAt(model, position))
       .sort((one, other) => waitMillis(other.wait) - waitMillis(one.wait));
     const keyOf = ({ position, owner, wait }: BlockedConsumer) => [position.topic, owner?.transactionalId, wait.isOver];
-    for (const consumersOfTransaction of groupByFields(consumers, keyOf)) yield describeOpenTransaction(model, consumersOfTransaction);
+    for (const consumersOfTransaction of groupByFields(consumers, keyOf)) yield findingOfOpenTransaction(model, consumersOfTransaction);
   },
 };

@@ -27,11 +27,11 @@ export const changeBrokeRequests: Rule = {
   causedBy: ['topic-replaced'],
   *find(model) {
     for (const [causingChange, errors] of groupBy(reportedErrors(model), ({ failure }) => causingChanges(model).get(failure)))
-      if (causingChange !== undefined) yield describe(model, causingChange, summarize(errors));
+      if (causingChange !== undefined) yield findingOf(model, causingChange, summarize(errors));
   },
 };
 
-function describe(model: Model, causingChange: SuspectChange, summary: ErrorSummary): Finding {
+function findingOf(model: Model, causingChange: SuspectChange, summary: ErrorSummary): Finding {
   const { change, request, at } = causingChange;
   const description = describeChange(model, causingChange, summary.failure);
   const outcome = changeOutcome(model, causingChange, summary);
