@@ -6,9 +6,10 @@
 // A finding with harm is a "problem", and one without is a "notice".
 
 import { groupBy, groupByFields, type NonEmpty } from '../../base/collections.ts';
+import type { Period } from '../../base/period.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../request/timings.ts';
 import { messageText } from '../../wording/message.ts';
-import { type EpochInterval, interval } from '../inference/statistics/intervals.ts';
+import { interval } from '../inference/statistics/intervals.ts';
 import type { LinkedFinding } from './link.ts';
 import { routineOf } from './render.ts';
 import type { About } from './rule.ts';
@@ -78,7 +79,7 @@ function splitIntoIncidents(roots: readonly LinkedFinding[]): LinkedFinding[][] 
   const incidents: { readonly bySubjects: Map<string, LinkedFinding>; end: number }[] = [];
 
   for (const root of roots.toSorted(byStart)) {
-    const [start, end] = periodOf(root);
+    const { from: start, to: end } = periodOf(root);
     let incident = incidents.at(-1);
     if (incident === undefined || start > incident.end) {
       incident = { bySubjects: new Map(), end };
@@ -95,14 +96,14 @@ function splitIntoIncidents(roots: readonly LinkedFinding[]): LinkedFinding[][] 
 }
 
 function byStart(one: LinkedFinding, other: LinkedFinding): number {
-  const [oneStart] = periodOf(one);
-  const [otherStart] = periodOf(other);
+  const oneStart = periodOf(one).from;
+  const otherStart = periodOf(other).from;
   // Findings without a time all start at -Infinity.
   return oneStart === otherStart ? 0 : oneStart - otherStart;
 }
 
 /** The period in which another finding must begin to join the incident of this one. */
-function periodOf({ finding: { first, last }, symptoms }: LinkedFinding): EpochInterval {
+function periodOf({ finding: { first, last }, symptoms }: LinkedFinding): Period {
   const millisBefore = 0;
   // Findings with symptoms are folded only if they begin together (within 2 s), so that separate events each keep their own symptoms.
   if (symptoms.length > 0) return interval(first, first, { millisBefore, millisAfter: EARLY_MILLIS });

@@ -27,7 +27,7 @@ export interface EntryChange<Target, Entry> {
 }
 
 /** A period in which a target was seen in the same state. */
-export interface Period<Target, Entry> extends EntryChange<Target, Entry> {
+export interface EntryPeriod<Target, Entry> extends EntryChange<Target, Entry> {
   /** True if `request` is the change that set this state. False if `request` is only the first listing that shows the state. */
   readonly isSetByRequest: boolean;
   readonly first: PacketPosition;
@@ -50,7 +50,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
   readonly listings: readonly (EntryListing<Filter, Entry> & { readonly byId: ReadonlyMap<string, Entry> })[];
   readonly #kind: EntryKind<Target, Entry, Filter>;
   readonly #changes: ReadonlyMap<string, readonly EntryChange<Target, Entry>[]>;
-  readonly #periods = new Map<string, Period<Target, Entry>[]>();
+  readonly #periods = new Map<string, EntryPeriod<Target, Entry>[]>();
 
   constructor(
     kind: EntryKind<Target, Entry, Filter>,
@@ -70,7 +70,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
   }
 
   /** In order of time. */
-  periodsOf(target: Target): readonly Period<Target, Entry>[] {
+  periodsOf(target: Target): readonly EntryPeriod<Target, Entry>[] {
     const id = this.#kind.idOf(target);
     return getOrCreate(this.#periods, id, () => this.#mergeIntoPeriods(this.#observations(target, id)));
   }
@@ -82,7 +82,7 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
   entryAt(target: Target, moment: EntryMoment): Entry | null | undefined {
     const { at } = moment;
     const periods = this.periodsOf(target);
-    const hasBegun = ({ first }: Period<Target, Entry>) => (moment.isJustBefore ? isBefore(first, at) : !isAfter(first, at));
+    const hasBegun = ({ first }: EntryPeriod<Target, Entry>) => (moment.isJustBefore ? isBefore(first, at) : !isAfter(first, at));
     const index = periods.findLastIndex(hasBegun);
     const currentPeriod = periods[index];
     const nextPeriod = periods[index + 1];
@@ -103,8 +103,8 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
   }
 
   /** Each change and each listing of a target as a period without length, in order of time. */
-  #observations(target: Target, id: string): Period<Target, Entry>[] {
-    const observations: Period<Target, Entry>[] = [];
+  #observations(target: Target, id: string): EntryPeriod<Target, Entry>[] {
+    const observations: EntryPeriod<Target, Entry>[] = [];
     for (const change of this.#changes.get(id) ?? []) {
       const { sentAt } = change.request;
       observations.push({ ...change, isSetByRequest: true, first: sentAt, last: sentAt });
@@ -125,8 +125,8 @@ export class EntryHistory<Target, Entry extends Target, Filter> {
    * Merges consecutive observations of the same state. A broker may still list the old state shortly after a change; such a listing is left
    * out.
    */
-  #mergeIntoPeriods(observations: readonly Period<Target, Entry>[]): Period<Target, Entry>[] {
-    const periods: Period<Target, Entry>[] = [];
+  #mergeIntoPeriods(observations: readonly EntryPeriod<Target, Entry>[]): EntryPeriod<Target, Entry>[] {
+    const periods: EntryPeriod<Target, Entry>[] = [];
     for (const observation of observations) {
       const current = periods.at(-1);
       if (current === undefined || observation.isSetByRequest) {

@@ -1,7 +1,7 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { accessControlAt } from '../../entities/access/access.ts';
-import type { Period } from '../../entities/access/entry-history.ts';
+import type { EntryPeriod } from '../../entities/access/entry-history.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
 import type { Model } from '../../model/model.ts';
 
@@ -28,7 +28,7 @@ export function accessOutcome(model: Model, operation: AdminOperation) {
 /** `history` has the successive versions of one ACL or quota. A period's entry is null while it doesn't exist. */
 function outcomeOf<Entry>(
   change: { readonly at: PacketPosition; readonly newState: State },
-  history: readonly Period<unknown, Entry>[],
+  history: readonly EntryPeriod<unknown, Entry>[],
   stateOf: (entry: Entry | null) => State,
 ) {
   const finalState = stateOf(history.at(-1)?.entry ?? null);

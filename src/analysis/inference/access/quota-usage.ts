@@ -1,4 +1,5 @@
 import { groupBy, groupByFields, isNonEmpty, maxBy, sumOf } from '../../../base/collections.ts';
+import type { Period } from '../../../base/period.ts';
 import type { Quota } from '../../../protocol/schema/quotas.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { mayBeOneCluster } from '../../entities/brokers/brokers.ts';
@@ -31,12 +32,6 @@ const roleByKey = new Map<string, ClientTopicTraffic['role']>([
 ]);
 
 const trafficByRole = memoized((model) => groupBy(trafficOf(model), ({ role }) => role));
-
-/** A period in seconds since 1970. */
-interface QuotaWindow {
-  readonly from: number;
-  readonly to: number;
-}
 
 /** Whether the throttles were short enough to come from request_percentage. */
 export function mayBeRequestThrottle({ longestThrottleMillis }: Failure): boolean {
@@ -82,14 +77,14 @@ export function heavierUserOf(model: Model, quota: Quota, failure: Failure): Cli
 }
 
 /** The time over which the broker measured the rate. If the capture began within it, the time of the next throttles makes up for that. */
-function windowOf({ capture }: Model, { first, last }: Failure): QuotaWindow {
+function windowOf({ capture }: Model, { first, last }: Failure): Period {
   const captureStart = secondsAt(capture.start);
   const from = Math.max(captureStart, secondsOf(first) - WINDOW_SECONDS);
   return { from, to: Math.min(secondsOf(last), from + WINDOW_SECONDS) };
 }
 
 /** For a quota of 1 MB/s and a whole window, this is 0.1 × 1 MB/s × 11 s = 1.1 MB. */
-function significantBytes({ value }: Quota, { from, to }: QuotaWindow): number {
+function significantBytes({ value }: Quota, { from, to }: Period): number {
   return FAR_BELOW_FRACTION * value * (to - from);
 }
 
@@ -111,7 +106,7 @@ function isPerClientId({ entity }: Quota): boolean {
   return entity.some(({ type }) => type === 'client-id');
 }
 
-function bytesIn({ volume }: ClientTopicTraffic, { from, to }: QuotaWindow): number {
+function bytesIn({ volume }: ClientTopicTraffic, { from, to }: Period): number {
   const firstBucketStart = volume.resolution.bucketStartOf(from);
   let totalBytes = 0;
   for (const { time, bytes } of volume.buckets()) {

@@ -1,4 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
+import type { Period } from '../../../base/period.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isKnownBefore, spanOf } from '../../../request/instants.ts';
@@ -6,7 +7,7 @@ import type { Server } from '../../../request/server.ts';
 import { tcpConnections } from '../../entities/connections/connections.ts';
 import { SILENCE_MILLIS } from '../../model/brokers/servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { type EpochInterval, epochSeconds } from '../statistics/intervals.ts';
+import { epochSeconds } from '../statistics/intervals.ts';
 
 // Says from when until when each server was captured. The input may consist of several captures: rotated files that follow each other, or
 // simultaneous captures from several hosts.
@@ -51,12 +52,12 @@ export function isDuringAnotherCapture({ connections }: Model, at: PacketPositio
  * The open-ended periods before a server's late start and after its early end. The capture may have run for a moment without traffic, so a
  * margin of SILENCE_MILLIS (4 s) is allowed: traffic from 100 to 200 s gives "until 96 s" and "from 204 s".
  */
-export function periodsOutsideCapture(model: Model, server: Server): EpochInterval[] {
+export function periodsOutsideCapture(model: Model, server: Server): Period[] {
   const capture = serverCaptures(model).get(server);
-  const periods: EpochInterval[] = [];
+  const periods: Period[] = [];
   const marginSeconds = SILENCE_MILLIS / 1000;
-  if (capture?.lateStart) periods.push([Number.NEGATIVE_INFINITY, epochSeconds(capture.lateStart) - marginSeconds]);
-  if (capture?.earlyEnd) periods.push([epochSeconds(capture.earlyEnd) + marginSeconds, Number.POSITIVE_INFINITY]);
+  if (capture?.lateStart) periods.push({ from: Number.NEGATIVE_INFINITY, to: epochSeconds(capture.lateStart) - marginSeconds });
+  if (capture?.earlyEnd) periods.push({ from: epochSeconds(capture.earlyEnd) + marginSeconds, to: Number.POSITIVE_INFINITY });
   return periods;
 }
 

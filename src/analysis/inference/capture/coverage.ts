@@ -1,4 +1,5 @@
 import { getOrCreate } from '../../../base/collections.ts';
+import type { Period } from '../../../base/period.ts';
 import type { Unread } from '../../../contract/unread.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
@@ -7,7 +8,7 @@ import { connectionOf, unreadData } from '../../entities/connections/connections
 import type { Hole } from '../../model/holes.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsOf } from '../../model/statistics/series.ts';
-import { type EpochInterval, type IntervalIndex, interval } from '../statistics/intervals.ts';
+import { type IntervalIndex, interval } from '../statistics/intervals.ts';
 import { indexHoles } from './missed-silences.ts';
 import { uncapturedPeriods } from './uncaptured-periods.ts';
 
@@ -55,7 +56,7 @@ export function trafficHiddenSince(
 }
 
 /** The interval is a microsecond shorter at both ends, so that periods that only touch it don't overlap it. */
-function intervalWithoutEnds(from: PacketTime, to: PacketTime | null): EpochInterval {
+function intervalWithoutEnds(from: PacketTime, to: PacketTime | null): Period {
   return interval(from, to, { millisBefore: -MICROSECOND_IN_MILLIS, millisAfter: -MICROSECOND_IN_MILLIS });
 }
 
@@ -108,7 +109,7 @@ const endOfLosses = memoized((model): number | null => {
 
 const indexedHoles = memoized(() => new Map<readonly Hole[], IntervalIndex<Hole>>());
 
-function hasHole(model: Model, endpoint: string, server: Server, span: EpochInterval): boolean {
+function hasHole(model: Model, endpoint: string, server: Server, span: Period): boolean {
   return holesOf(model, endpoint, server)?.hasOverlap(span) ?? false;
 }
 

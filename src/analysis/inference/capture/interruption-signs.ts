@@ -4,6 +4,7 @@
 // A TCP gap, which the model calls a hole, is a range of a connection's bytes that the capture lacks.
 
 import { countWhile, getOrCreate, unique } from '../../../base/collections.ts';
+import { lengthOf, overlaps, type Period } from '../../../base/period.ts';
 import { hidesTraffic } from '../../../contract/unread.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { elapsed } from '../../../request/instants.ts';
@@ -14,7 +15,7 @@ import { connectionOf, tcpConnections, unreadData } from '../../entities/connect
 import { SILENCE_MILLIS } from '../../model/brokers/servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { instantAt } from '../../model/statistics/series.ts';
-import { type EpochInterval, epochSeconds, firstEndingAfter, IntervalIndex, interval, middleOf } from '../statistics/intervals.ts';
+import { atMiddleOf, epochSeconds, firstEndingAfter, IntervalIndex, interval } from '../statistics/intervals.ts';
 import { innerSilences } from './missed-silences.ts';
 import { wouldShowClosing } from './tcp-coverage.ts';
 
@@ -22,8 +23,8 @@ import { wouldShowClosing } from './tcp-coverage.ts';
 const MAX_QUIET_MILLIS = RECOVERY_MILLIS;
 
 /** Whether some server is known to have had traffic during the pause. */
-export function hasMissedTraffic(model: Model, pause: EpochInterval): boolean {
-  return innerSilencesByTime(model).hasOverlap(middleOf(pause)) && !isOnlyCutBySnapshotLength(model);
+export function hasMissedTraffic(model: Model, pause: Period): boolean {
+  return innerSilencesByTime(model).hasOverlap(atMiddleOf(pause)) && !isOnlyCutBySnapshotLength(model);
 }
 
 /** The snapshot length leaves holes too, but their packets were captured, so none of them was sent during a pause. */
@@ -38,7 +39,7 @@ const isOnlyCutBySnapshotLength = memoized((model) => {
 
 const innerSilencesByTime = memoized((model) => new IntervalIndex([...innerSilences(model).values()].flat(), (period) => period));
 
-export function mayContainGap(model: Model, pause: EpochInterval): boolean {
+export function mayContainGap(model: Model, pause: Period): boolean {
   if (!unreadData(model).some((each) => each.diagnostic === 'tcp-gap' && hidesTraffic(each))) return false;
 
   // Only the gaps of decoded connections have known times.
@@ -51,7 +52,7 @@ export const gapPeriods = memoized(({ connections }) =>
   [...connections.holes.connections()].flatMap((each) => each.holes).map(({ from, to }) => interval(from, to)),
 );
 
-export function countOpenConnections(model: Model, pause: EpochInterval): number {
+export function countOpenConnections(model: Model, pause: Period): number {
   return establishedConnections(model).filter(({ first, ended }) => overlaps(interval(first, ended), pause)).length;
 }
 
@@ -61,16 +62,15 @@ const establishedConnections = memoized((model) =>
 );
 
 /** Whether a pause is long, no connection continues across it, and one vanishes without a close or appears without a handshake. */
-export function cutsAllConnections(model: Model, pause: EpochInterval): boolean {
+export function cutsAllConnections(model: Model, pause: Period): boolean {
   if (!isLong(pause) || !wouldShowClosing(model)) return false;
 
   const doesAnyContinue = tcpConnections(model).some(({ first, last }) => overlaps(interval(first, last), pause));
   if (doesAnyContinue) return false;
 
-  const [pauseStart, pauseEnd] = pause;
   return establishedConnections(model).some(({ synCount, first, last, ended }) => {
-    const vanishes = ended === null && isNear(last, pauseStart);
-    const appears = synCount === 0 && isNear(first, pauseEnd);
+    const vanishes = ended === null && isNear(last, pause.from);
+    const appears = synCount === 0 && isNear(first, pause.to);
     return vanishes || appears;
   });
 }
@@ -80,11 +80,10 @@ export function cutsAllConnections(model: Model, pause: EpochInterval): boolean 
  * open and idle since before the capture. Nor are several if a request waited through the pause: clients that time out at a frozen broker
  * turn to their idle connections together.
  */
-export function hidesHandshakes(model: Model, pause: EpochInterval): boolean {
-  const [, pauseEnd] = pause;
+export function hidesHandshakes(model: Model, pause: Period): boolean {
   const countBefore = (seconds: number) => countWhile(startsWithoutHandshake(model), (start) => start < seconds);
-  const appearedCount = countBefore(pauseEnd + SILENCE_MILLIS / 1000) - countBefore(pauseEnd);
-  return appearedCount > 1 && wouldShowClosing(model) && !endedWaits(model).hasOverlap(middleOf(pause));
+  const appearedCount = countBefore(pause.to + SILENCE_MILLIS / 1000) - countBefore(pause.to);
+  return appearedCount > 1 && wouldShowClosing(model) && !endedWaits(model).hasOverlap(atMiddleOf(pause));
 }
 
 /** The waits whose end is captured: a late response, or the close of a connection that lacks no response bytes. */
@@ -104,7 +103,7 @@ const startsWithoutHandshake = memoized((model) => {
 });
 
 /** The number of brokers at which a connection with a request in flight vanishes at a pause, although they respond again afterwards. */
-export function countBrokersWithHiddenClose(model: Model, pause: EpochInterval): number {
+export function countBrokersWithHiddenClose(model: Model, pause: Period): number {
   return wouldShowClosing(model) ? (brokersWithHiddenClose(model).get(pause)?.size ?? 0) : 0;
 }
 
@@ -113,28 +112,23 @@ const brokersWithHiddenClose = memoized((model) => {
   const inFlight = unanswered.all().filter(({ request }) => request.responseState === 'in-flight');
   const connections = unique(inFlight, ({ request }) => connectionOf(model, request)).filter((connection) => connection !== undefined);
 
-  const brokersByPause = new Map<EpochInterval, Set<Broker>>();
+  const brokersByPause = new Map<Period, Set<Broker>>();
   for (const { last, server, broker } of connections) {
     const pause = firstEndingAfter(watched.pauses(), last);
     if (pause === null) continue;
 
-    const [pauseStart] = pause;
-    const vanishesAtPause = elapsed(last, instantAt(pauseStart)) < SILENCE_MILLIS;
+    const vanishesAtPause = elapsed(last, instantAt(pause.from)) < SILENCE_MILLIS;
     if (vanishesAtPause && respondsAfter(model, server, pause)) getOrCreate(brokersByPause, pause, () => new Set()).add(broker);
   }
   return brokersByPause;
 });
 
-export function respondsAfter({ servers }: Model, server: Server, [, to]: EpochInterval): boolean {
+export function respondsAfter({ servers }: Model, server: Server, { to }: Period): boolean {
   return epochSeconds(servers.of(server).lastResponse) >= to;
 }
 
-export function overlaps([start, end]: EpochInterval, [from, to]: EpochInterval): boolean {
-  return start < to && end > from;
-}
-
-function isLong([from, to]: EpochInterval): boolean {
-  return (to - from) * 1000 >= MAX_QUIET_MILLIS;
+function isLong(period: Period): boolean {
+  return lengthOf(period) * 1000 >= MAX_QUIET_MILLIS;
 }
 
 function isNear(at: PacketTime, seconds: number): boolean {

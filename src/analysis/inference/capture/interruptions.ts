@@ -5,9 +5,9 @@
 // interruption only with one of the signs in `interruption-signs.ts`.
 
 import { getOrCreate } from '../../../base/collections.ts';
+import type { Period } from '../../../base/period.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import type { EpochInterval } from '../statistics/intervals.ts';
 import {
   countBrokersWithHiddenClose,
   cutsAllConnections,
@@ -18,7 +18,7 @@ import {
 } from './interruption-signs.ts';
 
 export interface Interruption {
-  readonly period: EpochInterval;
+  readonly period: Period;
   /** It lasts from the end of one file to the start of the next. */
   readonly isBetweenFiles: boolean;
   /** If not, a frozen server and its waiting clients may have caused the pause too. */
@@ -38,17 +38,17 @@ export const interruptions = memoized((model): Interruption[] => {
 });
 
 /** Capturing is expected to stop at the end of a file, so less evidence is needed there. */
-function separatesFiles(model: Model, pause: EpochInterval): boolean {
+function separatesFiles(model: Model, pause: Period): boolean {
   return mayContainGap(model, pause) || cutsAllConnections(model, pause) || countBrokersWithHiddenClose(model, pause) > 0;
 }
 
 /** Hidden closes at one broker are not enough, since a fault of that broker would look the same. */
-function isLikely(model: Model, pause: EpochInterval): boolean {
+function isLikely(model: Model, pause: Period): boolean {
   return hidesHandshakes(model, pause) || countBrokersWithHiddenClose(model, pause) > 1;
 }
 
 /** The interruptions, in order of time, without the uncertain ones after which this server never responds. */
-export function interruptionsAt(model: Model, server: Server): readonly EpochInterval[] {
+export function interruptionsAt(model: Model, server: Server): readonly Period[] {
   return getOrCreate(periodsByServer(model), server, () =>
     interruptions(model)
       .filter(({ period, isCertain }) => isCertain || respondsAfter(model, server, period))
@@ -56,10 +56,10 @@ export function interruptionsAt(model: Model, server: Server): readonly EpochInt
   );
 }
 
-const periodsByServer = memoized(() => new Map<Server, EpochInterval[]>());
+const periodsByServer = memoized(() => new Map<Server, Period[]>());
 
 /** When capturing last resumed before a time; minus infinity if it had never stopped. Times are seconds since 1970. */
 export function lastResumedAt(model: Model, time: number): number {
-  const last = interruptions(model).findLast(({ period: [, to], isCertain }) => isCertain && to <= time);
-  return last?.period[1] ?? Number.NEGATIVE_INFINITY;
+  const last = interruptions(model).findLast(({ period, isCertain }) => isCertain && period.to <= time);
+  return last?.period.to ?? Number.NEGATIVE_INFINITY;
 }

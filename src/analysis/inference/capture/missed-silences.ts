@@ -1,10 +1,11 @@
 import { groupBy } from '../../../base/collections.ts';
+import { lengthOf, type Period } from '../../../base/period.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { type ResponseSilence, SILENCE_MILLIS } from '../../model/brokers/servers.ts';
 import type { Hole } from '../../model/holes.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { type EpochInterval, IntervalIndex, interval, middleOf } from '../statistics/intervals.ts';
+import { atMiddleOf, IntervalIndex, interval } from '../statistics/intervals.ts';
 
 // Tells a server whose responses the capture missed from one that sent none.
 //
@@ -18,7 +19,7 @@ export const missedSilences = memoized((model) => {
   const lateRequests = Array.from(connections.late.values(), ({ request }) => request);
   const lateRequestsByServer = groupBy(lateRequests, ({ server }) => server);
 
-  const missedByServer = new Map<Server, EpochInterval[]>();
+  const missedByServer = new Map<Server, Period[]>();
   for (const [server, silences] of groupBy(servers.silences(), (silence) => silence.server)) {
     if (servers.of(server).lastResponse === null) continue;
 
@@ -35,7 +36,7 @@ export const missedSilences = memoized((model) => {
 
 /** The {@link missedSilences} between two responses. A silence with an infinite end lies before or after a server's traffic. */
 export const innerSilences = memoized((model) => {
-  const isInner = (period: EpochInterval) => period.every(Number.isFinite);
+  const isInner = ({ from, to }: Period) => Number.isFinite(from) && Number.isFinite(to);
   return new Map(Array.from(missedSilences(model), ([server, silences]) => [server, silences.filter(isInner)]));
 });
 
@@ -50,9 +51,9 @@ function wasMissedByCapture(
   holes: IntervalIndex<Hole>,
   waits: IntervalIndex<RequestInfo>,
 ): boolean {
-  const [start, end] = interval(from ?? capture.start, to ?? capture.end);
-  const isLong = (end - start) * 1000 >= SILENCE_MILLIS;
-  const middle = middleOf([start, end]);
+  const silence = interval(from ?? capture.start, to ?? capture.end);
+  const isLong = lengthOf(silence) * 1000 >= SILENCE_MILLIS;
+  const middle = atMiddleOf(silence);
   return isLong && holes.hasOverlap(middle) && !waits.hasOverlap(middle);
 }
 

@@ -2,6 +2,7 @@
 // sent while nothing was captured.
 
 import { getOrCreate } from '../../../base/collections.ts';
+import type { Period } from '../../../base/period.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
@@ -9,14 +10,14 @@ import type { Server } from '../../../request/server.ts';
 import { connectionOf } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { instantAt } from '../../model/statistics/series.ts';
-import { type EpochInterval, firstEndingAfter, IntervalIndex } from '../statistics/intervals.ts';
+import { firstEndingAfter, IntervalIndex } from '../statistics/intervals.ts';
 import { capturedUntil, isDuringAnotherCapture, periodsOutsideCapture } from './captured-spans.ts';
 import { interruptionsAt } from './interruptions.ts';
 import { innerSilences, missedSilences } from './missed-silences.ts';
 
 /** For each server that ever responded, the periods in which its traffic was not captured. */
 export const uncapturedPeriods = memoized((model) => {
-  const uncaptured = new Map<Server, IntervalIndex<EpochInterval>>();
+  const uncaptured = new Map<Server, IntervalIndex<Period>>();
   for (const [server, silences] of missedSilences(model)) {
     const periods = [...silences, ...interruptionsAt(model, server), ...periodsOutsideCapture(model, server)];
     uncaptured.set(server, new IntervalIndex(periods, (period) => period));
@@ -27,7 +28,7 @@ export const uncapturedPeriods = memoized((model) => {
 /** When the capture of a server next stopped, to resume later; null if it went on to its end. */
 export function interruptionAfter(model: Model, server: Server, time: PacketTime): Instant | null {
   const nextPeriods = [innerSilences(model).get(server) ?? [], interruptionsAt(model, server)].map((each) => firstEndingAfter(each, time));
-  const starts = nextPeriods.filter((period) => period !== null).map(([from]) => from);
+  const starts = nextPeriods.filter((period) => period !== null).map(({ from }) => from);
   return starts.length === 0 ? null : instantAt(Math.min(...starts));
 }
 

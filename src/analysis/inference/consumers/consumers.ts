@@ -1,4 +1,5 @@
 import { getOrCreate, groupByFields } from '../../../base/collections.ts';
+import type { Period } from '../../../base/period.ts';
 import type { CommittedOffset } from '../../entities/consumers/offsets.ts';
 import type { ConsumerRead, FetchPosition } from '../../entities/consumers/positions.ts';
 import { assignedPartitions, topicsOfMember } from '../../entities/groups/assignments.ts';
@@ -9,7 +10,7 @@ import type { Member } from '../../model/groups/members.ts';
 import { POLL_INTERVAL_MILLIS } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
-import { middleThirdOf, type SecondsSpan } from './commit-rhythm.ts';
+import { middleThirdOf } from './commit-rhythm.ts';
 
 // Identifies consumers. A consumer is either a group member or a connection that fetches. A Fetch names no group, so only the client id and
 // host relate the two.
@@ -77,7 +78,7 @@ export function lastRecordsTime({ fetchLag }: FetchPosition): number {
  * Whether a partition's high watermark moved during a span, at the broker from which a consumer had been fetching. If so, that broker still
  * served the partition, and the consumer had no reason to move to a broker outside the capture.
  */
-export function hasLogGrownAtBroker({ request, partition }: FetchPosition, span: SecondsSpan): boolean {
+export function hasLogGrownAtBroker({ request, partition }: FetchPosition, span: Period): boolean {
   // A heuristic: growth near either end of the span would not show that the broker served the partition in between.
   const { from, to } = middleThirdOf(span);
   // Compare hosts, because producers may use another listener of the broker, and the capture may not show its node id.

@@ -59,7 +59,7 @@ export const stalls = memoized((model): TcpStall[] => {
 
 /** A stall may have ended as soon as capturing stopped. Null if it had not lasted long enough by then. */
 function untilInterruption(model: Model, stall: TcpStall): TcpStall | null {
-  const [interruptedAt] = firstEndingAfter(interruptionsAt(model, stall.server), stall.first) ?? [];
+  const interruptedAt = firstEndingAfter(interruptionsAt(model, stall.server), stall.first)?.from;
   if (interruptedAt === undefined) return stall;
 
   const millis = (interruptedAt - epochSeconds(stall.first)) * 1000;

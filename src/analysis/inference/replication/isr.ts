@@ -1,4 +1,5 @@
 import { countWhile } from '../../../base/collections.ts';
+import type { Period } from '../../../base/period.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isAfter, isBefore, isKnownBefore } from '../../../request/instants.ts';
@@ -9,7 +10,7 @@ import { partitionHistories } from '../../entities/replication/replicas.ts';
 import type { Partition } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { ListedState, ReplicationState } from '../../model/replication/partition-states.ts';
-import { type EpochInterval, IntervalIndex, interval } from '../statistics/intervals.ts';
+import { IntervalIndex, interval } from '../statistics/intervals.ts';
 import { isBeingAdded, isBeingRemoved } from './reassigned-replicas.ts';
 
 // A state is a partition's leader, replicas and ISR, as a message such as Metadata listed them. Some messages leave the replicas empty.
@@ -93,7 +94,7 @@ function periodsOf(model: Model, nodeId: number, partition: Partition, states: r
 const periodsByStart = memoized((model) => new IntervalIndex(outOfSyncPeriods(model), ({ state: { since } }) => interval(since, since)));
 
 /** The out-of-sync periods in a server's cluster that were first seen within `span`. */
-export function outOfSyncPeriodsWithin(model: Model, server: Server, span: EpochInterval): OutOfSyncPeriod[] {
+export function outOfSyncPeriodsWithin(model: Model, server: Server, span: Period): OutOfSyncPeriod[] {
   return periodsByStart(model)
     .overlapping(span)
     .filter(({ state }) => mayBeOneCluster(model, server, state.server));

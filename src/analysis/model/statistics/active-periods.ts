@@ -1,9 +1,6 @@
-const KEEP_ALL_GAPS = Number.POSITIVE_INFINITY;
+import type { Period } from '../../../base/period.ts';
 
-interface Period {
-  readonly from: number;
-  readonly to: number;
-}
+const KEEP_ALL_GAPS = Number.POSITIVE_INFINITY;
 
 /**
  * The periods in which events kept occurring. Times are in seconds.

@@ -12,7 +12,7 @@ export function band(tone: Band['tone'], text: string, start: number, end: numbe
 
 /** Flattens overlapping bands into one sequence. `background` gives the start and the end, and fills the gaps. */
 export function flattened(layers: readonly Band[], background: Band): Band[] {
-  const layersByTime = new IntervalIndex(layers, ({ start, end }) => [start, end]);
+  const layersByTime = new IntervalIndex(layers, ({ start, end }) => ({ from: start, to: end }));
   const boundaries = layers
     .flatMap(({ start, end }) => [start, end])
     .filter((time) => time > background.start && time < background.end)
@@ -29,6 +29,6 @@ export function flattened(layers: readonly Band[], background: Band): Band[] {
 
 /** Of the bands that contain `time`, the visible one is the last with the tone `down`, or the first if none has that tone. */
 function topLayerAt(layers: IntervalIndex<Band>, time: number): Band | undefined {
-  const activeLayers = layers.overlapping([time, time]).filter(({ end }) => time < end);
+  const activeLayers = layers.overlapping({ from: time, to: time }).filter(({ end }) => time < end);
   return activeLayers.findLast(({ tone }) => tone === 'down') ?? activeLayers[0];
 }

@@ -1,6 +1,7 @@
 // What the charts don't cover: the other hosts of the cluster, and the times at which traffic may have passed without being captured.
 
 import { unique } from '../../../base/collections.ts';
+import type { Period } from '../../../base/period.ts';
 import type { Band, MeasuredAt } from '../../../wording/report.ts';
 import { brokerCount } from '../../entities/brokers/brokers.ts';
 import { trafficOf } from '../../entities/topics/topics.ts';
@@ -10,7 +11,7 @@ import { coverageOf, onlyClientHost } from '../../inference/capture/capture-poin
 import { capturedSince, capturedUntil } from '../../inference/capture/captured-spans.ts';
 import { interruptions } from '../../inference/capture/interruptions.ts';
 import { uncapturedPeriods } from '../../inference/capture/uncaptured-periods.ts';
-import { type EpochInterval, IntervalIndex, interval, middleOf } from '../../inference/statistics/intervals.ts';
+import { atMiddleOf, IntervalIndex, interval } from '../../inference/statistics/intervals.ts';
 import type { Axis } from './axis.ts';
 import { band } from './bands.ts';
 import type { Labels } from './labels.ts';
@@ -18,7 +19,7 @@ import type { Labels } from './labels.ts';
 const NOT_CAPTURED = 'not captured';
 
 interface UnseenPeriod {
-  readonly period: EpochInterval;
+  readonly period: Period;
   readonly reason: string;
 }
 
@@ -42,8 +43,8 @@ export function unseenReasons(labels: Labels, axis: Axis): (string | null)[] {
 
   return axis.map((start, end) => {
     // A period that covers half of the interval must include its middle.
-    const coversHalf = ([from, to]: EpochInterval) => Math.min(to, end) - Math.max(from, start) >= (end - start) / 2;
-    const coveringPeriods = periodsByTime.overlapping(middleOf([start, end])).filter(({ period }) => coversHalf(period));
+    const coversHalf = ({ from, to }: Period) => Math.min(to, end) - Math.max(from, start) >= (end - start) / 2;
+    const coveringPeriods = periodsByTime.overlapping(atMiddleOf({ from: start, to: end })).filter(({ period }) => coversHalf(period));
 
     const reasons = unique(coveringPeriods, ({ reason }) => reason);
     // Several different reasons are summed up by the general one.

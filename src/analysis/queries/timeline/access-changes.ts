@@ -11,7 +11,7 @@ import type { Quota, QuotaTarget } from '../../../protocol/schema/quotas.ts';
 import { inOrder } from '../../../request/instants.ts';
 import { aclMembers } from '../../../wording/access.ts';
 import { accessControlAt } from '../../entities/access/access.ts';
-import type { EntryHistory, Period } from '../../entities/access/entry-history.ts';
+import type { EntryHistory, EntryPeriod } from '../../entities/access/entry-history.ts';
 import { clusterIdOf } from '../../entities/brokers/brokers.ts';
 import { resourceOf } from '../../scope/names.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -25,8 +25,8 @@ const fieldNamesByEntityType = new Map([
 ]);
 
 /** A change of an ACL or a quota, with the period that it began. Its `request` either made the change, or is a listing that revealed it. */
-interface AccessChange<Target, Entry> extends Period<Target, Entry> {
-  readonly previous: Period<Target, Entry> | undefined;
+interface AccessChange<Target, Entry> extends EntryPeriod<Target, Entry> {
+  readonly previous: EntryPeriod<Target, Entry> | undefined;
   /** The entry before the change: null if it was not set, undefined if the capture doesn't show it. */
   readonly oldEntry: Entry | null | undefined;
 }
@@ -42,7 +42,7 @@ export function accessChangeRows(options: ConfigOptions): AccessChangeRow[] {
   const timedRows = [...requestsByCluster].flatMap(([clusterId, [anyRequest]]) => {
     const { acls, quotas } = accessControlAt(model, anyRequest.server);
     // Every cluster's history includes the servers whose cluster is unknown. Comparing cluster ids lists their changes only once.
-    const hasMatchingRequest = ({ request }: Period<unknown, unknown>) =>
+    const hasMatchingRequest = ({ request }: EntryPeriod<unknown, unknown>) =>
       clusterIdOf(model, request.server) === clusterId && scope.selectsRequest(request);
     const aclChanges = changesIn(acls, (acl) => matchesAcl(scope, acl)).filter(hasMatchingRequest);
     const quotaChanges = changesIn(quotas, (quota) => matchesQuota(scope, quota)).filter(hasMatchingRequest);
@@ -62,7 +62,7 @@ function changesIn<Target, Entry extends Target, Filter>(
 ): AccessChange<Target, Entry>[] {
   const changes: AccessChange<Target, Entry>[] = [];
   for (const target of history.targets.filter(matchesFilter)) {
-    let previous: Period<Target, Entry> | undefined;
+    let previous: EntryPeriod<Target, Entry> | undefined;
     for (const period of history.periodsOf(target)) {
       if (previous !== undefined) {
         changes.push({ ...period, previous, oldEntry: previous.entry });

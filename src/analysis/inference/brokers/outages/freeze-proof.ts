@@ -49,7 +49,7 @@ function endsInPacketDrop(model: Model, { to }: ResponseSilence, frozeAt: Packet
   const drop = to === null ? dropJustBefore(model, end) : null;
   if (drop === null) return false;
 
-  const [dropStart, dropEnd] = drop;
+  const { from: dropStart, to: dropEnd } = drop;
   const capturedSeconds = Math.max(0, dropStart - secondsOf(frozeAt)) + (end - dropEnd);
   return capturedSeconds * 1000 < SILENCE_MILLIS;
 }

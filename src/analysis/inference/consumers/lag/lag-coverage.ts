@@ -71,15 +71,14 @@ function ownerDroppedAt(model: Model, offset: CommittedOffset, end: number): num
   const drop = request && dropThatHides(model, request);
   if (drop === null) return null;
 
-  const [dropStart, dropEnd] = drop;
-  return dropStart < end && secondsAt(offset.committed.lastSeenAt) < dropEnd ? dropStart : null;
+  return drop.from < end && secondsAt(offset.committed.lastSeenAt) < drop.to ? drop.from : null;
 }
 
 /** When capturing stopped after an offset was last seen; null if it went on until `end`. The group may have committed during the break. */
 export function interruptionSince(model: Model, { committed }: CommittedOffset, end: number): number | null {
   const lastSeenAt = secondsAt(committed.lastSeenAt);
-  const interruption = interruptions(model).find(({ period: [, to], isCertain }) => isCertain && to > lastSeenAt && to <= end);
-  return interruption?.period[0] ?? null;
+  const interruption = interruptions(model).find(({ period: { to }, isCertain }) => isCertain && to > lastSeenAt && to <= end);
+  return interruption?.period.from ?? null;
 }
 
 /**

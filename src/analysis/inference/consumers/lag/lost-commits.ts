@@ -47,7 +47,7 @@ function lastLossOn(model: Model, request: RequestInfo, until: number): number {
 
   // Even if the connection had ended, the client may have opened another one during a drop.
   const drop = dropJustBefore(model, until) ?? dropThatHides(model, request);
-  if (drop !== null && drop[0] < until && secondsOf(lastPacket) < drop[1]) return Math.min(until, drop[1]);
+  if (drop !== null && drop.from < until && secondsOf(lastPacket) < drop.to) return Math.min(until, drop.to);
 
   const holes = model.connections.holes.of(request.endpoint, request.server);
   const hole = holes.findLast((each) => (dropStartIn(model, each) ?? secondsAt(each.from)) < until);

@@ -1,4 +1,5 @@
 import { groupBy, sumOf, unique } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import { membersOf } from '../../../entities/groups/memberships.ts';
@@ -6,7 +7,6 @@ import { type PartitionLog, type Topic, trafficByClient } from '../../../entitie
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { membersAt } from '../../groups/presence.ts';
-import type { SecondsSpan } from '../commit-rhythm.ts';
 import { type GroupPartitions, readsByGroup } from '../group-partitions.ts';
 import { consumersOf } from '../stalls/consumer.ts';
 import type { Stall } from '../stalls/stalls.ts';
@@ -16,7 +16,7 @@ import { type PartitionProgress, progressOfPartitions } from './partitions.ts';
 /** What the capture shows of one group. */
 export interface GroupEvidence {
   readonly group: Group;
-  readonly span: SecondsSpan;
+  readonly span: Period;
   /** The members that are in the group at the end of the span. */
   readonly members: readonly Member[];
   readonly topics: readonly Topic[];
@@ -33,7 +33,7 @@ export interface GroupEvidence {
   readonly isPartitionCountKnown: boolean;
 }
 
-export function evidenceOf(model: Model, groupPartitions: GroupPartitions, group: Group, span: SecondsSpan): GroupEvidence {
+export function evidenceOf(model: Model, groupPartitions: GroupPartitions, group: Group, span: Period): GroupEvidence {
   const members = membersAt(model, group, span.to);
   const offsets = groupPartitions.subscribedOffsets(group);
   const reads = readsByGroup(model).get(group) ?? [];

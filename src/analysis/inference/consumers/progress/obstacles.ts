@@ -1,11 +1,11 @@
 import { maxOf, unique } from '../../../../base/collections.ts';
+import { lengthOf } from '../../../../base/period.ts';
 import { membersOf } from '../../../entities/groups/memberships.ts';
 import type { Topic } from '../../../entities/topics/topics.ts';
 import { isInDoubt } from '../../../entities/traffic.ts';
 import type { Model } from '../../../model/model.ts';
 import { onlyClientHost, showsAllBrokers } from '../../capture/capture-point.ts';
 import { isCutOffFromCoordinator } from '../../groups/sessions.ts';
-import { lengthOf } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
 import { interruptionSince } from '../lag/lag-coverage.ts';
 import { type GroupEvidence, hasStopped } from './evidence.ts';

@@ -1,8 +1,8 @@
 import { maxOf } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import { OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
-import type { SecondsSpan } from '../commit-rhythm.ts';
 import { type Framework, frameworkOf } from '../frameworks.ts';
 import type { Consumer } from '../stalls/consumer.ts';
 import { fetchActivityOf, hasFetchedLate, isMemberFetching, stoppedFetchingAt } from '../stalls/fetch-activity.ts';
@@ -34,7 +34,7 @@ export interface AssumedInterval {
   readonly committedAt: number;
 }
 
-export function paceOf(model: Model, consumer: Consumer, span: SecondsSpan): Pace {
+export function paceOf(model: Model, consumer: Consumer, span: Period): Pace {
   const { member, offsets } = consumer;
   const lastChangeAt = maxOf(offsets, ({ committed }) => changedAt(committed) ?? 0);
   const intervals = intervalsBetween(commitTimesFrom(offsets, span.from)).sort((one, other) => one - other);
@@ -49,7 +49,7 @@ export function paceOf(model: Model, consumer: Consumer, span: SecondsSpan): Pac
   };
 }
 
-function pausesFetching(model: Model, { member, offsets }: Consumer, span: SecondsSpan): boolean {
+function pausesFetching(model: Model, { member, offsets }: Consumer, span: Period): boolean {
   if (offsets.some((offset) => hasFetchedLate(model, offset, span.to))) return true;
   if (member === null) return false;
 
@@ -61,7 +61,7 @@ function pausesFetching(model: Model, { member, offsets }: Consumer, span: Secon
  * Connect and Streams use the Java client, which stops fetching when its application hangs. Nothing is assumed for other consumers:
  * librdkafka goes on fetching, so a hang after the only commit would look healthy.
  */
-function assumedIntervalOf({ member, offsets }: Consumer, span: SecondsSpan): AssumedInterval | null {
+function assumedIntervalOf({ member, offsets }: Consumer, span: Period): AssumedInterval | null {
   const framework = member && frameworkOf(member.lastRequest.client);
   const [committedAt] = commitTimesFrom(offsets, span.from);
   // With exactly-once processing, Streams commits in transactions, by default every 100 ms.

@@ -1,4 +1,5 @@
 import { maxOf } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import { type CommittedOffset, firstUncommittedOffset, hasKnownValue } from '../../../entities/consumers/offsets.ts';
 import type { Partition, PartitionLog } from '../../../entities/topics/topics.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
@@ -7,7 +8,6 @@ import type { Gauge } from '../../../model/statistics/gauge.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
 import type { BlockingTransaction } from '../../../model/traffic/traffic-entries.ts';
 import { onlyClientHost } from '../../capture/capture-point.ts';
-import type { SecondsSpan } from '../commit-rhythm.ts';
 import { FEW_OFFSETS, MAX_UNSEEN_MARKERS } from '../consumers.ts';
 import type { PartitionWithoutCommit } from '../group-partitions.ts';
 import { isWithoutCommit } from '../group-partitions.ts';
@@ -48,7 +48,7 @@ export interface PartitionProgress {
 }
 
 /** The progress in those partitions of a consumer whose latest commits the capture would show. */
-export function progressOfPartitions(model: Model, consumer: Consumer, span: SecondsSpan): PartitionProgress[] {
+export function progressOfPartitions(model: Model, consumer: Consumer, span: Period): PartitionProgress[] {
   const pace = paceOf(model, consumer, span);
   return consumer.partitions.flatMap((consumed) => {
     if (isWithoutCommit(consumed)) return uncommittedPartition(model, consumed, pace, span.to);
@@ -115,7 +115,7 @@ export function hasLateRecord({ partition: { log }, consumer, committed, logEnd,
   return hasWaitedSince({ logEnd, offset }, lagMeasuredAt(consumer, end) - NORMAL_WAIT_SECONDS, mayHaveMarkers ? MAX_UNSEEN_MARKERS : 0);
 }
 
-export function hasNewCommit({ committed }: PartitionProgress, span: SecondsSpan): boolean {
+export function hasNewCommit({ committed }: PartitionProgress, span: Period): boolean {
   return (changedAt(committed) ?? 0) > span.from;
 }
 

@@ -9,6 +9,7 @@
 // - `obstacles.ts` says why the progress is unknown.
 
 import { getOrCreate, maxOf } from '../../../../base/collections.ts';
+import { lengthOf, type Period } from '../../../../base/period.ts';
 import type { ProgressState } from '../../../../contract/traffic-rows.ts';
 import { fetchersByClient } from '../../../entities/consumers/positions.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
@@ -19,7 +20,7 @@ import type { Model } from '../../../model/model.ts';
 import type { Gauge } from '../../../model/statistics/gauge.ts';
 import { hasDroppedAtLimit } from '../../capture/blind-spots.ts';
 import { showsAllWrites } from '../../capture/capture-point.ts';
-import { lengthOf, type SecondsSpan, STALL_FACTOR } from '../commit-rhythm.ts';
+import { STALL_FACTOR } from '../commit-rhythm.ts';
 import type { Framework } from '../frameworks.ts';
 import { type GroupPartitions, isShareGroup } from '../group-partitions.ts';
 import { kindOfConsumer } from '../stalls/batch-jobs.ts';
@@ -70,12 +71,12 @@ const NOT_MEASURED = {
 /** The progress of all groups in one time window. */
 export class GroupProgress {
   readonly #model: Model;
-  readonly #span: SecondsSpan | null;
+  readonly #span: Period | null;
   readonly #partitions: GroupPartitions;
   readonly #results = new Map<Group, ProgressResult>();
 
   /** `partitions` are as they were at the end of `window`, which is null if the capture has no timestamps. */
-  constructor(model: Model, partitions: GroupPartitions, window: SecondsSpan | null) {
+  constructor(model: Model, partitions: GroupPartitions, window: Period | null) {
     this.#model = model;
     this.#span = window && { from: Math.max(window.from, window.to - RECENT_SECONDS), to: window.to };
     this.#partitions = partitions;
@@ -155,13 +156,13 @@ function isIdle(model: Model, { members, offsets, partitions, growingLogs, span 
 }
 
 /** Members that are known to have no partitions are ignored, and so are those that may fetch only from brokers outside the capture. */
-function areAllFetchesEmpty(model: Model, members: readonly Member[], span: SecondsSpan): boolean {
+function areAllFetchesEmpty(model: Model, members: readonly Member[], span: Period): boolean {
   const clients = members.filter(({ assignment }) => assignment?.partitions !== 0).map(({ lastRequest }) => lastRequest.client);
   const readers = clients.filter((client) => wouldShowFetches(model) || fetchersByClient(model).has(client));
   return readers.length > 0 && readers.every((client) => fetchActivityOf(model, client, span) === 'empty');
 }
 
-function isUnchangedIn(logEnd: Gauge | null, span: SecondsSpan): boolean {
+function isUnchangedIn(logEnd: Gauge | null, span: Period): boolean {
   return (changedAt(logEnd) ?? 0) <= span.from;
 }
 
@@ -182,7 +183,7 @@ function keepsUp(model: Model, evidence: GroupEvidence, advance: Advance | null)
 }
 
 /** This proves progress even if the committed offset was seen only once. */
-function isBeyondInitialLogEnd({ logEnd, offset }: PartitionProgress, span: SecondsSpan): boolean {
+function isBeyondInitialLogEnd({ logEnd, offset }: PartitionProgress, span: Period): boolean {
   const initialLogEnd = logEnd?.at(span.from) ?? logEnd?.first?.value;
   return initialLogEnd !== undefined && offset > initialLogEnd;
 }

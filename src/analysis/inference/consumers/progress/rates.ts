@@ -1,7 +1,7 @@
 import { maxOf, sumOf } from '../../../../base/collections.ts';
+import { lengthOf, middleOf, overlaps, type Period } from '../../../../base/period.ts';
 import { AUTO_COMMIT_MILLIS } from '../../../model/groups/members.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
-import { lengthOf, middleOf, overlaps, type SecondsSpan } from '../commit-rhythm.ts';
 import { FEW_OFFSETS } from '../consumers.ts';
 import { commitTimesFrom } from '../stalls/offset-changes.ts';
 import type { PartitionProgress } from './partitions.ts';
@@ -24,7 +24,7 @@ const MIN_RATE_SECONDS = 2;
 const BURST_SLOT_SECONDS = 10;
 
 /** By how many offsets the commits and the log ends of some partitions advanced in a span. */
-export interface Advance extends SecondsSpan {
+export interface Advance extends Period {
   readonly partitions: readonly PartitionProgress[];
   readonly committed: number;
   /** The writes are known only within bounds if a log end is seen rarely. An unknown log end contributes bounds of 0 and infinity. */
@@ -36,7 +36,7 @@ export interface Advance extends SecondsSpan {
 type KnownFrom = (partition: PartitionProgress) => number;
 
 /** The advance of a whole group; null without two commits that differ. */
-export function groupAdvance(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
+export function groupAdvance(partitions: readonly PartitionProgress[], span: Period): Advance | null {
   const withCommits = partitions.filter(({ committed }) => committed !== null);
   const fullAdvance = advanceBetweenCommits(withCommits, span, ({ knownFrom }) => knownFrom);
   if (fullAdvance === null) return null;
@@ -47,7 +47,7 @@ export function groupAdvance(partitions: readonly PartitionProgress[], span: Sec
 }
 
 /** The advance of the partitions whose lag is known; null unless they represent the group and give a usable write rate. */
-function narrowedAdvance(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
+function narrowedAdvance(partitions: readonly PartitionProgress[], span: Period): Advance | null {
   const withKnownLag = partitions.filter(({ status }) => status !== 'unknown');
   const omitsPartitions = partitions.some(({ status }) => status === 'unknown');
   const hasBacklog = withKnownLag.some(({ status }) => status !== 'up-to-date');
@@ -75,7 +75,7 @@ export function haveSimilarRates(one: Advance, other: Advance): boolean {
 }
 
 /** By how many offsets the largest burst of writes exceeds the average rate; 0 unless bursts recur. A single one is a change of load. */
-export function burstSize(partitions: readonly PartitionProgress[], span: SecondsSpan, breaks: readonly SecondsSpan[]): number {
+export function burstSize(partitions: readonly PartitionProgress[], span: Period, breaks: readonly Period[]): number {
   const writes: number[] = [];
   for (let to = span.to; to > span.from; to -= BURST_SLOT_SECONDS) {
     const slot = { from: to - BURST_SLOT_SECONDS, to };
@@ -97,13 +97,13 @@ export function burstSize(partitions: readonly PartitionProgress[], span: Second
 }
 
 /** The advance in the part of a span in which both the commits and the log ends are known. */
-export function advanceWithKnownLogEnds(partitions: readonly PartitionProgress[], span: SecondsSpan): Advance | null {
+export function advanceWithKnownLogEnds(partitions: readonly PartitionProgress[], span: Period): Advance | null {
   const bothKnownFrom: KnownFrom = (partition) => Math.max(partition.knownFrom, partition.logEnd?.first?.time ?? 0);
   return advanceBetweenCommits(partitions, span, bothKnownFrom);
 }
 
 /** The advance from the first commit at which all partitions can be measured, to the last commit. */
-function advanceBetweenCommits(candidates: readonly PartitionProgress[], span: SecondsSpan, knownFrom: KnownFrom): Advance | null {
+function advanceBetweenCommits(candidates: readonly PartitionProgress[], span: Period, knownFrom: KnownFrom): Advance | null {
   const partitions = withoutLatePartitions(candidates, span, knownFrom);
   const allKnownAt = maxOf(partitions, knownFrom);
   const commitTimes = commitTimesFrom(partitions, Math.max(span.from, allKnownAt));
@@ -116,13 +116,13 @@ function advanceBetweenCommits(candidates: readonly PartitionProgress[], span: S
 }
 
 /** Leaves out the up-to-date partitions that first appear in the second half, because they would leave little time to measure. */
-function withoutLatePartitions(partitions: readonly PartitionProgress[], span: SecondsSpan, knownFrom: KnownFrom): PartitionProgress[] {
+function withoutLatePartitions(partitions: readonly PartitionProgress[], span: Period, knownFrom: KnownFrom): PartitionProgress[] {
   const earliestKnownAt = partitions.reduce((time, partition) => Math.min(time, knownFrom(partition)), span.to);
   const halfway = middleOf({ from: Math.max(earliestKnownAt, span.from), to: span.to });
   return partitions.filter((partition) => partition.status !== 'up-to-date' || knownFrom(partition) <= halfway);
 }
 
-export function advanceIn(partitions: readonly PartitionProgress[], { from, to }: SecondsSpan): Advance {
+export function advanceIn(partitions: readonly PartitionProgress[], { from, to }: Period): Advance {
   // Before `knownFrom`, the offset was unknown or was moved by a reset.
   const committedAt = ({ committed, knownFrom }: PartitionProgress, time: number) => committed?.at(Math.max(time, knownFrom)) ?? 0;
   const logEnds = partitions.map((each) => ({ before: logEndAt(each, from), after: logEndAt(each, to) }));

@@ -1,8 +1,8 @@
 import { maxOf } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { Topic } from '../../../entities/topics/topics.ts';
 import type { Model } from '../../../model/model.ts';
-import type { SecondsSpan } from '../commit-rhythm.ts';
 import { LEVEL_SECONDS, lagGrowthOf } from '../lag/lag-growth.ts';
 import { lagBetween, splitAtReplacements } from '../lag/lag-measurements.ts';
 import { shareLagsOf } from '../lag/share-lag.ts';
@@ -15,14 +15,14 @@ const MAX_FALL_SHARE = 0.2;
  * The topics in which a share group falls behind at the end of a time window. Its measured lag leaves out the records that members hold,
  * so it can't show that the group keeps up.
  */
-export function topicsFallingBehind(model: Model, group: Group, window: SecondsSpan): Topic[] {
+export function topicsFallingBehind(model: Model, group: Group, window: Period): Topic[] {
   return shareLagsOf(model, group, window.to)
     .flatMap((topicLag) => splitAtReplacements(model, topicLag).at(-1) ?? [])
     .filter((topicLag) => isStillGrowing(sinceLastSkip(topicLag, window), window.to))
     .map(({ topic }) => topic);
 }
 
-function sinceLastSkip(topicLag: TopicLag, { from, to }: SecondsSpan): TopicLag {
+function sinceLastSkip(topicLag: TopicLag, { from, to }: Period): TopicLag {
   const skips = topicLag.partitions.flatMap((lag) => lag.skips).filter(({ time }) => time <= to);
   const skippedAt = maxOf(skips, ({ time }) => time);
   return { ...topicLag, partitions: topicLag.partitions.flatMap((lag) => lagBetween(lag, Math.max(from, skippedAt), to) ?? []) };

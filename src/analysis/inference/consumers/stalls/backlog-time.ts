@@ -1,6 +1,6 @@
 import { maxOf } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
-import type { SecondsSpan } from '../commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers.ts';
 
 // Times are seconds since 1970.
@@ -14,7 +14,7 @@ import { MAX_UNSEEN_MARKERS } from '../consumers.ts';
  */
 export function secondsAfterBacklog(
   offsets: readonly CommittedOffset[],
-  span: SecondsSpan,
+  span: Period,
   { assumesBacklog }: { readonly assumesBacklog: boolean },
 ): number {
   const assumedCatchUpAt = assumesBacklog ? span.to : span.from;

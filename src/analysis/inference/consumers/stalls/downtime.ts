@@ -1,11 +1,11 @@
 import { maxBy } from '../../../../base/collections.ts';
+import { lengthOf, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { absenceOf } from '../../groups/presence.ts';
 import { type Run, runOf } from '../../groups/runs.ts';
-import { lengthOf, type SecondsSpan } from '../commit-rhythm.ts';
 import { RESTART_SECONDS } from '../consumers.ts';
 import { frameworkOf } from '../frameworks.ts';
 import { historyOf } from '../group-partitions.ts';
@@ -17,7 +17,7 @@ import type { Wait } from './waits.ts';
 // Times are seconds since 1970.
 
 /** The longest downtime in a wait, or null. One that is over counts only if it took longer than a restart. */
-export function downtimeIn(model: Model, wait: Wait, consumer: Consumer): SecondsSpan | null {
+export function downtimeIn(model: Model, wait: Wait, consumer: Consumer): Period | null {
   const history = historyOf(wait.consumed);
   if (history === null || wait.state === 'stuck') return null;
 
@@ -25,7 +25,7 @@ export function downtimeIn(model: Model, wait: Wait, consumer: Consumer): Second
   const firstRun = member && runOf(model, member);
   if (!firstRun || firstRun.to >= wait.to || !isService(model, history, member, firstRun)) return null;
 
-  const downtimes: SecondsSpan[] = [];
+  const downtimes: Period[] = [];
   for (let run: Run | null = firstRun; run !== null && run.to < wait.to; run = run.next) {
     const downtime = { from: Math.max(run.to, wait.from), to: Math.min(run.next?.from ?? wait.to, wait.to) };
     const isOngoing = downtime.to === wait.to && hasExited(model, wait, consumer);
@@ -36,7 +36,7 @@ export function downtimeIn(model: Model, wait: Wait, consumer: Consumer): Second
   return downtimes.length === 0 ? null : maxBy(downtimes, lengthOf);
 }
 
-export function outlastsRestart(downtime: SecondsSpan | null): boolean {
+export function outlastsRestart(downtime: Period | null): boolean {
   return downtime !== null && lengthOf(downtime) >= RESTART_SECONDS;
 }
 

@@ -1,4 +1,5 @@
 import { maxBy, unique } from '../../../../base/collections.ts';
+import { middleOf, type Period } from '../../../../base/period.ts';
 import { FETCH } from '../../../../protocol/schema/api-keys.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
@@ -12,8 +13,6 @@ import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 import { hasUnreadTraffic } from '../../capture/blind-spots.ts';
 import { coverageOf } from '../../capture/capture-point.ts';
-import type { SecondsSpan } from '../commit-rhythm.ts';
-import { middleOf } from '../commit-rhythm.ts';
 import { FEW_OFFSETS, lastRecordsTime } from '../consumers.ts';
 import type { ConsumedPartition } from '../group-partitions.ts';
 import { positionsOfGroup } from '../partition-consumers.ts';
@@ -27,7 +26,7 @@ import { positionsOfGroup } from '../partition-consumers.ts';
  */
 export type FetchActivity = 'none' | 'empty' | 'active' | 'unknown';
 
-export function fetchActivityOf(model: Model, client: Client, { from, to }: SecondsSpan): FetchActivity {
+export function fetchActivityOf(model: Model, client: Client, { from, to }: Period): FetchActivity {
   if (model.limits.dropped.has(STORE_NAMES.fetchers)) return 'unknown';
 
   // A fetcher is a connection that sent Fetch requests.
@@ -56,7 +55,7 @@ export function fetchActivityOf(model: Model, client: Client, { from, to }: Seco
   return activeFetchers.every(({ isEmpty }) => isEmpty) ? 'empty' : 'active';
 }
 
-export function isMemberFetching(model: Model, { lastRequest }: Member, span: SecondsSpan): boolean {
+export function isMemberFetching(model: Model, { lastRequest }: Member, span: Period): boolean {
   return ['empty', 'active'].includes(fetchActivityOf(model, lastRequest.client, span));
 }
 
@@ -106,7 +105,7 @@ const lastUnansweredFetches = memoized(({ connections }) => {
 });
 
 /** Whether the group got records of the partition after the middle of a span, or has fetched up to the log end. */
-export function isGroupFetching(model: Model, consumed: ConsumedPartition, span: SecondsSpan): boolean {
+export function isGroupFetching(model: Model, consumed: ConsumedPartition, span: Period): boolean {
   const logEnd = consumed.log?.highWatermark.value;
   return positionsOfGroup(model, consumed).some((position) => lastRecordsTime(position) > middleOf(span) || position.offset === logEnd);
 }

@@ -1,4 +1,5 @@
 import { lastWhere } from '../../../../base/collections.ts';
+import { lengthOf, middleOf, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { FetchPosition } from '../../../entities/consumers/positions.ts';
 import { type Membership, memberships } from '../../../entities/groups/memberships.ts';
@@ -6,7 +7,7 @@ import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../../model/groups/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
-import { lengthOf, middleOf, movedAt, type SecondsSpan, STALL_FACTOR, showsUsualInterval } from '../commit-rhythm.ts';
+import { movedAt, STALL_FACTOR, showsUsualInterval } from '../commit-rhythm.ts';
 import { lastRecordsTime, MAX_UNSEEN_MARKERS, ownerOf } from '../consumers.ts';
 import { secondsAfterBacklog } from './backlog-time.ts';
 import { confirmedUntil } from './unchanged-offsets.ts';
@@ -17,7 +18,7 @@ import { waitingSince } from './waiting-records.ts';
 // Times are seconds since 1970.
 
 /** A committed offset that still did not advance when the capture ended. The span is from fetching the records to the latest commit. */
-export interface CommitBlock extends SecondsSpan {
+export interface CommitBlock extends Period {
   readonly committedOffset: CommittedOffset;
   /** The oldest record that is not committed. */
   readonly offset: number;
@@ -70,7 +71,7 @@ export function blockOf(model: Model, fetch: UncommittedFetch, { advancedOffsets
 }
 
 /** From when the records were both written and being fetched, to the last commit at which the offset is known to be unchanged. */
-function blockedSpan(model: Model, fetch: UncommittedFetch, owner: Member | null, lastCommitAt: number): SecondsSpan {
+function blockedSpan(model: Model, fetch: UncommittedFetch, owner: Member | null, lastCommitAt: number): Period {
   const firstFetchedAt = fetch.position.fetchLag?.first?.time ?? 0;
   return {
     from: Math.max(waitStartOf(fetch), firstFetchedAt),

@@ -1,10 +1,10 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
 import { groupBy, groupByFields, isNonEmpty, maxBy, maxOf } from '../../../../base/collections.ts';
+import { lengthOf, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { Model } from '../../../model/model.ts';
 import { isGone } from '../../groups/presence.ts';
-import type { SecondsSpan } from '../commit-rhythm.ts';
-import { fixedDelay, lengthOf, movedAt, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
+import { fixedDelay, movedAt, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
 import { historyOf } from '../group-partitions.ts';
 import { waitsForOrdinaryTransaction } from '../transactions/awaited-transactions.ts';
@@ -48,7 +48,7 @@ export interface Stall extends Wait {
   /** The group still got records of the partition. False for a stall that is over. */
   readonly isFetching: boolean;
   /** The part of the stall in which all of the group's consumers were gone. */
-  readonly downtime: SecondsSpan | null;
+  readonly downtime: Period | null;
   /** A harmless explanation that the capture doesn't rule out. */
   readonly doubt: 'job' | 'fixed-delay' | 'transaction' | 'restarted' | 'too-short' | null;
 }
@@ -68,7 +68,7 @@ export function pastStalls(model: Model, consumer: Consumer): Stall[] {
 }
 
 /** Whether a wait is far longer than usual. */
-export function isUnusuallyLong(wait: SecondsSpan, usualWait: UsualWait): boolean {
+export function isUnusuallyLong(wait: Period, usualWait: UsualWait): boolean {
   return lengthOf(wait) > STALL_FACTOR * usualWait.seconds;
 }
 
@@ -111,7 +111,7 @@ function stallsInTopic(
 }
 
 /** The part of a wait after the consumer stopped advancing its other partitions; all of it if the consumer has not stopped. */
-function idlePartOf(wait: Wait, { advancedOffsets }: Consumer): SecondsSpan {
+function idlePartOf(wait: Wait, { advancedOffsets }: Consumer): Period {
   if (wait.state === 'overtaken' || wait.state === 'stuck') return wait;
   return { from: Math.max(wait.from, maxOf(advancedOffsets, movedAt)), to: wait.to };
 }

@@ -1,9 +1,10 @@
 import { maxOf } from '../../../../base/collections.ts';
+import { lengthOf, overlaps, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { Model } from '../../../model/model.ts';
 import { type GaugeInterval, MIN_PAUSE_SECONDS } from '../../../model/statistics/gauge-intervals.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
-import { lengthOf, overlaps, type SecondsSpan, showsUsualInterval } from '../commit-rhythm.ts';
+import { showsUsualInterval } from '../commit-rhythm.ts';
 import { isBetweenRuns } from './batch-jobs.ts';
 import { commitWaitsOf } from './commit-waits.ts';
 import type { Consumer } from './consumer.ts';
@@ -33,14 +34,14 @@ export function usualWaitOf(model: Model, offsets: readonly CommittedOffset[], w
 }
 
 /** The time between two runs of a job is usual, however few runs the capture has. */
-function longestTimeBetweenRuns(model: Model, offset: CommittedOffset, excludedSpan: SecondsSpan | undefined): number {
+function longestTimeBetweenRuns(model: Model, offset: CommittedOffset, excludedSpan: Period | undefined): number {
   const pauses = offset.pauses.filter((pause) => isBetweenRuns(model, offset, pause));
   const spans = pauses.map(({ from, endedBy }) => ({ from, to: secondsOf(endedBy.answeredAt) }));
-  return maxOf(spans, (span) => (overlaps(span, excludedSpan) ? 0 : lengthOf(span)));
+  return maxOf(spans, (span) => (excludedSpan && overlaps(span, excludedSpan) ? 0 : lengthOf(span)));
 }
 
 /** The longest time, in seconds, that records waited for a commit. Rare stalls don't count, and neither do waits in `excludedSpan`. */
-export function longestUsualWait(offset: CommittedOffset, excludedSpan?: SecondsSpan): number {
+export function longestUsualWait(offset: CommittedOffset, excludedSpan?: Period): number {
   const { waits, hasSufficientSample } = commitWaitsOf(offset);
   const stalls = new Set(rareStalls(waits, offset));
   const usualWaits = waits.filter((wait) => !stalls.has(wait) && !isExcluded(wait.interval, excludedSpan));
@@ -54,6 +55,6 @@ export function longestUsualWait(offset: CommittedOffset, excludedSpan?: Seconds
 }
 
 /** An interval with dropped commits is never excluded, because it contains other waits too. */
-function isExcluded({ from, to, dropped }: GaugeInterval, excludedSpan: SecondsSpan | undefined): boolean {
-  return dropped === null && overlaps({ from: from.time, to: to.time }, excludedSpan);
+function isExcluded({ from, to, dropped }: GaugeInterval, excludedSpan: Period | undefined): boolean {
+  return dropped === null && excludedSpan !== undefined && overlaps({ from: from.time, to: to.time }, excludedSpan);
 }

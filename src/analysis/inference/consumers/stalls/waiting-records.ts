@@ -1,8 +1,8 @@
+import { lengthOf, type Period } from '../../../../base/period.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Gauge } from '../../../model/statistics/gauge.ts';
 import { errorIn, type GaugeInterval } from '../../../model/statistics/gauge-intervals.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
-import { lengthOf, type SecondsSpan } from '../commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers.ts';
 import type { ConsumedPartition } from '../group-partitions.ts';
 import { historyOf } from '../group-partitions.ts';
@@ -17,7 +17,7 @@ import { historyOf } from '../group-partitions.ts';
  * Given a span in which a group stayed at `offset`, returns the part in which records were waiting; null if that part is too short for a
  * stall. The first MAX_UNSEEN_MARKERS offsets don't count, because they may be transaction markers and not records.
  */
-export function spanWithWaitingRecords(consumed: ConsumedPartition, offset: number, span: SecondsSpan): SecondsSpan | null {
+export function spanWithWaitingRecords(consumed: ConsumedPartition, offset: number, span: Period): Period | null {
   const logEnd = consumed.log?.highWatermark;
   if (logEnd === undefined || lengthOf(span) < MIN_STALL_SECONDS) return null;
   if (countWaitingRecords(consumed, offset, span) <= MAX_UNSEEN_MARKERS) return null;
@@ -29,7 +29,7 @@ export function spanWithWaitingRecords(consumed: ConsumedPartition, offset: numb
 }
 
 /** The number of records beyond `offset` at the end of a span in which the group stayed at that offset. */
-export function countWaitingRecords(consumed: ConsumedPartition, offset: number, span: SecondsSpan): number {
+export function countWaitingRecords(consumed: ConsumedPartition, offset: number, span: Period): number {
   const logEnd = consumed.log?.highWatermark;
   if (logEnd === undefined) return 0;
 
@@ -45,7 +45,7 @@ export function countWaitingRecords(consumed: ConsumedPartition, offset: number,
 }
 
 /** Each write adds at least one record. So 60 s with at most 10 s between writes raise the log end by at least 6. */
-function minLogEndAfterWrites(interval: GaugeInterval, maxSecondsBetweenWrites: number, offset: number, span: SecondsSpan): number {
+function minLogEndAfterWrites(interval: GaugeInterval, maxSecondsBetweenWrites: number, offset: number, span: Period): number {
   const overlapSeconds = span.to - Math.max(span.from, interval.from.time);
   const minWrites = Math.floor(overlapSeconds / maxSecondsBetweenWrites);
   const minLogEndBeforeWrites = Math.max(offset, interval.from.value);

@@ -1,4 +1,5 @@
 import { maxOf } from '../../../../base/collections.ts';
+import { lengthOf, middleOf, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { firstUncommittedOffset, hasKnownValue } from '../../../entities/consumers/offsets.ts';
 import { groupAt } from '../../../entities/groups/groups.ts';
@@ -12,8 +13,7 @@ import { hasUnreadTraffic } from '../../capture/blind-spots.ts';
 import { coverageOf } from '../../capture/capture-point.ts';
 import { absenceOf } from '../../groups/presence.ts';
 import { wouldShowRequests } from '../commit-coverage.ts';
-import type { SecondsSpan } from '../commit-rhythm.ts';
-import { lengthOf, middleOf, movedAt } from '../commit-rhythm.ts';
+import { movedAt } from '../commit-rhythm.ts';
 import type { ConsumedPartition } from '../group-partitions.ts';
 import { historyOf, isWithoutCommit } from '../group-partitions.ts';
 import { commitsHiddenSince, interruptionSince } from '../lag/lag-coverage.ts';
@@ -31,7 +31,7 @@ import { spanWithWaitingRecords } from './waiting-records.ts';
 export const MIN_OVERTAKEN_SECONDS = 2 * MIN_STALL_SECONDS;
 
 /** The span decides whether the wait is a stall. It leaves out time that the consumer may have spent on the backlog of other partitions. */
-export interface Wait extends SecondsSpan {
+export interface Wait extends Period {
   /** Since when the records have waited, including that time. This is the start that is reported. */
   readonly waitingFrom: number;
   readonly consumed: ConsumedPartition;
@@ -107,7 +107,7 @@ function waitAtLastOffset(model: Model, consumed: ConsumedPartition, activity: A
   const hiddenSince = isWithoutCommit(consumed) ? null : commitsHiddenSince(model, consumed, end);
   const dueFrom = Math.max(reachedAt, nextRunStart(model, consumed, activity.member) ?? reachedAt);
   const waitingFrom = spanWithWaitingRecords(consumed, offset, { from: dueFrom, to: end })?.from ?? end;
-  const waitOf = (state: Wait['state'], span: SecondsSpan | null) =>
+  const waitOf = (state: Wait['state'], span: Period | null) =>
     span && { ...span, waitingFrom: Math.min(waitingFrom, span.from), consumed, offset, state, pause: null, hiddenSince };
 
   // A consumer with a backlog works through one partition at a time, so it is idle only while none of its offsets advances. But a backlog
@@ -136,7 +136,7 @@ function waitAtLastOffset(model: Model, consumed: ConsumedPartition, activity: A
 }
 
 /** The part of `idleSpan` in which the consumer certainly was not just waiting for records; null if there is none. */
-function spanWithoutFetches(consumed: ConsumedPartition, activity: Activity, idleSpan: SecondsSpan): SecondsSpan | null {
+function spanWithoutFetches(consumed: ConsumedPartition, activity: Activity, idleSpan: Period): Period | null {
   // A consumer that repeats its commit without ever fetching must hold unprocessed records.
   if (activity.hasNeverFetched) return repeatsCommit(consumed, idleSpan.from) ? idleSpan : null;
   if (activity.stoppedFetchingAt === null) return null;
@@ -154,7 +154,7 @@ function howConsumerStopped(
   model: Model,
   consumed: ConsumedPartition,
   { member, lastRequestAt }: Activity,
-  wait: SecondsSpan,
+  wait: Period,
 ): 'left' | 'silent' | null {
   if (member !== null && absenceOf(model, member, wait.to)?.kind === 'left') return 'left';
   if (isWithoutCommit(consumed)) return null;

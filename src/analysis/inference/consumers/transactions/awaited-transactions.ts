@@ -1,10 +1,10 @@
 // Decides whether a transaction explains why a committed offset stands still. This uses the log's last stable offset, which a follower's
 // Fetch shows too, so the consumer's own Fetch need not be captured. Times are seconds since 1970.
 
+import { lengthOf } from '../../../../base/period.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
 import type { BlockingTransaction } from '../../../model/traffic/traffic-entries.ts';
-import { lengthOf } from '../commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers.ts';
 import { type ConsumedPartition, isWithoutCommit } from '../group-partitions.ts';
 import { positionsOfGroup } from '../partition-consumers.ts';

@@ -2,6 +2,7 @@
 // A "cutoff" is a time after which the capture would not show a group's commits. All times are in seconds since 1970.
 
 import { groupBy, maxOf, sumOf } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import type { MeasuredLag } from '../../../../contract/traffic-rows.ts';
 import { type CommittedOffset, commitTimes, lagAt } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
@@ -11,17 +12,17 @@ import { maxLostCommit } from '../../../inference/consumers/lag/lost-commits.ts'
 import { isGone } from '../../../inference/groups/presence.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Model } from '../../../model/model.ts';
-import { allKnownSince, firstLagOf, type LagTimeWindow, lagKnownUntil } from './lag-window.ts';
+import { allKnownSince, firstLagOf, lagKnownUntil } from './lag-window.ts';
 import { hasLag, lagOf } from './offset-lag.ts';
 
 /** Measures a group's lag at its first and at its last commit in a time window. */
 export class LagTrend {
   readonly #model: Model;
-  readonly #window: LagTimeWindow;
+  readonly #window: Period;
   /** The time from the first to the last commit, by {@link groupAndTopic}. */
-  readonly #commitPeriods: ReadonlyMap<string, LagTimeWindow | null>;
+  readonly #commitPeriods: ReadonlyMap<string, Period | null>;
 
-  constructor(model: Model, allOffsets: readonly CommittedOffset[], window: LagTimeWindow) {
+  constructor(model: Model, allOffsets: readonly CommittedOffset[], window: Period) {
     this.#model = model;
     this.#window = window;
     this.#commitPeriods = findCommitPeriods(model, allOffsets, window);
@@ -37,7 +38,7 @@ export class LagTrend {
     if (isLowerBound) return { first: null, latest, isAtCommits, isLowerBound };
 
     // Without commits to measure at, the first lag is taken as soon as it is known for all partitions, which may be after the window began.
-    const first = isAtCommits ? sumOf(measurements, (each) => each.first) : firstLagOf(offsets, this.#window.start);
+    const first = isAtCommits ? sumOf(measurements, (each) => each.first) : firstLagOf(offsets, this.#window.from);
     return { first, latest, isAtCommits, isLowerBound };
   }
 
@@ -48,9 +49,9 @@ export class LagTrend {
   #measurePartition(offset: CommittedOffset): MeasuredLag & { readonly first: number } {
     const window = this.#window;
     const commitPeriod = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
-    const { start, end } = commitPeriod ?? window;
+    const { from: start, to: end } = commitPeriod ?? window;
     const measuredAt = lagKnownUntil(this.#model, offset, window) ?? end;
-    const isMeasuredAtWindowEnd = measuredAt === window.end;
+    const isMeasuredAtWindowEnd = measuredAt === window.to;
     // `lagOf` uses the last offsets seen, and is null if they are in doubt. `lagAt` looks a time up in their history, without that check.
     const finalLag = lagOf(offset) ?? 0;
 
@@ -75,8 +76,8 @@ export class LagTrend {
 }
 
 /** All partitions of a topic are measured at the same times, so that they add up to a lag that the group really had. */
-function findCommitPeriods(model: Model, allOffsets: readonly CommittedOffset[], window: LagTimeWindow): Map<string, LagTimeWindow | null> {
-  const emptyGroups = emptyGroupsAt(model, window.end);
+function findCommitPeriods(model: Model, allOffsets: readonly CommittedOffset[], window: Period): Map<string, Period | null> {
+  const emptyGroups = emptyGroupsAt(model, window.to);
   const isCommitting = (offset: CommittedOffset) => offset.commits > 0 && hasLag(offset) && !emptyGroups.has(offset.group);
   const byTopic = groupBy(allOffsets.filter(isCommitting), groupAndTopic);
   return new Map(Array.from(byTopic, ([key, offsets]) => [key, commitPeriodOf(model, offsets, window)]));
@@ -86,19 +87,19 @@ function findCommitPeriods(model: Model, allOffsets: readonly CommittedOffset[],
  * The time from a group's first to its last commit in a topic, counting only the commits at which the whole lag is known. Null unless the
  * group is seen to commit up to the end of the window: the lag at an old commit would hide all that has piled up since.
  */
-function commitPeriodOf(model: Model, offsets: readonly CommittedOffset[], window: LagTimeWindow): LagTimeWindow | null {
+function commitPeriodOf(model: Model, offsets: readonly CommittedOffset[], window: Period): Period | null {
   if (offsets.some((offset) => lagKnownUntil(model, offset, window) !== null)) return null;
 
   const lastCommitTime = maxOf(offsets, ({ committed }) => committed.last?.time ?? 0);
-  const hasStoppedCommitting = window.end - lastCommitTime >= MIN_STALL_SECONDS;
+  const hasStoppedCommitting = window.to - lastCommitTime >= MIN_STALL_SECONDS;
   if (hasStoppedCommitting) return null;
 
-  const since = allKnownSince(offsets, window.start);
+  const since = allKnownSince(offsets, window.from);
   const times = offsets.flatMap(commitTimes).filter((time) => time >= since);
   times.sort((one, other) => one - other);
   const first = times[0];
   const last = times.at(-1);
-  return first === undefined || last === undefined ? null : { start: first, end: last };
+  return first === undefined || last === undefined ? null : { from: first, to: last };
 }
 
 function groupAndTopic({ group, topic }: CommittedOffset): string {

@@ -1,15 +1,11 @@
 // The part of a time window in which the capture shows a group's lag. All times are in seconds since 1970.
 
 import { maxOf, sumOf } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import { type CommittedOffset, knownSince, lagAt } from '../../../entities/consumers/offsets.ts';
 import { commitsHiddenSince } from '../../../inference/consumers/lag/lag-coverage.ts';
 import type { Model } from '../../../model/model.ts';
 import { lagOf } from './offset-lag.ts';
-
-export interface LagTimeWindow {
-  readonly start: number;
-  readonly end: number;
-}
 
 /** The earliest known sum of the partitions' lags. */
 export function firstLagOf(offsets: readonly CommittedOffset[], start: number): number {
@@ -33,7 +29,7 @@ export function allKnownSince(offsets: readonly CommittedOffset[], start: number
  * The time after which the capture would not show a commit of this offset; null if it would show one up to the end of the window. A final
  * lag of 0 has no cutoff, since an unseen commit could not have lowered it.
  */
-export function lagKnownUntil(model: Model, offset: CommittedOffset, window: LagTimeWindow): number | null {
+export function lagKnownUntil(model: Model, offset: CommittedOffset, window: Period): number | null {
   if (lagOf(offset) === 0) return null;
-  return commitsHiddenSince(model, offset, window.end);
+  return commitsHiddenSince(model, offset, window.to);
 }

@@ -10,6 +10,7 @@
 // All times are in seconds since 1970.
 
 import { getOrCreate, maxOf, sumOf } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import { isoTime } from '../../../../contract/time.ts';
 import { type LagMembers, type LagWithoutCommit, type MeasuredLag, TIME_PARTS } from '../../../../contract/traffic-rows.ts';
 import { spanOf } from '../../../../request/instants.ts';
@@ -34,7 +35,7 @@ import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/statistics/series.ts';
 import type { Scope } from '../../../scope/scope.ts';
 import { LagTrend } from './lag-trend.ts';
-import { firstLagOf, type LagTimeWindow, lagKnownUntil } from './lag-window.ts';
+import { firstLagOf, lagKnownUntil } from './lag-window.ts';
 import { hasLag, isCommittedOffset, isShareOffset, lagSum, type Offset } from './offset-lag.ts';
 
 const AFTER_ALL_EVENTS = Number.POSITIVE_INFINITY;
@@ -57,7 +58,7 @@ export class LagQuery {
   readonly offsets: readonly Offset[];
   readonly #model: Model;
   /** Null if the capture has no timestamps. */
-  readonly #window: LagTimeWindow | null;
+  readonly #window: Period | null;
   readonly #counts: Scope['filteredCounts']['offsets'];
   #trend: LagTrend | null = null;
   readonly #partitions: GroupPartitions;
@@ -67,11 +68,11 @@ export class LagQuery {
   constructor({ model, span: { start, end }, filteredCounts }: Scope) {
     this.#model = model;
     this.#counts = filteredCounts.offsets;
-    this.#window = start === null || end === null ? null : { start: secondsOf(start), end: secondsOf(end) };
+    this.#window = start === null || end === null ? null : { from: secondsOf(start), to: secondsOf(end) };
 
-    this.#partitions = new GroupPartitions(model, this.#counts, this.#window?.end ?? null);
+    this.#partitions = new GroupPartitions(model, this.#counts, this.#window?.to ?? null);
     this.offsets = [...this.#partitions.all(), ...shareOffsetsIn(model, this.#counts.shares)];
-    this.#progress = new GroupProgress(model, this.#partitions, this.#window && { from: this.#window.start, to: this.#window.end });
+    this.#progress = new GroupProgress(model, this.#partitions, this.#window);
   }
 
   /** The lag as fields of a row: the sum over those of a group's offsets whose lag is known. */
@@ -93,9 +94,7 @@ export class LagQuery {
   #topicsBehindOfShareGroup(group: Group): readonly Topic[] {
     const window = this.#window;
     if (window === null) return [];
-    return getOrCreate(this.#shareTopicsBehind, group, () =>
-      topicsFallingBehind(this.#model, group, { from: window.start, to: window.end }),
-    );
+    return getOrCreate(this.#shareTopicsBehind, group, () => topicsFallingBehind(this.#model, group, window));
   }
 
   /** Whether a group falls behind or makes no progress. With a `topic`, the group must also still subscribe to it. */
@@ -109,7 +108,7 @@ export class LagQuery {
     const offsetsWithLag = offsets.filter(hasLag).filter(isCommittedOffset);
     if (this.#window === null || offsetsWithLag.length === 0) return null;
 
-    const { start, end } = this.#window;
+    const { from: start, to: end } = this.#window;
     const partEnds = Array.from({ length: TIME_PARTS }, (_, part) => {
       const laterParts = TIME_PARTS - 1 - part;
       const secondsBeforeEnd = ((end - start) * laterParts) / TIME_PARTS;
@@ -130,7 +129,7 @@ export class LagQuery {
     return {
       lag,
       markers,
-      firstLag: firstLagOf(offsets, window.start),
+      firstLag: firstLagOf(offsets, window.from),
       ...this.#lagInSeconds(offsets, window),
       lastKnown: this.#lagAtCutoff(offsets, window),
       isShareGroup: false,
@@ -143,11 +142,11 @@ export class LagQuery {
     const window = this.#window;
     if (partitions.length === 0 || window === null) return null;
 
-    const waitingSince = ({ log, uncommittedFrom }: PartitionWithoutCommit) => firstRecordAt(log, uncommittedFrom.value) ?? window.end;
+    const waitingSince = ({ log, uncommittedFrom }: PartitionWithoutCommit) => firstRecordAt(log, uncommittedFrom.value) ?? window.to;
     return {
       partitions: partitions.length,
       lagAtLeast: sumOf(partitions, (partition) => uncommittedCount(partition)),
-      lagSecondsAtLeast: rounded(maxOf(partitions, (partition) => window.end - waitingSince(partition))),
+      lagSecondsAtLeast: rounded(maxOf(partitions, (partition) => window.to - waitingSince(partition))),
     };
   }
 
@@ -155,10 +154,10 @@ export class LagQuery {
    * How long the oldest uncommitted record has waited. Only a lower bound is known if the capture lacks the arrival of such a record, or if
    * a cutoff or lost packets hide whether it was committed later.
    */
-  #lagInSeconds(offsets: readonly CommittedOffset[], window: LagTimeWindow): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
+  #lagInSeconds(offsets: readonly CommittedOffset[], window: Period): Pick<LagMembers, 'lagSeconds' | 'lagSecondsAtLeast'> {
     const waits = offsets.filter(hasUncommittedRecords).map((offset) => {
       const cutoff = lagKnownUntil(this.#model, offset, window);
-      const until = cutoff ?? window.end;
+      const until = cutoff ?? window.to;
 
       const lostCommit = maxLostCommit(this.#model, offset, until);
       if (lostCommit !== null && lostCommit > firstUncommittedOffset(offset))
@@ -177,7 +176,7 @@ export class LagQuery {
   }
 
   /** The sum of each partition's last known lag, dated at the earliest cutoff. Null if no partition has a cutoff. */
-  #lagAtCutoff(offsets: readonly CommittedOffset[], window: LagTimeWindow): LagMembers['lastKnown'] {
+  #lagAtCutoff(offsets: readonly CommittedOffset[], window: Period): LagMembers['lastKnown'] {
     const cutoffTimes = offsets.flatMap((offset) => lagKnownUntil(this.#model, offset, window) ?? []);
     if (cutoffTimes.length === 0) return null;
 

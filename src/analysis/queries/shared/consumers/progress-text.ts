@@ -1,7 +1,7 @@
 import { unique } from '../../../../base/collections.ts';
+import { lengthOf } from '../../../../base/period.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { stateText } from '../../../../wording/progress.ts';
-import { lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
 import { isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
 import type { Obstacle } from '../../../inference/consumers/progress/obstacles.ts';
 import type { ProgressResult } from '../../../inference/consumers/progress/progress.ts';

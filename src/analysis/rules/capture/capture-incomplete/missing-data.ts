@@ -1,13 +1,13 @@
 import { sumOf } from '../../../../base/collections.ts';
+import { overlaps, type Period } from '../../../../base/period.ts';
 import type { SummaryRecord } from '../../../../contract/records.ts';
 import { hidesTraffic, totalOf, type Unread } from '../../../../contract/unread.ts';
 import { DROPPED_PACKETS_ADVICE } from '../../../../wording/dropped-packets.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import { unreadPhrases } from '../../../../wording/unread.ts';
 import { unreadData } from '../../../entities/connections/connections.ts';
-import { countOpenConnections, gapPeriods, overlaps } from '../../../inference/capture/interruption-signs.ts';
+import { countOpenConnections, gapPeriods } from '../../../inference/capture/interruption-signs.ts';
 import { interruptions } from '../../../inference/capture/interruptions.ts';
-import type { EpochInterval } from '../../../inference/statistics/intervals.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { rangeMessage } from '../../../wording/range.ts';
@@ -54,14 +54,14 @@ export function missingData(model: Model, record: SummaryRecord): Defect[] {
   return [betweenFiles, withinFiles].filter((defect) => defect !== null);
 }
 
-function explainAllGaps(model: Model, breaks: readonly EpochInterval[], gapCount: number): boolean {
+function explainAllGaps(model: Model, breaks: readonly Period[], gapCount: number): boolean {
   // A break leaves at most one gap in each direction of a connection.
   const maxGapCount = 2 * sumOf(breaks, (period) => countOpenConnections(model, period));
   return gapCount <= maxGapCount && gapPeriods(model).every((gap) => breaks.some((period) => overlaps(gap, period)));
 }
 
-function separateFiles(periods: readonly EpochInterval[], gaps: readonly Unread[]): Defect {
-  const distancesMillis = periods.map(([fromSeconds, toSeconds]) => (toSeconds - fromSeconds) * 1000);
+function separateFiles(periods: readonly Period[], gaps: readonly Unread[]): Defect {
+  const distancesMillis = periods.map(({ from, to }) => (to - from) * 1000);
   const distance = rangeMessage(distancesMillis, say.duration);
   const gapCount = totalOf(gaps).count;
   return {

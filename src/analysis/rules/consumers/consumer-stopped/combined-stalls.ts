@@ -1,9 +1,10 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
 import { groupBy, groupByFields, maxBy, maxOf } from '../../../../base/collections.ts';
+import { lengthOf, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import { lengthOf, type SecondsSpan, workedOnBacklog } from '../../../inference/consumers/commit-rhythm.ts';
+import { workedOnBacklog } from '../../../inference/consumers/commit-rhythm.ts';
 import { MIN_RECORDS } from '../../../inference/consumers/consumers.ts';
 import type { Model } from '../../../model/model.ts';
 import { peakLagOf } from './peak-lag.ts';
@@ -17,7 +18,7 @@ export interface CommitStall extends ProvenStall {
   /** The stalls of the single partitions, from the first to the last of `waits`. */
   readonly parts: readonly ProvenStall[];
   /** How long records waited in each of the partitions. */
-  readonly waits: readonly SecondsSpan[];
+  readonly waits: readonly Period[];
   /** For a stall that is over, the number of other stalls in the same partition that are over too. Otherwise 0. */
   readonly otherStalls: number;
 }
@@ -49,6 +50,6 @@ function combine(stalls: NonEmpty<ProvenStall>): CommitStall {
   };
 }
 
-export function longestWaitOf(stalls: NonEmpty<CommitStall>): SecondsSpan {
-  return maxBy<SecondsSpan>([stalls[0], ...stalls.flatMap(({ waits }) => waits)], lengthOf);
+export function longestWaitOf(stalls: NonEmpty<CommitStall>): Period {
+  return maxBy<Period>([stalls[0], ...stalls.flatMap(({ waits }) => waits)], lengthOf);
 }

@@ -1,6 +1,6 @@
 import { groupByFields } from '../../../../base/collections.ts';
+import { lengthOf } from '../../../../base/period.ts';
 import type { Rule } from '../../../findings/rule.ts';
-import { lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
 import { fetchObstacles } from '../../../inference/consumers/fetch-obstacles.ts';
 import type { CommitStall } from './combined-stalls.ts';
 import { combinedStalls } from './combined-stalls.ts';

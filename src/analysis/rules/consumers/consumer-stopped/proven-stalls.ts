@@ -1,9 +1,10 @@
 import { groupBy, type NonEmpty } from '../../../../base/collections.ts';
+import { lengthOf, middleOf, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { memberships, membersOf } from '../../../entities/groups/memberships.ts';
 import type { Topic } from '../../../entities/topics/topics.ts';
 import { wouldShowAllMembers, wouldShowRequests } from '../../../inference/consumers/commit-coverage.ts';
-import { lengthOf, MIN_INTERVALS, middleOf, movedAt, type SecondsSpan } from '../../../inference/consumers/commit-rhythm.ts';
+import { MIN_INTERVALS, movedAt } from '../../../inference/consumers/commit-rhythm.ts';
 import { hasLogGrownAtBroker, MAX_UNSEEN_MARKERS, ownerOf, RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
 import { hiddenGapStart } from '../../../inference/consumers/lag/committer-visibility.ts';
@@ -104,7 +105,7 @@ function partUntil(stall: ProvenStall, to: number): ProvenStall | null {
   return part.downtime !== null || isUnusuallyLong(part, stall.usualWait) ? part : null;
 }
 
-function downtimeUntil({ downtime }: Stall, to: number): SecondsSpan | null {
+function downtimeUntil({ downtime }: Stall, to: number): Period | null {
   if (downtime === null || to - downtime.from < MIN_STALL_SECONDS) return null;
   return { from: downtime.from, to: Math.min(downtime.to, to) };
 }

@@ -1,7 +1,7 @@
+import { lengthOf } from '../../../../base/period.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { DoubtFields } from '../../../findings/rule.ts';
-import { lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
 import { pollSecondsOf, RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { isConnectTask } from '../../../inference/consumers/frameworks.ts';
 import { abandonedFetchOf, clientOfStall } from '../../../inference/consumers/stalls/abandoned-fetches.ts';

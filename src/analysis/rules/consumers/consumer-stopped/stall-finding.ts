@@ -1,11 +1,12 @@
 import { type NonEmpty, unique } from '../../../../base/collections.ts';
+import { lengthOf } from '../../../../base/period.ts';
 import type { Instant } from '../../../../contract/time.ts';
 import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Harm } from '../../../findings/harm.ts';
 import { type Finding, lastRequestAt, resourceFields } from '../../../findings/rule.ts';
-import { lengthOf, movedAt } from '../../../inference/consumers/commit-rhythm.ts';
+import { movedAt } from '../../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { positionsOfGroup } from '../../../inference/consumers/partition-consumers.ts';
 import { abandonedFetchOf } from '../../../inference/consumers/stalls/abandoned-fetches.ts';

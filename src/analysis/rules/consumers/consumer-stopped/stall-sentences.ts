@@ -1,9 +1,10 @@
 import { groupBy, type NonEmpty } from '../../../../base/collections.ts';
+import { lengthOf } from '../../../../base/period.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { membersOf } from '../../../entities/groups/memberships.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
-import { fixedDelay, isMuchShorter, lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
+import { fixedDelay, isMuchShorter } from '../../../inference/consumers/commit-rhythm.ts';
 import type { AbandonedFetch } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';

@@ -1,9 +1,9 @@
 import { type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
+import { lengthOf } from '../../../../base/period.ts';
 import { commitApis } from '../../../../protocol/schema/api-keys.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type DoubtFields, type Finding, findingFromRequests } from '../../../findings/rule.ts';
-import { lengthOf } from '../../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import type { CommitBlock } from '../../../inference/consumers/stalls/partition-block.ts';
 import { instantAt } from '../../../model/statistics/series.ts';

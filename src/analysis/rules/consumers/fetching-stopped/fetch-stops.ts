@@ -1,11 +1,12 @@
 import { groupBy } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import { FETCH } from '../../../../protocol/schema/api-keys.ts';
 import { isAfter } from '../../../../request/instants.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import type { FetchPosition } from '../../../entities/consumers/positions.ts';
 import { memberships } from '../../../entities/groups/memberships.ts';
 import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
-import { MIN_INTERVALS, type SecondsSpan, STALL_FACTOR } from '../../../inference/consumers/commit-rhythm.ts';
+import { MIN_INTERVALS, STALL_FACTOR } from '../../../inference/consumers/commit-rhythm.ts';
 import { hasLogGrownAtBroker, lastRecordsTime, RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { committedOffsetsOfConsumer, startsIn } from '../../../inference/consumers/partition-consumers.ts';
 import { waitingSince } from '../../../inference/consumers/stalls/waiting-records.ts';
@@ -18,7 +19,7 @@ import { secondsAt } from '../../../model/statistics/series.ts';
 // Finds out from a `FetchPosition`, which describes how one connection read one partition, whether the consumer stopped fetching.
 
 /** The time, in seconds since 1970, in which records arrived in a partition and a connection did not fetch them. */
-export interface FetchStop extends SecondsSpan {
+export interface FetchStop extends Period {
   readonly position: FetchPosition;
   readonly records: number;
 }
@@ -56,7 +57,7 @@ export function lastResponseWithRecords({ fetchLag }: FetchPosition) {
 }
 
 /** The time in which unread records were waiting and the connection was open; null unless it is unusually long. */
-function longUnreadSpan(model: Model, position: FetchPosition, logEnd: Gauge): SecondsSpan | null {
+function longUnreadSpan(model: Model, position: FetchPosition, logEnd: Gauge): Period | null {
   const lastRecordsAt = lastRecordsTime(position);
   const logEndSeenAt = secondsAt(logEnd.lastSeenAt);
   const minSeconds = minStopSeconds(position);

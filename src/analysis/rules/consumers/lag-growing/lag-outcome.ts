@@ -1,9 +1,9 @@
 // Decides what became of a lag after it had grown. The group's state decides wherever it is known, so that the finding agrees with it.
 
 import { getOrCreate, sumOf } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { Topic } from '../../../entities/topics/topics.ts';
-import type { SecondsSpan } from '../../../inference/consumers/commit-rhythm.ts';
 import { GroupPartitions } from '../../../inference/consumers/group-partitions.ts';
 import { type LagGrowth, LEVEL_SECONDS } from '../../../inference/consumers/lag/lag-growth.ts';
 import type { TopicLag } from '../../../inference/consumers/lag/topic-lag.ts';
@@ -35,7 +35,7 @@ export function isGrowthMostlyGone({ from, peak, latest }: LagGrowth): boolean {
   return latest.value < (from.value + peak.value) / 2;
 }
 
-function wholeCapture({ capture }: Model): SecondsSpan {
+function wholeCapture({ capture }: Model): Period {
   return { from: secondsAt(capture.start), to: secondsAt(capture.end) };
 }
 
