@@ -43,8 +43,8 @@ export interface ResourceMembers {
 }
 
 /**
- * Percentiles in milliseconds, with microsecond resolution. They are at most 0.1 % too high, and the maximum is exact. Null if nothing
- * could be measured.
+ * Percentiles in milliseconds, with microsecond resolution. Of n sorted times, the p95 is the one whose rank is nearest to 0.95 n. They
+ * are at most 0.1 % too high, unless a row's member says otherwise, and the maximum is exact. Null if nothing could be measured.
  */
 export interface Percentiles {
   readonly p50: number;

@@ -1,3 +1,5 @@
+import { rankOf } from '../model/statistics/percentiles.ts';
+
 const BUCKETS_PER_DOUBLING = 8;
 /** Durations below this share one bucket, so that durations of up to a year need fewer than 400 buckets. */
 const SHORTEST_MILLIS = 0.01;
@@ -56,7 +58,7 @@ export class Median {
     for (let position = 0; position < data.length; position += BUCKET_SIZE) {
       const count = data[position + COUNT] as number;
       cumulativeCount += count;
-      if (cumulativeCount >= this.count / 2) return (data[position + SUM] as number) / count;
+      if (cumulativeCount >= rankOf(0.5, this.count)) return (data[position + SUM] as number) / count;
     }
     return Number.NaN;
   }

@@ -1,6 +1,7 @@
 import { sumOf } from '../../../base/collections.ts';
 import type { Replies } from '../../../pipeline/tcp/connection-facts.ts';
 import type { CapturedConnection } from '../../entities/connections/connections.ts';
+import { medianOf } from '../../model/statistics/percentiles.ts';
 import { MIN_RESPONSES } from '../brokers/outages/silent-servers.ts';
 
 /** This many reply times are enough for a median. It is a prime, so that the draws don't hit the same reply of each connection. */
@@ -33,6 +34,5 @@ export function medianMillis(repliesByConnection: readonly Replies[]): number {
     replyIndex -= count;
   }
 
-  const sortedMillis = new Float64Array(drawnMillis).sort();
-  return sortedMillis[Math.floor((sortedMillis.length - 1) / 2)] as number;
+  return medianOf(drawnMillis);
 }

@@ -2,6 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import { EARLY_MILLIS } from '../../../request/timings.ts';
 import type { Broker } from '../../entities/brokers/brokers.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import { medianOf } from '../../model/statistics/percentiles.ts';
 import type { ResponseWait } from '../brokers/waits.ts';
 import { IntervalIndex, interval } from '../statistics/intervals.ts';
 import { isLeader, type SlowFollowerPeriod, slowFollowers } from './slow-followers.ts';
@@ -26,7 +27,7 @@ export function waitsByFollower(model: Model, waits: readonly ResponseWait[]) {
 
 function isDelayTooShortToExplain({ delayMillis }: SlowFollowerPeriod, waits: readonly ResponseWait[]): boolean {
   const millisPerWrite = CONFIRMATIONS_PER_WRITE * delayMillis;
-  return millisPerWrite < MIN_EXPLAINED_SHARE * medianMillis(waits);
+  return millisPerWrite < MIN_EXPLAINED_SHARE * medianOf(waits.map(({ overdueMillis }) => overdueMillis));
 }
 
 /** Each period is extended backwards, because a write may wait before the first sign of the slow follower. */
@@ -38,9 +39,4 @@ function slowFollowerDuring(model: Model, { needsIsr, request, until }: Response
   if (!needsIsr) return undefined;
   const followsThisServer = (period: SlowFollowerPeriod) => isLeader(period, request.server);
   return slowFollowersByTime(model).findLast(interval(request.sentAt, until), followsThisServer);
-}
-
-function medianMillis(waits: readonly ResponseWait[]): number {
-  const durations = waits.map(({ overdueMillis }) => overdueMillis).sort((one, other) => one - other);
-  return durations[Math.floor(durations.length / 2)] ?? 0;
 }

@@ -3,6 +3,7 @@ import type { Period } from '../../../../base/period.ts';
 import { OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
+import { medianOf } from '../../../model/statistics/percentiles.ts';
 import { type Framework, frameworkOf } from '../frameworks.ts';
 import type { Consumer } from '../stalls/consumer.ts';
 import { fetchActivityOf, hasFetchedLate, isMemberFetching, stoppedFetchingAt } from '../stalls/fetch-activity.ts';
@@ -37,14 +38,14 @@ export interface AssumedInterval {
 export function paceOf(model: Model, consumer: Consumer, span: Period): Pace {
   const { member, offsets } = consumer;
   const lastChangeAt = maxOf(offsets, ({ committed }) => changedAt(committed) ?? 0);
-  const intervals = intervalsBetween(commitTimesFrom(offsets, span.from)).sort((one, other) => one - other);
+  const intervals = intervalsBetween(commitTimesFrom(offsets, span.from));
   const isFetching = member !== null && isMemberFetching(model, member, span);
   return {
     member,
     isFetching,
     pausesFetching: pausesFetching(model, consumer, span),
     advancedAt: lastChangeAt > 0 ? lastChangeAt : null,
-    medianIntervalSeconds: intervals[Math.floor((intervals.length - 1) / 2)] ?? 0,
+    medianIntervalSeconds: intervals.length === 0 ? 0 : medianOf(intervals),
     assumedInterval: isFetching && intervals.length === 0 ? assumedIntervalOf(consumer, span) : null,
   };
 }
