@@ -31,7 +31,7 @@ import { transactions } from './producers/transactions.ts';
 import { confirmations } from './replication/confirmations.ts';
 import { partitionStates } from './replication/metadata.ts';
 import { metadataLog } from './replication/metadata-log.ts';
-import { followerFetches, replication } from './replication/replication.ts';
+import { brokerClients, followerFetches, replication } from './replication/replication.ts';
 import { errors } from './requests/errors.ts';
 import { requests } from './requests/requests.ts';
 
@@ -39,6 +39,7 @@ import { requests } from './requests/requests.ts';
 export const handlersWith = (describeConfigsHandler: Handler): readonly Handler[] => [
   // In the order in which they see an exchange.
   partitionStates,
+  brokerClients,
   replication,
   followerFetches,
   confirmations,

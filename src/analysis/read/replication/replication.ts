@@ -26,7 +26,6 @@ export const replication: Handler = {
 
     const nodeId = followerOf(exchange);
     if (nodeId === null) return;
-    request.client.nodeId = nodeId;
     if (decoded.isOfMetadataLog) {
       model.servers.ensure(request.server).isController = true;
       return;
@@ -35,9 +34,6 @@ export const replication: Handler = {
     inferNodeId(request, responseOutline, model);
     recordServedPartitions(request, responseOutline, 'follower', model);
   },
-
-  AddPartitionsToTxn: identifyBroker,
-  WriteTxnMarkers: identifyBroker,
 
   // A broker announces a 'shutdown' until the controller confirms that its leaderships have been 'handed-over' to other brokers.
   BrokerHeartbeat({ request, requestBody, responseBody }, model) {
@@ -89,10 +85,11 @@ export const replication: Handler = {
   },
 };
 
-/** Marks the clients that are part of a broker, for a pass that doesn't need all of {@link replication}. */
+/** Marks the clients that are part of a broker. */
 export const brokerClients: Handler = {
   Fetch(exchange) {
-    exchange.request.client.nodeId ??= followerOf(exchange);
+    const nodeId = followerOf(exchange);
+    if (nodeId !== null) exchange.request.client.nodeId = nodeId;
   },
   AddPartitionsToTxn: identifyBroker,
   WriteTxnMarkers: identifyBroker,

@@ -32,6 +32,8 @@ import { hasCommitsWithoutLogEnd, hasUnwatchedBacklog, mayHaveHungMember, possib
 import { type Obstacle, obstacleOf } from './obstacles.ts';
 import { hasLateRecord, hasNewCommit, NORMAL_WAIT_SECONDS, type PartitionProgress } from './partitions.ts';
 import { type Advance, groupAdvance, isOutpaced } from './rates.ts';
+import { topicsFallingBehind } from './share-progress.ts';
+import type { Topic } from '../../../entities/topics/topics.ts';
 import { type Trend, trendOf } from './trends.ts';
 
 /** Only the end of a long capture says how a group is doing now. This is three times the default `max.poll.interval.ms`. */
@@ -56,6 +58,8 @@ export type ProgressResult = Verdict & {
   readonly isPartial: boolean;
   /** A healthy state rests on the default commit interval of this framework, which a client id suggests. */
   readonly assumedFramework: Framework | null;
+  /** The topics in which a share group falls behind; empty for a consumer group. */
+  readonly shareTopicsBehind: readonly Topic[];
 };
 
 const NOT_MEASURED = {
@@ -66,19 +70,20 @@ const NOT_MEASURED = {
   topicCount: 0,
   isPartial: false,
   assumedFramework: null,
+  shareTopicsBehind: [],
 } as const;
 
 /** The progress of all groups in one time window. */
 export class GroupProgress {
   readonly #model: Model;
-  readonly #span: Period | null;
+  readonly #window: Period | null;
   readonly #partitions: GroupPartitions;
   readonly #results = new Map<Group, ProgressResult>();
 
   /** `partitions` are as they were at the end of `window`, which is null if the capture has no timestamps. */
   constructor(model: Model, partitions: GroupPartitions, window: Period | null) {
     this.#model = model;
-    this.#span = window && { from: Math.max(window.from, window.to - RECENT_SECONDS), to: window.to };
+    this.#window = window;
     this.#partitions = partitions;
   }
 
@@ -88,14 +93,18 @@ export class GroupProgress {
 
   #evaluate(group: Group): ProgressResult {
     const model = this.#model;
-    if (this.#span === null || hasDroppedAtLimit(model, 'commits')) return { state: 'unknown', obstacle: 'incomplete', ...NOT_MEASURED };
+    const window = this.#window;
+    const shareTopicsBehind = window === null ? [] : topicsFallingBehind(model, group, window);
+    if (shareTopicsBehind.length > 0) return { state: 'falls-behind', ...NOT_MEASURED, shareTopicsBehind };
+    if (window === null || hasDroppedAtLimit(model, 'commits')) return { state: 'unknown', obstacle: 'incomplete', ...NOT_MEASURED };
     if (isShareGroup(model, group)) return { state: 'unknown', obstacle: 'share-group', ...NOT_MEASURED };
 
-    const evidence = evidenceOf(model, this.#partitions, group, this.#span);
+    const span = { from: Math.max(window.from, window.to - RECENT_SECONDS), to: window.to };
+    const evidence = evidenceOf(model, this.#partitions, group, span);
     const verdict = decide(model, evidence);
     const judgedCount = evidence.partitions.filter(({ status }) => status !== 'unknown').length;
     const { partitionCount, isPartitionCountKnown, topics } = evidence;
-    const counts = { partitionCount, isPartitionCountKnown, judgedCount, topicCount: topics.length };
+    const counts = { partitionCount, isPartitionCountKnown, judgedCount, topicCount: topics.length, shareTopicsBehind };
     const assumedFramework = assumedFrameworkOf(evidence, verdict.state);
     return { ...verdict, ...counts, isPartial: isPartial(model, evidence, verdict.state, judgedCount), assumedFramework };
   }

@@ -9,7 +9,7 @@
 //
 // All times are in seconds since 1970.
 
-import { getOrCreate, maxOf, sumOf } from '../../../../base/collections.ts';
+import { maxOf, sumOf } from '../../../../base/collections.ts';
 import type { Period } from '../../../../base/period.ts';
 import { isoTime } from '../../../../contract/time.ts';
 import { type LagMembers, type LagWithoutCommit, type MeasuredLag, TIME_PARTS } from '../../../../contract/traffic-rows.ts';
@@ -30,7 +30,6 @@ import {
 import { knownLagSums } from '../../../inference/consumers/lag/lag-coverage.ts';
 import { maxLostCommit } from '../../../inference/consumers/lag/lost-commits.ts';
 import { GroupProgress, type ProgressResult } from '../../../inference/consumers/progress/progress.ts';
-import { topicsFallingBehind } from '../../../inference/consumers/progress/share-progress.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/statistics/series.ts';
 import type { Scope } from '../../../scope/scope.ts';
@@ -63,7 +62,6 @@ export class LagQuery {
   #trend: LagTrend | null = null;
   readonly #partitions: GroupPartitions;
   readonly #progress: GroupProgress;
-  readonly #shareTopicsBehind = new Map<Group, readonly Topic[]>();
 
   constructor({ model, span: { start, end }, filteredCounts }: Scope) {
     this.#model = model;
@@ -86,15 +84,7 @@ export class LagQuery {
 
   /** Whether a group keeps up, in all its topics. */
   progressOf(group: Group): ProgressResult {
-    const progress = this.#progress.of(group);
-    return this.#topicsBehindOfShareGroup(group).length > 0 ? { ...progress, state: 'falls-behind' } : progress;
-  }
-
-  /** Empty for a consumer group. */
-  #topicsBehindOfShareGroup(group: Group): readonly Topic[] {
-    const window = this.#window;
-    if (window === null) return [];
-    return getOrCreate(this.#shareTopicsBehind, group, () => topicsFallingBehind(this.#model, group, window));
+    return this.#progress.of(group);
   }
 
   /** Whether a group falls behind or makes no progress. With a `topic`, the group must also still subscribe to it. */

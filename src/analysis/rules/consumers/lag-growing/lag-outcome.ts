@@ -1,15 +1,11 @@
 // Decides what became of a lag after it had grown. The group's state decides wherever it is known, so that the finding agrees with it.
 
-import { getOrCreate, sumOf } from '../../../../base/collections.ts';
-import type { Period } from '../../../../base/period.ts';
-import type { Group } from '../../../entities/groups/groups.ts';
-import type { Topic } from '../../../entities/topics/topics.ts';
+import { sumOf } from '../../../../base/collections.ts';
 import { GroupPartitions } from '../../../inference/consumers/group-partitions.ts';
 import { type LagGrowth, LEVEL_SECONDS } from '../../../inference/consumers/lag/lag-growth.ts';
 import type { TopicLag } from '../../../inference/consumers/lag/topic-lag.ts';
 import { GroupProgress } from '../../../inference/consumers/progress/progress.ts';
 import { advanceIn } from '../../../inference/consumers/progress/rates.ts';
-import { topicsFallingBehind } from '../../../inference/consumers/progress/share-progress.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
 
@@ -35,25 +31,16 @@ export function isGrowthMostlyGone({ from, peak, latest }: LagGrowth): boolean {
   return latest.value < (from.value + peak.value) / 2;
 }
 
-function wholeCapture({ capture }: Model): Period {
-  return { from: secondsAt(capture.start), to: secondsAt(capture.end) };
-}
-
 const progressAtEnd = memoized((model) => {
-  const span = wholeCapture(model);
+  const span = { from: secondsAt(model.capture.start), to: secondsAt(model.capture.end) };
   return new GroupProgress(model, new GroupPartitions(model, model, span.to), span);
 });
 
-const shareTopicsBehindAtEnd = memoized(() => new Map<Group, readonly Topic[]>());
-
 function directionOf(model: Model, { group, topic, isOfShareGroup }: TopicLag, { peak, latest }: LagGrowth): Direction {
   if (group === null) return 'unknown';
-  if (isOfShareGroup) {
-    const topics = getOrCreate(shareTopicsBehindAtEnd(model), group, () => topicsFallingBehind(model, group, wholeCapture(model)));
-    return topics.includes(topic) ? 'falls-behind' : 'unknown';
-  }
 
-  const { state, advance } = progressAtEnd(model).of(group);
+  const { state, advance, shareTopicsBehind } = progressAtEnd(model).of(group);
+  if (isOfShareGroup) return shareTopicsBehind.includes(topic) ? 'falls-behind' : 'unknown';
   if (state === 'keeps-up' || state === 'idle') return 'keeps-up';
   // The measurements end early if the topic was replaced, or the group no longer reads it.
   if (advance === null || latest.time <= advance.from) return 'unknown';
