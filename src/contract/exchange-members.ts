@@ -3,8 +3,7 @@ import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import { type Exchange, type Frame, principalOf, type Waited } from '../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import type { Forwarded } from '../protocol/decode/forwarded.ts';
-import { apiNames } from '../protocol/schema/api-keys.ts';
-import { codeName } from '../protocol/schema/enums.ts';
+import { apiNameOf } from '../protocol/schema/enums.ts';
 import { addressOf } from './address.ts';
 import { captureName } from './capture-name.ts';
 import { exchangeId } from './exchange-id.ts';
@@ -51,7 +50,7 @@ export function recordHead(
     duplicateOf: connection.duplicateOf?.stream,
     tls: connection.tls,
     apiKey: exchange.apiKey,
-    apiName: codeName(apiNames, exchange.apiKey),
+    apiName: apiNameOf(exchange.apiKey),
     apiVersion: exchange.apiVersion,
     correlationId: exchange.correlationId,
     clientId: exchange.clientId && utf8Text(exchange.clientId),
@@ -86,7 +85,7 @@ export function forwardedHead(forwarded: Forwarded): Omit<ForwardedRecord, 'requ
   const { apiKey, apiVersion, correlationId, clientId, principal, clientAddress } = forwarded;
   return {
     apiKey,
-    apiName: codeName(apiNames, apiKey),
+    apiName: apiNameOf(apiKey),
     apiVersion,
     correlationId,
     clientId: clientId && utf8Text(clientId),
@@ -104,7 +103,7 @@ export function latencyMillis({ request, response }: Exchange): number | null {
 }
 
 function waitedRecord({ nanos, behind, mutedNanos }: Waited): WaitedRecord {
-  return { ms: nanos / 1e6, behind: codeName(apiNames, behind), ...(mutedNanos === 0 ? {} : { mutedMs: mutedNanos / 1e6 }) };
+  return { ms: nanos / 1e6, behind: apiNameOf(behind), ...(mutedNanos === 0 ? {} : { mutedMs: mutedNanos / 1e6 }) };
 }
 
 function frameRecord(frame: Frame, message: Decoded | null, recordCapture: string, captures: readonly string[]): FrameRecord {

@@ -1,8 +1,7 @@
 import { utf8Text } from '../base/wire/text.ts';
 import type { PastedFrame } from '../paste/pasted-frame.ts';
 import type { StructValue } from '../protocol/decode/values.ts';
-import { apiNames } from '../protocol/schema/api-keys.ts';
-import { codeName } from '../protocol/schema/enums.ts';
+import { apiNameOf } from '../protocol/schema/enums.ts';
 import { recordTail } from './exchange-members.ts';
 import type { ErrorRecord, ForwardedRecord, UnknownTagRecord } from './records.ts';
 import type { Count, Integer } from './scalars.ts';
@@ -45,7 +44,7 @@ export function frameHead(frame: PastedFrame): Omit<FrameLine, 'body' | 'forward
     type: 'frame',
     side,
     apiKey,
-    apiName: codeName(apiNames, apiKey),
+    apiName: apiNameOf(apiKey),
     apiVersion,
     ...(fittingVersions && { fittingVersions }),
     correlationId,

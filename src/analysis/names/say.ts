@@ -2,8 +2,7 @@ import { groupBy, isNonEmpty, type NonEmpty, unique } from '../../base/collectio
 import { hostOf } from '../../base/text/endpoint.ts';
 import * as quantities from '../../base/text/quantities.ts';
 import type { ValueKind } from '../../contract/value-kind.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf, codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import type { Client } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
@@ -52,7 +51,7 @@ function safeName(name: string): string {
 
 /** An address without its port. */
 export const host = (address: string) => typed('host', hostOf(address), hostOf(address));
-export const api = (apiKey: number) => literal(codeName(apiNames, apiKey));
+export const api = (apiKey: number) => literal(apiNameOf(apiKey));
 export const error = (code: number) => term('error', codeName(errorNames, code));
 export const configKey = (key: string) => term('config', key);
 /** A bare node id. */

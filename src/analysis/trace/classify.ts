@@ -1,8 +1,7 @@
 import { latencyMillis } from '../../contract/exchange-members.ts';
 import { LATE_MILLIS, serverDelayMillis } from '../../contract/exchange-timing.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import { firstError } from '../../protocol/decode/first-error.ts';
-import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
+import { firstErrorCode } from '../../protocol/decode/first-error.ts';
 import type { Describer } from '../../wording/exchanges/describer.ts';
 import { type ExchangePhrases, phraseText } from '../../wording/exchanges/description.ts';
 import type { Transfer } from '../../wording/exchanges/transfer.ts';
@@ -21,7 +20,8 @@ export function entryOf(decoded: DecodedExchange, describer: Describer, clientKe
   const { apiKey, connection, request, response, responseState } = exchange;
   // `reason` says why an exchange is incomplete, such as a gap in the capture or a closed connection.
   const isComplete = decoded.reason === null;
-  const errorCode = firstErrorCode(decoded);
+  const body = decoded.forwarded?.response ?? decoded.response;
+  const errorCode = (body && firstErrorCode(body)) ?? 0;
 
   // Most exchanges are successful transfers. To save time, they are not described one by one, but only once for their whole step.
   const transfer = describer.transfer(decoded, clientKey);
@@ -57,16 +57,6 @@ export function entryOf(decoded: DecodedExchange, describer: Describer, clientKe
     description,
     connectionEvent: null,
   };
-}
-
-/** 0 if there is no response, or no error in it. For an Envelope, it is the error of the response inside. */
-function firstErrorCode({ forwarded, response }: DecodedExchange): number {
-  const body = forwarded?.response ?? response;
-  if (body === null) return 0;
-
-  const errorField = firstError(body);
-  // The decoder stores the code of an error field in the field's `aux` word.
-  return errorField === NO_ENTRY ? 0 : auxAt(body, errorField);
 }
 
 /** The part of the key for how an exchange ended. */

@@ -2,8 +2,7 @@ import { durationText } from '../../base/text/quantities.ts';
 import { LATE_MILLIS } from '../../contract/exchange-timing.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Closing, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { elapsed, isAfter, isBefore } from '../../request/instants.ts';
 import { joined, shortList } from '../../wording/exchanges/words.ts';
 import type { LifeCycle } from '../model/clients/life-cycle.ts';
@@ -91,12 +90,12 @@ interface CloseMoment {
 
 function idleMoment({ lastFinished, followsGap }: ConnectionHistory): CloseMoment {
   if (lastFinished === null || followsGap) return { note: 'after unread data' };
-  return { note: `after ${codeName(apiNames, lastFinished.apiKey)}` };
+  return { note: `after ${apiNameOf(lastFinished.apiKey)}` };
 }
 
 function inFlightMoment({ request, waitedMillis, hasPartialResponse }: InFlight, closedBy: Closing['by']): CloseMoment {
   // Show the version, because a broker closes the connection when it gets a request version that it doesn't support.
-  const api = joined(' ', codeName(apiNames, request.apiKey), closedBy === 'server' && `v${request.apiVersion}`);
+  const api = joined(' ', apiNameOf(request.apiKey), closedBy === 'server' && `v${request.apiVersion}`);
 
   const wasClosedBeforeRequest = waitedMillis < 0;
   if (wasClosedBeforeRequest) return { note: hasPartialResponse ? `before the response to ${api}` : `before ${api}` };

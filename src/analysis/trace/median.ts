@@ -1,4 +1,4 @@
-import { rankOf } from '../model/statistics/percentiles.ts';
+import { percentileRank } from '../model/statistics/percentiles.ts';
 
 const BUCKETS_PER_DOUBLING = 8;
 /** Durations below this share one bucket, so that durations of up to a year need fewer than 400 buckets. */
@@ -58,7 +58,7 @@ export class Median {
     for (let position = 0; position < data.length; position += BUCKET_SIZE) {
       const count = data[position + COUNT] as number;
       cumulativeCount += count;
-      if (cumulativeCount >= rankOf(0.5, this.count)) return (data[position + SUM] as number) / count;
+      if (cumulativeCount >= percentileRank(0.5, this.count)) return (data[position + SUM] as number) / count;
     }
     return Number.NaN;
   }

@@ -3,8 +3,8 @@ import { hostOf } from '../../base/text/endpoint.ts';
 import { durationText } from '../../base/text/quantities.ts';
 import type { StepRow, TableStep } from '../../contract/step-row.ts';
 import { isoEndTime, isoTime, millisBetween } from '../../contract/time.ts';
-import { apiKeysOf, apiNames } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
+import { apiNameOf, codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { compareTimes, elapsed, type PacketNames } from '../../request/instants.ts';
 import { literal, withMessages } from '../../wording/message.ts';
@@ -116,7 +116,7 @@ function rowOf(context: TraceContext, { host, id: clientId }: ClientSteps['clien
     ...(host !== hostOf(client) && { clientHost: host }),
     server,
     brokers: unique([...servers], (address) => brokerLabel(context.model, address)),
-    apiName: apiKey === null ? null : codeName(apiNames, apiKey),
+    apiName: apiKey === null ? null : apiNameOf(apiKey),
     errorName: errorCode === 0 ? null : codeName(errorNames, errorCode),
     maxLatencyMs: step.maxLatencyMillis,
     ...(entry.connectionEvent?.isStall && { isStall: true }),

@@ -1,7 +1,7 @@
 import { groupByFields } from '../../base/collections.ts';
 import { countText, durationText, pluralize } from '../../base/text/quantities.ts';
-import { apiKeysOf, apiNames } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { elapsed } from '../../request/instants.ts';
 import { type ExchangePhrases, phraseText } from '../../wording/exchanges/description.ts';
 import type { Transfer } from '../../wording/exchanges/transfer.ts';
@@ -57,7 +57,7 @@ function mainText(step: TraceStep, { hasForeignResets, departed, lacksOffsetAgai
     return clauses(eventText, departed && departureText(departed));
   }
 
-  const api = entry.description?.api ?? codeName(apiNames, entry.apiKey ?? UNKNOWN_API_KEY);
+  const api = entry.description?.api ?? apiNameOf(entry.apiKey ?? UNKNOWN_API_KEY);
   const content = entry.transfer === null ? requestsText(step, lacksOffsetAgain) : transferText(step, entry.transfer);
   return count > 1 ? `${api} ×${countText(count)} ${content}` : `${api} ${content}`;
 }

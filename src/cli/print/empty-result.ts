@@ -10,7 +10,7 @@ import { commandText } from '../../output/shell.ts';
 import { wrapText } from '../../output/wrap.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { inReadPart, oneWayAdvice, statusOptions, unreadTexts } from '../../wording/unread.ts';
 import { NOTE_PREFIX } from '../run/reporter.ts';
 import type { Run, RunPass } from '../run/run.ts';
@@ -68,7 +68,7 @@ export async function explainEmptyResult(run: Run, filter: Filter | null, apis: 
 
   const requestedKeys = apis ?? new Set([DESCRIBE_CONFIGS]);
   const empty: EmptyResult = {
-    requestedApis: requestedKeys === 'all' ? 'exchange' : alternativesText(Array.from(requestedKeys, apiName)),
+    requestedApis: requestedKeys === 'all' ? 'exchange' : alternativesText(Array.from(requestedKeys, apiNameOf)),
     otherApis: requestedKeys === 'all' ? [] : [...totals.apis].filter((key) => !requestedKeys.has(key) && apiNames.has(key)),
     hasKafka: totals.connections.kafka > 0,
     oneWayNotes: oneWayNote(run),
@@ -133,7 +133,7 @@ function malformedSuggestion(counts: CountsByApi): Suggestion[] {
 
   const verb = sumOfCounts(counts) === 1 ? 'is' : 'are';
   const hint = `${totalText(counts, 'exchange')} ${verb} malformed${breakdownText(counts)}. To see why:`;
-  return [{ hints: [hint], commands: [statusOptions(Array.from(counts.keys(), apiName), 'malformed')] }];
+  return [{ hints: [hint], commands: [statusOptions(Array.from(counts.keys(), apiNameOf), 'malformed')] }];
 }
 
 function unansweredSuggestion(counts: CountsByApi): Suggestion[] {
@@ -141,7 +141,7 @@ function unansweredSuggestion(counts: CountsByApi): Suggestion[] {
 
   const hint = `${totalText(counts, 'request')} got no response${breakdownText(counts)}. Try:`;
   // An exchange whose request is malformed or cut off is partial, with or without a response.
-  return [{ hints: [hint], commands: [['-f', 'line', ...statusOptions(Array.from(counts.keys(), apiName), 'unanswered,partial')]] }];
+  return [{ hints: [hint], commands: [['-f', 'line', ...statusOptions(Array.from(counts.keys(), apiNameOf), 'unanswered,partial')]] }];
 }
 
 function withRefusals(explanation: Explanation, refusals: string | null): Explanation {
@@ -204,7 +204,7 @@ function commandOf(words: readonly string[], filter: Filter | null, run: Run): s
 /** `915 requests`, or `3 Metadata requests` if all have one API. */
 function totalText(counts: CountsByApi, noun: string): string {
   const [onlyApi] = counts.size === 1 ? counts.keys() : [];
-  return pluralize(sumOfCounts(counts), onlyApi === undefined ? noun : `${apiName(onlyApi)} ${noun}`);
+  return pluralize(sumOfCounts(counts), onlyApi === undefined ? noun : `${apiNameOf(onlyApi)} ${noun}`);
 }
 
 /** `: 900 Fetch, 12 Produce and 3 Metadata`. The rarest of many APIs are added up. Empty for one API, which {@link totalText} names. */
@@ -220,7 +220,7 @@ function breakdownText(counts: CountsByApi): string {
 }
 
 function countPhrases(counts: CountsByApi): string[] {
-  return largestFirst(counts).map(([key, count]) => nonBreaking(`${countText(count)} ${apiName(key)}`));
+  return largestFirst(counts).map(([key, count]) => nonBreaking(`${countText(count)} ${apiNameOf(key)}`));
 }
 
 function largestFirst(counts: CountsByApi): [apiKey: number, count: number][] {
@@ -232,9 +232,5 @@ function sumOfCounts(counts: CountsByApi): number {
 }
 
 function apiList(apiKeys: readonly number[]): string {
-  return apiKeys.map(apiName).sort().join(', ');
-}
-
-function apiName(apiKey: number): string {
-  return codeName(apiNames, apiKey);
+  return apiKeys.map(apiNameOf).sort().join(', ');
 }

@@ -1,7 +1,6 @@
 import type { Scope } from '../../analysis/scope/scope.ts';
 import { hidesTraffic } from '../../contract/unread.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { inReadPart } from '../../wording/unread.ts';
 import type { Parsed } from '../arguments/command.ts';
 import type { describeOptions, diffOptions, summaryOptions, timelineOptions } from '../arguments/options.ts';
@@ -66,6 +65,6 @@ function doubtAbout(type: RowType, { model, filteredCounts }: Scope): string | n
   if (model.capture.record?.frames.requests === 0 && !NETWORK_TYPES.includes(type)) return 'no Kafka request could be read';
   const { oldBrokerMaximums } = filteredCounts.requests.requests;
   if (type !== 'belowKafka4' || oldBrokerMaximums.size === 0) return null;
-  const versions = Array.from(oldBrokerMaximums, ([apiKey, version]) => `${codeName(apiNames, apiKey)} v${version}`);
+  const versions = Array.from(oldBrokerMaximums, ([apiKey, version]) => `${apiNameOf(apiKey)} v${version}`);
   return `clients sent ${versions.join(', ')}, but their broker offers nothing newer`;
 }

@@ -1,9 +1,8 @@
 import { pluralize } from '../../base/text/quantities.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
-import { firstError } from '../../protocol/decode/first-error.ts';
+import { firstErrorCode } from '../../protocol/decode/first-error.ts';
 import { hasEncodingFault } from '../../protocol/decode/malformed.ts';
-import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
 import { DESCRIBE_CONFIGS, recordApis } from '../../protocol/schema/api-keys.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { ByteBuffer } from '../byte-buffer.ts';
@@ -151,6 +150,6 @@ function outcomeOf({ decoded, hasRecordFault }: TreeCandidate): string {
 
 function firstErrorName(response: Decoded | null): string | null {
   if (response === null) return null;
-  const entry = firstError(response);
-  return entry === NO_ENTRY ? null : (errorNames.get(auxAt(response, entry)) ?? 'unknown');
+  const code = firstErrorCode(response);
+  return code === null ? null : (errorNames.get(code) ?? 'unknown');
 }

@@ -5,8 +5,7 @@ import { exchangeTiming } from '../../contract/exchange-timing.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { isMalformed } from '../../protocol/decode/malformed.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import { encodingNotesOf } from '../../wording/encoding-notes.ts';
 import { statusText } from '../../wording/reasons.ts';
@@ -55,7 +54,7 @@ function faultText(message: Decoded | null): string {
 
 function titleText({ number, exchange, start }: DecodedExchange, latencyMs: number | null, { times = 'utc' }: ExchangeView): string {
   const time = readableTime(times, exchange.request.first, start) ?? 'time unknown';
-  const parts = [`#${number}`, time, `${codeName(apiNames, exchange.apiKey)} v${exchange.apiVersion}`];
+  const parts = [`#${number}`, time, `${apiNameOf(exchange.apiKey)} v${exchange.apiVersion}`];
   if (latencyMs !== null) parts.push(millisText(latencyMs));
   parts.push(`correlation ${exchange.correlationId}`);
   return parts.map(nonBreaking).join('  ');

@@ -3,8 +3,7 @@ import { pluralize, pluralizeRaw } from '../../base/text/quantities.ts';
 import type { KeyAndValue, RecordRow } from '../../contract/record-row.ts';
 import { type Instant, parseIsoTime } from '../../contract/time.ts';
 import { redactedText } from '../../protocol/decode/content.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { inReadPart } from '../../wording/unread.ts';
 import { recordAction } from '../line/record-line.ts';
 import { binaryContent } from '../record-content.ts';
@@ -171,7 +170,7 @@ function transferLine(transfer: RecordTransfer, controlType: string | null, star
   const parts = [
     `${client} ${nonBreaking(`at ${row.client}`)} ${nonBreaking(`${isWrite(transfer) ? 'to' : 'from'} ${row.server}`)}`,
     count > 1 && nonBreaking(pluralize(count, 'time')),
-    `${count > 1 ? 'first ' : ''}${nonBreaking(`${codeName(apiNames, apiKey)} in packet ${row.packet}`)}${row.capture === undefined ? '' : ` of ${row.capture}`}`,
+    `${count > 1 ? 'first ' : ''}${nonBreaking(`${apiNameOf(apiKey)} in packet ${row.packet}`)}${row.capture === undefined ? '' : ` of ${row.capture}`}`,
     time && nonBreaking(time),
   ];
   const participle = verb === 'wrote' ? 'written' : verb;

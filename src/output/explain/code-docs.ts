@@ -1,5 +1,5 @@
 import { apiNames } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf, codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { type ErrorFacts, errorFacts } from '../../protocol/schema/error-table.ts';
 import { requiredAcl } from '../../protocol/schema/required-acls.ts';
@@ -51,10 +51,10 @@ export function sectionsPage(title: string, sections: NonNullable<CodeDocs['more
 export function errorDocs(code: number): CodeDocs {
   const general = errorFacts(ANY_API, code);
   const apiKeys = [...apiNames.keys()];
-  const exceptions = byText(apiKeys.map((key) => [codeName(apiNames, key), exceptionText(errorFacts(key, code), general)]));
+  const exceptions = byText(apiKeys.map((key) => [apiNameOf(key), exceptionText(errorFacts(key, code), general)]));
   const acls = byText(
     apiKeys.flatMap((key) => {
-      const name = codeName(apiNames, key);
+      const name = apiNameOf(key);
       const usual = aclText(key, code);
       const special = (['follower', 'auto-create', 'operator'] as const).map(
         (when) => [`${name} (${when})`, aclText(key, code, when)] as const,

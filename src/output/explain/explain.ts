@@ -2,9 +2,8 @@ import { pluralizeRaw } from '../../base/text/quantities.ts';
 import { decodeFrame } from '../../protocol/decode/decode-frame.ts';
 import type { MessageContext } from '../../protocol/decode/message-context.ts';
 import { smallestInstance } from '../../protocol/encode/smallest-instance.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
 import type { MessageDefinition } from '../../protocol/schema/definition.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import type { MessagePlan } from '../../protocol/schema/plan.ts';
 import type { MessageSide, Schemas } from '../../protocol/schema/schemas.ts';
 import { hasVersion, parseVersions } from '../../protocol/schema/versions.ts';
@@ -53,7 +52,7 @@ export function explainPage(schemas: Schemas, options: ExplainOptions): string |
   const response = sampleOf(schemas, apiKey, version, 'response');
   if (request === null && response === null) return null;
   const lines = [
-    paint(theme.heading, codeName(apiNames, apiKey)),
+    paint(theme.heading, apiNameOf(apiKey)),
     ...wrapText(introduction(version, (request ?? response)?.plan.flexible ?? false), options.width ?? PROSE_COLUMNS),
     '',
     ...facts(apiKey, version, request, response),

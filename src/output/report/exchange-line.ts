@@ -4,8 +4,7 @@ import { latencyMillis } from '../../contract/exchange-members.ts';
 import { isoTime } from '../../contract/time.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { principalOf } from '../../pipeline/kafka/exchange.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { type ExchangePhrases, phraseText } from '../../wording/exchanges/description.ts';
 import { joined } from '../../wording/exchanges/words.ts';
 import type { ExchangeLine } from './report.ts';
@@ -17,8 +16,8 @@ export function exchangeLine(decoded: DecodedExchange, description: ExchangePhra
   const { exchange } = decoded;
   const { connection, clientId, request, response } = exchange;
   const principal = principalOf(connection, exchange.apiKey);
-  const api = codeName(apiNames, exchange.apiKey);
-  const forwarded = decoded.forwarded && codeName(apiNames, decoded.forwarded.apiKey);
+  const api = apiNameOf(exchange.apiKey);
+  const forwarded = decoded.forwarded && apiNameOf(decoded.forwarded.apiKey);
   return {
     id: exchangeId(exchange),
     api,

@@ -1,8 +1,7 @@
 import { maxBy } from '../../base/collections.ts';
 import { latencyMillis } from '../../contract/exchange-members.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import { firstError } from '../../protocol/decode/first-error.ts';
-import { auxAt, NO_ENTRY } from '../../protocol/decode/walk.ts';
+import { firstErrorCode } from '../../protocol/decode/first-error.ts';
 import { apiNames, DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 
@@ -68,8 +67,7 @@ export class Strata<Item> {
   }
 
   #stratumOf({ exchange, response, reason }: DecodedExchange): Stratum<Item> {
-    const entry = response === null ? NO_ENTRY : firstError(response);
-    const code = response === null || entry === NO_ENTRY ? 0 : auxAt(response, entry);
+    const code = (response && firstErrorCode(response)) ?? 0;
     // Unknown APIs and error codes share a stratum, which bounds the number of strata. Error codes begin at -1.
     const api = apiNames.has(exchange.apiKey) ? exchange.apiKey + 1 : 0;
     const outcome = reason === null && errorNames.has(code) ? code + 2 : 0;

@@ -4,8 +4,7 @@ import { isDefective } from '../../contract/exchange-status.ts';
 import type { DecodedExchange, SaslFacts } from '../../pipeline/kafka/decoded-exchange.ts';
 import { ANONYMOUS, type Exchange } from '../../pipeline/kafka/exchange.ts';
 import type { Forwarded } from '../../protocol/decode/forwarded.ts';
-import { apiNames } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { statusText } from '../../wording/reasons.ts';
 import { latencyText, waitText } from '../latency.ts';
 import { safeText } from '../safe-text.ts';
@@ -34,7 +33,7 @@ export function headlines(decoded: DecodedExchange, options: HeadlineOptions): s
   const parts = [
     timeText(times, exchange.request.first, start) ?? 'time unknown',
     `${safeText(connection.client)} → ${safeText(connection.server)}`,
-    `${codeName(apiNames, exchange.apiKey)} v${exchange.apiVersion}`,
+    `${apiNameOf(exchange.apiKey)} v${exchange.apiVersion}`,
     `correlation ${exchange.correlationId}`,
     `client ${clientId === null ? 'null' : clientIdText(clientId, full)}`,
   ];
@@ -73,7 +72,7 @@ export function forwardedHeadlines(forwarded: Forwarded, options: HeadlineOption
   const parts = [
     `forwarded for ${principal === null ? 'an unknown principal' : safeText(principal)}`,
     `from ${clientAddress === null ? 'an unknown address' : addressOf(clientAddress)}`,
-    `${codeName(apiNames, apiKey)} v${apiVersion}`,
+    `${apiNameOf(apiKey)} v${apiVersion}`,
     `correlation ${correlationId}`,
     `client ${clientId === null ? 'null' : clientIdText(clientId, options.full)}`,
   ];

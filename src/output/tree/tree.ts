@@ -10,7 +10,7 @@ import type { Forwarded } from '../../protocol/decode/forwarded.ts';
 import type { MessageContext } from '../../protocol/decode/message-context.ts';
 import { mayHoldSecrets, mayLeaveSecretUndecoded, secretEntries } from '../../protocol/decode/secrets.ts';
 import { apiNames, recordApis } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
 import { showsSignOfSecret } from '../../protocol/schema/secret-keys.ts';
 import { missingResponseText, NO_SCHEMA, reasonText } from '../../wording/reasons.ts';
@@ -175,7 +175,10 @@ function factsOf({ leftOut, context }: DecodedExchange, side: keyof HiddenEntrie
 }
 
 function missingResponseLine(decoded: DecodedExchange, theme: Theme): string {
-  return paint(isDefective(decoded) ? theme.bad : theme.about, missingResponseText(decoded, `${apiName(decoded.exchange.apiKey)}Response`));
+  return paint(
+    isDefective(decoded) ? theme.bad : theme.about,
+    missingResponseText(decoded, `${apiNameOf(decoded.exchange.apiKey)}Response`),
+  );
 }
 
 /** The one line of a frame that has no schema. */
@@ -187,9 +190,5 @@ function undecoded(exchange: Api, kind: Kind, frame: FrameBytes, theme: Theme): 
 }
 
 function messageName({ apiKey, apiVersion }: Api, kind: Kind): string {
-  return `${apiName(apiKey)}${kind} message v${apiVersion}`;
-}
-
-function apiName(apiKey: number): string {
-  return codeName(apiNames, apiKey);
+  return `${apiNameOf(apiKey)}${kind} message v${apiVersion}`;
 }

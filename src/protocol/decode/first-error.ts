@@ -19,3 +19,10 @@ export function firstError(
   }
   return NO_ENTRY;
 }
+
+/** The code of that entry in the whole message; null if there is none. */
+export function firstErrorCode(message: Decoded, isWanted?: (code: number) => boolean): number | null {
+  const entry = firstError(message, isWanted);
+  // The decoder keeps an error code as the auxiliary value of its field's entry.
+  return entry === NO_ENTRY ? null : auxAt(message, entry);
+}

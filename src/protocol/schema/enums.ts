@@ -155,6 +155,10 @@ export function codeName(names: ReadonlyMap<number, string>, code: number): stri
   return names.get(code) ?? `UNKNOWN(${code})`;
 }
 
+export function apiNameOf(apiKey: number): string {
+  return codeName(apiNames, apiKey);
+}
+
 /** The statuses in a StreamsGroupHeartbeat response (`StreamsGroupHeartbeatResponse.Status`). */
 export const streamsStatuses: ReadonlyMap<number, string> = new Map([
   [0, 'STALE_TOPOLOGY'],

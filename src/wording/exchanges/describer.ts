@@ -10,8 +10,8 @@ import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { isMalformed } from '../../protocol/decode/malformed.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
 import { type Bodies, viewOf } from '../../protocol/decode/views.ts';
-import { apiNames, DESCRIBE_CONFIGS, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
-import { codeName } from '../../protocol/schema/enums.ts';
+import { DESCRIBE_CONFIGS, SASL_HANDSHAKE } from '../../protocol/schema/api-keys.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { missingResponseText, reasonText } from '../reasons.ts';
 import { adminPhrases } from './admin.ts';
 import { configPhrases, describedConfigsPhrase, requestedConfigsPhrase } from './configs.ts';
@@ -67,7 +67,7 @@ export class Describer {
   describe(decoded: DecodedExchange, transfer = this.transfer(decoded), clientKey?: string): ExchangePhrases {
     const { exchange, forwarded } = decoded;
     const peer = this.#peerOf(exchange, clientKey);
-    const api = forwarded === null ? codeName(apiNames, exchange.apiKey) : `Envelope: ${codeName(apiNames, forwarded.apiKey)}`;
+    const api = forwarded === null ? apiNameOf(exchange.apiKey) : `Envelope: ${apiNameOf(forwarded.apiKey)}`;
     const request = transfer ? transferRequest(transfer) : this.#requestPhrase(decoded, peer);
     const answered = forwarded?.response ?? decoded.response;
     if (answered === null) {

@@ -1,5 +1,5 @@
 import { groupBy, groupByFields, isNonEmpty, maxBy, sumOf } from '../../../base/collections.ts';
-import type { Period } from '../../../base/period.ts';
+import { lengthOf, type Period } from '../../../base/period.ts';
 import type { Quota } from '../../../protocol/schema/quotas.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { mayBeOneCluster } from '../../entities/brokers/brokers.ts';
@@ -45,7 +45,7 @@ export function isFarBelowQuota(model: Model, quota: Quota, failure: Failure): b
 
   const window = windowOf(model, failure);
   // A consumer that asks for far more than its quota may get no bytes at all, but is then throttled for longer.
-  const areFetchedBytesEvidence = mayBeRequestThrottle(failure) && window.to - window.from >= MIN_FETCH_SECONDS;
+  const areFetchedBytesEvidence = mayBeRequestThrottle(failure) && lengthOf(window) >= MIN_FETCH_SECONDS;
   if (role === 'consumer' && !areFetchedBytesEvidence) return false;
 
   let remainingBytes = significantBytes(quota, window);

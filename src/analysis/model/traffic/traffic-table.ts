@@ -98,12 +98,9 @@ export class TrafficTable extends Store {
     return undefined;
   }
 
-  #isInClusterOf(clientTraffic: StoredTraffic, server: Server): boolean {
-    if (!this.topicMetadata.hasSeveralClusters || clientTraffic.request.server === server) return true;
-    return (
-      this.topicMetadata.key(clientTraffic.nameOrId, clientTraffic.request.server) ===
-      this.topicMetadata.key(clientTraffic.nameOrId, server)
-    );
+  #isInClusterOf({ request, nameOrId }: StoredTraffic, server: Server): boolean {
+    if (!this.topicMetadata.hasSeveralClusters || request.server === server) return true;
+    return this.topicMetadata.key(nameOrId, request.server) === this.topicMetadata.key(nameOrId, server);
   }
 
   protected addTraffic(request: RequestInfo, role: TrafficRole, topic: string, isId: boolean): StoredTraffic | null {
@@ -118,12 +115,9 @@ export class TrafficTable extends Store {
   }
 
   recordError(clientTraffic: StoredTraffic, errorCode: number): void {
-    const isNewCode = !clientTraffic.errors?.has(errorCode);
-    if (
-      isNewCode &&
-      !this.#reserve(this.#trafficBudget, ERROR_CODE_COST, { request: clientTraffic.request, topic: clientTraffic.nameOrId })
-    )
-      return;
+    const { request, nameOrId: topic, errors } = clientTraffic;
+    const isNewCode = !errors?.has(errorCode);
+    if (isNewCode && !this.#reserve(this.#trafficBudget, ERROR_CODE_COST, { request, topic })) return;
 
     clientTraffic.errors ??= new Map();
     clientTraffic.errors.set(errorCode, (clientTraffic.errors.get(errorCode) ?? 0) + 1);

@@ -202,10 +202,7 @@ export class ScopeFacts {
     return groupsOfTraffic(this.model, clientTraffic);
   }
 
-  /**
-   * Whether a client's counts in a topic may be too low: a limit was reached, batch headers are missing, or its client has damaged
-   * exchanges.
-   */
+  /** Whether the counts may be too low: a limit was reached, batch headers are missing, or the client has damaged exchanges. */
   isUndercounted({ uncounted, role, request: { client } }: ClientTopicTraffic): boolean {
     if (hasDroppedAtLimit(this.model, role === 'producer' ? 'writes' : 'reads')) return true;
 

@@ -1,7 +1,7 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
 import type { ApiRow, SummaryRow } from '../../../contract/rows.ts';
 import { apiFacts, apiNames } from '../../../protocol/schema/api-keys.ts';
-import { codeName } from '../../../protocol/schema/enums.ts';
+import { apiNameOf, codeName } from '../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../protocol/schema/error-codes.ts';
 import type { PacketNames } from '../../../request/instants.ts';
 import { countResponses, type FailurePart, failurePartsOf } from '../../entities/failures.ts';
@@ -100,5 +100,5 @@ export function* versionRows(scope: Scope, packets: PacketNames): Generator<Summ
 }
 
 function apiFields(apiKey: number): Pick<ApiRow, 'apiKey' | 'apiName'> {
-  return { apiKey, apiName: codeName(apiNames, apiKey) };
+  return { apiKey, apiName: apiNameOf(apiKey) };
 }

@@ -5,8 +5,7 @@ import { groupBy } from '../../../base/collections.ts';
 import type { AccessChangeMembers, AccessChangeRow, AclChangeRow, QuotaChangeRow, QuotaValue } from '../../../contract/access-rows.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { type Acl, isForAnyResource } from '../../../protocol/schema/acls.ts';
-import { apiNames } from '../../../protocol/schema/api-keys.ts';
-import { codeName } from '../../../protocol/schema/enums.ts';
+import { apiNameOf } from '../../../protocol/schema/enums.ts';
 import type { Quota, QuotaTarget } from '../../../protocol/schema/quotas.ts';
 import { inOrder } from '../../../request/instants.ts';
 import { aclMembers } from '../../../wording/access.ts';
@@ -147,9 +146,7 @@ function changeFields(
     ...(clusterId === null ? {} : { clusterId }),
     notBefore: isoTime(earliestTime),
     notAfter: isoTime(answeredAt),
-    by: isSetByRequest
-      ? { ...packets.ref(sentAt), apiName: codeName(apiNames, apiKey), clientId: client.id, client: endpoint, principal }
-      : null,
+    by: isSetByRequest ? { ...packets.ref(sentAt), apiName: apiNameOf(apiKey), clientId: client.id, client: endpoint, principal } : null,
     effect: effectOf(change, isUnchanged),
   };
 }

@@ -2,8 +2,8 @@ import { copyPosition, type PacketPosition } from '../../../pipeline/capture/pac
 import type { Decoded } from '../../../protocol/decode/decoded.ts';
 import { readSaslToken, saslBytes } from '../../../protocol/decode/sasl.ts';
 import { secretFields } from '../../../protocol/decode/secret-fields.ts';
-import { apiNames, ENVELOPE, SASL_AUTHENTICATE } from '../../../protocol/schema/api-keys.ts';
-import { codeName } from '../../../protocol/schema/enums.ts';
+import { ENVELOPE, SASL_AUTHENTICATE } from '../../../protocol/schema/api-keys.ts';
+import { apiNameOf } from '../../../protocol/schema/enums.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Model } from '../../model/model.ts';
 import type { Handler } from '../handler.ts';
@@ -57,7 +57,7 @@ function recordSecrets(message: Decoded, first: PacketPosition, sender: RequestI
     const envelopePrefix = sender.apiKey === ENVELOPE ? `${message.plan.side}Data.` : '';
     connections.exposures.push({
       first,
-      apiName: codeName(apiNames, sender.apiKey),
+      apiName: apiNameOf(sender.apiKey),
       path: envelopePrefix + path,
       key,
       client: sender.client,

@@ -1,8 +1,8 @@
+import { firstErrorCode } from '../../../protocol/decode/first-error.ts';
 import { errorCodesOf, producerFencingErrors } from '../../../protocol/schema/error-codes.ts';
 import type { ExclusiveId } from '../../model/groups/exclusive-ids.ts';
 import type { Model } from '../../model/model.ts';
 import type { Api, Handler, ReadExchange } from '../handler.ts';
-import { firstErrorCode } from '../requests/first-error-code.ts';
 
 const memberFencingErrors = errorCodesOf('FENCED_INSTANCE_ID', 'UNRELEASED_INSTANCE_ID');
 const fencesProducer = (errorCode: number) => producerFencingErrors.has(errorCode);

@@ -1,10 +1,10 @@
+import { firstErrorCode } from '../../../protocol/decode/first-error.ts';
 import { CONCURRENT_TRANSACTIONS } from '../../../protocol/schema/effective-error.ts';
 import { notCoordinatorErrors } from '../../../protocol/schema/error-codes.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Model } from '../../model/model.ts';
 import type { TransactionalProducer } from '../../model/producers/transactions/transaction.ts';
 import type { Api, Handler, ReadExchange } from '../handler.ts';
-import { firstErrorCode } from '../requests/first-error-code.ts';
 
 /** When transactions begin, and who ends them. The handlers of Produce and Fetch add their batches and markers. */
 export const transactions: Handler = {

@@ -8,6 +8,7 @@ import { apiOutweighingRecords } from '../../../inference/main-api.ts';
 import { preparingApis } from '../../../model/clients/start-up-apis.ts';
 import type { ApiUsage } from '../../../model/details/api-usage.ts';
 import * as say from '../../../names/say.ts';
+import { largestFirst } from '../../shared/largest-first.ts';
 import { type CellValue, listOf, topicName } from '../../shared/tables/cells.ts';
 import { apiCounts } from '../requests/request-sections.ts';
 
@@ -34,11 +35,7 @@ export function outweighingApi(usages: readonly ApiUsage[]): number | undefined 
 /** Sums the bytes by role and topic, and returns an entry of the largest sum. */
 function largestTraffic(traffic: readonly ClientTopicTraffic[]): ClientTopicTraffic | undefined {
   const byWork = groupBy(traffic, ({ role, topic }) => `${role} ${topic.serial}`);
-  const totals = Array.from(byWork.values(), (workTraffic) => ({
-    clientTraffic: workTraffic[0],
-    bytes: sumOf(workTraffic, ({ bytes }) => bytes),
-  }));
-  return totals.sort((one, other) => other.bytes - one.bytes)[0]?.clientTraffic;
+  return largestFirst([...byWork.values()], (work) => sumOf(work, ({ bytes }) => bytes))[0]?.[0];
 }
 
 function mostFrequentApis(usages: readonly ApiUsage[]): number[] {

@@ -86,11 +86,7 @@ function outcomeColumns(facts: ScopeFacts): Column<TrafficTableRow>[] {
   return [
     quantityColumn(facts, 'acknowledged', (row) => (row.acks === 0 ? null : totalSent(facts, row, 'acknowledged'))),
     // `recordsRefused` counts only the records whose last attempt was refused, so the other refused attempts were retried.
-    {
-      heading: 'refused, then retried',
-      of: (clientTraffic) => clientTraffic.recordsInRefusedAttempts - clientTraffic.recordsRefused,
-      omitIfAllZero: true,
-    },
+    { heading: 'refused, then retried', of: (row) => row.recordsInRefusedAttempts - row.recordsRefused, omitIfAllZero: true },
     { heading: 'refused', of: ({ recordsRefused }) => recordsRefused, omitIfAllZero: true },
     {
       heading: 'timed out or unanswered',

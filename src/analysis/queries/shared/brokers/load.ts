@@ -3,8 +3,8 @@
 
 import { groupBy, type NonEmpty, sumOf } from '../../../../base/collections.ts';
 import type { LoadMeasure, LoadRow } from '../../../../contract/load-row.ts';
-import { apiNames, FETCH } from '../../../../protocol/schema/api-keys.ts';
-import { codeName } from '../../../../protocol/schema/enums.ts';
+import { FETCH } from '../../../../protocol/schema/api-keys.ts';
+import { apiNameOf } from '../../../../protocol/schema/enums.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { countClients } from '../../../../wording/client-count.ts';
 import { type Message, message, messageText, withMessages } from '../../../../wording/message.ts';
@@ -61,7 +61,7 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
         service: messageText(name),
         subject: messageText(subject),
         apiKey,
-        apiName: apiKey === null ? null : codeName(apiNames, apiKey),
+        apiName: apiKey === null ? null : apiNameOf(apiKey),
         amount,
         share: Number((amount / total).toFixed(4)),
         total,

@@ -1,7 +1,7 @@
 import { sumOf } from '../../../../base/collections.ts';
 import type { RequestTiming } from '../../../../contract/profile-row.ts';
-import { apiNames, PRODUCE } from '../../../../protocol/schema/api-keys.ts';
-import { codeName } from '../../../../protocol/schema/enums.ts';
+import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
+import { apiNameOf } from '../../../../protocol/schema/enums.ts';
 import type { RequestTimeBreakdown } from '../../../model/clients/time-breakdown.ts';
 
 /** A part of the request cycle with a smaller share is too small to mention. */
@@ -24,7 +24,7 @@ export interface Cycle {
 export function timingOf(apiKey: number, breakdown: RequestTimeBreakdown): RequestTiming {
   const mean = (sum: number, count: number) => (count === 0 ? null : Number((sum / count).toFixed(3)));
   return {
-    apiName: codeName(apiNames, apiKey),
+    apiName: apiNameOf(apiKey),
     brokerMs: mean(breakdown.brokerMillis, breakdown.responses),
     askedWaitMs: mean(breakdown.askedWaitMillis, breakdown.responses),
     transitMs: mean(breakdown.transitMillis, breakdown.responses),

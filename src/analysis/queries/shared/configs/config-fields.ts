@@ -4,9 +4,8 @@ import type { Cause } from '../../../../configs/facts.ts';
 import type { CauseMembers, ChangeAuthor, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../../../contract/rows.ts';
 import { redactedText } from '../../../../protocol/decode/content.ts';
 import type { Resource } from '../../../../protocol/decode/resources.ts';
-import { apiNames } from '../../../../protocol/schema/api-keys.ts';
 import { isDefaultConfig, type ReportedConfig } from '../../../../protocol/schema/config-verdicts.ts';
-import { codeName, configSources, resourceTypes } from '../../../../protocol/schema/enums.ts';
+import { apiNameOf, codeName, configSources, resourceTypes } from '../../../../protocol/schema/enums.ts';
 import type { PacketNames } from '../../../../request/instants.ts';
 import type { Scope } from '../../../scope/scope.ts';
 
@@ -66,7 +65,7 @@ export function causeRowFields(
   const membersOf = ({ write, edit }: Cause): CauseMembers => {
     const isHidden = !showSecrets && (isSecret || secrecy.isSecret(write.resource.type, edit.key));
     const request = {
-      apiName: codeName(apiNames, write.apiKey),
+      apiName: apiNameOf(write.apiKey),
       clientId: write.client.id,
       client: write.endpoint,
       principal: write.principal,

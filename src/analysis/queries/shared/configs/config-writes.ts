@@ -3,8 +3,7 @@ import { type ConfigWrite, MAX_SEARCHED_ITEMS } from '../../../../configs/facts.
 import { countUntil, isAccepted, isCreation } from '../../../../configs/writes.ts';
 import type { AlterationRow, CreatedRow } from '../../../../contract/rows.ts';
 import { isoTime } from '../../../../contract/time.ts';
-import { apiNames } from '../../../../protocol/schema/api-keys.ts';
-import { codeName } from '../../../../protocol/schema/enums.ts';
+import { apiNameOf, codeName } from '../../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../../protocol/schema/error-codes.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import { redundantWrites } from '../../../inference/configs/redundant-writes.ts';
@@ -22,7 +21,7 @@ export function alterationRow(write: ConfigWrite, model: Model, options: ConfigO
     time: isoTime(write.sentAt),
     ...options.packets.ref(write.sentAt),
     apiKey: write.apiKey,
-    apiName: codeName(apiNames, write.apiKey),
+    apiName: apiNameOf(write.apiKey),
     ...senderRowFields(write),
     ...resourceRowFields(write.resource),
     changes: changesOf(write, options),

@@ -4,8 +4,7 @@
 import { groupByFields, type NonEmpty } from '../../../../base/collections.ts';
 import type { FailureRow } from '../../../../contract/rows.ts';
 import { isoEndTime, isoTime } from '../../../../contract/time.ts';
-import { apiNames } from '../../../../protocol/schema/api-keys.ts';
-import { codeName, TOPIC } from '../../../../protocol/schema/enums.ts';
+import { apiNameOf, codeName, TOPIC } from '../../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../../protocol/schema/error-codes.ts';
 import { inOrder, type PacketNames, type Span, spanOf } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
@@ -116,7 +115,7 @@ export function failureRow(failure: OtherFailure, packets: PacketNames): Failure
   const text = failureText(failure);
   const row: FailureRow = {
     type: 'failure',
-    apiName: error && codeName(apiNames, error.apiKey),
+    apiName: error && apiNameOf(error.apiKey),
     errorName: error && codeName(errorNames, error.code),
     outcome,
     server: server.address,

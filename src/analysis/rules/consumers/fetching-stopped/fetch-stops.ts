@@ -1,5 +1,5 @@
 import { groupBy } from '../../../../base/collections.ts';
-import type { Period } from '../../../../base/period.ts';
+import { middleOf, type Period } from '../../../../base/period.ts';
 import { FETCH } from '../../../../protocol/schema/api-keys.ts';
 import { isAfter } from '../../../../request/instants.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
@@ -41,7 +41,7 @@ export function fetchStopOf(model: Model, position: FetchPosition): FetchStop | 
   if (!wouldShowFetches || !hasLogGrownAtBroker(position, span)) return null;
 
   // If the consumer waited for a response during most of the stop, it is the broker or the network that stopped.
-  const middleOfStop = (span.from + span.to) / 2;
+  const middleOfStop = middleOf(span);
   if (hasUnansweredFetchBefore(model, position, middleOfStop)) return null;
 
   // If the capture has the consumer's commits, the rule `consumer-stopped` reports it instead.
