@@ -18,6 +18,7 @@ export const RELEASES = [
   'cb46791',
   '4ea2a89',
   'c918b58',
+  'c30ea0f',
 ];
 
 /** A line of NDJSON. */
@@ -52,10 +53,11 @@ const elsewhere: Readonly<Record<string, string>> = {
   'tls/tls1.2-franz.keylog': 'test/data/tls/tls1.2-franz.keylog',
 };
 
+/** Folders of test/data whose files other tests use too. */
+const SHARED_FOLDERS = /^(answers|configs|consumers|findings|malformed|network|progress)\//;
+
 function pathOf(name: string): string {
-  return (
-    elsewhere[name] ?? (/^(answers|configs|findings|network|progress)\//.test(name) ? `test/data/${name}` : `${RELEASED}/captures/${name}`)
-  );
+  return elsewhere[name] ?? (SHARED_FOLDERS.test(name) ? `test/data/${name}` : `${RELEASED}/captures/${name}`);
 }
 
 export function argumentsOf({ args, capture }: CommandLine, output: string): string[] {

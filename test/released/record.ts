@@ -24,6 +24,7 @@ const WITHOUT_PROSE: Readonly<Record<string, Line>> = {
   capture: { version: undefined },
   summary: { version: undefined },
   step: { text: null },
+  unseen: { explanation: null },
   profile: { text: null, lines: null, unusual: null },
 };
 

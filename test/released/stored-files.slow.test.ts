@@ -5,7 +5,12 @@ import { runCli } from '../helpers/run-cli.ts';
 import { parseLines, RELEASED, readRecorded } from './command-lines.ts';
 
 /** Stand-ins for the members that record.ts leaves out. */
-const PROSE: Record<string, object> = { finding: { text: '', see: [] }, step: { text: '' }, profile: { text: '', lines: [], unusual: [] } };
+const PROSE: Record<string, object> = {
+  finding: { text: '', see: [] },
+  step: { text: '' },
+  unseen: { explanation: '' },
+  profile: { text: '', lines: [], unusual: [] },
+};
 
 const files = (ending: string) => readdirSync(RELEASED).filter((name) => name.endsWith(ending));
 const read = (name: string) => readFileSync(`${RELEASED}/${name}`, 'utf8');
