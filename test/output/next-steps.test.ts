@@ -38,3 +38,16 @@ test('next steps: a command or a purpose is not repeated', (t) => {
   const text = nextStepsText([step('Pages', 'a'), step('Pages', 'b'), step('Other', 'a')], 80, theme);
   t.is(text, 'Next steps\n  Pages  kafka-dissect a\n         kafka-dissect b\n');
 });
+
+linuxTest('next steps: a line with a long name loses its indent only if that makes it fit', (t) => {
+  const name = `${'a'.repeat(32)}.pcap`;
+  const lastLineAt = (width: number) =>
+    nextStepsText([step('Summary', 'summary', name)], width, theme)
+      .trimEnd()
+      .split('\n')
+      .at(-1);
+
+  t.is(lastLineAt(41), `    ${name}`);
+  t.is(lastLineAt(40), `  ${name}`);
+  t.is(lastLineAt(38), `    ${name}`);
+});
