@@ -56,7 +56,8 @@ export const scenes: readonly Scene[] = [
         epoch(20, { from: -1, to: -1 }),
       ),
     ],
-    expected: /^notice: Group "billing" had no partition .* in group "billing" by the latest rebalance\./,
+    expected:
+      /^notice: Group "billing" had no partition .* in group "billing" by the latest rebalance\. The group subscribes to topic "orders"\./,
     nearMiss: [connectionOnPort('worker', 0, epoch(1, { from: 0, to: 1, partitions: [0] }), epoch(20, { from: -1, to: -1 }))],
   },
   {

@@ -1,5 +1,7 @@
 import { type Message, message } from '../../../../wording/message.ts';
+import { subscribedTopics } from '../../../entities/groups/assignments.ts';
 import { type Membership, memberships } from '../../../entities/groups/memberships.ts';
+import type { Topic } from '../../../entities/topics/topics.ts';
 import { type Finding, type Rule, senderFields } from '../../../findings/rule.ts';
 import { isGone } from '../../../inference/groups/presence.ts';
 import type { Model } from '../../../model/model.ts';
@@ -45,7 +47,7 @@ function idleMembersFinding(model: Model, membership: Membership): Finding | nul
     title: message`${say.group(group)} ${areAllGone ? 'had' : 'has'} no partition for ${who}`,
     text: [
       message`no partition was assigned to ${say.list(members.map((each) => memberName(model, each)))} in ${say.group(group)}${when}`,
-      subscriptionSentence(idle),
+      subscriptionSentence(model, membership, idle),
     ],
     action: surplus
       ? message`unless standbys are intended, run at most ${say.pluralize(surplus.partitionCount, 'member')}. More partitions would also help, but they move keys and cannot be removed`
@@ -61,13 +63,20 @@ function idleMembersFinding(model: Model, membership: Membership): Finding | nul
   };
 }
 
-function subscriptionSentence({ topics, pattern, surplus }: IdleMembers): Message {
+function subscriptionSentence(model: Model, membership: Membership, { topics, pattern, surplus }: IdleMembers): Message {
   if (pattern !== undefined) return message`the group subscribes to the pattern ${say.quoted(pattern)}`;
 
-  // A subscription has names and an assignment may have ids, so without Metadata one topic can appear under both.
-  const namedTopics = topics.filter(({ name }) => name !== null);
-  if (surplus === null) return message`the group subscribes to ${say.topics(namedTopics.length > 0 ? namedTopics : topics)}`;
+  if (surplus === null) {
+    // A subscription has names and an assignment may have ids, so without Metadata `topics` can have one topic under both.
+    const subscribed = subscriptionsOf(model, membership);
+    return message`the group subscribes to ${say.topics(subscribed.length > 0 ? subscribed : topics)}`;
+  }
 
   const { memberCount, partitionCount } = surplus;
   return message`the capture shows ${memberCount} members for ${say.pluralize(partitionCount, 'partition')} of ${say.topics(topics)}`;
+}
+
+function subscriptionsOf(model: Model, { members }: Membership): Topic[] {
+  const participants = members.flatMap((member) => model.groups.participants.of(member) ?? []);
+  return [...new Set(participants.flatMap((participant) => subscribedTopics(model, participant) ?? []))];
 }
