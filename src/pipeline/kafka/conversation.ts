@@ -418,26 +418,34 @@ export class Conversation implements BufferOwner, LegTransport {
 
   /** No more responses will arrive: ends all pending requests as unanswered. */
   failPending(cause: CloseCause, serverSeen: boolean): void {
-    let oldestApi: number | null = null;
-    for (const request of this.pending.drain()) {
-      if (request.isToken) continue;
-      const reason = this.#whyUnanswered(request, cause, serverSeen);
-      this.unanswered(request, reason, { nanos: this.queueDelay.nanosUntilRead(request.first), oldestApi });
-      if (reason === 'capture-ended' || isClosed(reason)) oldestApi ??= request.apiKey;
-    }
+    for (const { request, reason, queue } of this.#outcomes(this.pending.drain(), cause, serverSeen, false))
+      this.unanswered(request, reason, queue);
     this.#updateBudget();
   }
 
   /** The requests that {@link failPending} would report as left waiting if the capture ended now. They stay pending. */
   pendingCalls(serverSeen: boolean, isResponseArriving: boolean): PendingCall[] {
     const calls: PendingCall[] = [];
+    for (const { request, reason, queue } of this.#outcomes(this.pending.all(), 'capture-ended', serverSeen, isResponseArriving)) {
+      const responseState = this.#stateWithoutResponse(request, reason);
+      if (!wasLeftWaiting(responseState)) continue;
+
+      const { connection } = this;
+      const { apiKey, apiVersion, correlationId, ordinal, clientId, bytes: requestBytes, first, last, frame, wrongResponseId } = request;
+      const shared = { connection, apiKey, apiVersion, correlationId, clientId, response: null, responseState, wrongResponseId, reason };
+      calls.push({ call: { ordinal, requestBytes, first, last, ...shared }, exchange: frame && { request: frame, queue, ...shared } });
+    }
+    return calls;
+  }
+
+  /** Why each request stays unanswered, and its place in the queue. Leaves out the request whose response is arriving. */
+  *#outcomes(requests: readonly PendingRequest[], cause: CloseCause, serverSeen: boolean, isResponseArriving: boolean) {
     let isNextAnswered = isResponseArriving;
     let oldestApi: number | null = null;
-    for (let request = this.pending.next; request !== null; request = request.after) {
-      const reason = this.#whyUnanswered(request, 'capture-ended', serverSeen);
-      const responseState = this.#stateWithoutResponse(request, reason);
-      if (request.isToken || !wasLeftWaiting(responseState)) continue;
+    for (const request of requests) {
+      if (request.isToken) continue;
 
+      const reason = this.#whyUnanswered(request, cause, serverSeen);
       const isAwaited = reason === 'capture-ended' || isClosed(reason);
       // Brokers respond in order.
       if (isAwaited && isNextAnswered && request.wrongResponseId === undefined) {
@@ -445,15 +453,9 @@ export class Conversation implements BufferOwner, LegTransport {
         continue;
       }
 
-      const { connection } = this;
-      const { apiKey, apiVersion, correlationId, ordinal, clientId, bytes: requestBytes, first, last, frame } = request;
-      const queue = { nanos: this.queueDelay.nanosUntilRead(first), oldestApi };
-      const { wrongResponseId } = request;
-      const shared = { connection, apiKey, apiVersion, correlationId, clientId, response: null, responseState, wrongResponseId, reason };
-      calls.push({ call: { ordinal, requestBytes, first, last, ...shared }, exchange: frame && { request: frame, queue, ...shared } });
-      if (isAwaited) oldestApi ??= apiKey;
+      yield { request, reason, queue: { nanos: this.queueDelay.nanosUntilRead(request.first), oldestApi } };
+      if (isAwaited) oldestApi ??= request.apiKey;
     }
-    return calls;
   }
 
   #whyUnanswered(request: PendingRequest, cause: CloseCause, serverSeen: boolean): Reason {

@@ -207,13 +207,17 @@ export class PendingRequests {
     return request.ordinal < this.#lastAnswered;
   }
 
+  /** The oldest comes first. */
+  all(): PendingRequest[] {
+    const all: PendingRequest[] = [];
+    for (let request = this.#oldest; request !== null; request = request.after) all.push(request);
+    return all;
+  }
+
   /** Removes and returns all requests. */
   drain(): PendingRequest[] {
-    const all: PendingRequest[] = [];
-    for (let request = this.#oldest; request !== null; request = this.#oldest) {
-      this.#remove(request);
-      all.push(request);
-    }
+    const all = this.all();
+    for (const request of all) this.#remove(request);
     return all;
   }
 
