@@ -7,8 +7,9 @@ import { captureOf, frame, type Raw, type ScriptedConnection, type ScriptedExcha
 import { scratchFile } from '../../helpers/scratch.ts';
 import { recordTls } from '../../helpers/tls-recording.ts';
 import { batch, produce } from '../../helpers/traffic-lab.ts';
+import { isSuperseded } from './exceptions.ts';
 import { checkLaws } from './laws.ts';
-import { Recording } from './recording.ts';
+import { Recording, type Reported } from './recording.ts';
 
 for (const name of ['findings/only-broker-frozen', 'findings/restart-waits-for-the-dead', 'network/mtu-produce-at-client']) {
   test(`live snapshots and longer captures keep the problems of ${name} at a few cuts`, async (t) => {
@@ -92,6 +93,20 @@ test('a client that gave up is still a problem once the broker responds to the c
   const closingAt = (closedAt: number) => [monitorUntil(15), connectionFrom('app', [slowRequest], { closedAt, isHalfClosed: true })];
   t.deepEqual(await liveProblems(t, closingAt(8)), ['answers-slow']);
   t.deepEqual(await liveProblems(t, closingAt(12)), []);
+});
+
+test('only the slow response to the same request supersedes an overdue request', async (t) => {
+  const slowAt = (client: string, at: number) => connectionFrom(client, [{ ...ordersMetadata(at), takes: 10 }], OPEN);
+  const recording = await Recording.open(captureOf(monitorUntil(140), slowAt('first', 1), slowAt('second', 120)));
+  const findingsUntil = async (seconds: number, code: string) => {
+    const part = recording.until(seconds);
+    return (await part.readFile(part.lastPacket)).findings.filter(({ row }) => row.code === code);
+  };
+
+  const [overdue] = await findingsUntil(128, 'answer-overdue');
+  const slow = await findingsUntil(140, 'answers-slow');
+  const verdicts = slow.map((later) => [later.row.clientId, isSuperseded(overdue as Reported, later)]);
+  t.deepEqual(Object.fromEntries(verdicts), { first: false, second: true });
 });
 
 const write = (at: number, errorCode = 0) => produce(at, { 'orders-0': { records: [batch(1)], baseOffset: at, errorCode } });

@@ -21,16 +21,18 @@ export function isNotYetRead({ row, linked }: Reported, cut: number): boolean {
 }
 
 /** Whether a finding of a longer capture rightly takes the place of a problem. */
-export function isSuperseded({ row: problem }: Reported, { row: later }: Reported): boolean {
+export function isSuperseded(earlier: Reported, successor: Reported): boolean {
+  const { row: problem } = earlier;
+  const { row: later } = successor;
   const isSameServer = later.server === problem.server;
   switch (problem.code) {
     // The wait has ended: the response came, or the client closed the connection.
     case 'answer-overdue':
-      return isSameServer && (later.code === 'answers-slow' || later.code === 'given-up');
+      return (later.code === 'answers-slow' || later.code === 'given-up') && haveCommonRequest(earlier, successor);
 
     // The broker responded after the client had closed the connection. That is still a problem.
     case 'given-up':
-      return isSameServer && later.code === 'answers-slow' && later.severity === 'problem';
+      return later.code === 'answers-slow' && later.severity === 'problem' && haveCommonRequest(earlier, successor);
 
     // The server accepts connections now, so it was starting. Until then, that looks like a wrong address or a broker that stays down.
     case 'connection-refused':
@@ -47,4 +49,14 @@ export function isSuperseded({ row: problem }: Reported, { row: later }: Reporte
     default:
       return false;
   }
+}
+
+function haveCommonRequest(one: Reported, other: Reported): boolean {
+  const otherPackets = requestPackets(other);
+  return requestPackets(one).some((packet) => otherPackets.includes(packet));
+}
+
+/** The packet in which each counted request begins. Its number is the same at every cut. */
+function requestPackets({ linked }: Reported): number[] {
+  return linked.finding.evidence?.counted?.map(({ sentAt }) => sentAt.number) ?? [];
 }
