@@ -119,6 +119,6 @@ export function ambiguousNameError(
   return new UsageError([`${kinds.length} subjects are named ${shownName(name, run)}; choose one:`, ...commands].join('\n'));
 }
 
-export function shownName(name: string, { redactor }: Run): string {
+function shownName(name: string, { redactor }: Run): string {
   return redactor ? 'NAME' : name;
 }
