@@ -1,8 +1,8 @@
-import { copyFileSync, mkdirSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'ava';
 import { linuxTest } from '../helpers/linux.ts';
-import { cliPath, runCli, runInProcess, runScript } from '../helpers/run-cli.ts';
+import { cliPath, runCli, runInProcess, runScript, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
 
 const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
@@ -45,7 +45,6 @@ for (const [line, meaning, capture] of [
 }
 
 for (const [line, capture, message] of [
-  ['traffic topics', INCIDENT, /traffic topic needs a name; describe topics lists them/],
   ['trace client billing --client-id shipping', INCIDENT, /the subject means the same as --client-id/],
   ['trace pricing', GROUPS, /2 subjects are named pricing; choose one:\n.* trace group pricing .*\n.* trace client pricing /],
   ['diff topic:orders broker:1', CONFIGS, /diff compares two topics or two brokers/],
@@ -81,6 +80,26 @@ test.serial('an unknown name gets only an error on a terminal, and the output of
   }
   t.is(onTerminal.stdout.length, 0);
   t.not(piped.stdout.length, 0);
+});
+
+for (const line of ['traffic topics', 'trace topic', 'timeline groups']) {
+  test.serial(`${line} fails as a missing capture does, and says how to list the names`, async (t) => {
+    const { code, stdout, stderr } = await runCli(wordsOf(line, INCIDENT));
+    t.is(code, 1);
+    t.is(stdout, (await runCli(wordsOf(line.replace(/ .*/, ''), INCIDENT))).stdout);
+    t.regex(stderr, /Did you mean kafka-dissect describe (topics|groups) CAPTURE/);
+  });
+}
+
+test.serial('a missing file before standard input fails the run, and standard input is still read', async (t) => {
+  const input = readFileSync(INCIDENT);
+  const expected = await spawnCli(['trace', '-'], { input });
+  const { code, stdout, stderr } = await spawnCli(['trace', 'missing', '-'], { input });
+
+  t.is(expected.code, 0);
+  t.not(stdout, '');
+  t.deepEqual([code, stdout], [1, expected.stdout]);
+  t.regex(stderr, /^.*a name without its kind is ignored.*error: missing is not a file\n.*trace topic missing/s);
 });
 
 test.serial('a broker without a known address is an error, not an empty trace', async (t) => {

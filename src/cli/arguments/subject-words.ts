@@ -35,11 +35,9 @@ export function takeSubjects(
 
   const [firstWord] = words;
   const { subject, listedKind } = takeSubject(words, command, possibleKey);
-  if (listedKind !== undefined && subjects !== 'one or all') throw missingNameError(command, listedKind, '');
   if (subject === undefined || subjects !== 'one or two') return { subject, listedKind };
 
   const other = takeSubject(words, command, possibleKey);
-  if (other.listedKind !== undefined) throw missingNameError(command, other.listedKind, '');
   // A subject with a kind is found first, even if a name alone precedes it.
   if (other.subject?.kind === null && other.subject.name === firstWord) return { subject: other.subject, otherSubject: subject };
   return { subject, otherSubject: other.subject };
@@ -56,19 +54,21 @@ function takeSubject(words: string[], command: string, possibleKey: string | und
 
   const [kindWord, kindText, joinedName] = KIND.exec(words[kindIndex] as string) as RegExpExecArray;
   const kind = kindText as SubjectKind;
-  if (joinedName === '') throw missingNameError(command, kind, '');
-  if (joinedName !== undefined) {
+  if (joinedName) {
     words.splice(kindIndex, 1);
     return { subject: { kind, name: joinedName } };
   }
 
-  const nextWord = words[kindIndex + 1] ?? '';
+  const nextWord = joinedName ?? words[kindIndex + 1] ?? '';
   if (nextWord !== '' && !isMeantAsFile(nextWord, words.length > 2)) {
     words.splice(kindIndex, 2);
     return { subject: { kind, name: nextWord } };
   }
 
-  if (kindWord !== `${kind}s`) throw missingNameError(command, kind, nextWord);
+  // For the other commands, a kind alone may be a capture that is missing. Scripts rely on the exit code for that.
+  if (command !== 'describe') return takeBareName(words, command, possibleKey);
+
+  if (kindWord !== `${kind}s`) throw missingNameError(kind, nextWord);
   words.splice(kindIndex, 1);
   return { listedKind: kind };
 }
@@ -82,8 +82,8 @@ function takeBareName(words: string[], command: string, possibleKey: string | un
   return { subject: { kind: null, name } };
 }
 
-function missingNameError(command: string, kind: SubjectKind, nextWord: string): UsageError {
-  const problem = `${command} ${kind} needs ${kind === 'broker' ? 'an id' : 'a name'}`;
+function missingNameError(kind: SubjectKind, nextWord: string): UsageError {
+  const problem = `describe ${kind} needs ${kind === 'broker' ? 'an id' : 'a name'}`;
   if (existsSync(nextWord) && !hasCaptureName(nextWord))
     return new UsageError(`${problem}: ${nextWord} is a file, so write ${kind}/${nextWord}`);
   return new UsageError(`${problem}; describe ${kind}s lists them`);

@@ -41,7 +41,7 @@ export async function findSubject(
   run: Run,
   answerFor: (subject: FilterOptions) => DescribeAnswer,
 ): Promise<(DescribeAnswer & AnswerPass) | null> {
-  requireSecondPass(name, 'describe', run);
+  if (!run.inputs.canReadAgain) throw missingKindError(name, 'describe', run);
 
   const likelyKind = await guessKind(name, run);
   if (run.isInterrupted) return null;
@@ -63,12 +63,10 @@ export async function findSubject(
   return kind === likelyKind ? { ...answer, record } : { ...answerFor(filterFor(kind, name)), isRepeat: true };
 }
 
-/** Throws an {@link InputError} unless the captures can be read once to look a name up, and once for the answer. */
-export function requireSecondPass(name: string, command: string, run: Run): void {
-  if (run.inputs.canReadAgain) return;
-
+/** For a name without a kind, if the captures can't be read once to look it up, and once for the answer. */
+export function missingKindError(name: string, command: string, run: Run): InputError {
   const shown = shownName(name, run);
-  throw new InputError(`${shown} is not a file\nA pipe or an interface is read once, so give the kind too: ${command} topic ${shown}`);
+  return new InputError(`${shown} is not a file\nA pipe or an interface is read once, so give the kind too: ${command} topic ${shown}`);
 }
 
 /** Guesses from the form of the name, or else reads up to its first mention. */

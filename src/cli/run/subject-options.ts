@@ -11,7 +11,7 @@ import type { SubjectWords } from '../arguments/subject-words.ts';
 import { ExitCode } from '../exit-code.ts';
 import { type AnswerArguments, tablesOf } from '../print/answers.ts';
 import { UsageError } from '../usage-error.ts';
-import { ambiguousNameError, filterFor, requireSecondPass, unknownNameError } from './find-subject.ts';
+import { ambiguousNameError, filterFor, missingKindError, unknownNameError } from './find-subject.ts';
 import { InputError } from './input-error.ts';
 import type { Run } from './run.ts';
 
@@ -59,8 +59,10 @@ async function filterOf(
   const needsAddresses = kind === 'broker' && selectsRequests && !isAddress(name);
   if (kind !== null && !needsAddresses) return filterOfKind(kind);
 
-  if (kind === null) requireSecondPass(name, command, run);
-  else if (!run.inputs.canReadAgain) throw new UsageError('a pipe or an interface is read once, so name the broker by its address');
+  if (!run.inputs.canReadAgain) {
+    if (kind === null) return withoutUnknownName(command, missingKindError(name, command, run), run);
+    throw new UsageError('a pipe or an interface is read once, so name the broker by its address');
+  }
 
   const lookup = await lookUpNames(run);
   if (lookup === null) return null;
@@ -83,8 +85,11 @@ async function filterOf(
 
 /** An unknown name may be a mistyped capture. So in a pipe, as with any missing capture, the others are read without a filter, and the run fails. */
 function withoutUnknownName(command: SubjectCommand, error: InputError, run: Run): FilterOptions {
-  if (run.streams.terminal !== null || command === 'diff') throw error;
+  if (run.streams.terminal !== null || run.inputs.isInterface || command === 'diff') throw error;
 
+  // The error comes last, and a pipe may never end.
+  if (run.inputs.isLive)
+    run.note(['a name without its kind is ignored when a pipe is read; write topic, group, client or broker before it']);
   for (const text of `error: ${error.message}`.split('\n')) run.outcome.conclude({ text, exitCode: ExitCode.unreadable });
   return {};
 }
@@ -104,7 +109,8 @@ async function sidesOf(left: SubjectWords, right: SubjectWords, parsed: SubjectA
 }
 
 async function kindOfSides(sides: readonly [string, string], run: Run): Promise<SubjectKind | null> {
-  requireSecondPass(sides[0], 'diff', run);
+  if (!run.inputs.canReadAgain) throw missingKindError(sides[0], 'diff', run);
+
   const lookup = await lookUpNames(run);
   if (lookup === null) return null;
 
