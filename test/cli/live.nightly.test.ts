@@ -81,6 +81,13 @@ linuxTest('--interface runs tcpdump with the filter and reads what it captures',
   t.regex(stderr, /Narrow the capture filter \(--filter/);
 });
 
+linuxTest('--interface gives tcpdump a large buffer, and no --immediate-mode, with which that holds few packets', async (t) => {
+  const environment = fakeProgram(t, 'tcpdump', '[ "$*" = "-i eth7 -U -B 32768 -w - -- port 9092" ] || exit 9; /bin/cat "$capture"');
+  const { code, stdout, stderr } = await spawnCli(['-i', 'eth7', '--filter', 'port 9092'], { environment });
+  t.is(code, 0, stderr);
+  t.like(JSON.parse(stdout), { status: 'complete' });
+});
+
 linuxTest('the output of a capture program is kept if it exits before reading begins', async (t) => {
   const { PATH } = fakeProgram(t, 'tcpdump', 'echo packets; /bin/sleep 0.2');
   const program = `
