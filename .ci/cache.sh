@@ -2,6 +2,7 @@
 
 readonly cache=${XDG_CACHE_HOME:-$HOME/.cache}/kafka-dissect-tests
 readonly node_versions=(20 22 24 26)
+readonly quick_node=24 # runs the longest steps: see quick_start in .ci/run
 readonly spark_version=4.0.1
 readonly spark=$cache/pyspark-$spark_version
 

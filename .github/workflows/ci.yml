@@ -24,7 +24,7 @@ jobs:
     container:
       image: node:24-bookworm
       options: --init
-    # On two cores, the short form takes up to 35 minutes and every check up to 100, after the tools are installed.
+    # .ci/README.md gives the time of each step.
     timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 180 || 60 }}
     steps:
       - uses: actions/checkout@v5
