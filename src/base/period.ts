@@ -1,4 +1,4 @@
-/** The time between two instants, in seconds since 1970 unless its user says otherwise. Either end may be infinite. */
+/** The time between two instants, in seconds since 1970. Only the report's charts use milliseconds. Either end may be infinite. */
 export interface Period {
   readonly from: number;
   readonly to: number;

@@ -163,7 +163,7 @@ export function withPartition<Stored extends Pick<StoredLog, 'nameOrId' | 'index
   return Object.assign(stored, { topic, partition: topic.partition(stored.index) });
 }
 
-/** The stored totals, whose placeholders `topic` and `group` were set in place. */
+/** The totals of one client and role at all brokers of a topic's cluster. `topic` and `group` are set in the stored object. */
 export interface ClientTopicTraffic extends Readonly<Omit<StoredTraffic, 'topic' | 'group' | 'clientSerial'>> {
   readonly topic: Topic;
   /** Null for producers and followers, and where the capture shows no group or several. */
