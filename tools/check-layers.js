@@ -4,7 +4,7 @@ import { posix, sep } from 'node:path';
 
 /** The files directly in src/. They import nothing. */
 const ROOT_FILES = ['diagnostics.ts', 'errors.ts', 'limits.ts'];
-const BASE = ['base/collections.ts', 'base/sampling.ts', 'base/text/', 'base/wire/', ...ROOT_FILES];
+const BASE = ['base/collections.ts', 'base/period.ts', 'base/sampling.ts', 'base/text/', 'base/wire/', ...ROOT_FILES];
 const PLATFORM = 'base/platform/';
 const DECODING = [...BASE, 'protocol/schema/', 'protocol/decode/'];
 
