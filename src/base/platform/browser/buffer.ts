@@ -1,3 +1,5 @@
+import { viewOf } from '../../wire/bytes.ts';
+
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 /** Up to this length, a loop decodes ASCII faster than a call of TextDecoder. */
@@ -50,6 +52,10 @@ class BrowserBuffer extends Uint8Array {
       at += part.length;
     }
     return all;
+  }
+
+  static compare(one: Uint8Array, other: Uint8Array): number {
+    return BrowserBuffer.view(one).compare(other);
   }
 
   static byteLength(text: string): number {
@@ -131,8 +137,43 @@ class BrowserBuffer extends Uint8Array {
     return this.readUIntBE(offset, 4);
   }
 
+  readInt8(offset = 0): number {
+    return viewOf(this).getInt8(offset);
+  }
+
+  readInt32LE(offset = 0): number {
+    return viewOf(this).getInt32(offset, true);
+  }
+
   readBigInt64BE(offset = 0): bigint {
-    return new DataView(this.buffer, this.byteOffset).getBigInt64(offset);
+    return viewOf(this).getBigInt64(offset);
+  }
+
+  readBigUInt64BE(offset = 0): bigint {
+    return viewOf(this).getBigUint64(offset);
+  }
+
+  writeInt16BE(value: number, offset = 0): number {
+    viewOf(this).setInt16(offset, value);
+    return offset + 2;
+  }
+
+  writeInt32BE(value: number, offset = 0): number {
+    viewOf(this).setInt32(offset, value);
+    return offset + 4;
+  }
+
+  writeUInt16BE(value: number, offset = 0): number {
+    return this.writeInt16BE(value, offset);
+  }
+
+  writeUInt32BE(value: number, offset = 0): number {
+    return this.writeInt32BE(value, offset);
+  }
+
+  swap16(): this {
+    for (let at = 0; at < this.length; at += 2) this.subarray(at, at + 2).reverse();
+    return this;
   }
 
   override includes(value: number | string, from = 0): boolean {
