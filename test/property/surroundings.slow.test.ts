@@ -80,10 +80,12 @@ const needsEvidence: readonly (readonly [about: string, change: keyof typeof cha
   ['for long, not while a change spreads', 'host names', 'brokers-disagree'],
   ['in their files, if they are of one cluster', 'host names', 'brokers-disagree'],
   ['on one broker that had the longer retention', 'host names', 'brokers-disagree'],
+  ['a change that another broker lacks', 'host names', 'change-without-effect'],
   // Only its address shows that the advertised host is the server itself.
   ['another port, unless', 'host names', 'advertised-unreachable'],
   // The leaders are known only after the last Produce, so nothing shows which broker the server is.
   ['the others get nothing', 'host names', 'partition-hot'],
+  ['records with a key are not put down', 'host names', 'partition-hot'],
   // The only Metadata follows the leader change, so only its address shows which broker the old leader is.
   ['records that were written by name and by id', 'host names', 'leader-changed'],
 ];
