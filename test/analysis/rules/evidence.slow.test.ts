@@ -86,7 +86,10 @@ async function findings(...words: readonly string[]): Promise<FindingRow[]> {
 async function showsEvidence(t: ExecutionContext, { code, text, see }: FindingRow, files: readonly string[]): Promise<void> {
   const screen = await firstScreen([...see, ...files]);
   const named = text.match(/(?<=")[\w.-]+(?=")|\w+(\.\w+)+|[A-Z]+_[A-Z_]+/g) ?? [];
-  t.true(evidence[code]?.test(screen) ?? named.some((name) => screen.includes(name)), `${see.join(' ')} shows: ${screen}`);
+  // A record that no response had can't be shown. The evidence is then the responses without it.
+  const isUndelivered = code === 'delivery-limit-reached' && text.includes('the broker archived');
+  const pattern = isUndelivered ? /ShareFetch .* no records/ : evidence[code];
+  t.true(pattern?.test(screen) ?? named.some((name) => screen.includes(name)), `${see.join(' ')} shows: ${screen}`);
 }
 
 for (const { code, about, trigger } of sweep(scenes)) {

@@ -9,6 +9,9 @@ import { pageOf, tableOf, textOf } from './page.ts';
 
 // Checks the pages of real recordings, and compares their numbers with the exchanges in NDJSON, which the analysis has no part in.
 
+/** Never wrapped, however long the name is, since some shells would run a name at the start of a line: see `commandText`. */
+const SUBJECT_OF_COMMAND = /^ +describe (topic|group|client) \S+ \\$/;
+
 async function linesOf(words: readonly string[]) {
   const { stdout } = await runCli([...words, '-q']);
   return stdout.split('\n').flatMap((line) => (line === '' ? [] : JSON.parse(line)));
@@ -32,7 +35,7 @@ for (const [index, file] of sweep(recordings.entries())) {
       const lines = (await pageOf(words, file, columns)).trimEnd().split('\n');
       t.true(lines.length <= 120, `${words.join(' ')}: ${lines.length} lines`);
       t.deepEqual(
-        lines.filter(({ length }) => length > columns),
+        lines.filter((line) => line.length > columns && !SUBJECT_OF_COMMAND.test(line)),
         [],
       );
     }
