@@ -13,6 +13,7 @@ import { lengthOf, type Period } from '../../../../base/period.ts';
 import type { ProgressState } from '../../../../contract/traffic-rows.ts';
 import { fetchersByClient } from '../../../entities/consumers/positions.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
+import type { Topic } from '../../../entities/topics/topics.ts';
 import { isInDoubt } from '../../../entities/traffic.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Member } from '../../../model/groups/members.ts';
@@ -33,7 +34,6 @@ import { type Obstacle, obstacleOf } from './obstacles.ts';
 import { hasLateRecord, hasNewCommit, NORMAL_WAIT_SECONDS, type PartitionProgress } from './partitions.ts';
 import { type Advance, groupAdvance, isOutpaced } from './rates.ts';
 import { topicsFallingBehind } from './share-progress.ts';
-import type { Topic } from '../../../entities/topics/topics.ts';
 import { type Trend, trendOf } from './trends.ts';
 
 /** Only the end of a long capture says how a group is doing now. This is three times the default `max.poll.interval.ms`. */
