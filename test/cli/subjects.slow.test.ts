@@ -102,6 +102,14 @@ test.serial('a missing file before standard input fails the run, and standard in
   t.regex(stderr, /^.*a name without its kind is ignored.*error: missing is not a file\n.*trace topic missing/s);
 });
 
+for (const command of ['trace', 'traffic']) {
+  linuxTest(`${command} with --interface and a name without its kind is a usage error, as with a capture`, async (t) => {
+    const { code, stderr } = await spawnCli([command, 'orders', '--interface', 'eth7']);
+    t.is(code, 2);
+    t.regex(stderr, new RegExp(`give the kind too: ${command} topic orders`));
+  });
+}
+
 test.serial('a broker without a known address is an error, not an empty trace', async (t) => {
   const { code, stderr } = await runCli(['trace', 'broker', '9', INCIDENT]);
   t.is(code, 1);

@@ -85,7 +85,9 @@ async function filterOf(
 
 /** An unknown name may be a mistyped capture. So in a pipe, as with any missing capture, the others are read without a filter, and the run fails. */
 function withoutUnknownName(command: SubjectCommand, error: InputError, run: Run): FilterOptions {
-  if (run.streams.terminal !== null || run.inputs.isInterface || command === 'diff') throw error;
+  // With `--interface`, a capture is a usage error too.
+  if (run.inputs.isInterface) throw new UsageError(error.message);
+  if (run.streams.terminal !== null || command === 'diff') throw error;
 
   // The error comes last, and a pipe may never end.
   if (run.inputs.isLive)
