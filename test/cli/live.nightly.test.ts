@@ -272,7 +272,8 @@ linuxTest('Ctrl-C does not end the capture program before it has delivered the l
 });
 
 linuxTest('after Ctrl-C, a backlog of several seconds is read, and a note says so', async (t) => {
-  const { PATH } = tcpdumpWithBacklog(t, 5000, (remainder) => `${WHEN_READING}; ${remainder} & ${CTRL_C}; wait`);
+  // The signal comes first, since it isn't handled while a write to the full pipe blocks.
+  const { PATH } = tcpdumpWithBacklog(t, 5000, (remainder) => `${WHEN_READING}; ${CTRL_C}; /bin/sleep 0.5; ${remainder}`);
   // The slow reader holds up the output, and so the reading.
   const { stdout, stderr } = await runScript(`${IN_OWN_GROUP} | (head -c 1 > "$OUT"; sleep 4; cat)`, settingsOf(t, PATH));
   t.is(stdout.match(/"status":"complete"/g)?.length, 5000, stderr);
