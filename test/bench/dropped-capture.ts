@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { launchBrowser, openPage, shown } from '../report/browser.ts';
-import type { Cost } from './measure.ts';
+import type { RunCost } from './measure.ts';
 
 const REPORT_MILLIS = 600_000;
 
@@ -9,7 +9,7 @@ const REPORT_MILLIS = 600_000;
  * Loads a capture into the empty report page in a browser and waits for the report. The CPU time and memory are those of the renderer
  * process, which runs the page and its worker.
  */
-export async function droppedCaptureCost(capture: string): Promise<Cost> {
+export async function droppedCaptureCost(capture: string): Promise<RunCost> {
   const browser = await launchBrowser();
   try {
     const { page } = await openPage(browser, resolve('dist/report.html'));

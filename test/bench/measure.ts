@@ -4,13 +4,18 @@ import { promisify } from 'node:util';
 /** A program and its arguments. Its output is discarded. */
 export type Command = readonly [program: string, ...words: string[]];
 
-/** The resources that a command used over several runs. The times are medians. */
-export interface Cost {
+/** The resources that one run of a command used. */
+export interface RunCost {
   readonly wallSeconds: number;
   /** User time plus system time. */
   readonly cpuSeconds: number;
-  /** The maximum over all runs. */
   readonly peakMegabytes: number;
+}
+
+/** The median times and the highest peak of several runs. */
+export interface Cost extends RunCost {
+  /** The peak depends on when garbage is collected. */
+  readonly lowestPeakMegabytes: number;
 }
 
 /** NODE_EXTRA_CA_CERTS is removed because Node loads those certificates at every start, which takes longer than a small capture. */
@@ -19,7 +24,7 @@ const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined, LC_NUMERIC
 /** Runs the commands alternately (A B A B…), so that a drift in the machine's speed affects all of them equally. */
 export async function measure<Name extends string>(commands: Readonly<Record<Name, Command>>, runs: number): Promise<Record<Name, Cost>> {
   const names = Object.keys(commands) as Name[];
-  const costs = new Map<Name, Cost[]>(names.map((name) => [name, []]));
+  const costs = new Map<Name, RunCost[]>(names.map((name) => [name, []]));
   for (let round = 0; round < runs; round++) {
     for (const name of names) costs.get(name)?.push(await runOnce(commands[name]));
   }
@@ -33,11 +38,12 @@ export function median(values: readonly number[]): number {
   return ((sorted[half] ?? Number.NaN) + (sorted[sorted.length - 1 - half] ?? Number.NaN)) / 2;
 }
 
-function middle(costs: readonly Cost[]): Cost {
+function middle(costs: readonly RunCost[]): Cost {
   return {
     wallSeconds: median(costs.map((cost) => cost.wallSeconds)),
     cpuSeconds: median(costs.map((cost) => cost.cpuSeconds)),
     peakMegabytes: Math.max(...costs.map((cost) => cost.peakMegabytes)),
+    lowestPeakMegabytes: Math.min(...costs.map((cost) => cost.peakMegabytes)),
   };
 }
 
@@ -45,7 +51,7 @@ function middle(costs: readonly Cost[]): Cost {
  * GNU time reports the peak memory. The times come from bash's `time`, which has millisecond resolution. That is needed because tcpdump
  * reads a short capture in a few milliseconds.
  */
-async function runOnce(command: Command): Promise<Cost> {
+async function runOnce(command: Command): Promise<RunCost> {
   const timed = ['-f', '%M', 'bash', '-c', 'time "$@" &>/dev/null </dev/null', 'bash', ...command];
   const { stderr } = await promisify(execFile)('/usr/bin/time', timed, { env: environment });
   const [wallSeconds = 0, user = 0, system = 0, peak = 0] = stderr.trim().split(/\s/).slice(-4).map(Number);

@@ -242,6 +242,7 @@ export async function investigation({ file, topic, port }: GivenCapture, runs: n
       figure('capture', `${name}, CPU`, cost.cpuSeconds, 's', null),
       figure('capture', `${name}, peak memory`, cost.peakMegabytes, 'MB', null),
     ]),
+    figure('capture', 'report, lowest peak memory', costs.report.lowestPeakMegabytes, 'MB', null),
     figure('capture', 'summary, CPU / tcpdump', costs.summary.cpuSeconds / costs.tcpdump.cpuSeconds, '×', null),
     figure('capture', 'describe topic, CPU / summary', costs['describe topic'].cpuSeconds / costs.summary.cpuSeconds, '×', 1.2),
     figure('capture', 'report, CPU / summary', costs.report.cpuSeconds / costs.summary.cpuSeconds, '×', 2),
