@@ -25,6 +25,8 @@ let cases = 0;
 let found = 0;
 let seed = parsed.seed;
 let progress = '';
+/** The peak of a process never falls, so after a report only a higher one is another case's fault. */
+let allowedRssKibibytes = MAX_RSS_KIBIBYTES;
 
 console.log(`seed ${seed}, ${parsed.minutes} minutes`);
 const report = setInterval(() => console.log(progress), REPORT_MILLIS);
@@ -55,8 +57,13 @@ function runThread(from: number): Promise<number> {
       }
       cases++;
       progress = `${cases} cases, ${found} found, ${message.blocks} blocks, ${message.corpus} seeds, ${Math.round(process.memoryUsage.rss() / 2 ** 20)} MiB`;
-      if (message.problem !== null) keep(at, file, message.problem);
-      else if (process.resourceUsage().maxRSS > MAX_RSS_KIBIBYTES) end(`${process.resourceUsage().maxRSS} KiB resident`);
+      if (message.problem !== null) return keep(at, file, message.problem);
+
+      const { maxRSS } = process.resourceUsage();
+      if (maxRSS <= allowedRssKibibytes) return;
+
+      allowedRssKibibytes = maxRSS;
+      end(`${maxRSS} KiB resident`);
     });
 
     function end(problem: string | null): void {
