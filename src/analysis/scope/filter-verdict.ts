@@ -1,4 +1,6 @@
+import { FILTER_NAMES } from '../../base/text/filter-words.ts';
 import type { Filter } from '../../filters/filter.ts';
+import type { FilterOptions } from '../../filters/filter-options.ts';
 import type { Finding } from '../findings/rule.ts';
 import { type ComparedNames, intersects, some } from './compared-names.ts';
 import type { Scope } from './scope.ts';
@@ -8,6 +10,19 @@ import type { Scope } from './scope.ts';
  * finding about a stopped broker names no client id.
  */
 type Verdict = 'match' | 'mismatch' | 'undecided';
+
+/**
+ * What each option tests. The functions below compare `names` with those of a finding. A finding has nothing to compare with a property of a
+ * single `exchange`, such as its status. The caller applies the `time` window, and `display` has no effect on findings.
+ */
+// biome-ignore format: a table
+const TESTED_BY_OPTION: Record<keyof FilterOptions, 'names' | 'exchange' | 'time' | 'display'> = {
+  clientId: 'names', principal: 'names', client: 'names', server: 'names', resource: 'names', topic: 'names', group: 'names',
+  key: 'names', error: 'names',
+  status: 'exchange', apiVersion: 'exchange', slowerThan: 'exchange', delayedBy: 'exchange', stream: 'exchange', correlationId: 'exchange',
+  since: 'time', until: 'time', localTime: 'time', nonDefault: 'display',
+};
+const EXCHANGE_OPTIONS = FILTER_NAMES.filter((name) => TESTED_BY_OPTION[name] === 'exchange');
 
 export function filterVerdict(finding: Finding, names: ComparedNames, scope: Scope, filter: Filter): Verdict {
   const verdicts = [...resourceVerdicts(names, scope, filter), ...exchangeVerdicts(finding, names, scope, filter)];
@@ -73,7 +88,6 @@ function exchangeVerdicts(
     verdicts.push(verdict(hasMatch, stated.errorCodes.size > 0));
   }
 
-  // A finding names nothing that these options could test.
-  if (options.stream || options.status || options.delayedBy || head.choosesRequests) verdicts.push('undecided');
+  if (EXCHANGE_OPTIONS.some((name) => options[name] !== undefined)) verdicts.push('undecided');
   return verdicts;
 }
