@@ -25,7 +25,7 @@ let cases = 0;
 let found = 0;
 let seed = parsed.seed;
 let progress = '';
-/** The peak of a process never falls, so after a report only a higher one is another case's fault. */
+/** The limit on the process's peak memory. That peak never falls, so the limit is raised to it once a case has been reported for it. */
 let allowedRssKibibytes = MAX_RSS_KIBIBYTES;
 
 console.log(`seed ${seed}, ${parsed.minutes} minutes`);
