@@ -19,7 +19,8 @@ export interface SimulatedPartition {
 export interface SimulatedGroup {
   readonly partitions: readonly SimulatedPartition[];
   readonly seconds?: number;
-  readonly commitSeconds?: number;
+  /** The commit interval of all members, or of each member by its number. */
+  readonly commitSeconds?: number | readonly number[];
   /** As in librdkafka, an offset that has not changed is not committed again. */
   readonly commitsOnlyChanges?: boolean;
   readonly transactions?: 'committed' | 'aborted' | 'ended-elsewhere';
@@ -74,8 +75,13 @@ function offsetAt(group: SimulatedGroup, { handled, backlog = 0 }: SimulatedPart
   return Math.min(logEndAt(group, second), FIRST_LOG_END - backlog + Math.floor(handled?.(second) ?? Number.POSITIVE_INFINITY));
 }
 
+function commitIntervalOf({ commitSeconds = 5 }: SimulatedGroup, member: number): number {
+  return typeof commitSeconds === 'number' ? commitSeconds : (commitSeconds[member] as number);
+}
+
 function requestsOf(group: SimulatedGroup, member: number): ScriptedExchange[] {
-  const { partitions, seconds = 60, commitSeconds = 5, commitsOnlyChanges, transactions } = group;
+  const { partitions, seconds = 60, commitsOnlyChanges, transactions } = group;
+  const commitSeconds = commitIntervalOf(group, member);
   const memberId = `member-${member}`;
   const own = [...partitions.entries()].filter(([, each]) => (each.member ?? 0) === member);
   const requests = range(seconds / 3).map((count) => heartbeat(3 * count + 0.3, memberId));
