@@ -25,7 +25,7 @@ let cases = 0;
 let found = 0;
 let seed = parsed.seed;
 let progress = '';
-/** The limit on the process's peak memory. That peak never falls, so the limit is raised to it once a case has been reported for it. */
+/** A process's peak memory never falls. So this limit rises with each reported peak, or all later cases would be reported too. */
 let allowedRssKibibytes = MAX_RSS_KIBIBYTES;
 
 console.log(`seed ${seed}, ${parsed.minutes} minutes`);

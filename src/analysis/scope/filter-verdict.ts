@@ -12,17 +12,20 @@ import type { Scope } from './scope.ts';
 type Verdict = 'match' | 'mismatch' | 'undecided';
 
 /**
- * What each option tests. The functions below compare `names` with those of a finding. A finding has nothing to compare with a property of a
- * single `exchange`, such as its status. The caller applies the `time` window, and `display` has no effect on findings.
+ * How each option selects findings:
+ * - `compared`: the functions below compare its value with what the finding states.
+ * - `per-exchange`: it tests single exchanges, so a finding that is not in a matching one is `undecided`.
+ * - `time`: the caller applies the time window.
  */
 // biome-ignore format: a table
-const TESTED_BY_OPTION: Record<keyof FilterOptions, 'names' | 'exchange' | 'time' | 'display'> = {
-  clientId: 'names', principal: 'names', client: 'names', server: 'names', resource: 'names', topic: 'names', group: 'names',
-  key: 'names', error: 'names',
-  status: 'exchange', apiVersion: 'exchange', slowerThan: 'exchange', delayedBy: 'exchange', stream: 'exchange', correlationId: 'exchange',
-  since: 'time', until: 'time', localTime: 'time', nonDefault: 'display',
+const OPTION_ROLES: Record<keyof FilterOptions, 'compared' | 'per-exchange' | 'time' | 'ignored'> = {
+  clientId: 'compared', principal: 'compared', client: 'compared', server: 'compared', resource: 'compared', topic: 'compared',
+  group: 'compared', key: 'compared', error: 'compared',
+  status: 'per-exchange', apiVersion: 'per-exchange', slowerThan: 'per-exchange', delayedBy: 'per-exchange', stream: 'per-exchange',
+  correlationId: 'per-exchange',
+  since: 'time', until: 'time', localTime: 'time', nonDefault: 'ignored',
 };
-const EXCHANGE_OPTIONS = FILTER_NAMES.filter((name) => TESTED_BY_OPTION[name] === 'exchange');
+const PER_EXCHANGE_OPTIONS = FILTER_NAMES.filter((name) => OPTION_ROLES[name] === 'per-exchange');
 
 export function filterVerdict(finding: Finding, names: ComparedNames, scope: Scope, filter: Filter): Verdict {
   const verdicts = [...resourceVerdicts(names, scope, filter), ...exchangeVerdicts(finding, names, scope, filter)];
@@ -88,6 +91,6 @@ function exchangeVerdicts(
     verdicts.push(verdict(hasMatch, stated.errorCodes.size > 0));
   }
 
-  if (EXCHANGE_OPTIONS.some((name) => options[name] !== undefined)) verdicts.push('undecided');
+  if (PER_EXCHANGE_OPTIONS.some((name) => options[name] !== undefined)) verdicts.push('undecided');
   return verdicts;
 }

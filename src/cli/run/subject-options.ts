@@ -85,7 +85,7 @@ async function filterOf(
 
 /** An unknown name may be a mistyped capture. So in a pipe, as with any missing capture, the others are read without a filter, and the run fails. */
 function withoutUnknownName(command: SubjectCommand, error: InputError, run: Run): FilterOptions {
-  // `--interface` can't be combined with capture files, so the word is a usage error whether it was meant as a name or as a file.
+  // `--interface` can't be combined with capture files, so an unknown name is a usage error even if it was meant as a file.
   if (run.inputs.isInterface) throw new UsageError(error.message);
   if (run.streams.terminal !== null || command === 'diff') throw error;
 
