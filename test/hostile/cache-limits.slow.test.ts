@@ -49,7 +49,7 @@ test('beyond MAX_CLUSTER_ADDRESSES the cluster of a further server is unknown', 
   const bytes = frame(api, version, 'response', { correlationId: 1 }, response ?? {});
   const isKnown = (index: number) => {
     const connection = { stream: index, client: '10.0.0.9:40000', server: `10.0.0.1:${index}`, fromStart: true };
-    clusterIds.response(connection, api, version, bytes, 0, bytes.length);
+    clusterIds.response(connection, { apiKey: api, apiVersion: version, clientId: null }, bytes, 0, bytes.length);
     return clusterIds.of(connection) !== null;
   };
   t.is(Array.from({ length: MAX_CLUSTER_ADDRESSES + 1 }, (_, index) => isKnown(index)).indexOf(false), MAX_CLUSTER_ADDRESSES);

@@ -1,7 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
+import { endpointOf } from '../../../contract/advertised-address.ts';
 import { NO_TOPIC_ID } from '../../../protocol/decode/topic-names.ts';
 import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
-import { endpointOf } from '../../model/brokers/advertised-listeners.ts';
 import type { Model } from '../../model/model.ts';
 import type { ReplicationState } from '../../model/replication/partition-states.ts';
 import { sightingOf } from '../../model/topics/topic-ids.ts';
