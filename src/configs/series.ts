@@ -47,18 +47,20 @@ export function varyingKeys(sets: readonly ConfigSet[]): Set<string> {
   return varying;
 }
 
-/**
- * The runs of each wanted key. `splits` can end a run even though the value is the same. DescribeConfigs v0 has no sources, and is ignored.
- */
+/** Selects the entries of the wanted keys. DescribeConfigs v0 has no sources, and is ignored. */
+export function entriesWithSource(isWanted: (key: string) => boolean): (description: ResourceDescription) => ConfigEntry[] {
+  return ({ configs }) => configs.entries.filter(({ key, source }) => source !== null && isWanted(key));
+}
+
+/** By key, the runs of the entries that `entriesOf` selects. `splits` can end a run even though the value is the same. */
 export function runsOf(
   descriptions: readonly ResourceDescription[],
-  isWanted: (key: string) => boolean,
+  entriesOf: (description: ResourceDescription) => readonly ConfigEntry[],
   splits: (run: ResponseRun, observation: Observation) => boolean = () => false,
 ): Map<string, ResponseRun[]> {
   const all = new Map<string, ResponseRun[]>();
   for (const observation of observationsOf(descriptions)) {
-    for (const entry of observation.description.configs.entries) {
-      if (entry.source === null || !isWanted(entry.key)) continue;
+    for (const entry of entriesOf(observation.description)) {
       const runs = all.get(entry.key);
       const run = runs?.at(-1);
       const isMasked = (entry.isMasked || run?.entry.isMasked) && entry.source === run?.entry.source;

@@ -2,7 +2,7 @@ import { groupByFields, sumOf } from '../base/collections.ts';
 import type { Server } from '../request/server.ts';
 import type { BrokerIdentity, Topology } from '../request/topology.ts';
 import type { ConfigResource, ResourceDescription } from './facts.ts';
-import { runsOf, varyingKeys } from './series.ts';
+import { entriesWithSource, runsOf, varyingKeys } from './series.ts';
 import { isCreation } from './writes.ts';
 
 /**
@@ -53,6 +53,11 @@ export class ConfigServers {
     return this.clusterIdOf(server) ?? (this.#clusterIds.length === 0 ? '' : server.address);
   }
 
+  /** Whether a server is compared with no other: the capture has several clusters, and doesn't show which one it is in. */
+  isAlone(server: Server): boolean {
+    return this.clusterOf(server) === server.address;
+  }
+
   isOneCluster(one: Server, other: Server): boolean {
     return this.#brokers.isOneCluster(one, other);
   }
@@ -79,7 +84,11 @@ export class ConfigServers {
 
 /** Whether the servers disagree on a config: its value changes more often in their combined responses than their own responses explain. */
 function contradict(descriptions: readonly ResourceDescription[], keys: ReadonlySet<string>): boolean {
-  const runs = (some: readonly ResourceDescription[]) => runsOf(some, (key) => keys.has(key));
+  const runs = (some: readonly ResourceDescription[]) =>
+    runsOf(
+      some,
+      entriesWithSource((key) => keys.has(key)),
+    );
   const byServer = groupByFields(descriptions, ({ server }) => server);
   if (byServer.length < 2) return false;
   const apart = byServer.map(runs);

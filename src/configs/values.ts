@@ -60,6 +60,11 @@ export function isStaticChange({ from, to }: Record<'from' | 'to', Pick<ConfigVa
   return isStaticOrDefault(from) && isStaticOrDefault(to);
 }
 
+/** Whether a config is set to a value that the broker doesn't send: a password, or a key that Kafka doesn't define. */
+export function isWithheld({ isSensitive, value, source }: Omit<ConfigValue, 'isSet'> & { readonly isSensitive: boolean }): boolean {
+  return isSensitive && value === null && source !== codes.DEFAULT_CONFIG;
+}
+
 /** The source that brokers report for an override of this resource. */
 export function ownSource(resource: Resource): number | null {
   return isClusterDefault(resource) ? codes.DYNAMIC_DEFAULT_BROKER_CONFIG : (ownSources.get(resource.type) ?? null);

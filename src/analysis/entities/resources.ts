@@ -1,11 +1,11 @@
-import { groupBy, unique } from '../../base/collections.ts';
-import type { ConfigChange, ConfigResource } from '../../configs/facts.ts';
+import { unique } from '../../base/collections.ts';
+import type { ConfigChange } from '../../configs/facts.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
 import type { Server } from '../../request/server.ts';
 import type { Model } from '../model/model.ts';
 import type { NamedResource } from '../model/requests/stored-failure.ts';
-import { brokerAt, brokerWithId } from './brokers/brokers.ts';
+import { brokerWithId } from './brokers/brokers.ts';
 import { Group, groupAt } from './groups/groups.ts';
 import { Topic, topicAt } from './topics/topics.ts';
 
@@ -44,9 +44,4 @@ export function entitiesOfConfigs(model: Model, resources: readonly PlacedResour
     groups: unique(ofType(GROUP), ({ resource, server }) => groupAt(model, resource.name, server)),
     brokers: unique(nodes, ({ resource, server }) => brokerWithId(model, Number(resource.name), server)),
   };
-}
-
-/** What each broker reported of a resource's configs. */
-export function descriptionsByBroker(model: Model, { descriptions }: ConfigResource) {
-  return groupBy(descriptions, ({ server }) => brokerAt(model, server));
 }

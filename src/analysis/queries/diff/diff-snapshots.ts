@@ -1,6 +1,8 @@
 import type { ConfigEntry } from '../../../configs/config-set.ts';
+import type { Dispute } from '../../../configs/disputes.ts';
 import type { ConfigResource, ResourceDescription } from '../../../configs/facts.ts';
 import { justAfter } from '../../../configs/level.ts';
+import { haveSameValue } from '../../../configs/server-runs.ts';
 import { ownSource } from '../../../configs/values.ts';
 import { allDescriptions } from '../../../configs/writes.ts';
 import { nanosSince } from '../../../filters/moment.ts';
@@ -84,6 +86,17 @@ function isInCluster(model: Model, server: Server, cluster: string | null): bool
 
   // Unlike `isOneCluster`, `clusterOf` tells apart clusters with the same id, such as those that run the same container image.
   return servers.clusterOf(namedServer) === servers.clusterOf(server);
+}
+
+/** The selected configs on which the servers of a side still differ at its end. */
+export function disputesOn({ side, resource, descriptions }: SideResource): Dispute[] {
+  const { selector, scope, model } = side;
+  const isPast = (at: PacketPosition) =>
+    scope.isBeforeWindowEnd(at) && (selector.kind !== 'time' || nanosSince(selector.moment, at, scope.start) <= 0);
+  const ofSide = { ...resource, descriptions: descriptions.filter(({ isOfController }) => !isOfController) };
+
+  const stillDiffers = ({ currentRuns: [first, ...others] }: Dispute) => first && others.some((run) => !haveSameValue(first, run));
+  return model.configs.history.disputesInAnyCluster(ofSide, isPast).filter((each) => scope.selectsKey(each.key) && stillDiffers(each));
 }
 
 /** Applies the descriptions in order. A complete one replaces all earlier values, and a partial one only those that it lists. */

@@ -8,7 +8,7 @@ import {
   type ResourceDescription,
 } from '../../../configs/facts.ts';
 import type { ConfigHistory } from '../../../configs/history.ts';
-import { type Observation, type ResponseRun, runsOf } from '../../../configs/series.ts';
+import { entriesWithSource, type Observation, type ResponseRun, runsOf } from '../../../configs/series.ts';
 import { isClusterDefault, reported, stored } from '../../../configs/values.ts';
 import { isAccepted } from '../../../configs/writes.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
@@ -34,7 +34,7 @@ export function describedRuns(
   isWanted: (key: string) => boolean,
 ): Map<string, ResponseRun[]> {
   const hasHiddenChange = (run: ResponseRun, response: Observation) => isSecretRewritten(resource, history, run, response);
-  const runsByKey = runsOf(descriptions, isWanted, hasHiddenChange);
+  const runsByKey = runsOf(descriptions, entriesWithSource(isWanted), hasHiddenChange);
   if (!isClusterDefault(resource)) return runsByKey;
 
   const [{ server }] = descriptions;

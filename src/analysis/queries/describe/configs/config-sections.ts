@@ -55,6 +55,17 @@ export function configSection(
   });
 }
 
+/** The configs of a topic or group. If the capture has several clusters, each server of unknown cluster gets a section of its own. */
+export function configSectionsByServer(facts: ScopeFacts, allConfigured: readonly Configured[]): Section[] {
+  if (allConfigured.length === 0) return [configSection(facts, undefined)];
+
+  return allConfigured.map((configured) => {
+    const section = configSection(facts, configured);
+    if (!facts.model.configs.history.servers.isAlone(configured.server)) return section;
+    return { ...section, note: say.joined('; ', message`from ${say.server(configured.server)}, whose cluster is unknown`, section.note) };
+  });
+}
+
 function lastDescriptionTime(facts: ScopeFacts, values: readonly LastValue[]): Message | null {
   const times = values.filter(({ isDescribed }) => isDescribed).map(({ at }) => at);
   return times.length > 0 ? facts.timeText(spanOf(times).last) : null;

@@ -6,7 +6,7 @@ import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.
 import { blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import * as say from '../../../names/say.ts';
 import { rangeMessage } from '../../../wording/range.ts';
-import { configsOf } from '../../shared/configs/last-values.ts';
+import { allConfigsOf } from '../../shared/configs/last-values.ts';
 import { clientOffsetsInTopics, offsetsAbout, trafficAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { clientOption, groupOption, NO_SUBJECTS } from '../../shared/subjects.ts';
@@ -15,7 +15,7 @@ import { quantityText } from '../../shared/tables/quantity.ts';
 import { punctuated } from '../../shared/tables/table.ts';
 import { growthOf, partitionsOf } from '../../shared/topics/partition-counts.ts';
 import { damageCaveat, inferredNameCaveats, leaderCaveats } from '../capture/coverage.ts';
-import { configSection } from '../configs/config-sections.ts';
+import { configSectionsByServer } from '../configs/config-sections.ts';
 import { troubleSections } from '../consumers/progress-sections.ts';
 import { readSection } from '../consumers/read-section.ts';
 import { openingSections } from '../opening-sections.ts';
@@ -44,7 +44,7 @@ export function topicPage(facts: ScopeFacts, topic: Topic): DescribePage {
     sections: [
       ...troubleSections(facts, groups, topic),
       ...openingSections(facts, { ...NO_SUBJECTS, topics: [topic] }, topic.clusterId),
-      configSection(facts, configsOf(facts, TOPIC, topic.name, topic.clusterId)),
+      ...configSectionsByServer(facts, allConfigsOf(facts, TOPIC, topic.name, topic.clusterId)),
       unseenWriterSection(facts, topic, traffic) ?? writeSection(facts, 'Writers', view),
       lossSection(facts, view),
       readSection(facts, 'Readers', view),

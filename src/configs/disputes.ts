@@ -1,0 +1,89 @@
+// A config is "disputed" if two servers reported different values for it, and no known change leads from one to the other. That says nothing
+// about the cause: a broker may be stale or have another default, or the servers may be in two clusters. For "run", see server-runs.ts.
+
+import { isSameValue } from '../protocol/schema/config-verdicts.ts';
+import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../request/timings.ts';
+import type { ConfigChange } from './facts.ts';
+import type { IsBeforeMoment } from './level.ts';
+import { haveSameValue, MAX_COMPARED_RUNS, type ServerRun } from './server-runs.ts';
+import type { ConfigServers } from './servers.ts';
+import { isWithheld } from './values.ts';
+
+export interface Dispute {
+  readonly key: string;
+  /** What each server reported. */
+  readonly runs: readonly ServerRun[];
+  /** The last run of each server, unless a change has replaced its value. */
+  readonly currentRuns: readonly ServerRun[];
+}
+
+/** The dispute about one config in one cluster; null if its `changes` explain all differences between its runs. */
+export function disputeIn(
+  allRuns: readonly ServerRun[],
+  allChanges: readonly ConfigChange[],
+  servers: ConfigServers,
+  isPast: IsBeforeMoment,
+): Dispute | null {
+  const runs = allRuns.filter(({ entry }) => !isWithheld(entry));
+  const changes = allChanges.slice(-MAX_COMPARED_RUNS);
+  const isUnexplained = (one: ServerRun, other: ServerRun) =>
+    !leadsTo(changes, one, other, servers) && !leadsTo(changes, other, one, servers);
+  if (!someDifferingNeighbours(runs, isUnexplained)) return null;
+
+  const pastChanges = changes.filter(({ at }) => isPast(at));
+  return disputeOf(runs, (run) => !isReplaced(run, pastChanges, servers));
+}
+
+/**
+ * The dispute between a server of unknown cluster and any other, if the capture has several clusters. Such a server is never compared with
+ * others to find a change, but equal values can't be claimed either.
+ */
+export function disputeAcrossClusters(allRuns: readonly ServerRun[], servers: ConfigServers): Dispute | null {
+  const runs = allRuns.filter(({ entry }) => !isWithheld(entry));
+  const hasUnknownCluster = (one: ServerRun, other: ServerRun) => servers.isAlone(one.server) || servers.isAlone(other.server);
+  return someDifferingNeighbours(runs, hasUnknownCluster) ? disputeOf(runs, () => true) : null;
+}
+
+function disputeOf(runs: readonly ServerRun[], mayStillHold: (run: ServerRun) => boolean): Dispute {
+  const { key } = (runs[0] as ServerRun).entry;
+  const currentRuns = runs.filter((run) => run.isLastRun && mayStillHold(run));
+  return { key, runs, currentRuns };
+}
+
+/** Tests each run with the latest earlier run of every other broker, if their values differ. */
+function someDifferingNeighbours(runs: readonly ServerRun[], test: (earlier: ServerRun, later: ServerRun) => boolean): boolean {
+  const newestRuns = runs.toSorted((one, other) => compareTimes(one.last, other.last)).slice(-MAX_COMPARED_RUNS);
+  const latestByBroker = new Map<string, ServerRun>();
+  for (const run of newestRuns.sort((one, other) => compareTimes(one.first, other.first))) {
+    latestByBroker.set(run.brokerId, run);
+    for (const earlier of latestByBroker.values()) if (!haveSameValue(earlier, run) && test(earlier, run)) return true;
+  }
+  return false;
+}
+
+/** Whether one change may have ended the first run, and the same or another one may have given the value of the second. */
+function leadsTo(changes: readonly ConfigChange[], from: ServerRun, to: ServerRun, servers: ConfigServers): boolean {
+  const changesBetween = changes.filter((change) => mayEnd(change, from, servers) && !isAfter(change.notBefore, to.last));
+  return changesBetween.some((change) => mayBeValueOf(from, change.from)) && changesBetween.some((change) => mayBeValueOf(to, change.to));
+}
+
+function isReplaced(run: ServerRun, changes: readonly ConfigChange[], servers: ConfigServers): boolean {
+  const followsRun = ({ server, notBefore }: ConfigChange) => servers.isOneCluster(server, run.server) && !isAfter(run.last, notBefore);
+  const replacesRun = (change: ConfigChange) => isSameValue(change.from.value, run.entry.value) || followsRun(change);
+
+  const lastChange = changes.findLast((change) => mayEnd(change, run, servers) && replacesRun(change));
+  return lastChange !== undefined && !isSameValue(lastChange.to.value, run.entry.value);
+}
+
+/** Whether a change applies to a run's broker, and may not yet have reached it when the run ended. */
+function mayEnd({ broker, notAfter }: ConfigChange, { server, last }: ServerRun, servers: ConfigServers): boolean {
+  const hadPropagated = elapsed(notAfter, last) >= PROPAGATION_MILLIS;
+  return !hadPropagated && (broker === null || broker === servers.of(server).name);
+}
+
+/** A null value in a change is unknown. A run has none while a default for all brokers is not set. */
+function mayBeValueOf({ entry }: ServerRun, { value, isSet }: ConfigChange['from']): boolean {
+  if (entry.value === null) return !isSet;
+  return value === null || isSameValue(value, entry.value);
+}
