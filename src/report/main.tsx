@@ -86,7 +86,7 @@ function messageReader({ report: { frames, topicNames, isRedacted }, bytes }: Re
   return ({ request, response, correlationId }, side) =>
     dissector.ask({
       kind: 'message',
-      request: frameAt(request),
+      request: request === null ? null : frameAt(request),
       response: side === 'request' || response === null ? null : frameAt(response),
       correlationId,
       topicNames,

@@ -113,7 +113,7 @@ export function viewOf({ report, bytes }: ReportData, exchange: ListedExchange |
   };
   return messageView(schemas, {
     ...report,
-    request: frameAt(request),
+    request: request === null ? null : frameAt(request),
     response: side === 'request' ? null : frameAt(response),
     correlationId,
   });

@@ -88,6 +88,11 @@ export class Model {
   readonly bootstraps = new Bootstraps(this.limits, this.brokers);
   readonly requests = new Requests(this.limits, this.brokers);
   readonly errors = new Errors(this.limits, this.brokers);
+  /**
+   * The errors in DescribeConfigs responses without a request, of those that match the filter. No rule reads them, since neither the client
+   * nor its recovery is known.
+   */
+  readonly loneRefusals = new Errors(this.limits, this.brokers);
   readonly logins = new AcceptedLogins(this.limits.separate());
   readonly operations = new Operations(this.limits, this.brokers);
   readonly traffic = new Traffic(this.limits, this.topics);

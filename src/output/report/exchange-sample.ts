@@ -3,7 +3,7 @@ import { bytesText } from '../../base/text/quantities.ts';
 import { MAX_REPORT_EXCHANGES, MAX_REPORT_POOL_BYTES } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
+import { type Exchange, type Frame, lacksRequest } from '../../pipeline/kafka/exchange.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import { Describer } from '../../wording/exchanges/describer.ts';
 import type { Show } from '../../wording/exchanges/words.ts';
@@ -20,7 +20,9 @@ const IDS_PER_PACKET = 0x10000;
 
 export interface KeptExchange {
   readonly line: ExchangeLine;
-  readonly frames: readonly [request: PooledFrame] | readonly [request: PooledFrame, response: PooledFrame];
+  /** The request and the response, as far as the capture has them. */
+  readonly frames: readonly PooledFrame[];
+  readonly hasRequest: boolean;
   /** The `packetKey`s of the packets in which the exchange's frames begin and end, joined by commas. */
   readonly packets: string;
 }
@@ -140,10 +142,14 @@ export class ExchangeSample {
     const { request, response } = shown.exchange;
     const pooled = (side: MessageSide, frame: Frame) =>
       this.#pool.add(visibleFrame(shown, side, frame), frameSubjects(cut, side, this.#show));
-    const first = pooled('request', request);
+    const hasRequest = !lacksRequest(shown.exchange);
+    const frames = hasRequest ? [pooled('request', request)] : [];
+    if (response !== null) frames.push(pooled('response', response));
+
     return {
       line: cut === decoded ? line : { ...line, result: bytesText(decoded.exchange.response?.size ?? 0) },
-      frames: response === null ? [first] : [first, pooled('response', response)],
+      frames,
+      hasRequest,
       packets: packetsOf(shown.exchange).map(packetKey).join(),
     };
   }

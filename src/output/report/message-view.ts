@@ -19,7 +19,8 @@ import { decodeRestored, restoredBytes, type VisibleFrame } from './visible-fram
 
 /** Selects the request or the response of an exchange in a report. */
 export interface MessageChoice extends Pick<Report, 'topicNames' | 'isRedacted'> {
-  readonly request: VisibleFrame;
+  /** Null if the capture has only the response. */
+  readonly request: VisibleFrame | null;
   /** Null to choose the request. */
   readonly response: VisibleFrame | null;
   readonly correlationId: number;
@@ -46,6 +47,8 @@ export function messageView(schemas: Schemas, choice: MessageChoice): MessageVie
   const { request, response, correlationId, topicNames, isRedacted } = choice;
   const side = response === null ? 'request' : 'response';
   const frame = response ?? request;
+  if (frame === null) throw new Error('an exchange has neither a request nor a response');
+
   const { facts } = frame;
   const { apiKey, version, hidden, missing } = facts;
 
@@ -78,6 +81,8 @@ export function messageView(schemas: Schemas, choice: MessageChoice): MessageVie
 
 /** The message inside an Envelope request or response. Only the request says which API it has, so no part of the request may be hidden. */
 function forwardedMessage(schemas: Schemas, { request, response, correlationId }: MessageChoice, envelope: Decoded): Decoded | null {
+  if (request === null) return null;
+
   const envelopeRequest = decodeRestored(schemas, request.facts, 'request', restoredBytes(request, 'request', correlationId));
   if (envelopeRequest === null || hiddenEntries(envelopeRequest, request.facts.hidden).size > 0) return null;
 

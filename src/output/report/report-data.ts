@@ -32,7 +32,8 @@ export function reportData(
   const subjectLists = new Map<string, number>();
   // The name of a topic may come later in the capture than an exchange with its id.
   const named = (text: string) => safeText(text.replace(TOPIC_ID, (id) => analysis.topicNames[id] ?? id));
-  const indexOf = (frame: PooledFrame, side: MessageSide) => {
+  const indexOf = (frame: PooledFrame | undefined, side: MessageSide) => {
+    if (frame === undefined) return null;
     if (!indexes.has(frame)) {
       const { facts, bytes, subjects } = unpooled(frame);
       const start = frames.at(-1)?.stored[1] ?? 0;
@@ -43,14 +44,14 @@ export function reportData(
     }
     return indexes.get(frame) as number;
   };
-  const exchanges = sample.all().map(({ line, frames: [request, response] }) => ({
+  const exchanges = sample.all().map(({ line, frames: [first, second], hasRequest }) => ({
     ...line,
     clientId: line.clientId && safeText(line.clientId),
     principal: line.principal && safeText(line.principal),
     subject: named(line.subject),
     result: named(line.result),
-    request: indexOf(request, 'request'),
-    response: response === undefined ? null : indexOf(response, 'response'),
+    request: hasRequest ? indexOf(first, 'request') : null,
+    response: indexOf(hasRequest ? second : first, 'response'),
   }));
   const { pages, ...shown } = run.isRedacted ? withoutOriginals(analysis) : analysis;
   const files = withShortNames(record.files);

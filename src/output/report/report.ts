@@ -72,7 +72,8 @@ export type FilePacket = readonly [file: number, packet: number];
 
 /** `request` and `response` are indexes into {@link Report.frames}. */
 export interface ListedExchange extends ExchangeLine {
-  readonly request: number;
+  /** Null if the capture has only the response. The client id is then unknown, and `time` and `first` are those of the response. */
+  readonly request: number | null;
   readonly response: number | null;
 }
 

@@ -51,7 +51,7 @@ export function decodeDeferringConfigs(plan: MessagePlan, bytes: Uint8Array): De
 
 /** Whether the array at `list` has elements that aren't on the tape. */
 function isDeferred(decoded: Decoded, list: number): boolean {
-  return list !== NO_ENTRY && decoded.error === null && auxAt(decoded, list) > 0 && nextAt(decoded, list) === list + ENTRY_WORDS;
+  return list !== NO_ENTRY && auxAt(decoded, list) > 0 && nextAt(decoded, list) === list + ENTRY_WORDS;
 }
 
 /** Whether a message has configs that aren't on its tape. Such a message may contain any config key. */

@@ -24,13 +24,14 @@ export function ExchangeDetail({ exchange }: ExchangeProps) {
   const { api, version, clientId, server } = exchange;
   const side = sideToShow(exchange, view.side);
   const message = useMessage(exchange, side);
+  const withoutId = exchange.request === null ? 'an unknown client' : 'a client without an id';
   const hasConfigs = !(message instanceof Error) && Boolean(message?.configs);
 
   return (
     <>
       <h3>
         {api} v{version} from{' '}
-        <Linked text={[clientId ? [clientId, `client ${clientId}`] : 'a client without an id', ' to ', [server, `broker ${server}`]]} />
+        <Linked text={[clientId ? [clientId, `client ${clientId}`] : withoutId, ' to ', [server, `broker ${server}`]]} />
       </h3>
       <ExchangeFacts exchange={exchange} />
       <div class="tabs">
@@ -44,7 +45,8 @@ export function ExchangeDetail({ exchange }: ExchangeProps) {
 }
 
 /** `chosenSide` is empty until the reader chooses a tab. */
-function sideToShow({ api, isBad, response }: ListedExchange, chosenSide: string): Side {
+function sideToShow({ api, isBad, request, response }: ListedExchange, chosenSide: string): Side {
+  if (request === null) return 'response';
   if (response === null || chosenSide === 'request') return 'request';
   if (chosenSide === '' && WRITES.test(api) && !isBad) return 'request';
   return 'response';
@@ -103,7 +105,7 @@ function factsOf(exchange: ListedExchange, report: Report): Record<string, strin
     files.length > 1 ? `${packet} of ${files[file]}` : packet,
   );
   return {
-    Sent: time && `${clock(time, 6)} UTC`,
+    [exchange.request === null ? 'Answered' : 'Sent']: time && `${clock(time, 6)} UTC`,
     Request: subject,
     Result: result,
     Latency: latencyMs === null ? null : exactMillisText(latencyMs),

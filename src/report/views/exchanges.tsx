@@ -91,11 +91,12 @@ function ExchangeList({ listed, chosen }: { readonly listed: readonly ListedExch
   const choose = (index: number) => browser?.setView({ exchange: listed[index]?.id ?? '' });
 
   function row(index: number, id: string) {
-    const { time, clientId, server, api, subject, result, isBad, latencyMs } = listed[index] as ListedExchange;
+    const exchange = listed[index] as ListedExchange;
+    const { time, server, api, subject, result, isBad, latencyMs } = exchange;
     return (
       <div key={id} id={id} role="option" class="row" aria-selected={listed[index] === chosen} onClick={() => choose(index)}>
         <span class="soft">{clock(time, 3)}</span>
-        <bdi>{clientId ?? '(null)'}</bdi>
+        <bdi>{clientIdText(exchange)}</bdi>
         <bdi class="soft" title={server}>
           {serverName(pages, server)}
         </bdi>
@@ -145,9 +146,13 @@ function SubjectNote({ page }: { readonly page: SubjectPage }) {
   );
 }
 
+function clientIdText({ clientId, request }: ListedExchange): string {
+  return clientId ?? (request === null ? '(unknown)' : '(null)');
+}
+
 function searchedText(exchange: ListedExchange, { frames, keyLists }: Report): string {
-  const { id, api, clientId, principal, client, server, version, subject, result, first, last, request, response } = exchange;
+  const { id, api, principal, client, server, version, subject, result, first, last, request, response } = exchange;
   const keys = [request, response].map((frame) => keyLists[frames[frame ?? -1]?.keys ?? -1]);
   const packets = `packet:${first[1]} packet:${last?.[1] ?? ''}`;
-  return [id, api, clientId ?? '(null)', principal, client, server, `v${version}`, subject, result, packets, ...keys].join(' ');
+  return [id, api, clientIdText(exchange), principal, client, server, `v${version}`, subject, result, packets, ...keys].join(' ');
 }

@@ -238,7 +238,7 @@ const rows: Row[] = [
   {
     title: 'an answer without a schema is found by what follows it',
     steps: [
-      client(describeConfigsRequest(1, 'a'), request({ apiKey: FETCH, version: 4, correlationId: 2 }), describeConfigsRequest(3, 'c')),
+      client(describeConfigsRequest(1, 'a'), request({ apiKey: FETCH, version: 50, correlationId: 2 }), describeConfigsRequest(3, 'c')),
       serverGap(60),
       server(noise(30), response(2, [1, 2, 3, 4]), describeConfigsResponse(3, 'c')),
     ],
