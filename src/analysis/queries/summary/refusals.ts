@@ -11,6 +11,7 @@ import { literal, type Message, message, messageText, typed, withMessages } from
 import { clusterIdOf } from '../../entities/brokers/brokers.ts';
 import { resolvedFailure } from '../../entities/failures.ts';
 import type { Model } from '../../model/model.ts';
+import type { Errors } from '../../model/requests/errors.ts';
 import type { NamedResource, StoredFailure } from '../../model/requests/stored-failure.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { hintOf } from '../../wording/requests/hints/hints.ts';
@@ -19,22 +20,31 @@ import { hintOf } from '../../wording/requests/hints/hints.ts';
 export function refusalRows(scope: Scope, packets: PacketNames): RefusalRow[] {
   const { model, filteredCounts } = scope;
   const matchesFilter = ({ typeName, name }: NamedResource) => scope.selectsResource({ type: codeNamed(resourceTypes, typeName), name });
-  const refusals = filteredCounts.requests.errors
-    .all()
-    .filter(({ request, resource }) => request.apiKey === DESCRIBE_CONFIGS && resource && matchesFilter(resource));
+  const isRefusal = ({ request, resource }: StoredFailure) => request.apiKey === DESCRIBE_CONFIGS && resource && matchesFilter(resource);
 
   const keyOf = ({ request, resource, code }: StoredFailure) => [
     clusterIdOf(model, request.server),
-    request.client.serial,
+    request.client.id,
+    request.client.host,
     request.principal,
     resource,
     code,
   ];
-  return groupByFields(refusals, keyOf).map((episodes) => refusalRow(model, episodes, packets));
+  const groupsOf = (errors: Errors) => groupByFields(errors.all().filter(isRefusal), keyOf);
+
+  return [
+    ...groupsOf(filteredCounts.requests.errors).map((episodes) => refusalRow(model, episodes, packets, {})),
+    ...groupsOf(model.loneRefusals).map((episodes) => refusalRow(model, episodes, packets, { isRequestMissing: true })),
+  ];
 }
 
 /** Each episode is a series of responses with the same error. */
-function refusalRow(model: Model, episodes: NonEmpty<StoredFailure>, packets: PacketNames): RefusalRow {
+function refusalRow(
+  model: Model,
+  episodes: NonEmpty<StoredFailure>,
+  packets: PacketNames,
+  marks: Pick<RefusalRow, 'isRequestMissing'>,
+): RefusalRow {
   const [{ request, resource, code, details }] = episodes;
   const { typeName, name } = resource as NamedResource;
   const { first, last } = spanOf(episodes);
@@ -60,6 +70,7 @@ function refusalRow(model: Model, episodes: NonEmpty<StoredFailure>, packets: Pa
     lastTime: isoEndTime(first, last),
     missingAcl: acl && messageText(acl),
     hint: hint && messageText(hint),
+    ...marks,
   };
   return withMessages(row, { missingAcl: acl, hint });
 }

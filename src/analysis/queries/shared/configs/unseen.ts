@@ -16,7 +16,7 @@ const NO_COUNT = 0;
 
 const ONE_SIDE_TEXTS = {
   requests: "Incomplete capture: it has only the requests, so it can't show errors or what clients received",
-  responses: "Incomplete capture: it has only the responses, which can't be decoded without their requests",
+  responses: 'Incomplete capture: it has only the responses, of which only those of DescribeConfigs can be decoded',
 };
 
 export function unseen(reason: UnseenRow['reason'], count: number, explanation: string): UnseenRow {
