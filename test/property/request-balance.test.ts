@@ -64,7 +64,8 @@ test('each counted request is in exactly one exchange, wherever a FIN, a reset, 
       return kind === 'gap' ? side.gap(bytes.length) : side.data(bytes);
     });
 
-    const { exchanges, calls, counts } = play(steps, { ...chosen, wantsApi: () => true });
+    const { exchanges: all, calls, counts } = play(steps, { ...chosen, wantsApi: () => true });
+    const exchanges = all.filter((exchange) => !exchange.includes('request-missing'));
     const ids = new Set(exchanges.map((exchange) => Number.parseInt(exchange, 10)));
     requestCount += counts.requests;
     return [exchanges.length, ids.size, calls.length].every((count) => count === counts.requests);

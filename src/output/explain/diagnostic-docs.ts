@@ -117,7 +117,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
     action: 'Capture for longer, or start the capture before the client connects.',
   },
   'requests-not-captured': {
-    what: "Only one direction of a connection was captured, and it has no request. Responses can't be decoded without their requests.",
+    what: 'Only one direction of a connection was captured, and it has no request. Of its responses, only those of DescribeConfigs can be decoded.',
     routineWhen: 'A sidecar or NAT forwards the connection, and the capture has both directions of the forwarded one.',
     action: 'Otherwise capture with -i any and the filter "tcp".',
   },
@@ -179,7 +179,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
       'Check who the client is: a scanner, or a program with the wrong port. If the message mentions a SASL token, it may be a normal login.',
   },
   'response-without-request': {
-    what: "A response can't be decoded, because its request isn't in the capture.",
+    what: "A response can't be decoded, because its request isn't in the capture. Only a whole DescribeConfigs response needs none.",
     routineWhen: 'The request was sent before the capture began.',
     action: 'Otherwise check that both directions are captured without drops.',
   },

@@ -112,11 +112,24 @@ export function requestedConfigsPhrase(context: Context): Phrase {
   const rest = missing > 0 ? `; ${pluralizeRaw(missing, 'more resource')}, ${absence(context)}` : '';
   if (resources.length === 1)
     return { text: nameOf(first, say) + (keys === ', all keys' ? '' : keys) + rest, brief: nameOf(first, say) + rest };
+  const counts = countsText(resources);
+  return { text: counts + (other === undefined ? keys : ', different keys') + rest, brief: counts + rest };
+}
+
+/** What a missing DescribeConfigs request asked for, as far as its response shows: `topic orders`, `12 topics`. */
+export function describedResourcesPhrase({ message, say }: Context): Phrase {
+  const resources = [...resourceEntries(message)];
+  const [first, second] = resources;
+  return { text: first !== undefined && second === undefined ? nameOf(first, say) : countsText(resources) };
+}
+
+/** `12 topics, 1 broker` */
+function countsText(resources: readonly Resource[]): string {
   const counts = groupByFields(resources, ({ type }) => type).map((same) => {
     const noun = plainName(resourceTypeName(same[0].type));
     return noun.endsWith('s') ? `${same.length} ${noun}` : pluralizeRaw(same.length, noun);
   });
-  return { text: counts.join(', ') + (other === undefined ? keys : ', different keys') + rest, brief: counts.join(', ') + rest };
+  return counts.join(', ');
 }
 
 function keysText(resource: number, context: Context): string {

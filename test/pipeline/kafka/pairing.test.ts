@@ -291,8 +291,8 @@ const lost: Row[] = [
       server(describeConfigsResponse(7, 'a')),
       server(describeConfigsResponse(7, 'b')),
     ],
-    exchanges: ['1 complete 1-1/2-2', '7 complete 4-4/6-6'],
-    told: ['client tcp-gap 3 33', 'server response-without-request 5 41'],
+    exchanges: ['1 complete 1-1/2-2', '7 partial request-missing 5-/5-5', '7 complete 4-4/6-6'],
+    told: ['client tcp-gap 3 33'],
   },
   {
     title: 'a malformed answer after a lost request goes to the request with its id',
@@ -404,7 +404,7 @@ const waits = [
       at(400, 1, describeConfigsResponse(2, 'a')),
       at(500, 1, describeConfigsResponse(3, 'a')),
     ],
-    waited: [null, null],
+    waited: [null, null, null],
   },
 ];
 for (const { title, steps, waited } of waits) test(`a request waits for its turn ${title}`, (t) => t.deepEqual(play(steps).waited, waited));

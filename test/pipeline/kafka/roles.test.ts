@@ -45,11 +45,12 @@ const scenes: readonly Scene[] = [
   { title: 'a request without a client id, and nothing more to come', one: [anonymous], other: [], isFinal: true, isClient: true },
   {
     title: 'an answer that looks like a Produce request, and nothing more to come',
-    one: [describeConfigsResponse(7, 'a')],
+    one: [describeConfigsResponse(7, 'a').subarray(0, -1)],
     other: [],
     isFinal: true,
     isClient: null,
   },
+  { title: 'a whole DescribeConfigs response from the other side', one: [], other: [describeConfigsResponse(7, 'a')], isClient: true },
   {
     title: 'an OffsetCommit response whose topic looks like the client id of a Produce, and nothing more to come',
     one: [response(10, [0, 0, 0, 0, 0, 2, 9, ...Buffer.from('invoices'), 2, 0, 0, 0, 0, 0, 0, 0, 0, 0])],
@@ -88,7 +89,7 @@ const scenes: readonly Scene[] = [
   {
     title: 'a request inside of a segment',
     one: [concat(rubbish, describeConfigsRequest(7, 'a'))],
-    other: [describeConfigsResponse(6, 'a')],
+    other: [response(6)],
     isClient: null,
   },
   {

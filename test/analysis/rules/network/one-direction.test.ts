@@ -109,8 +109,10 @@ test('beside encrypted connections, responses in plain text without their reques
   const capture = captureFrom(await segmentsWithout('requests', [encryptedConnection, oneWayConnection()]));
   t.deepEqual((await summaryOf(capture)).findings, ['notice: Only one direction of 1 connection was captured']);
 
-  const { stderr } = await runCli([scratchFile(t, 'a.pcap', capture)]);
+  const file = scratchFile(t, 'a.pcap', capture);
+  const { stderr } = await runCli(['--api', 'Metadata', file]);
   t.regex(stderr, /^kafka-dissect: Incomplete capture: 1 connection in one direction only.*capture filter.*need no key log/s);
+  t.regex((await runCli([file])).stderr, /capture filter.*need no key log/s);
 });
 
 // The tests below script TCP segments as rows (see `scripted`). `1000 < 0 FIN` is a FIN without data from the server, at 1000 ms.
