@@ -238,7 +238,7 @@ const rows: Row[] = [
   {
     title: 'an answer without a schema is found by what follows it',
     steps: [
-      client(describeConfigsRequest(1, 'a'), request({ apiKey: FETCH, version: 4, correlationId: 2 }), describeConfigsRequest(3, 'c')),
+      client(describeConfigsRequest(1, 'a'), request({ apiKey: FETCH, version: 50, correlationId: 2 }), describeConfigsRequest(3, 'c')),
       serverGap(60),
       server(noise(30), response(2, [1, 2, 3, 4]), describeConfigsResponse(3, 'c')),
     ],
@@ -363,8 +363,8 @@ const middles: Row[] = [
       client(describeConfigsRequest(1, 'a')),
       server(describeConfigsResponse(1, 'a')),
     ],
-    exchanges: ['1 complete 3-3/4-4'],
-    told: [`server frames-skipped 4 ${100 + describeConfigsResponse(1, 'a').length}`],
+    exchanges: ['1 partial request-missing 2-/2-2', '1 complete 3-3/4-4'],
+    told: ['server frames-skipped 2 100'],
   },
   {
     title: 'with a gap before anything is known',
