@@ -62,6 +62,11 @@ export function unrequestedText(row: HistoryRow, cells: Cells): string {
   const between = `between ${cells.times.clock(row.notBefore)} and ${cells.times.clock(row.notAfter)}`;
   if (isStaticChange(row)) return `changed ${between}; such a value changes with the broker's file and a restart`;
 
+  if (row.possiblyBy) {
+    const request = requestText(row.possiblyBy, `wrote this value at ${row.possiblyBy.server}`, cells);
+    return `changed ${between}; ${request}, but the capture doesn't show whether that server is in the same cluster`;
+  }
+
   const when = row.evidence.includes('metadata-log') ? IN_LOG : between;
   if (row.isOfNewTopic) return `the topic was created${isOfFirstCreation(row) ? '' : ' again'}, ${when}`;
   return `changed by a request that is not in the capture or was not decoded, ${when}`;

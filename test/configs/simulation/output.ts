@@ -43,7 +43,7 @@ export async function outputOf(...captures: string[]): Promise<Output> {
   };
 }
 
-async function printed(args: readonly string[], terminal: Parameters<typeof runInProcess>[1] = null): Promise<string> {
+export async function printed(args: readonly string[], terminal: Parameters<typeof runInProcess>[1] = null): Promise<string> {
   const { code, stdout, stderr } = await runInProcess([...args, '-q'], terminal);
   if (code !== 0) throw new Error(`kafka-dissect ${args.join(' ')} ended with ${code}: ${stderr}`);
   return stdout.toString();
@@ -60,7 +60,7 @@ const SOURCE_WORDS = [
   [/topic/, Source.topic],
 ] as const;
 
-function closingListOf(screen: string): ClosingList {
+export function closingListOf(screen: string): ClosingList {
   const block = screen.replaceAll('\u00a0', ' ').match(/^Changes seen.*\n((?: .*\n)+)/m)?.[1] ?? '';
   const entries = [...block.matchAll(/^ {4}(\S.*?): (.*)\n((?: {6}.*\n)+)/gm)].map(([text, who = '', what = '', changes = '']) => {
     const [, origin, key = what] = what.match(/^\S+ \((.*)\), which (\S+) overrides/) ?? [];

@@ -160,7 +160,7 @@ class RandomClient {
 }
 
 /** The Mulberry32 generator. */
-class Random {
+export class Random {
   #state: number;
 
   constructor(seed: number) {

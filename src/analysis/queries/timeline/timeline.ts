@@ -98,6 +98,14 @@ function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
   return chosenChanges(scope).filter((change) => !onlySet || !hasOnlyDefaults(change));
 }
 
+function possibleWriteFields(change: ConfigChange, { configs }: Model, { packets }: ConfigOptions): Pick<HistoryRow, 'possiblyBy'> {
+  const write = configs.history.possibleWriteOf(change);
+  if (write === null) return {};
+
+  const { client, endpoint, principal, server, sentAt } = write;
+  return { possiblyBy: { ...packets.ref(sentAt), clientId: client.id, client: endpoint, principal, server: server.address } };
+}
+
 function historyRow(change: ConfigChange, model: Model, options: ConfigOptions): HistoryRow {
   const { edit, isSecret, conflictingRead } = change;
   const isHidden = isSecret && !options.showSecrets;
@@ -126,6 +134,7 @@ function historyRow(change: ConfigChange, model: Model, options: ConfigOptions):
     evidence: change.evidence,
     effect: change.effect,
     ...(conflictingRead && { conflictingRead: { ...valueFields(conflictingRead.state), time: isoTime(conflictingRead.at) } }),
+    ...possibleWriteFields(change, model, options),
     ...(isOfNewTopic && { isOfNewTopic }),
     ...deletionRowFields(change.madeBy, model, options),
     ...authorOf(causes),
