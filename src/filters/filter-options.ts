@@ -12,9 +12,12 @@ export interface FilterOptions {
   /** Topics and groups by name: texts, globs, a /regex/. Short for `resource`. A match of any one of these three options is enough. */
   readonly topic?: string | undefined;
   readonly group?: string | undefined;
-  /** Config keys: texts, globs, a /regex/. Other configs are left out, and so are exchanges without a matching key. */
+  /**
+   * Config keys: texts, globs, a /regex/. Other configs are left out, and so are exchanges without a matching key. A refusal that may have
+   * hidden such a key is kept.
+   */
   readonly key?: string | undefined;
-  /** Only configs that were set explicitly. */
+  /** Only configs that were set explicitly, and refusals that may have hidden one. */
   readonly nonDefault?: boolean | undefined;
   /** Codes or names; `true` or empty for any error. */
   readonly error?: string | boolean | undefined;

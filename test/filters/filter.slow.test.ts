@@ -42,6 +42,10 @@ function results({ response }: ExchangeRecord): readonly Result[] {
   return (response as unknown as Body | null)?.results ?? [];
 }
 
+function hasRefusal(record: ExchangeRecord): boolean {
+  return results(record).some(({ errorCode }) => errorCode !== 0);
+}
+
 function namesResource(record: ExchangeRecord, test: (type: number, name: string) => boolean): boolean {
   const asked = (record.request as unknown as Body | null)?.resources ?? [];
   return [...asked, ...results(record)].some(({ resourceType, resourceName }) => test(resourceType, resourceName));
@@ -112,12 +116,12 @@ test('only the configs asked for are given, and the others counted', async (t) =
   }
 });
 
-test('an exchange without a config that is asked for is given only if it asks for one by name', async (t) => {
+test('an exchange without a config that is asked for is given only if it asks for one by name, or got no configs', async (t) => {
   for (const record of await records({ key: 'retention.ms' })) {
     const configs = results(record).flatMap(({ configs }) => configs ?? []);
     const asked = (record.request as unknown as Body).resources ?? [];
     const isNamed = asked.some(({ configurationKeys }) => configurationKeys?.includes('retention.ms'));
-    t.true(configs.length > 0 || isNamed || record.response === null, `exchange ${record.number}`);
+    t.true(configs.length > 0 || isNamed || record.response === null || hasRefusal(record), `exchange ${record.number}`);
   }
 });
 
@@ -140,7 +144,7 @@ test('the nonDefault filter keeps only configs that are not at their default', a
   t.true(given.length > 0);
   for (const record of given) {
     const configs = results(record).flatMap(({ configs }) => configs ?? []);
-    t.true(configs.length > 0);
+    t.true(configs.length > 0 || hasRefusal(record));
     for (const { configSource, isDefault } of configs) t.true(configSource === undefined ? isDefault === false : configSource !== 5);
   }
 });
