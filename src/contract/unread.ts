@@ -26,7 +26,13 @@ export interface Unread {
   readonly bytes: Count;
 }
 
-const HARMLESS_REASONS = ['capture-edge', 'connection-closed', 'not-delivered', 'other-protocol'] as const satisfies UnreadReason[];
+const HARMLESS_REASONS = [
+  'capture-edge',
+  'connection-closed',
+  'not-delivered',
+  'other-protocol',
+  'consumer-data',
+] as const satisfies UnreadReason[];
 export type HarmlessReason = (typeof HARMLESS_REASONS)[number];
 
 /** Whether the data may hold Kafka requests or responses that were delivered during the capture. Only such data makes a result incomplete. */

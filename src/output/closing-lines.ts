@@ -31,7 +31,9 @@ export function summaryLines(summary: SummaryRecord, { countedApi, isTerminal = 
 
 /** `tcp-gap 3 (1448 bytes)` for each diagnostic code, and then the TLS connections. */
 function lossCounts(unread: readonly Unread[]): string[] {
-  const byDiagnostic = groupBy(unread.filter(hidesTraffic), ({ diagnostic }) => diagnostic);
+  // A malformed subscription hides no traffic, but it has a warning, and makes `--strict` fail.
+  const losses = unread.filter((each) => hidesTraffic(each) || each.reason === 'consumer-data');
+  const byDiagnostic = groupBy(losses, ({ diagnostic }) => diagnostic);
   return Array.from(byDiagnostic, ([diagnostic, all]) => {
     const { count, bytes } = totalOf(all);
     if (diagnostic === 'not-kafka') return `${pluralizeRaw(count, 'TLS connection')} not decrypted`;

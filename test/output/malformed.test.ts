@@ -208,6 +208,24 @@ test('a malformed subscription is selected by --status malformed, and fails --st
   t.is(code, 3);
 });
 
+test('a malformed subscription is named, but does not make a summary incomplete', async (t) => {
+  const { code, stdout } = await runCli(['summary', '-f', 'table', '--fail-on', 'incomplete', recording('subscription')]);
+  t.is(code, 0);
+  t.regex(stdout, /Malformed subscription or assignment in 3 messages of JoinGroup/);
+  t.notRegex(stdout, /in what could be read/);
+});
+
+test('a malformed message beside a malformed subscription makes a summary incomplete', async (t) => {
+  const other = scratchFile(
+    t,
+    'a.pcap',
+    captureOf({ script: edited(describeConfigs(0, 'topic:orders', []), 'response', withoutLastByte) }),
+  );
+  const { code, stderr } = await runCli(['summary', '--fail-on', 'incomplete', recording('subscription'), other]);
+  t.is(code, 4);
+  t.regex(stderr, /--fail-on incomplete: Not decoded: 1 malformed message of DescribeConfigs\b/);
+});
+
 test('an error code in a malformed response is marked as uncertain', async (t) => {
   const refused = describeConfigs(0, 'topic:orders', [], { errorCode: 3 });
   t.regex(await listOf(t, edited(refused, 'response', padded)), /UNKNOWN_TOPIC_OR_PARTITION \(may be misread\)/);
