@@ -7,7 +7,7 @@
 // - Reading a tape: `walk.ts` (navigation), `content.ts` (field values), `values.ts` (JSON), `views.ts` (typed objects), `outline.ts`
 //   (Produce and Fetch).
 // - Finding things in a message: `mentions.ts`, `resources.ts`, `configs.ts`, `first-error.ts`, `forwarded.ts` (Envelope), `sasl.ts`.
-// - Secrets that must not be shown: `secrets.ts`, `secret-*.ts` and `doubtful-fields.ts`.
+// - Secrets that must not be shown: `secrets.ts`, `secret-*.ts`, `doubtful-fields.ts` and `error-message-parts.ts`.
 // - Fields that need context: `message-context.ts`, `topic-names.ts`, and `records/` for record batches.
 
 import type { MessagePlan } from '../schema/plan.ts';
