@@ -1,63 +1,19 @@
-import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import { DESCRIBE_CONFIGS, SASL_AUTHENTICATE } from '../../src/protocol/schema/api-keys.ts';
+import { DESCRIBE_CONFIGS, ENVELOPE, SASL_AUTHENTICATE } from '../../src/protocol/schema/api-keys.ts';
 import { alter, apiVersions, captureOf, frame, metadata, saslHandshake } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { sweep } from '../helpers/sweep.ts';
-import { unpackPage } from '../report/incident.ts';
+import { damagedCaptures, ECHOES, SNAPSHOTS } from './damaged-secrets.ts';
 import { CARRIERS, HASH, LONG_PASSWORD, NAME, PASSWORD, VALUE, type WrongExchange, wrongExchanges } from './misread-secrets.ts';
+import { COMPLETE_VIEWS, hexadecimalForms, OTHER_VIEWS, outputOf, patternOf } from './output-views.ts';
 
 const EDITS_PER_VERSION = Number(process.env['TEST_EDITS'] || 40);
 /** Each paste takes a run of its own. */
 const PASTE_STEP = 5;
-const PIECE_BYTES = 6;
-
-/** Matches any six consecutive bytes of these, as text or in hexadecimal. */
-function patternOf(...secrets: readonly (string | Buffer)[]): RegExp {
-  const pieces = secrets.flatMap((secret) => {
-    const bytes = Buffer.from(secret);
-    return Array.from({ length: bytes.length - PIECE_BYTES + 1 }, (_, at) => bytes.toString('hex', at, at + PIECE_BYTES));
-  });
-  return new RegExp([...new Set(pieces)].flatMap((hex) => [hex, hex.replaceAll(/../g, '\\x$&')]).join('|'));
-}
 
 const SECRETS = patternOf(PASSWORD, LONG_PASSWORD, HASH);
 const SECRETS_AND_NAMES = patternOf(PASSWORD, LONG_PASSWORD, HASH, VALUE, NAME);
-
-/** The bytes of all hex dumps without their spaces and line breaks, and the numbers that are too large for an int32, in hexadecimal. */
-function hexadecimalForms(output: string): string {
-  const dumped = Array.from(output.matchAll(/^[\da-f]{4}((?: {1,2}(?:[\da-f]{2}|\*\*)){1,16})/gm), ([, row = '']) =>
-    row.replaceAll(' ', ''),
-  );
-  const numbers = Array.from(output.matchAll(/-?\d{14,}/g), ([number]) => BigInt.asUintN(64, BigInt(number)).toString(16));
-  return `${dumped.join('')} ${numbers.join(' ')}`;
-}
-
-const EXTRACT = 'EXTRACT';
-/** These have every byte of every message that is printed at all. */
-const COMPLETE_VIEWS = [
-  ['--api', 'all', '-f', 'tree', '--full', '--hex', '--verbose'],
-  ['--api', 'all', '-f', 'ndjson', '--events'],
-  ['--redact=k', '--api', 'all', '-w', EXTRACT],
-];
-const OTHER_VIEWS = [
-  ['--api', 'all', '-f', 'line', '--full'],
-  ['--api', 'all', '-f', 'table', '--full'],
-  ['-f', 'table', '--full'],
-  ['-f', 'configs'],
-  ['--rows', 'config', '-f', 'csv'],
-  ['show', '2', '--api', 'all', '-f', 'tree'],
-  ...['summary', 'describe', 'timeline', 'trace', 'traffic'].flatMap((command) =>
-    ['ndjson', 'table'].map((format) => [command, '-f', format]),
-  ),
-  ['report'],
-  ['--redact=k', '--api', 'all', '-f', 'tree', '--full', '--hex', '--verbose'],
-  ['--redact=k', '--api', 'all', '-f', 'ndjson', '--events'],
-  ['--redact=k', '-f', 'table', '--full'],
-  ['summary', '--redact=k', '-f', 'ndjson'],
-  ['report', '--redact=k'],
-];
 
 /** A capture with one connection for each exchange. */
 function captureWith(exchanges: readonly WrongExchange[]): Uint8Array {
@@ -70,16 +26,6 @@ function captureWith(exchanges: readonly WrongExchange[]): Uint8Array {
     ],
   }));
   return captureOf(...connections);
-}
-
-async function outputOf(t: ExecutionContext, view: readonly string[], file: string): Promise<string> {
-  const extract = `${file}.pcapng`;
-  const { code, stdout, stderr } = await runCli([...view.map((word) => (word === EXTRACT ? extract : word)), file]);
-  t.is(code, 0, `${view.join(' ')}: ${stderr.slice(0, 500)}`);
-
-  if (view.includes(EXTRACT)) return readFileSync(extract, 'latin1') + stderr;
-  if (view[0] === 'report') return unpackPage(stdout).everything + stderr;
-  return stdout + stderr + hexadecimalForms(stdout);
 }
 
 /** The titles of the exchanges that make a view reveal a secret, each with an excerpt. */
@@ -151,4 +97,41 @@ test.serial('a size prefix that includes the next request does not reveal its pa
 
   for (const view of [...COMPLETE_VIEWS, ['report']]) t.notRegex(await outputOf(t, view, file), SECRETS);
   t.regex(await outputOf(t, ['--api', 'all', '-f', 'tree', '--hex', '--show-secrets'], file), SECRETS);
+});
+
+/** These print the error message or the bytes of a snapshot in their own way, so every run has them. */
+const QUOTING_VIEWS = [['report'], ['timeline', '-f', 'table'], ['--api', 'all', '-f', 'tree', '--hex', '--show-records']];
+
+for (const [title, scripts] of [
+  ['an error message', ECHOES],
+  ['a chunk of a snapshot', SNAPSHOTS],
+] as const) {
+  for (const [damage, capture] of Object.entries(damagedCaptures)) {
+    test.serial(`${title} reveals no secret in a capture with ${damage}`, async (t) => {
+      const file = scratchFile(t, 'a.pcap', capture(scripts));
+      for (const view of [...COMPLETE_VIEWS, ...QUOTING_VIEWS, ...sweep(OTHER_VIEWS)]) {
+        const output = await outputOf(t, view, file);
+        const at = output.search(SECRETS);
+        t.is(at, -1, `${view.join(' ')}: ${output.slice(Math.max(0, at - 100), at + 40)}`);
+      }
+      t.regex(await outputOf(t, ['--api', 'all', '-f', 'tree', '--full', '--hex', '--show-records', '--show-secrets'], file), SECRETS);
+    });
+  }
+}
+
+test.serial('an error message reveals no secret in a paste that lacks the request, or its end', async (t) => {
+  for (const [{ api, version, request, response }] of ECHOES.filter(([{ api }]) => api !== ENVELOPE)) {
+    const hexOf = (...args: Parameters<typeof frame>) => Buffer.from(frame(...args)).toString('hex');
+    const asked = hexOf(api, version, 'request', { correlationId: 7, clientId: 'tool' }, request);
+    const answered = hexOf(api, version, 'response', { correlationId: 7 }, response ?? {});
+
+    for (const words of [
+      ['--response', '--api', String(api), answered],
+      [asked.slice(0, 80), answered],
+    ]) {
+      const { stdout, stderr } = await runCli(['decode', '-f', 'tree', '--full', ...words]);
+      t.regex(stdout, /ErrorMessage .*\*{4}/, stderr);
+      t.notRegex(stdout + stderr + hexadecimalForms(stdout), SECRETS);
+    }
+  }
 });
