@@ -1,8 +1,13 @@
-import { createReadStream, readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { closeSync, createReadStream, openSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { PassThrough, type Readable } from 'node:stream';
+import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { dissect, type ExchangeRecord, type GivenCapture, summary } from '../../src/index.ts';
+import { linuxTest } from '../helpers/linux.ts';
 import { sampleCapture } from '../helpers/sample-capture.ts';
+import { scratchFolder } from '../helpers/scratch.ts';
 
 const CAPTURE = 'captures/kafka2.8-franz-v4.pcap';
 
@@ -102,3 +107,33 @@ test('onProgress counts up to the size of the file', async (t) => {
   t.is(seen.at(-1), bytes.length);
   t.true(packets > 0);
 });
+
+linuxTest('an abort before the first byte closes a capture that was given by its path', async (t) => {
+  const fifo = join(scratchFolder(t), 'capture');
+  execFileSync('mkfifo', [fifo]);
+  // While the test holds the pipe open, its reader gets neither a byte nor an end.
+  const writer = openSync(fifo, 'r+');
+  t.teardown(() => closeSync(writer));
+
+  const controller = new AbortController();
+  const reading = summary(fifo, { signal: controller.signal });
+  t.true(await becomesTrue(() => descriptorCount(fifo) === 2));
+  // The library takes the descriptor for a source only after it has examined the file.
+  await delay(200);
+
+  controller.abort();
+  await t.throwsAsync(reading, { any: true, name: 'AbortError' });
+  t.true(await becomesTrue(() => descriptorCount(fifo) === 1));
+});
+
+/** How often this process has a file open. */
+function descriptorCount(path: string): number {
+  const { dev, ino } = statSync(path);
+  const files = readdirSync('/proc/self/fd').map((descriptor) => statSync(`/proc/self/fd/${descriptor}`, { throwIfNoEntry: false }));
+  return files.filter((file) => file?.dev === dev && file.ino === ino).length;
+}
+
+async function becomesTrue(condition: () => boolean): Promise<boolean> {
+  for (let tries = 0; tries < 500 && !condition(); tries++) await delay(10);
+  return condition();
+}

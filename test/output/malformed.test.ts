@@ -226,6 +226,15 @@ test('a malformed message beside a malformed subscription makes a summary incomp
   t.regex(stderr, /--fail-on incomplete: Not decoded: 1 malformed message of DescribeConfigs\b/);
 });
 
+test.serial('a malformed response gets no note that a value may be from the file of the broker', async (t) => {
+  const described = describeConfigs(0, 'topic:orders', [{ key: 'retention.ms', value: '5' }]);
+  t.regex(await listOf(t, [described]), /Check its server\.properties/);
+
+  const malformed = await listOf(t, edited(described, 'response', padded), ['--show-secrets']);
+  t.regex(malformed, /retention\.ms +5 .*the broker's default/);
+  t.notRegex(malformed, /server\.properties/);
+});
+
 test('an error code in a malformed response is marked as uncertain', async (t) => {
   const refused = describeConfigs(0, 'topic:orders', [], { errorCode: 3 });
   t.regex(await listOf(t, edited(refused, 'response', padded)), /UNKNOWN_TOPIC_OR_PARTITION \(may be misread\)/);
