@@ -24,7 +24,7 @@ interface PendingRequests {
  * Requests that are pending in healthy traffic don't count as unanswered: those that were less than {@link TIMEOUT_MILLIS} past due
  * when the capture ended, and those that were less than {@link LATE_MILLIS} past due when their client closed the connection.
  */
-export class RequestCounts {
+export class RequestTotals {
   readonly #requests = new Float64Array(API_KEY_LIMIT);
   readonly #unanswered = new Float64Array(API_KEY_LIMIT);
   readonly #pendingByConnection = new WeakMap<KafkaConnection, PendingRequests>();
