@@ -87,6 +87,12 @@ function linesOf(text: string, number: number, topic: string): string {
   return paragraph.split(/^(?= {4}topic )/m).find((each) => each.includes(`topic ${topic}`)) ?? '';
 }
 
+/** Whether the exchange is in a run that got the same error for this topic as an earlier exchange. */
+function isInRunOfErrors(text: string, number: number, topic: string): boolean {
+  const runs = text.matchAll(/^#(\d+) to #(\d+) .*\n +TOPIC_AUTHORIZATION_FAILED, as in #\d+, for (.*)/gm);
+  return [...runs].some(([, first, last, topics]) => Number(first) <= number && number <= Number(last) && topics?.includes(topic));
+}
+
 function* resultsOf(exchanges: readonly Exchange[], { topics = TOPICS, keys = KEYS }: View) {
   for (const exchange of exchanges) {
     for (const { resourceName: topic = '', errorCode, configs = [] } of exchange.response?.results ?? []) {
@@ -109,7 +115,8 @@ for (const view of views) {
         const lines = linesOf(text, number, topic);
         const shows = (pattern: RegExp) => t.regex(lines, pattern, `#${number} ${topic}\n${text}`);
         const asker = `${client.split(':')[0]} ${server} ${topic}`;
-        if (refusals.has(asker) !== (errorCode !== 0)) shows(/TOPIC_AUTHORIZATION_FAILED/);
+        const isMerged = errorCode !== 0 && isInRunOfErrors(text, number, topic);
+        if (refusals.has(asker) !== (errorCode !== 0) && !isMerged) shows(/TOPIC_AUTHORIZATION_FAILED/);
         if (errorCode === 0) refusals.delete(asker);
         else refusals.add(asker);
         for (const config of configs) {
