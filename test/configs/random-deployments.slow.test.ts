@@ -1,0 +1,36 @@
+import { writeFileSync } from 'node:fs';
+import test from 'ava';
+import { scratchFile } from '../helpers/scratch.ts';
+import { sweep } from '../helpers/sweep.ts';
+import { deploymentOf } from './simulation/deployment.ts';
+import { seedsFromEnvironment } from './simulation/series.ts';
+import { verdictOn } from './simulation/server-laws.ts';
+import { range } from './simulation/truth.ts';
+
+const SEEDS = range(1, 500);
+/** Seeds that once failed. Add each new one. */
+const FAILED_SEEDS = [42, 171, 522, 560, 679, 695, 975];
+
+/**
+ * A topic inherits a default, and a captured write overrides it. The default changes before the topic inherits it again, so the value that
+ * the write replaced is unknown. The table then has "no override", and only the rows have the value that was read earlier.
+ */
+const KNOWN_FAULTS = new Map([[418, ['timeline hides 701000003']]]);
+
+test('no command invents, denies or hides a config value on one or two clusters', async (t) => {
+  const file = scratchFile(t, 'deployment.pcap', '');
+  const seeds = seedsFromEnvironment() ?? [...sweep(SEEDS), ...FAILED_SEEDS];
+  let trueChangeCount = 0;
+
+  for (const seed of seeds) {
+    const deployment = deploymentOf(seed);
+    writeFileSync(file, deployment.capture);
+    const { brokenLaws, trueChanges } = await verdictOn(deployment, file);
+    t.deepEqual(brokenLaws, KNOWN_FAULTS.get(seed) ?? [], `seed ${seed}`);
+    trueChangeCount += trueChanges.length;
+  }
+
+  // Saying less must not pass. The 500 seeds have about 0.75 true changes each that the capture shows.
+  t.log(`${trueChangeCount} true changes in ${seeds.length} deployments`);
+  t.true(trueChangeCount >= 0.7 * seeds.length || seedsFromEnvironment() !== null);
+});
