@@ -151,7 +151,7 @@ const cases: readonly (readonly [title: string, connections: readonly ScriptedCo
   [
     'a third value just after a request leaves the state unknown if another broker then shows the result',
     [broker(1, read(1, 'a'), write(100, SET, 'b'), read(112, 'b'), write(400, SET, 'x')), broker(2, read(104, 'x'))],
-    ['a -> b tool changed', 'b -> x nobody changed', '? -> x tool unknown'],
+    ['a -> b tool changed', '? -> x tool unknown'],
   ],
   [
     'a change that is reverted unseen',

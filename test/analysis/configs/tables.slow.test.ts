@@ -64,7 +64,12 @@ const cases: readonly (readonly [
     /deleted the override · terraform-provider \(User:ops\) · packet 6358/,
   ],
   ['brokers that agree', ['timeline', '--key', '*'], twoBrokers('1', '1'), /^Filter.*\nUnchanged.*\n +retention.ms +1 +topic orders\n$/],
-  ['brokers that disagree', ['timeline', '--key', '*'], twoBrokers('1', '2'), /1 +topic orders on broker 1\n.*2 +topic orders on broker 2/],
+  [
+    'brokers that disagree',
+    ['timeline', '--key', '*'],
+    twoBrokers('1', '2'),
+    /topic orders +retention.ms +broker 1 +1 .*\n.*topic orders +retention.ms +broker 2 +2 /,
+  ],
   ['configs that stayed', DIFF, [{ script: [read(0, '1'), read(5, '1')] }], /^No differences\.\n$/],
   ['a change that was not read back', DIFF, [{ script: [read(0, '1'), set(5, '2')] }], /^Cannot tell.*altered and not read again: 1/s],
   ['a server that was asked before a change at another', DIFF_OF_SERVERS, changeAtSecondServer('cluster-a'), /not read again: 1/],
