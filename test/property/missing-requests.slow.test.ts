@@ -13,7 +13,7 @@ const FOLDERS = [
   'captures',
   ...['cluster', 'configs', 'consumers', 'findings', 'routine', 'share-groups'].map((name) => `test/data/${name}`),
 ];
-const MIN_SHARE_FOUND = 0.98;
+const MAX_SHARE_MISSED = 0.02;
 
 const recordings = FOLDERS.flatMap((folder) =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
@@ -69,5 +69,8 @@ test('in recordings without their requests, nearly all DescribeConfigs responses
 
   t.log(`of ${described}, ${found.withHandshakes} found with handshakes and ${found.withoutHandshakes} without; ${others} other responses`);
   t.deepEqual(wrong, []);
-  t.true(described > 0 && Math.min(found.withHandshakes, found.withoutHandshakes) >= MIN_SHARE_FOUND * described);
+
+  // A sample of the recordings may have fewer than 50 responses, and among them one without a result, which is never found.
+  const missed = described - Math.min(found.withHandshakes, found.withoutHandshakes);
+  t.true(described > 1 && missed <= Math.max(1, MAX_SHARE_MISSED * described));
 });
