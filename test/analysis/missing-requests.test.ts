@@ -141,6 +141,14 @@ test.serial('the summary lists a refusal without its request, for each host, unl
   t.regex(await screenOf(t, capture, 'summary'), /DescribeConfigs errors\n.*TOPIC_AUTHORIZATION_FAILED/s);
 });
 
+test.serial("a topic's page doesn't deny errors if requests are missing", async (t) => {
+  const refused = withoutRequest(describeConfigs(60, 'topic:orders', [], { errorCode: TOPIC_AUTHORIZATION_FAILED }));
+  const page = await screenOf(t, captureOf({ script: [retention(1, WEEK), ...refused] }), 'describe', 'topic', 'orders');
+
+  t.regex(page, /Errors {2}unknown, since some requests are missing/);
+  t.notRegex(page, /no unusual errors/i);
+});
+
 const bothTopics = (at: number, value: string) => describeTogether(retention(at, value), retention(at, value, 'payments'));
 
 for (const [lostBytes, where, topics] of [

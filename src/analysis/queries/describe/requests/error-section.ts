@@ -55,10 +55,17 @@ export function errorSection(facts: ScopeFacts, subjects: Subjects, findings: Se
   if (unlistedFailures.length > 0) return eventSection(facts, TITLE, events, unlistedNote(facts, unlistedFailures));
   if (events.length > 0) return eventSection(facts, TITLE, events);
 
+  if (hasLoneRefusals(facts))
+    return { title: 'Errors', note: literal('unknown, since some requests are missing; summary lists DescribeConfigs errors') };
+  if (onlyCapturedSide(facts.model) === 'responses')
+    return { title: 'Errors', note: literal('unknown, since the capture has no requests') };
+
   // This prints "No unusual errors were seen", or after findings "Apart from these findings, no unusual errors were seen".
   // It says "unusual" because the model doesn't keep errors that are a normal step of the protocol.
   return { title: TITLE, absent: 'unusual errors', followsFindings: Boolean(findings.rows?.length) };
 }
+
+const hasLoneRefusals = oncePerCapture(({ model }) => model.loneRefusals.all().length > 0);
 
 /** For an overview: the errors and failed connection attempts that its findings don't report. */
 export function otherFailureSection(facts: ScopeFacts): Section {
