@@ -1,10 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import test from 'ava';
 import { goldenRuns } from '../helpers/golden-captures.ts';
 import { matchesGoldenFile } from '../helpers/golden-file.ts';
 import { withVersionPlaceholder } from '../helpers/provenance.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, runInProcess } from '../helpers/run-cli.ts';
 
 const FOLDER = 'test/golden/captures';
 
@@ -136,3 +137,8 @@ function goldenRecords(name: string): GoldenRecord[] {
   const lines = readFileSync(`${FOLDER}/${name}.ndjson`, 'utf8').trimEnd().split('\n');
   return lines.map((line) => JSON.parse(line) as GoldenRecord);
 }
+
+test.serial('a recording with only the responses has its golden terminal view', async (t) => {
+  const { stdout } = await runInProcess(['test/data/tcp/only_responses_v4.pcap.gz'], { columns: 100, rows: 40 });
+  matchesGoldenFile(t, 'test/golden/output/responses-only.txt', stripVTControlCharacters(stdout.toString()));
+});
