@@ -74,7 +74,12 @@ for (const [title, lostPacket, principal] of [
   test(`a lost request ${title}`, async (t) => {
     const script = [0, 1, 2, 3].map((at) => ({ ...read(at), correlationId: at }));
     const records = await recordsOf(scratchFile(t, 'a.pcap', withoutPacket(captureOf({ script }), lostPacket)));
-    t.deepEqual([records.length, records.at(-1)?.principal], [3, principal]);
+    const lone = records.filter(({ reason }) => reason === 'request-missing');
+    t.deepEqual([records.length, records.at(-1)?.principal], [4, principal]);
+    t.deepEqual(
+      lone.map((record) => record.principal),
+      [principal],
+    );
   });
 }
 
