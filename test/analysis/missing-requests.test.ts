@@ -15,6 +15,7 @@ import {
 } from '../helpers/lab.ts';
 import { runCli, runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
+import { pageOf, viewOf } from '../report/incident.ts';
 
 const [WEEK, HOUR] = ['604800000', '3600000'];
 const SET_ON_TOPIC = 1;
@@ -84,6 +85,14 @@ for (const options of [[], ['--redact']]) {
     t.deepEqual(reasons, [undefined, 'request-missing']);
   });
 }
+
+test('the report has a response without its request, and no request for it', async (t) => {
+  const page = await pageOf(scratchFile(t, 'a.pcap', lostRequest));
+  const [, exchange] = page.report.exchanges;
+
+  t.like(exchange, { request: null, clientId: null, subject: 'topic orders' });
+  t.true(viewOf(page, exchange, 'response').rows.some(({ value }) => value.includes(HOUR)));
+});
 
 test('a secret in a response without its request is masked', async (t) => {
   const secret = 'made-up-keystore-password';
