@@ -15,6 +15,7 @@ import {
 } from '../helpers/lab.ts';
 import { runCli, runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
+import { pageOf, viewOf } from '../report/incident.ts';
 
 const [WEEK, HOUR] = ['604800000', '3600000'];
 const SET_ON_TOPIC = 1;
@@ -85,6 +86,14 @@ for (const options of [[], ['--redact']]) {
   });
 }
 
+test('the report has a response without its request, and no request for it', async (t) => {
+  const page = await pageOf(scratchFile(t, 'a.pcap', lostRequest));
+  const [, exchange] = page.report.exchanges;
+
+  t.like(exchange, { request: null, clientId: null, subject: 'topic orders' });
+  t.true(viewOf(page, exchange, 'response').rows.some(({ value }) => value.includes(HOUR)));
+});
+
 test('a secret in a response without its request is masked', async (t) => {
   const secret = 'made-up-keystore-password';
   const configs = [{ key: 'ssl.keystore.password', value: secret, source: 2, isSensitive: true }];
@@ -139,6 +148,14 @@ test.serial('the summary lists a refusal without its request, for each host, unl
   ]);
   t.deepEqual(await refusalsOf('10.0.0.8'), [['10.0.0.8', 1, null, true]]);
   t.regex(await screenOf(t, capture, 'summary'), /DescribeConfigs errors\n.*TOPIC_AUTHORIZATION_FAILED/s);
+});
+
+test.serial("a topic's page doesn't deny errors if requests are missing", async (t) => {
+  const refused = withoutRequest(describeConfigs(60, 'topic:orders', [], { errorCode: TOPIC_AUTHORIZATION_FAILED }));
+  const page = await screenOf(t, captureOf({ script: [retention(1, WEEK), ...refused] }), 'describe', 'topic', 'orders');
+
+  t.regex(page, /Errors {2}unknown, since some requests are missing/);
+  t.notRegex(page, /no unusual errors/i);
 });
 
 const bothTopics = (at: number, value: string) => describeTogether(retention(at, value), retention(at, value, 'payments'));
