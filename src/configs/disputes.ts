@@ -41,8 +41,9 @@ export function disputeIn(
  */
 export function disputeAcrossClusters(allRuns: readonly ServerRun[], servers: ConfigServers): Dispute | null {
   const runs = allRuns.filter(({ entry }) => !isWithheld(entry));
-  const hasUnknownCluster = (one: ServerRun, other: ServerRun) => servers.isAlone(one.server) || servers.isAlone(other.server);
-  return someDifferingNeighbours(runs, hasUnknownCluster) ? disputeOf(runs, () => true) : null;
+  const involvesUnknownCluster = (one: ServerRun, other: ServerRun) =>
+    servers.hasUnknownCluster(one.server) || servers.hasUnknownCluster(other.server);
+  return someDifferingNeighbours(runs, involvesUnknownCluster) ? disputeOf(runs, () => true) : null;
 }
 
 function disputeOf(runs: readonly ServerRun[], mayStillHold: (run: ServerRun) => boolean): Dispute {
@@ -76,7 +77,7 @@ function isReplaced(run: ServerRun, changes: readonly ConfigChange[], servers: C
   return lastChange !== undefined && !isSameValue(lastChange.to.value, run.entry.value);
 }
 
-/** Whether a change applies to a run's broker, and may not yet have reached it when the run ended. */
+/** Whether a change applies to a run's broker, and could still have been on its way there when the run ended. */
 function mayEnd({ broker, notAfter }: ConfigChange, { server, last }: ServerRun, servers: ConfigServers): boolean {
   const hadPropagated = elapsed(notAfter, last) >= PROPAGATION_MILLIS;
   return !hadPropagated && (broker === null || broker === servers.of(server).name);

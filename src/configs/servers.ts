@@ -54,7 +54,7 @@ export class ConfigServers {
   }
 
   /** Whether a server is compared with no other: the capture has several clusters, and doesn't show which one it is in. */
-  isAlone(server: Server): boolean {
+  hasUnknownCluster(server: Server): boolean {
     return this.clusterOf(server) === server.address;
   }
 

@@ -26,7 +26,7 @@ export class ClusterNumbers {
     return true;
   }
 
-  /** Null for a server of unknown cluster that is presumed to be in group 0. */
+  /** Null if the cluster is unknown and the server has no group of its own. The view then counts it in group 0. */
   of(clusterId: string | null, address: string): number | null {
     if (clusterId !== null) return this.#byClusterId.get(clusterId) ?? null;
 

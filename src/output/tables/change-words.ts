@@ -63,7 +63,7 @@ export function unrequestedText(row: HistoryRow, cells: Cells): string {
   if (isStaticChange(row)) return `changed ${between}; such a value changes with the broker's file and a restart`;
 
   if (row.possiblyBy) {
-    const request = requestText(row.possiblyBy, `wrote this value at ${row.possiblyBy.server}`, cells);
+    const request = requestText(row.possiblyBy, `sent the new value to ${row.possiblyBy.server}`, cells);
     return `changed ${between}; ${request}, but the capture doesn't show whether that server is in the same cluster`;
   }
 

@@ -146,16 +146,16 @@ function Legend({ id, chart, span }: ChartProps) {
     <ul class="legend">
       {chart.series.map((series, colour) => {
         const value = axis[legend](series.values, span);
-        const isAlone = series === isolated;
-        const isHidden = isolated !== undefined && !isAlone;
+        const hasUnknownCluster = series === isolated;
+        const isHidden = isolated !== undefined && !hasUnknownCluster;
         return (
           <li key={series} class={`series${colour}${isHidden ? ' off' : ''}`}>
             <button
               type="button"
-              aria-pressed={isAlone}
+              aria-pressed={hasUnknownCluster}
               aria-label={`Show only ${series.name}`}
-              title={isAlone ? 'Show all series' : 'Show only this series'}
-              onClick={() => browser?.setView({ [chart.kind]: isAlone ? '' : series.name, at: id })}
+              title={hasUnknownCluster ? 'Show all series' : 'Show only this series'}
+              onClick={() => browser?.setView({ [chart.kind]: hasUnknownCluster ? '' : series.name, at: id })}
             />
             <Name {...series} /> <span class="number">{value === null ? '–' : format(value)}</span>
           </li>

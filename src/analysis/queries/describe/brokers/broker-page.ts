@@ -1,6 +1,7 @@
 // A broker's page of `describe`. A usage (`ApiUsage`) holds the counts of the requests of one API that one client sent to one server.
 
 import { groupBy, sumOf } from '../../../../base/collections.ts';
+import type { Configured } from '../../../../configs/last-values.ts';
 import { BROKER, BROKER_LOGGER } from '../../../../protocol/schema/enums.ts';
 import { ALL_BROKERS } from '../../../../protocol/schema/special-values.ts';
 import type { Client } from '../../../../request/request-info.ts';
@@ -8,7 +9,7 @@ import type { DescribePage, Section } from '../../../../wording/description.ts';
 import { type Broker, brokerAt } from '../../../entities/brokers/brokers.ts';
 import type { ApiUsage } from '../../../model/details/api-usage.ts';
 import * as say from '../../../names/say.ts';
-import { configsOf } from '../../shared/configs/last-values.ts';
+import { allConfigsOf } from '../../shared/configs/last-values.ts';
 import { closeSection } from '../../shared/connections/close-section.ts';
 import { chosenHeaderOnly } from '../../shared/connections/header-facts.ts';
 import { headerSection } from '../../shared/connections/header-section.ts';
@@ -19,7 +20,7 @@ import { clientOption, NO_SUBJECTS } from '../../shared/subjects.ts';
 import { punctuated } from '../../shared/tables/table.ts';
 import { brokerCaveats, inferredNameCaveats } from '../capture/coverage.ts';
 import { brokerClientSection } from '../clients/client-sections.ts';
-import { brokerConfigSections, configSection } from '../configs/config-sections.ts';
+import { brokerConfigSections, configSection, configSectionsByServer } from '../configs/config-sections.ts';
 import { loggerSection } from '../configs/logger-section.ts';
 import { openingSections } from '../opening-sections.ts';
 import { leadershipSection } from '../replication/leadership-section.ts';
@@ -74,12 +75,19 @@ function saysNoneWereSeen({ absent }: Section): boolean {
 
 function configAndLoggerSections(facts: ScopeFacts, broker: Broker): Section[] {
   const resourceName = configResourceName(facts, broker);
-  const configsOfType = (type: number) => (resourceName === undefined ? undefined : configsOf(facts, type, resourceName, broker.clusterId));
-  const configs = configsOfType(BROKER);
-  const loggers = configsOfType(BROKER_LOGGER);
-  const clusterDefaults = configsOf(facts, BROKER, ALL_BROKERS, broker.clusterId);
+  // Servers of unknown cluster may describe the same node id without being the same broker.
+  const { servers } = facts.model.configs.history;
+  const mayBeOfBroker = ({ server }: Configured) =>
+    !servers.hasUnknownCluster(server) || broker.servers.length === 0 || broker.servers.includes(server);
+  const configsOf = (type: number, name?: string) =>
+    name === undefined ? [] : allConfigsOf(facts, type, name, broker.clusterId).filter(mayBeOfBroker);
 
-  const sections = brokerConfigSections(facts, configs);
+  const allConfigs = configsOf(BROKER, resourceName);
+  const [configs] = allConfigs;
+  const [loggers] = configsOf(BROKER_LOGGER, resourceName);
+  const [clusterDefaults] = configsOf(BROKER, ALL_BROKERS);
+
+  const sections = allConfigs.length > 1 ? configSectionsByServer(facts, allConfigs) : brokerConfigSections(facts, configs);
   if (clusterDefaults && !configs) sections.push(configSection(facts, clusterDefaults, 'Defaults for all brokers'));
   if (loggers) sections.push(loggerSection(facts, loggers));
   return sections;

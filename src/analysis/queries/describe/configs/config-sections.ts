@@ -55,13 +55,13 @@ export function configSection(
   });
 }
 
-/** The configs of a topic or group. If the capture has several clusters, each server of unknown cluster gets a section of its own. */
+/** The configs of a resource. If the capture has several clusters, each server of unknown cluster gets a section of its own. */
 export function configSectionsByServer(facts: ScopeFacts, allConfigured: readonly Configured[]): Section[] {
   if (allConfigured.length === 0) return [configSection(facts, undefined)];
 
   return allConfigured.map((configured) => {
     const section = configSection(facts, configured);
-    if (!facts.model.configs.history.servers.isAlone(configured.server)) return section;
+    if (!facts.model.configs.history.servers.hasUnknownCluster(configured.server)) return section;
     return { ...section, note: say.joined('; ', message`from ${say.server(configured.server)}, whose cluster is unknown`, section.note) };
   });
 }

@@ -48,7 +48,7 @@ function nounOf({ resource }: Configured): string {
 
 /** Adds the cluster's id if the capture has several clusters, or the server's address if its cluster is unknown. */
 function inCluster({ model }: ScopeFacts, { server }: Configured, names: Message): Message {
-  if (model.configs.history.servers.isAlone(server)) return message`${names} at ${say.server(server)}`;
+  if (model.configs.history.servers.hasUnknownCluster(server)) return message`${names} at ${say.server(server)}`;
 
   const clusterId = clusterIdOf(model, server);
   return say.joined(' of cluster ', names, clusterId !== null && name('cluster', clusterId));
