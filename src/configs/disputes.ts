@@ -1,6 +1,7 @@
 // A config is "disputed" if two servers reported different values for it, and no known change leads from one to the other. That says nothing
 // about the cause: a broker may be stale or have another default, or the servers may be in two clusters. For "run", see server-runs.ts.
 
+import type { PacketPosition } from '../pipeline/capture/packet.ts';
 import { isSameValue } from '../protocol/schema/config-verdicts.ts';
 import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../request/timings.ts';
@@ -9,6 +10,10 @@ import type { IsBeforeMoment } from './level.ts';
 import { haveSameValue, MAX_COMPARED_RUNS, type ServerRun } from './server-runs.ts';
 import type { ConfigServers } from './servers.ts';
 import { isWithheld } from './values.ts';
+import { countUntil } from './writes.ts';
+
+/** How many other brokers a run is compared with, and how many changes before and after a response are searched. Both only bound the work. */
+const MAX_NEIGHBOURS = 16;
 
 export interface Dispute {
   readonly key: string;
@@ -21,12 +26,11 @@ export interface Dispute {
 /** The dispute about one config in one cluster; null if its `changes` explain all differences between its runs. */
 export function disputeIn(
   allRuns: readonly ServerRun[],
-  allChanges: readonly ConfigChange[],
+  changes: readonly ConfigChange[],
   servers: ConfigServers,
   isPast: IsBeforeMoment,
 ): Dispute | null {
   const runs = allRuns.filter(({ entry }) => !isWithheld(entry));
-  const changes = allChanges.slice(-MAX_COMPARED_RUNS);
   const isUnexplained = (one: ServerRun, other: ServerRun) =>
     !leadsTo(changes, one, other, servers) && !leadsTo(changes, other, one, servers);
   if (!someDifferingNeighbours(runs, isUnexplained)) return null;
@@ -52,28 +56,37 @@ function disputeOf(runs: readonly ServerRun[], mayStillHold: (run: ServerRun) =>
   return { key, runs, currentRuns };
 }
 
-/** Tests each run with the latest earlier run of every other broker, if their values differ. */
+/** Tests each run with the latest earlier runs of other brokers, if their values differ. */
 function someDifferingNeighbours(runs: readonly ServerRun[], test: (earlier: ServerRun, later: ServerRun) => boolean): boolean {
   const newestRuns = runs.toSorted((one, other) => compareTimes(one.last, other.last)).slice(-MAX_COMPARED_RUNS);
   const latestByBroker = new Map<string, ServerRun>();
   for (const run of newestRuns.sort((one, other) => compareTimes(one.first, other.first))) {
+    latestByBroker.delete(run.brokerId);
+    const neighbours = [...latestByBroker.values()].slice(-MAX_NEIGHBOURS);
+    if (neighbours.some((earlier) => !haveSameValue(earlier, run) && test(earlier, run))) return true;
     latestByBroker.set(run.brokerId, run);
-    for (const earlier of latestByBroker.values()) if (!haveSameValue(earlier, run) && test(earlier, run)) return true;
   }
   return false;
 }
 
 /** Whether one change may have ended the first run, and the same or another one may have given the value of the second. */
 function leadsTo(changes: readonly ConfigChange[], from: ServerRun, to: ServerRun, servers: ConfigServers): boolean {
-  const changesBetween = changes.filter((change) => mayEnd(change, from, servers) && !isAfter(change.notBefore, to.last));
-  return changesBetween.some((change) => mayBeValueOf(from, change.from)) && changesBetween.some((change) => mayBeValueOf(to, change.to));
+  const mayBeBetween = (change: ConfigChange) => mayEnd(change, from, servers) && !isAfter(change.notBefore, to.last);
+  const mayEndFirst = changesAround(changes, from.last).some((change) => mayBeBetween(change) && mayBeValueOf(from, change.from));
+  return mayEndFirst && changesAround(changes, to.first).some((change) => mayBeBetween(change) && mayBeValueOf(to, change.to));
+}
+
+function changesAround(changes: readonly ConfigChange[], at: PacketPosition): ConfigChange[] {
+  const index = countUntil(changes, at, (change) => change.sortedAt ?? change.at);
+  return changes.slice(Math.max(0, index - MAX_NEIGHBOURS), index + MAX_NEIGHBOURS);
 }
 
 function isReplaced(run: ServerRun, changes: readonly ConfigChange[], servers: ConfigServers): boolean {
   const followsRun = ({ server, notBefore }: ConfigChange) => servers.isOneCluster(server, run.server) && !isAfter(run.last, notBefore);
   const replacesRun = (change: ConfigChange) => isSameValue(change.from.value, run.entry.value) || followsRun(change);
 
-  const lastChange = changes.findLast((change) => mayEnd(change, run, servers) && replacesRun(change));
+  const candidates = [...changesAround(changes, run.last), ...changes.slice(-MAX_NEIGHBOURS)];
+  const lastChange = candidates.findLast((change) => mayEnd(change, run, servers) && replacesRun(change));
   return lastChange !== undefined && !isSameValue(lastChange.to.value, run.entry.value);
 }
 

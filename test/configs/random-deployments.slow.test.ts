@@ -30,7 +30,7 @@ test('no command invents, denies or hides a config value on one or two clusters'
     trueChangeCount += trueChanges.length;
   }
 
-  // Saying less must not pass. The 500 seeds have about 0.75 true changes each that the capture shows.
+  // Saying less must not pass. The 500 seeds have about 0.8 true changes each that the capture shows.
   t.log(`${trueChangeCount} true changes in ${seeds.length} deployments`);
   t.true(trueChangeCount >= 0.7 * seeds.length || seedsFromEnvironment() !== null);
 });
