@@ -31,6 +31,8 @@ export interface LevelReport {
   readonly isAbsent?: boolean;
   /** It is a CreateTopics response, which has the controller's values and not those of the broker that sends it. */
   readonly isOfController?: boolean;
+  /** It is no response, but the state that a write may have given. */
+  readonly isWrite?: boolean;
 }
 
 /** A change of one level. */

@@ -5,7 +5,7 @@ import { whyMissing } from '../helpers/maven.ts';
 import { ALICE, BOB, type Broker } from './broker.ts';
 import { CATALOGUE_CORRELATION_ID, compareCatalogue, describeAllFrame } from './catalogue.ts';
 import { type Client, nodeClient } from './clients.ts';
-import { LiveCapture } from './live-capture.ts';
+import { type Arrived, LiveCapture } from './live-capture.ts';
 import { knownOf, lastPacketTimeMs } from './printed.ts';
 import type { KnownExchange } from './request-log.ts';
 import { type Running, stopAll, until } from './running.ts';
@@ -106,7 +106,7 @@ export function proveLive(test: TestFn<unknown>, kafka: string, start: () => Pro
   live('exchanges are printed as soon as tcpdump delivers their last packet', undefined, async (t) => {
     for (const { arrived, name } of captures) {
       // Probe requests are excluded, because the first ones are captured while kafka-dissect is still starting.
-      const proper = arrived.filter(({ exchange }) => exchange.clientId !== PROBE);
+      const proper = arrived.filter((each) => !isProbe(each));
       const delays = proper.map(({ exchange, atMs }) => atMs - lastPacketTimeMs(exchange)).sort((a, b) => a - b);
       const median = delays[delays.length >> 1] as number;
       t.log(`${name}: median ${median.toFixed(1)} ms, worst ${delays.at(-1)?.toFixed(1)} ms of ${delays.length}`);
@@ -120,11 +120,17 @@ export function proveLive(test: TestFn<unknown>, kafka: string, start: () => Pro
       const { code, stderr, summary } = await capture.stop();
       t.is(code, capture.name === '-' ? 0 : 130, stderr);
       t.deepEqual(summary?.lost, {}, stderr);
-      const printed = capture.arrived.filter(({ exchange }) => exchange.clientId !== PROBE);
+      const printed = capture.arrived.filter((each) => !isProbe(each));
       t.is(printed.length, logged.length);
       for (const { password } of [ALICE, BOB]) t.false(`${capture.stdout}${stderr}`.includes(password));
     }
   });
+}
+
+/** Capturing may begin between a probe's request and its response, which then has no client id. */
+function isProbe({ exchange }: Arrived): boolean {
+  if (exchange.request !== null) return exchange.clientId === PROBE;
+  return exchange.correlationId === 1 && JSON.stringify(exchange.response).includes('"resourceName":"t"');
 }
 
 function filterOf({ open, secured }: Broker): string {

@@ -337,7 +337,10 @@ inBrowser(`the search finds all config keys, and principals${why}`, async (t) =>
     ['User:alice', ['--principal', 'alice', '--api', 'all']],
   ] as const) {
     const { page } = await opened(`${incidentPath}#search=${encodeURIComponent(search)}`);
-    const { length } = ((await rowsOf([...args, INCIDENT])) as { status: string }[]).filter(({ status }) => status === 'complete');
+    // `--key` also keeps the refusals that may have hidden the key. The search finds only the exchanges that have it.
+    const hasKey = (row: unknown) => args[0] !== '--key' || JSON.stringify(row).includes(`"${args[1]}"`);
+    const rows = (await rowsOf([...args, INCIDENT])) as { status: string }[];
+    const { length } = rows.filter((row) => row.status === 'complete' && hasKey(row));
     t.true(length > 20);
     t.regex(await textOf(page.locator('#found')), new RegExp(`^${length} of `));
   }

@@ -169,8 +169,7 @@ class Checker {
 
   #shownChanges(config: Config, broker: BrokerId): ShownChange[] {
     const truth = this.#truth;
-    const isRead = (step: number) =>
-      truth.step(step).broker === broker && truth.step(step).missing === 'nothing' && truth.readOf(step, config);
+    const isRead = (step: number) => truth.step(step).broker === broker && truth.isReadInCapture(step, config);
     const reads = range(0, truth.end - 1).filter(isRead);
     return reads.slice(1).flatMap((later, index) => {
       const earlier = reads[index] as number;
@@ -254,7 +253,7 @@ class Checker {
     const isMentioned = truth.steps.some(({ missing }, step) => {
       const write = truth.appliedWrite(step);
       const isWritten = write?.resource === config.resource && write.edits.some(({ key }) => key === config.key);
-      return missing === 'nothing' && (isWritten || truth.readOf(step, config) !== null);
+      return (missing === 'nothing' && isWritten) || truth.isReadInCapture(step, config);
     });
     const mayBeDeleted = truth.steps.some(({ request }) => request.api === 'DeleteTopics' && request.resource === config.resource);
     // The key in hours has no level that a request can write. Without the response, the capture doesn't show that the broker refused it.
@@ -271,7 +270,7 @@ class Checker {
   /** Whether a row has the old value that a delayed broker gave in the last response. That looks the same as a write without effect. */
   #isLastDelayedRead(row: Claim, config: Config): boolean {
     const truth = this.#truth;
-    const last = range(0, truth.end - 1).findLast((step) => truth.step(step).missing === 'nothing' && truth.readOf(step, config));
+    const last = range(0, truth.end - 1).findLast((step) => truth.isReadInCapture(step, config));
     if (last === undefined) return false;
     const textAt = (state: number) => valueText(truth.value(state, config, truth.step(last).broker));
     const answered = textAt(truth.answeredFrom(last));

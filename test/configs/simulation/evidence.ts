@@ -193,8 +193,8 @@ export class Evidence {
 
 /** The levels that a step's response shows of a config, if it is captured and current: down to its source, or with synonyms all. */
 function shownLevels(truth: Truth, index: number, config: Config): Level[] {
-  const [read, { missing, broker }] = [truth.readOf(index, config), truth.step(index)];
-  if (read === null || missing !== 'nothing') return [];
+  const [read, { broker }] = [truth.readOf(index, config), truth.step(index)];
+  if (read === null || !truth.isReadInCapture(index, config)) return [];
   const levels = levelsOf(config, broker);
   if (range(truth.answeredFrom(index), index - 1).some((step) => levels.some((level) => truth.changesLevel(step, level)))) return [];
   const entry = entryOf(truth.state(index), config, broker);

@@ -1,6 +1,7 @@
 import {
   EMPTY_CLUSTER,
   effectiveValue,
+  entryOf,
   errorCodeOf,
   exists,
   isApplied,
@@ -71,6 +72,16 @@ export class Truth {
     const { request } = this.step(index);
     if (request.api !== 'DescribeConfigs' || !request.resources.includes(resource)) return null;
     return exists(this.state(this.answeredFrom(index)), resource) && (request.keys?.includes(key) ?? true) ? request : null;
+  }
+
+  /**
+   * Whether the capture has a response that describes this config. Without its request, the response says nothing about a key that it
+   * doesn't list.
+   */
+  isReadInCapture(index: number, config: Config): boolean {
+    const { missing, broker } = this.step(index);
+    if (this.readOf(index, config) === null) return false;
+    return missing === 'nothing' || (missing === 'request' && entryOf(this.state(this.answeredFrom(index)), config, broker) !== null);
   }
 
   writesLevel(index: number, level: Level): boolean {

@@ -7,7 +7,7 @@ import { type ConfigResource, type ConfigWrite, MAX_LAG_MILLIS, MAX_SEARCHED_ITE
 import { ownSource } from '../../../configs/values.ts';
 import { isAccepted, replacesAll } from '../../../configs/writes.ts';
 import { isSameValue, originOf } from '../../../protocol/schema/config-verdicts.ts';
-import { elapsed } from '../../../request/instants.ts';
+import { elapsed, isBefore } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Brokers } from '../brokers/brokers.ts';
 
@@ -52,6 +52,8 @@ export class WrittenValues {
     for (const entry of configs.entries) {
       const written = byKey.get(entry.key);
       if (written === undefined || !entry.source || !this.#brokers.mayBeOneCluster(written.write.server, request.server)) continue;
+      // A response that waited behind a gap in its TCP stream is read after later writes.
+      if (isBefore(request.answeredAt, written.write.sentAt)) continue;
 
       // A server that reports overrides would also report that one was removed.
       if (entry.source === source) byKey.delete(entry.key);
