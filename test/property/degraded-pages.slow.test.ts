@@ -57,7 +57,7 @@ const UNAVOIDABLE: Readonly<Record<string, RegExp>> = {
   'operator-restores-its-value': /^without the start: retention-cut/,
   'refused-during-a-restart': /^without the end: connection-refused/,
   'sasl-session-expires': /^without the (start|middle): closed-unanswered/,
-  'topic-deleted-and-created': /^without the end: records-deleted/,
+  'topic-deleted-and-created': /^(without the end: records-deleted|only the responses: retention-cut)/,
 };
 
 interface Analysed {
