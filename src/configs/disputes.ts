@@ -7,7 +7,7 @@ import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../request/timings.ts';
 import type { ConfigChange } from './facts.ts';
 import type { IsBeforeMoment } from './level.ts';
-import { haveSameValue, MAX_COMPARED_RUNS, type ServerRun } from './server-runs.ts';
+import { hasValue, MAX_COMPARED_RUNS, type ServerRun } from './server-runs.ts';
 import type { ConfigServers } from './servers.ts';
 import { isWithheld } from './values.ts';
 import { countUntil } from './writes.ts';
@@ -63,7 +63,7 @@ function someDifferingNeighbours(runs: readonly ServerRun[], test: (earlier: Ser
   for (const run of newestRuns.sort((one, other) => compareTimes(one.first, other.first))) {
     latestByBroker.delete(run.brokerId);
     const neighbours = [...latestByBroker.values()].slice(-MAX_NEIGHBOURS);
-    if (neighbours.some((earlier) => !haveSameValue(earlier, run) && test(earlier, run))) return true;
+    if (neighbours.some((earlier) => !hasValue(earlier, run.entry.value) && test(earlier, run))) return true;
     latestByBroker.set(run.brokerId, run);
   }
   return false;

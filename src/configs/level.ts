@@ -31,7 +31,7 @@ export interface LevelReport {
   readonly isAbsent?: boolean;
   /** It is a CreateTopics response, which has the controller's values and not those of the broker that sends it. */
   readonly isOfController?: boolean;
-  /** It is no response, but the state that a write may have given. */
+  /** It comes from a write and not from a response: the state that the write may have set. */
   readonly isWrite?: boolean;
 }
 

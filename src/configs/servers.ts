@@ -1,7 +1,9 @@
 import { groupByFields, sumOf } from '../base/collections.ts';
+import { compareTimes } from '../request/instants.ts';
 import type { Server } from '../request/server.ts';
 import type { BrokerIdentity, Topology } from '../request/topology.ts';
 import type { ConfigResource, ResourceDescription } from './facts.ts';
+import type { LevelReport } from './level.ts';
 import { entriesWithSource, runsOf, varyingKeys } from './series.ts';
 import { isCreation } from './writes.ts';
 
@@ -60,6 +62,17 @@ export class ConfigServers {
 
   isOneCluster(one: Server, other: Server): boolean {
     return this.#brokers.isOneCluster(one, other);
+  }
+
+  /** Whether the servers are known to share their configs. */
+  areOneCluster(servers: readonly Server[]): boolean {
+    return servers.every((server) => this.isOneCluster(server, servers[0] ?? server) && !this.hasUnknownCluster(server));
+  }
+
+  /** The latest of the reports that are known to come from the cluster of a server. */
+  latestInCluster(reports: readonly LevelReport[], server: Server): LevelReport | undefined {
+    const inCluster = reports.filter((report) => this.isOneCluster(report.server, server));
+    return inCluster.sort((one, other) => compareTimes(one.at, other.at)).at(-1);
   }
 
   /** Splits the facts of a resource by cluster, since several clusters may have a resource of that name. */

@@ -2,7 +2,7 @@ import { getOrCreate } from '../base/collections.ts';
 import { fallbackKeys } from '../configs/synonyms.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import { configEntries } from '../protocol/decode/configs.ts';
-import { affectedResources, type Resource } from '../protocol/decode/resources.ts';
+import { affectedResources, type Resource, resourceKey } from '../protocol/decode/resources.ts';
 import { INCREMENTAL_ALTER_CONFIGS } from '../protocol/schema/api-keys.ts';
 import { listenerConfig } from '../protocol/schema/broker-configs.ts';
 import { configKey, configKeys, dottedKeyOf, isMisplaced } from '../protocol/schema/config-keys.ts';
@@ -62,17 +62,19 @@ export class WriteChoice {
     const otherKeys = new Set<number>();
     for (const resource of requested) {
       for (const { index, key } of request === null ? [] : configEntries(request, resource.index)) {
-        if (this.hasKey(resource, key)) kept.add(idOf(resource));
+        if (this.hasKey(resource, key)) kept.add(resourceKey(resource));
         else otherKeys.add(index);
       }
     }
     // The response also names the topics that were deleted by id, and the resources in the unread part of a request.
-    for (const resource of mayAffectUnnamedKeys ? [...requested, ...answered] : []) if (this.hasAnyKey(resource)) kept.add(idOf(resource));
+    for (const resource of mayAffectUnnamedKeys ? [...requested, ...answered] : [])
+      if (this.hasAnyKey(resource)) kept.add(resourceKey(resource));
 
     const areAllResourcesKnown = isRequestWhole || response?.error === null;
     if (kept.size === 0 && areAllResourcesKnown) return null;
 
-    const othersIn = (resources: typeof requested) => new Set(resources.filter((each) => !kept.has(idOf(each))).map(({ index }) => index));
+    const othersIn = (resources: typeof requested) =>
+      new Set(resources.filter((each) => !kept.has(resourceKey(each))).map(({ index }) => index));
     return {
       ...write,
       otherResources: { request: othersIn(requested), response: othersIn(answered) },
@@ -112,8 +114,4 @@ export class WriteChoice {
       return new Set([...knownKeys, ...otherKeys].flatMap((key) => fallbackKeys(type, key)));
     });
   }
-}
-
-function idOf({ type, name }: Resource): string {
-  return `${type} ${name}`;
 }

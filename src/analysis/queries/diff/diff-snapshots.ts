@@ -2,7 +2,7 @@ import type { ConfigEntry } from '../../../configs/config-set.ts';
 import type { Dispute } from '../../../configs/disputes.ts';
 import type { ConfigResource, ResourceDescription } from '../../../configs/facts.ts';
 import { justAfter } from '../../../configs/level.ts';
-import { haveSameValue } from '../../../configs/server-runs.ts';
+import { hasValue } from '../../../configs/server-runs.ts';
 import { ownSource } from '../../../configs/values.ts';
 import { allDescriptions } from '../../../configs/writes.ts';
 import { nanosSince } from '../../../filters/moment.ts';
@@ -95,7 +95,7 @@ export function disputesOn({ side, resource, descriptions }: SideResource): Disp
     scope.isBeforeWindowEnd(at) && (selector.kind !== 'time' || nanosSince(selector.moment, at, scope.start) <= 0);
   const ofSide = { ...resource, descriptions: descriptions.filter(({ isOfController }) => !isOfController) };
 
-  const stillDiffers = ({ currentRuns: [first, ...others] }: Dispute) => first && others.some((run) => !haveSameValue(first, run));
+  const stillDiffers = ({ currentRuns: [first, ...others] }: Dispute) => first && others.some((run) => !hasValue(first, run.entry.value));
   return model.configs.history.disputesInAnyCluster(ofSide, isPast).filter((each) => scope.selectsKey(each.key) && stillDiffers(each));
 }
 
