@@ -345,12 +345,6 @@ function separatorBefore(index: number, count: number): string {
   return index === count - 1 ? ' and ' : ', ';
 }
 
-/** One of `KAFKA_COMMANDS`, with a placeholder filled in. The value must be safe in a shell, which a name from the capture is not. */
-export function filledCommand(command: string, placeholder: string, value: Message): Message {
-  const [before = '', after = ''] = command.split(placeholder);
-  return [before, ...value, after];
-}
-
 /** Clauses with a separator between them; those that are false or null are left out. */
 export function joined(separator: string, ...clauses: readonly (Message | false | null | undefined)[]): Message {
   // A loop, since flatMap is several times slower, and a summary may have 10,000 profiles and findings.

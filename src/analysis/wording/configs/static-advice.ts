@@ -3,6 +3,7 @@ import { inMillis } from '../../../configs/synonyms.ts';
 import { isShortValue, valueMessage } from '../../../configs/wording.ts';
 import { canonical } from '../../../protocol/schema/config-verdicts.ts';
 import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
+import { filledCommand } from '../../../wording/filled-commands.ts';
 import { type Message, message, typed } from '../../../wording/message.ts';
 import { brokerKeyOf, type StaticChange } from '../../inference/configs/static-changes.ts';
 import * as say from '../../names/say.ts';
@@ -21,8 +22,8 @@ export function staticUndoMessage({ changes: [change], brokers }: StaticChange):
  * removed later, since it takes precedence over the files (`DynamicBrokerConfig`).
  */
 export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange): Message {
-  const override = say.filledCommand(KAFKA_COMMANDS.setBrokerDefault, 'SETTING', oldSetting(change));
-  const removal = say.filledCommand(KAFKA_COMMANDS.deleteBrokerDefault, 'KEY', say.configKey(brokerKeyOf(change)));
+  const override = filledCommand(KAFKA_COMMANDS.setBrokerDefault, 'SETTING', oldSetting(change));
+  const removal = filledCommand(KAFKA_COMMANDS.deleteBrokerDefault, 'KEY', say.configKey(brokerKeyOf(change)));
   return joinSentences(
     message`if this was a mistake, override it at once, since deleted records cannot be restored (${override})`,
     message`that sets the value on all brokers, so use a higher one if any broker must keep records for longer`,
