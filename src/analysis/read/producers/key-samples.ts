@@ -31,7 +31,7 @@ export function keySampler(storeOf: (model: Model) => KeySamples, includes: (sen
         const { records } = event.batches;
         if (store.work.isUsedUp || records === 0 || !isWritten(event) || !includes(event.request.sentAt)) return;
 
-        // A sample begins with a batch that can be read, since empty samples would take 14 MB in a capture of 20,000 topics.
+        // A sample begins with a batch that can be read, since a store that is full of empty samples takes 14 MB.
         if (!hasKeptRecords(exchange)) return store.get(event.request, event.topic)?.countWritten(records);
 
         const sample = store.ensure(event.request, event.topic);
