@@ -104,7 +104,7 @@ export interface Claim {
 
 export interface ReportFinding
   extends Pick<Claim, 'at'>,
-    Pick<LabelledFindingRow, 'code' | 'severity' | 'see' | 'routine' | 'isOngoing' | 'isOnlySymptomOngoing'> {
+    Pick<LabelledFindingRow, 'code' | 'severity' | 'see' | 'routine' | 'isPossibleProblem' | 'isOngoing' | 'isOnlySymptomOngoing'> {
   /** It says that TLS connections were not decrypted, and what to do. */
   readonly isAboutKeys?: true;
   /** It is a notice of config changes that their lanes show, so it needs no bar. */

@@ -1,8 +1,8 @@
 // The words for how serious findings are, which the summary and the report share.
 
 import { pluralize } from '../base/text/quantities.ts';
-import type { FindingRow } from '../contract/rows.ts';
-import type { FindingLine } from './finding-lines.ts';
+import { joined } from './exchanges/words.ts';
+import type { LabelledFindingRow } from './finding-lines.ts';
 
 /** The checks detect only known faults, so the verdict must not read as a healthy cluster. */
 export const NO_KNOWN_PROBLEM = 'no known problem';
@@ -13,13 +13,14 @@ const LEVELS = ['problem', 'possible problem', 'notice'] as const;
 
 export type FindingLevel = (typeof LEVELS)[number];
 
-interface JudgedFinding extends Pick<FindingRow, 'severity'> {
-  readonly lines?: readonly Pick<FindingLine, 'label'>[];
+type JudgedFinding = Pick<LabelledFindingRow, 'severity' | 'isPossibleProblem'>;
+
+export function levelOf({ severity, isPossibleProblem }: JudgedFinding): FindingLevel {
+  return isPossibleProblem ? 'possible problem' : severity;
 }
 
-export function levelOf({ severity, lines = [] }: JudgedFinding): FindingLevel {
-  return lines.some(({ label }) => label === 'Unsure') ? 'possible problem' : severity;
-}
+/** Precedes a finding that is shown without its "Unsure" line, and would otherwise look like a notice. */
+export const POSSIBLE_PROBLEM_MARK = '[possible problem]';
 
 /** `['1 problem', '3 notices']`, or with an adjective `['1 more problem', '3 more notices']`. */
 export function levelCounts(findings: readonly JudgedFinding[], adjective?: 'more'): string[] {
@@ -27,6 +28,17 @@ export function levelCounts(findings: readonly JudgedFinding[], adjective?: 'mor
     const { length } = findings.filter((finding) => levelOf(finding) === level);
     return length === 0 ? [] : pluralize(length, adjective ? `${adjective} ${level}` : level);
   });
+}
+
+/** How many problems a filter leaves out. */
+export interface HiddenProblems {
+  readonly proven: number;
+  readonly possible: number;
+}
+
+/** `2 problems and 1 possible problem`. Empty if there are none. */
+export function hiddenProblemsText({ proven, possible }: HiddenProblems): string {
+  return joined(' and ', proven > 0 && pluralize(proven, 'problem'), possible > 0 && pluralize(possible, 'possible problem'));
 }
 
 /** The verdict as whole sentences. */

@@ -6,6 +6,7 @@ const SIZE_LIMIT = 'captures/incident-max-message-bytes.pcap.gz';
 const RETENTION = 'captures/incident-orders-retention.pcap.gz';
 const HEALTHY = 'captures/kafka4.1-kafkajs-v2.pcap.gz';
 const LAGGING = 'test/data/cluster/slow-consumer.pcap.gz';
+const POSSIBLY_HUNG = 'test/data/findings/hung-before-the-capture.pcap.gz';
 
 const screenOf = async (...args: string[]) => String((await runInProcess(args, { columns: 120, rows: 50 })).stdout);
 const tallyOf = async (...args: string[]) => /^What stands out: (.*)/m.exec(await screenOf('summary', '--no-color', ...args))?.[1] ?? '';
@@ -20,9 +21,26 @@ test('"no known problem" says when part of the capture was not read', async (t) 
 });
 
 test('a finding with an "Unsure" line is a possible problem, which passes --fail-on problem', async (t) => {
-  const hung = 'test/data/findings/hung-before-the-capture.pcap.gz';
-  t.is(await tallyOf(hung), '1 possible problem');
-  t.is((await runCli(['summary', '--fail-on', 'problem', hung])).code, 0);
+  t.is(await tallyOf(POSSIBLY_HUNG), '1 possible problem');
+  t.is((await runCli(['summary', '--fail-on', 'problem', POSSIBLY_HUNG])).code, 0);
+});
+
+for (const [line, expected] of [
+  [`summary --client-id claims-api ${POSSIBLY_HUNG}`, 'Filter: --client-id claims-api (leaves out 1 possible problem)'],
+  [`summary --group claims-readers ${POSSIBLY_HUNG}`, 'Filter: --group claims-readers'],
+  [
+    `summary --client-id claims-api ${POSSIBLY_HUNG} ${SIZE_LIMIT}`,
+    'Filter: --client-id claims-api (leaves out 1 problem and 1 possible problem)',
+  ],
+] as const) {
+  test(`${line} counts what its filter leaves out`, async (t) => {
+    const [heading] = (await screenOf(...line.split(' '), '--no-color')).split('\n');
+    t.is(heading, expected);
+  });
+}
+
+test('describe marks a possible problem', async (t) => {
+  t.regex(await screenOf('describe', '--no-color', POSSIBLY_HUNG), /• {2}\[possible problem\] Group "claims-readers" /);
 });
 
 test('a possible problem is marked if only its title is shown', async (t) => {

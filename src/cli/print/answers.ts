@@ -174,7 +174,10 @@ export class RowPrinter<Row extends object> {
     const lines = this.#hasMatch ? [] : noMatchLines(scope, this.#run);
     if (lines.length > 0) return yield* lines.map((line, at) => printer.text(at === 0 ? cells.notable(line) : cells.plain(line)));
     for (const line of this.#emptyLines(answer)) yield printer.text(cells.notable(line));
-    if (scope.filter !== null) yield printer.text(filterCell(scope.filter, answer.hiddenProblems?.() ?? 0, this.#run, cells));
+    if (scope.filter !== null) {
+      const hidden = answer.hiddenProblems?.() ?? { proven: 0, possible: 0 };
+      yield printer.text(filterCell(scope.filter, hidden, this.#run, cells));
+    }
     const noRows = this.#noRowsLines(answer);
     for (const line of [...recordKeyHints(scope.filter, this.#run), ...noRows]) yield printer.text(cells.plain(line));
     if (noRows.length > 0) return;

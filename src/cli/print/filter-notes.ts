@@ -1,7 +1,6 @@
 import { filterWords, type OptionWords, withOptions, withPlaceholders } from '../../base/text/filter-words.ts';
 import { nearest } from '../../base/text/nearest.ts';
 import { unwrapped } from '../../base/text/no-break.ts';
-import { pluralizeRaw } from '../../base/text/quantities.ts';
 import type { Unread } from '../../contract/unread.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { parseTexts } from '../../filters/pattern.ts';
@@ -12,6 +11,7 @@ import type { Cell } from '../../output/tables/table.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
 import { brokerKeyNames, otherKeyNames } from '../../protocol/schema/generated/key-names.ts';
 import { undecryptedLines } from '../../wording/unread.ts';
+import { type HiddenProblems, hiddenProblemsText } from '../../wording/verdict.ts';
 import type { Run } from '../run/run.ts';
 
 /** The filter's options for display. With `--redact`, names become placeholders such as TOPIC. */
@@ -26,14 +26,16 @@ export function filterText(filter: Filter, run: Run): string {
 }
 
 /** The first line of filtered output. It counts the hidden problems, so that a short result isn't mistaken for a healthy cluster. */
-export function filterHeading(filter: Filter, hiddenProblems: number, run: Run): string {
-  return `Filter: ${filterText(filter, run)}${hiddenProblems === 0 ? '' : ` (leaves out ${pluralizeRaw(hiddenProblems, 'problem')})`}`;
+export function filterHeading(filter: Filter, hidden: HiddenProblems, run: Run): string {
+  const heading = `Filter: ${filterText(filter, run)}`;
+  const leftOut = hiddenProblemsText(hidden);
+  return leftOut === '' ? heading : `${heading} (leaves out ${leftOut})`;
 }
 
 /** {@link filterHeading}, as a caution if the filter hides a problem. */
-export function filterCell(filter: Filter, hiddenProblems: number, run: Run, cells: Cells): Cell {
-  const text = filterHeading(filter, hiddenProblems, run);
-  return hiddenProblems > 0 ? cells.notable(text) : cells.plain(text);
+export function filterCell(filter: Filter, hidden: HiddenProblems, run: Run, cells: Cells): Cell {
+  const text = filterHeading(filter, hidden, run);
+  return hidden.proven + hidden.possible > 0 ? cells.notable(text) : cells.plain(text);
 }
 
 /** Hints for correcting a filter that matched nothing: the capture's time range, and the most similar names. */

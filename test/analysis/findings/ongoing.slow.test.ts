@@ -187,15 +187,22 @@ test('rows stay in order of harm, whichever is ongoing', async (t) => {
   ]);
 });
 
-test('the live screen marks the ongoing problem, and does not call the other one over', async (t) => {
+async function liveScreenOf(capture: Parameters<typeof modelOf>[0]): Promise<string> {
   const theme = createTheme(new Chalk({ level: 0 }));
   const times = new RowTimes('utc', { firstTime: timeAt(0), lastTime: timeAt(105) });
   const cells = new Cells(theme, times, { captures: [], keyLogs: [], isRedacted: false });
   const record = { packets: 1, unread: [] as readonly Unread[] } as SummaryRecord;
-  const rows = { flows: [], groups: [], recentFindings: newestFindingRows(await modelOf(worseThenOngoing())) };
+  const rows = { flows: [], groups: [], recentFindings: newestFindingRows(await modelOf(capture)) };
+  return new LiveView().lines(rows, record, new TablePrinter(200, theme), cells, 50).join('\n');
+}
 
-  const screen = new LiveView().lines(rows, record, new TablePrinter(200, theme), cells, 50).join('\n');
+test('the live screen marks the ongoing problem, and does not call the other one over', async (t) => {
+  const screen = await liveScreenOf(worseThenOngoing());
   t.regex(screen, /may not be over.*✖ +\[still going on\].*INVALID_TXN_STATE.*✖[^[]*INVALID_PRODUCER_ID_MAPPING/s);
+});
+
+test('the live screen marks a possible problem', async (t) => {
+  t.regex(await liveScreenOf(recording('hung-before-the-capture')), /• +\[possible problem\] Group "claims-readers" /);
 });
 
 for (const words of ['summary', 'summary --full', 'summary --redact', 'describe', 'describe --full'])

@@ -3,8 +3,9 @@ import type { Section } from '../../../wording/description.ts';
 import { isPartlyMarked, ONGOING_MARKS, UNMARKED_NOTE } from '../../../wording/finding-lines.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { routineLine } from '../../../wording/routine.ts';
+import { POSSIBLE_PROBLEM_MARK } from '../../../wording/verdict.ts';
 import * as say from '../../names/say.ts';
-import type { RenderedFinding } from '../shared/findings/finding-rows.ts';
+import { isPossibleProblem, type RenderedFinding } from '../shared/findings/finding-rows.ts';
 import { foldedFindings, ongoingFirst } from '../shared/findings/findings.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';
@@ -72,9 +73,16 @@ function linesOf(facts: ScopeFacts, findings: readonly RenderedFinding[]): Findi
   return lines;
 }
 
-function findingLine(facts: ScopeFacts, { row, wording, ongoing, linked: { finding } }: RenderedFinding): FindingLine {
-  const time = finding.first && message`(${facts.timeText(finding.first, finding.last ?? finding.first)})`;
-  return { mark: markOf(row), words: say.joined(' ', ongoing && message`[${literal(ONGOING_MARKS[ongoing])}]`, wording.title, time) };
+function findingLine(facts: ScopeFacts, { row, wording, ongoing, linked }: RenderedFinding): FindingLine {
+  const { first, last } = linked.finding;
+  const words = say.joined(
+    ' ',
+    isPossibleProblem(linked) && literal(POSSIBLE_PROBLEM_MARK),
+    ongoing && message`[${literal(ONGOING_MARKS[ongoing])}]`,
+    wording.title,
+    first && message`(${facts.timeText(first, last ?? first)})`,
+  );
+  return { mark: markOf(row), words };
 }
 
 function markOf(row: RenderedFinding['row']): Mark {

@@ -9,7 +9,7 @@ import type { ReportFinding, SubjectKey } from '../../../wording/report.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
 import type { About, Finding } from '../../findings/rule.ts';
 import * as say from '../../names/say.ts';
-import type { RenderedFinding } from '../shared/findings/finding-rows.ts';
+import { isPossibleProblem, type RenderedFinding } from '../shared/findings/finding-rows.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';
 
@@ -29,7 +29,8 @@ function rank({ rule, cause }: LinkedFinding): number {
   return cause ? 2 : 1;
 }
 
-function findingOf(context: ReportContext, { linked: { finding }, wording, ongoing, row }: RenderedFinding): ReportFinding {
+function findingOf(context: ReportContext, { linked, wording, ongoing, row }: RenderedFinding): ReportFinding {
+  const { finding } = linked;
   const { id = '', causedBy = null, code, severity, see } = row;
   const isAboutLostRecords = finding.harm?.kind === 'records-lost' || LOSSES_WITHOUT_HARM.has(code);
   return {
@@ -42,6 +43,7 @@ function findingOf(context: ReportContext, { linked: { finding }, wording, ongoi
     title: context.text(wording.title),
     lines: linesInForm(wording.lines, 'long').map(({ label, text }) => ({ label, text: context.linked(text) })),
     ...(wording.routine && { routine: context.text(wording.routine) }),
+    ...(isPossibleProblem(linked) && { isPossibleProblem: true }),
     ...(finding.isAboutKeys && { isAboutKeys: true }),
     ...(isAboutLostRecords && { isAboutLostRecords }),
     ...(ongoing && { isOngoing: true, isOnlySymptomOngoing: ongoing === 'symptom' }),

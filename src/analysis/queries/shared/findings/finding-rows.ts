@@ -11,6 +11,7 @@ import { isSingleFailure } from '../../../findings/notice-order.ts';
 import { ongoingOf } from '../../../findings/ongoing.ts';
 import { render, type Wording } from '../../../findings/render.ts';
 import type { Finding } from '../../../findings/rule.ts';
+import { doubtOf } from '../../../findings/sentences.ts';
 import * as say from '../../../names/say.ts';
 import { knownIds } from '../../../names/services.ts';
 import type { Scope } from '../../../scope/scope.ts';
@@ -80,6 +81,10 @@ export function isProblem({ finding, cause }: LinkedFinding): boolean {
   return cause === null && Boolean(finding.harm);
 }
 
+export function isPossibleProblem(linked: LinkedFinding): boolean {
+  return Boolean(doubtOf(linked));
+}
+
 /** Renders a finding, and narrows each client id pattern in it, such as `cart-*`, so that it matches no other service in the capture. */
 function wordingOf(linked: LinkedFinding, { model }: Scope): Wording {
   const narrowPatterns = (words: Message) => withPatternsAmong(words, () => knownIds(model));
@@ -133,6 +138,7 @@ export function labelledRow({ row, wording, linked, ongoing }: RenderedFinding):
   const { isAboutKeys, about } = linked.finding;
   return Object.assign(row, {
     lines,
+    isPossibleProblem: isPossibleProblem(linked),
     isAboutKeys: isAboutKeys === true,
     isOnlySymptomOngoing: ongoing === 'symptom',
     isAboutGroups: Boolean(about.groups?.length),

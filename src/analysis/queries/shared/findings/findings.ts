@@ -1,6 +1,7 @@
 import { isSecurityRisk } from '../../../../contract/findings.ts';
 import type { FindingRow } from '../../../../contract/rows.ts';
 import type { PacketNames } from '../../../../request/instants.ts';
+import type { HiddenProblems } from '../../../../wording/verdict.ts';
 import { withCluster } from '../../../findings/clusters.ts';
 import { tryRule } from '../../../findings/failed-checks.ts';
 import { type Fold, fold, isFolded } from '../../../findings/fold.ts';
@@ -12,7 +13,7 @@ import { rules } from '../../../rules/index.ts';
 import { chosenFindings } from '../../../scope/chosen-findings.ts';
 import type { Scope } from '../../../scope/scope.ts';
 import { withConfigValues } from '../../../wording/configs/config-values.ts';
-import { isProblem, type RenderedFinding, renderFinding } from './finding-rows.ts';
+import { isPossibleProblem, isProblem, type RenderedFinding, renderFinding } from './finding-rows.ts';
 
 /** Runs the rules on the whole capture. The worst finding is first, and each symptom follows its cause. */
 export const linkedFindings = memoized((model) => {
@@ -24,11 +25,11 @@ function runRule(model: Model, rule: Rule) {
   return Array.from(rule.find(model), (finding) => ({ rule, finding: withCluster(model, withConfigValues(model, finding)) }));
 }
 
-/** How many problems the filter leaves out. */
-export function countHiddenProblems(scope: Scope): number {
+export function countHiddenProblems(scope: Scope): HiddenProblems {
   const findings = linkedFindings(scope.model);
   const matchingFindings = chosenFindings(findings, scope);
-  return findings.filter((linked) => isProblem(linked) && !matchingFindings.has(linked)).length;
+  const hidden = findings.filter((linked) => !matchingFindings.has(linked));
+  return { proven: hidden.filter(isProblem).length, possible: hidden.filter(isPossibleProblem).length };
 }
 
 /** The findings that match the filter, in the order of {@link linkedFindings}. Their ids don't depend on the filter. */
