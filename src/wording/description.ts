@@ -58,11 +58,13 @@ export function isBlank({ absent, rows = [], facts = [], note }: Section<readonl
   return absent !== undefined || (rows.length + facts.length === 0 && !note?.length);
 }
 
-/** `No unusual errors were seen. No admin changes or reads were seen.` Errors stand apart, so that "unusual" applies only to them. */
+/** `No unusual errors were seen. No reads or admin changes were seen.` Errors stand apart, so that "unusual" applies only to them. */
 export function absenceText(absent: readonly Pick<Section, 'absent' | 'followsFindings'>[]): string {
   const nouns = absent.flatMap((section) => section.absent?.split(' or ') ?? []);
   const errors = nouns.splice(0, absent[0]?.followsFindings === undefined ? 0 : 1);
   const start = absent[0]?.followsFindings ? 'Apart from these findings, no' : 'No';
-  const others = alternativesText(nouns);
+
+  // Single words come first, so that "admin" doesn't seem to apply to "reads".
+  const others = alternativesText(nouns.toSorted((one, other) => Number(one.includes(' ')) - Number(other.includes(' '))));
   return [...errors.map((noun) => `${start} ${noun} were seen.`), ...(others ? [`No ${others} were seen.`] : [])].join(' ');
 }

@@ -52,7 +52,7 @@ test.serial('a value that was set after the last response is marked, and --until
   t.regex(textOf(earlier, 'Configs'), /retention\.ms 1000 \(1 s\) set on the topic How long records are kept/);
   t.regex(
     earlier,
-    /^Findings +none, which does not rule out a problem.*\nNo unusual errors were seen\. No admin changes, writes or reads were seen\.$/m,
+    /^Findings +none, which does not rule out a problem.*\nNo unusual errors were seen\. No writes, reads or admin changes were seen\.$/m,
   );
 });
 
