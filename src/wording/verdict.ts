@@ -1,7 +1,6 @@
 // The words for how serious findings are, which the summary and the report share.
 
 import { pluralize } from '../base/text/quantities.ts';
-import { joined } from './exchanges/words.ts';
 import type { LabelledFindingRow } from './finding-lines.ts';
 
 /** The checks detect only known faults, so the verdict must not read as a healthy cluster. */
@@ -38,7 +37,8 @@ export interface HiddenProblems {
 
 /** `2 problems and 1 possible problem`. Empty if there are none. */
 export function hiddenProblemsText({ proven, possible }: HiddenProblems): string {
-  return joined(' and ', proven > 0 && pluralize(proven, 'problem'), possible > 0 && pluralize(possible, 'possible problem'));
+  const counts = [proven > 0 && pluralize(proven, 'problem'), possible > 0 && pluralize(possible, 'possible problem')];
+  return counts.filter(Boolean).join(' and ');
 }
 
 /** The verdict as whole sentences. */
