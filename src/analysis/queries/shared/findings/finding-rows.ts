@@ -81,6 +81,7 @@ export function isProblem({ finding, cause }: LinkedFinding): boolean {
   return cause === null && Boolean(finding.harm);
 }
 
+/** A root cause whose harm the capture neither proves nor rules out. */
 export function isPossibleProblem(linked: LinkedFinding): boolean {
   return Boolean(doubtOf(linked));
 }
