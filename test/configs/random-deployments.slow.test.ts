@@ -30,7 +30,8 @@ test('no command invents, denies or hides a config value on one or two clusters'
     trueChangeCount += trueChanges.length;
   }
 
-  // Saying less must not pass. The 500 seeds have about 0.8 true changes each that the capture shows.
+  // Saying less must not pass. A sample of the seeds may have fewer true changes than its share.
   t.log(`${trueChangeCount} true changes in ${seeds.length} deployments`);
-  t.true(trueChangeCount >= 0.7 * seeds.length || seedsFromEnvironment() !== null);
+  const minimum = seeds.length < SEEDS.length ? 0.7 * seeds.length : 393;
+  t.true(trueChangeCount >= minimum || seedsFromEnvironment() !== null);
 });
