@@ -15,12 +15,16 @@ import { countUntil } from './writes.ts';
 /** How many other brokers a run is compared with, and how many changes before and after a response are searched. Both only bound the work. */
 const MAX_NEIGHBOURS = 16;
 
+type RunTest = (one: ServerRun, other: ServerRun) => boolean;
+
 export interface Dispute {
   readonly key: string;
   /** What each server reported. */
   readonly runs: readonly ServerRun[];
   /** The last run of each server, unless a change has replaced its value. */
   readonly currentRuns: readonly ServerRun[];
+  /** Whether no change explains why two of the runs have different values. */
+  readonly isUnexplained: RunTest;
 }
 
 /** The dispute about one config in one cluster; null if its `changes` explain all differences between its runs. */
@@ -31,12 +35,11 @@ export function disputeIn(
   isPast: IsBeforeMoment,
 ): Dispute | null {
   const runs = allRuns.filter(({ entry }) => !isWithheld(entry));
-  const isUnexplained = (one: ServerRun, other: ServerRun) =>
-    !leadsTo(changes, one, other, servers) && !leadsTo(changes, other, one, servers);
+  const isUnexplained: RunTest = (one, other) => !leadsTo(changes, one, other, servers) && !leadsTo(changes, other, one, servers);
   if (!someDifferingNeighbours(runs, isUnexplained)) return null;
 
   const pastChanges = changes.filter(({ at }) => isPast(at));
-  return disputeOf(runs, (run) => !isReplaced(run, pastChanges, servers));
+  return disputeOf(runs, isUnexplained, (run) => !isReplaced(run, pastChanges, servers));
 }
 
 /**
@@ -45,19 +48,18 @@ export function disputeIn(
  */
 export function disputeAcrossClusters(allRuns: readonly ServerRun[], servers: ConfigServers): Dispute | null {
   const runs = allRuns.filter(({ entry }) => !isWithheld(entry));
-  const involvesUnknownCluster = (one: ServerRun, other: ServerRun) =>
-    servers.hasUnknownCluster(one.server) || servers.hasUnknownCluster(other.server);
-  return someDifferingNeighbours(runs, involvesUnknownCluster) ? disputeOf(runs, () => true) : null;
+  const involvesUnknownCluster: RunTest = (one, other) => servers.hasUnknownCluster(one.server) || servers.hasUnknownCluster(other.server);
+  return someDifferingNeighbours(runs, involvesUnknownCluster) ? disputeOf(runs, involvesUnknownCluster, () => true) : null;
 }
 
-function disputeOf(runs: readonly ServerRun[], mayStillHold: (run: ServerRun) => boolean): Dispute {
+function disputeOf(runs: readonly ServerRun[], isUnexplained: RunTest, mayStillHold: (run: ServerRun) => boolean): Dispute {
   const { key } = (runs[0] as ServerRun).entry;
   const currentRuns = runs.filter((run) => run.isLastRun && mayStillHold(run));
-  return { key, runs, currentRuns };
+  return { key, runs, currentRuns, isUnexplained };
 }
 
 /** Tests each run with the latest earlier runs of other brokers, if their values differ. */
-function someDifferingNeighbours(runs: readonly ServerRun[], test: (earlier: ServerRun, later: ServerRun) => boolean): boolean {
+function someDifferingNeighbours(runs: readonly ServerRun[], test: RunTest): boolean {
   const newestRuns = runs.toSorted((one, other) => compareTimes(one.last, other.last)).slice(-MAX_COMPARED_RUNS);
   const latestByBroker = new Map<string, ServerRun>();
   for (const run of newestRuns.sort((one, other) => compareTimes(one.first, other.first))) {
@@ -71,9 +73,28 @@ function someDifferingNeighbours(runs: readonly ServerRun[], test: (earlier: Ser
 
 /** Whether one change may have ended the first run, and the same or another one may have given the value of the second. */
 function leadsTo(changes: readonly ConfigChange[], from: ServerRun, to: ServerRun, servers: ConfigServers): boolean {
+  if (persistsDuring(to, from, changes)) return false;
+
   const mayBeBetween = (change: ConfigChange) => mayEnd(change, from, servers) && !isAfter(change.notBefore, to.last);
   const mayEndFirst = changesAround(changes, from.last).some((change) => mayBeBetween(change) && mayBeValueOf(from, change.from));
-  return mayEndFirst && changesAround(changes, to.first).some((change) => mayBeBetween(change) && mayBeValueOf(to, change.to));
+  if (!mayEndFirst) return false;
+
+  // A run that began before the other one may have been interrupted unseen, so that a later change gave it its value again.
+  const isInTime = ({ notBefore }: ConfigChange) => isAfter(from.first, to.first) || !(elapsed(to.first, notBefore) >= PROPAGATION_MILLIS);
+  return changesAround(changes, to.first).some((change) => mayBeBetween(change) && isInTime(change) && mayBeValueOf(to, change.to));
+}
+
+/**
+ * Whether a broker kept its value for the whole of another broker's run, and also reported it during that run. A change and its undo
+ * explain only the responses before and after it.
+ */
+function persistsDuring(run: ServerRun, other: ServerRun, changes: readonly ConfigChange[]): boolean {
+  const isDuringOther = (at: PacketPosition) => isAfter(at, other.first) && isAfter(other.last, at);
+  if (!isAfter(other.first, run.first) || changesAround(changes, other.first).some(({ at }) => isDuringOther(at))) return false;
+
+  return run.observations.some(
+    ({ description: { first, last } }) => isDuringOther(first) && elapsed(other.first, last) >= PROPAGATION_MILLIS,
+  );
 }
 
 function changesAround(changes: readonly ConfigChange[], at: PacketPosition): ConfigChange[] {
@@ -96,8 +117,11 @@ function mayEnd({ broker, notAfter }: ConfigChange, { server, last }: ServerRun,
   return !hadPropagated && (broker === null || broker === servers.of(server).name);
 }
 
-/** A null value in a change is unknown. A run has none while a default for all brokers is not set. */
+/**
+ * A null value in a change is unknown, and fits any run if the change at least says whether it was an override. A run has no value while a
+ * default for all brokers is not set.
+ */
 function mayBeValueOf({ entry }: ServerRun, { value, isSet }: ConfigChange['from']): boolean {
   if (entry.value === null) return !isSet;
-  return value === null || isSameValue(value, entry.value);
+  return value === null ? isSet !== null : isSameValue(value, entry.value);
 }

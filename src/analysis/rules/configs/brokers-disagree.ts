@@ -29,7 +29,7 @@ export const brokersDisagree: Rule = {
       'retention or another cleanup.policy deletes records. Then align their defaults, or set the config on the topic.',
   },
   find(model) {
-    const disagreements = [...model.configs.inEachCluster(TOPIC)].flatMap(({ resource }) => [...disagreementsOn(model, resource)]);
+    const disagreements = [...model.configs.inEachCluster(TOPIC)].flatMap((topic) => [...disagreementsOn(model, topic)]);
     const byKeyAndValues = groupByFields(disagreements, ({ key, sides }) => [
       sides[0].broker.clusterId,
       key,
