@@ -169,6 +169,11 @@ export function isOneCluster({ brokers }: Model, one: Server, other: Server): bo
   return brokers.isOneCluster(one, other);
 }
 
+/** Whether the capture shows the cluster id of a server. */
+export function hasKnownCluster({ brokers }: Model, server: Server): boolean {
+  return brokers.clusterOf(server) !== null;
+}
+
 /** The cluster of a server, where a capture has several; else null. */
 export function clusterIdOf(model: Model, server: Server): string | null {
   return hasSeveralClusters(model) ? model.brokers.clusterOf(server) : null;

@@ -1,32 +1,22 @@
 import type { ConfigChange } from '../../../configs/facts.ts';
 import { isOneBroker } from '../../../configs/values.ts';
 import { valuesMessage } from '../../../configs/wording.ts';
-import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { entitiesOfConfigs } from '../../entities/resources.ts';
-import type { Harm } from '../../findings/harm.ts';
-import { type DoubtFields, type Finding, PAST_EVENT } from '../../findings/rule.ts';
+import type { Finding } from '../../findings/rule.ts';
 import type { StaticChange } from '../../inference/configs/static-changes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { joinSentences } from '../sentences.ts';
 import { keysMessage, resourcesMessage } from './config-names.ts';
-import { findingWithOutcome } from './outcome-finding.ts';
+import { type ChangeWords, findingWithOutcome } from './outcome-finding.ts';
 
 /** This many keys are listed with their values. */
 const MAX_KEYS_WITH_VALUES = 2;
 
-const MAY_BE_DISAGREEMENT: DoubtFields = {
-  doubt: message`the two values may come from different brokers behind this address`,
-  actionInDoubt: message`compare the configs of all brokers (${KAFKA_COMMANDS.describeBrokerConfigs}). If the later value is a mistake, correct it on each broker that has it`,
-};
-
-interface Words {
+interface Words extends Pick<ChangeWords, 'action' | 'harmful'> {
   readonly titleOf: (brokers: Message) => Message;
   readonly consequence?: Message;
-  readonly action?: Message;
-  /** Present if the new values are harmful. `adviceAfterUndo` replaces `action` if the old values are back. */
-  readonly harmful?: { readonly adviceAfterUndo: string; readonly harm: Harm };
 }
 
 /**
@@ -42,10 +32,9 @@ export function staticFinding(model: Model, newValues: readonly StaticChange[], 
   const doBrokersDiffer = allChanges.some(({ broker }) => broker !== null);
   const isCertain = newValues.every(({ mayBeDisagreement }) => !mayBeDisagreement);
 
-  const title = titleOf(say.brokers(brokers));
   const finding = findingWithOutcome(model, firstChanges, {
     ...advice,
-    title,
+    title: titleOf(say.brokers(brokers)),
     seen: [
       describeNewValues(message`${say.brokers(brokers)} ${isCertain ? 'changed' : 'reported a change of'}`, firstChanges),
       joinSentences(
@@ -59,17 +48,7 @@ export function staticFinding(model: Model, newValues: readonly StaticChange[], 
     keys: inheritedChanges.map(({ key }) => key),
   });
   const about = { ...finding.about, ...entitiesOfConfigs(model, allChanges), brokers };
-  if (isCertain) return { ...finding, about, configChanges: allChanges, unresolved: PAST_EVENT, harm: advice.harmful?.harm ?? null };
-
-  // What became of a change is not told if there may have been none.
-  return {
-    ...finding,
-    about,
-    configChanges: allChanges,
-    title: message`${title} (or brokers differ)`,
-    outcome: null,
-    ...MAY_BE_DISAGREEMENT,
-  };
+  return { ...finding, about, configChanges: allChanges };
 }
 
 function describeNewValues(subjectAndVerb: Message, changes: readonly ConfigChange[]) {

@@ -108,11 +108,11 @@ export const scenes: readonly Scene[] = [
   },
   {
     code: 'retention-cut',
-    about: 'without its request, but not at an address that alternates',
+    about: 'without its request',
     trigger: [ops(retention(1, week), retention(20, hour, OWN))],
     expected:
       /^problem:.* not seen cut retention.ms of topic "orders" from 604800000 \(7 days\) to 3600000 \(1 hour\).* value: 3600000 \(1 hour\)/,
-    nearMiss: [ops(...[1, 2, 3, 4].map((at) => retention(at, at % 2 === 0 ? hour : week, OWN)))],
+    nearMiss: [ops(retention(1, hour), retention(20, week, OWN))],
   },
   {
     code: 'retention-cut',
