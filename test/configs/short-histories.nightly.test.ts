@@ -1,0 +1,25 @@
+import test from 'ava';
+import { scratchFile } from '../helpers/scratch.ts';
+import { brokenLawsIn } from './simulation/history-laws.ts';
+import { historiesOf } from './simulation/short-history.ts';
+
+// Brokers have 10 seconds to apply a change, and may lag for up to 60. The three intervals lie below, between and above these.
+for (const [length, secondsApart] of [
+  [5, 30],
+  [4, 30],
+  [4, 3],
+  [4, 100],
+] as const) {
+  test.serial(`every history of ${length} responses and writes, ${secondsApart} seconds apart, keeps the laws`, async (t) => {
+    t.timeout(30 * 60_000);
+    t.deepEqual(await brokenLawsIn(historiesOf(length, ['write']), scratchFile(t, 'history.pcap', ''), secondsApart), []);
+  });
+}
+
+for (const kind of ['recreation', 'read without request'] as const) {
+  test.serial(`every history of 4 events with a ${kind} keeps the laws`, async (t) => {
+    t.timeout(30 * 60_000);
+    const histories = [...historiesOf(4, ['write', kind])].filter((history) => history.some((event) => event.kind === kind));
+    t.deepEqual(await brokenLawsIn(histories, scratchFile(t, 'history.pcap', '')), []);
+  });
+}
