@@ -44,6 +44,8 @@ for (const [text, secondsApart] of [
   ['wA 1B 1C 2A', 30],
   ['1A 1B wA 1B 1C', 30],
   ['1A 2B 1A wB 2B', 30],
+  ['1A 2B wC 1A 3A', 30],
+  ['1A wB 2A 2C 1C', 30],
 ] as const) {
   test.serial(`the history ${text}, with a write whose effect is in doubt, keeps the laws`, async (t) => {
     t.deepEqual(await brokenLawsIn([historyOf(text)], scratchFile(t, 'history.pcap', ''), secondsApart), []);
