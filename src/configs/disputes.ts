@@ -79,9 +79,10 @@ function leadsTo(changes: readonly ConfigChange[], from: ServerRun, to: ServerRu
   const mayEndFirst = changesAround(changes, from.last).some((change) => mayBeBetween(change) && mayBeValueOf(from, change.from));
   if (!mayEndFirst) return false;
 
-  // A run that began before the other one may have been interrupted unseen, so that a later change gave it its value again.
-  const isInTime = ({ notBefore }: ConfigChange) => isAfter(from.first, to.first) || !(elapsed(to.first, notBefore) >= PROPAGATION_MILLIS);
-  return changesAround(changes, to.first).some((change) => mayBeBetween(change) && isInTime(change) && mayBeValueOf(to, change.to));
+  // A change can't explain a value that was reported long before it. An undo can: its run has responses before and after the other run.
+  const mayBeUndo = isAfter(from.first, to.first);
+  const isTooLate = ({ notBefore }: ConfigChange) => !mayBeUndo && elapsed(to.first, notBefore) >= PROPAGATION_MILLIS;
+  return changesAround(changes, to.first).some((change) => mayBeBetween(change) && !isTooLate(change) && mayBeValueOf(to, change.to));
 }
 
 /**
