@@ -11,6 +11,7 @@ import type { PartitionEvent } from '../../model/traffic/traffic-events.ts';
 import { type Broker, brokerWithId, clusterIdOf, hasSeveralClusters } from '../brokers/brokers.ts';
 import { type Group, groupAt, groupOfConsumer } from '../groups/groups.ts';
 import { joinLogs, mergeByKey, sumOfTraffic } from '../traffic.ts';
+import { highWatermarkWithSameWrites, highWatermarkWithWrites } from './log-ends.ts';
 import { provesNewTopic } from './topic-id-changes.ts';
 
 /** A topic of one cluster, whether messages gave its name or its id. There is one object for each, so `===` compares topics. */
@@ -227,8 +228,19 @@ export function recordsWritten({ recordsProduced, recordsUnconfirmed }: Partitio
 /** The partitions that had traffic. `traffic` may be the counts of only those exchanges that match a filter. */
 export function logsOf(model: Model, traffic = model.traffic): ReadonlyMap<Partition, PartitionLog> {
   return getOrCreate(cachedLogs(model), traffic, () => {
-    const logs = traffic.logs().map((log): PartitionLog => withPartition(model, log, log.server));
-    return mergeByKey(logs, ({ partition }) => partition, joinLogs);
+    const entries = traffic.logs().map((log): PartitionLog => withPartition(model, log, log.server));
+    const logs = mergeByKey(entries, ({ partition }) => partition, joinLogs);
+
+    const entriesWithAcks1 = entries.filter(({ partition }) => logs.get(partition)?.writtenEnd);
+    for (const [partition, entriesOfPartition] of groupBy(entriesWithAcks1, (entry) => entry.partition)) {
+      const log = logs.get(partition) as PartitionLog;
+      const highWatermark =
+        traffic === model.traffic
+          ? highWatermarkWithWrites(model, log, entriesOfPartition)
+          : highWatermarkWithSameWrites(log, partition.log?.highWatermark);
+      if (highWatermark !== log.highWatermark) logs.set(partition, { ...log, highWatermark });
+    }
+    return logs;
   });
 }
 

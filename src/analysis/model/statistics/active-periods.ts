@@ -28,6 +28,12 @@ export class ActivePeriods {
     return (this.#edges.at(-1) ?? 0) - (this.#edges[0] ?? 0);
   }
 
+  periods(): Period[] {
+    const periods: Period[] = [];
+    for (let start = 0; start < this.#edges.length; start += 2) periods.push({ from: this.edge(start), to: this.edge(start + 1) });
+    return periods;
+  }
+
   /** The lengths of the gaps between the periods. */
   gaps(): number[] {
     const gaps: number[] = [];
@@ -73,12 +79,6 @@ export class ActivePeriods {
     // Removing the two edges of a gap joins the periods on its sides.
     const gapStart = 2 * gaps.indexOf(shortest) + 1;
     this.#edges = this.#edges.toSpliced(gapStart, 2);
-  }
-
-  private periods(): Period[] {
-    const periods: Period[] = [];
-    for (let start = 0; start < this.#edges.length; start += 2) periods.push({ from: this.edge(start), to: this.edge(start + 1) });
-    return periods;
   }
 
   private edge(index: number): number {

@@ -2,7 +2,7 @@ import { maxOf } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Dropped, droppedIn, errorIn, type GaugeInterval, interpolate, type Point, secondsIn } from './gauge-intervals.ts';
 import { MAX_COPIED_LENGTH, NO_POINTS, PRECISION_SECONDS, type Resolution } from './resolution.ts';
-import { byTime, secondsOf } from './series.ts';
+import { byTime, secondsAt, secondsOf } from './series.ts';
 import { thin } from './thinning.ts';
 
 /** The most points that {@link Gauge.samples} returns for one interval. */
@@ -182,13 +182,27 @@ export class Gauge {
     const points = [...older.points(), ...newer.points()].sort(byTime);
     // The result must end with the value that was seen last, even if the other gauge changed more recently.
     points.push({ time: secondsOf(newer.lastSeenAt as PacketPosition), value: newer.value as number });
+    return this.merged(other, points, newer.lastSeenAt);
+  }
 
+  /** This gauge with some of the points of another one that tracks the same offset. `points` are in order of time. */
+  withPointsOf(other: Gauge, points: readonly Point[]): Gauge {
+    const lastAdded = points.at(-1);
+    if (lastAdded === undefined) return this;
+    if (this.value === null && points.length === other.pointCount) return other;
+
+    const endsWithOther = lastAdded.time === other.last?.time && lastAdded.time > secondsAt(this.lastSeenAt);
+    const lastSeenAt = endsWithOther ? other.lastSeenAt : (this.lastSeenAt ?? other.lastSeenAt);
+    return this.merged(other, [...this.points(), ...points].sort(byTime), lastSeenAt);
+  }
+
+  private merged(other: Gauge, points: readonly Point[], lastSeenAt: PacketPosition | null): Gauge {
     const finerResolution = this.#resolution.bucketSeconds < other.#resolution.bucketSeconds ? this.#resolution : other.#resolution;
     const merged = new Gauge(finerResolution);
     for (const { time, value } of points) {
       if (value !== merged.value) merged.storeChange(time, value);
     }
-    merged.lastSeenAt = newer.lastSeenAt;
+    merged.lastSeenAt = lastSeenAt;
 
     if (this.#thinning !== null || other.#thinning !== null) merged.inheritThinning(this, other);
     return merged;

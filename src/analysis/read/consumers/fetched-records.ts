@@ -35,7 +35,8 @@ export function recordFetchedPartition(
   const { exchange, model, counts } = context;
   const { batches } = event;
   reportProblem(exchange.decoded, 'response', event.partition, batches);
-  const log = counts.traffic.recordFetch(clientTraffic, event);
+  const confirmedAt = event.position?.confirmedBefore(event.request) ?? null;
+  const log = counts.traffic.recordFetch(clientTraffic, event, confirmedAt);
 
   if (isFirstPass(counts, model)) {
     if (log !== null) readTruncationEvidence(context, outline, log, event);

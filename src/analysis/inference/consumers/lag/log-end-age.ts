@@ -4,6 +4,7 @@ import { AUTO_COMMIT_MILLIS } from '../../../model/groups/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import type { Gauge } from '../../../model/statistics/gauge.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
+import { REPLICATION_SECONDS } from '../../../model/traffic/reported-offsets.ts';
 
 // Times are seconds since 1970.
 
@@ -12,16 +13,26 @@ const CURRENT_LOG_END_SECONDS = 30;
 
 /** Whether the known log end may be out of date at a time. */
 export function isLogEndOld(model: Model, log: PartitionLog, time: number, committedOffset?: Gauge): boolean {
-  // A fetch session also confirms the high watermarks that its responses omit (KIP-227).
-  const lastSessionResponseAt = lastSessionResponses(model).get(log.partition) ?? 0;
-  const confirmedAt = Math.max(secondsAt(log.highWatermark.lastSeenAt), lastSessionResponseAt);
-  if (time - confirmedAt > CURRENT_LOG_END_SECONDS) return true;
+  const confirmedAt = lastConfirmedAt(model, log);
+  if (time - confirmedAt > CURRENT_LOG_END_SECONDS || hasUncountedWrites(model, log, time)) return true;
   if (!committedOffset) return false;
 
   // The known records should be committed within one commit interval. If the committed offset still moves after that, the log has grown:
   // the group is presumably fetching from a broker outside the capture.
   const commitsDueAt = confirmedAt + AUTO_COMMIT_MILLIS / 1000;
   return time > commitsDueAt && committedOffset.at(time) !== committedOffset.at(commitsDueAt);
+}
+
+/** Whether records may have been written by a time that the known log end lacks. Writes with acks=0 get no response with offsets. */
+export function hasUncountedWrites(model: Model, log: PartitionLog, time: number): boolean {
+  const writtenAt = Math.min(secondsAt(log.lastProduce?.sentAt), time);
+  return writtenAt - lastConfirmedAt(model, log) > REPLICATION_SECONDS;
+}
+
+function lastConfirmedAt(model: Model, log: PartitionLog): number {
+  // A fetch session also confirms the high watermarks that its responses omit (KIP-227).
+  const lastSessionResponseAt = lastSessionResponses(model).get(log.partition) ?? 0;
+  return Math.max(secondsAt(log.highWatermark.lastSeenAt), lastSessionResponseAt);
 }
 
 /** For each partition, the time of the last response in any fetch session that includes it. */

@@ -12,6 +12,7 @@ import { positionsOfGroup } from '../../../inference/consumers/partition-consume
 import { abandonedFetchOf } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { StableOffsetWait } from '../../../model/consumers/stable-offset-waits.ts';
+import { isLogEndOld } from '../../../inference/consumers/lag/log-end-age.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
@@ -45,6 +46,7 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
   const topics = unique(partitions, ({ topic }) => topic);
   const members = stall.state === 'resumed' ? [] : possibleOwners(model, stalls);
   const records = peakLagOf(stalls.flatMap(({ parts }) => parts));
+  const isLagLowerBound = stalls.some((each) => hasInexactLogEnd(model, each));
   const abandonedFetch = abandonedFetchOf(model, stall);
   const effect = stallSentence(stalls);
 
@@ -57,7 +59,7 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
     text: [
       effect,
       usualIntervalSentence(stall),
-      message`its lag there reached ${say.atLeastIf(stalls.some(hasInexactLogEnd), say.pluralize(records, 'record'))}`,
+      message`its lag there reached ${say.atLeastIf(isLagLowerBound, say.pluralize(records, 'record'))}`,
       pastDowntimeSentence(stall),
       whatConsumerDid(model, stall, members),
       stall.otherStalls > 0 && message`this was the longest of at least ${say.pluralize(stall.otherStalls + 1, 'such stall')}`,
@@ -96,8 +98,9 @@ function requestOf({ pause, committedOffset, owner }: CommitStall): RequestInfo 
   return committedOffset.lastCommit ?? owner?.lastRequest ?? null;
 }
 
-function hasInexactLogEnd({ committedOffsets, to }: CommitStall): boolean {
-  return committedOffsets.some(({ log }) => log !== undefined && log.highWatermark.maxInterpolationError(to) > 0);
+function hasInexactLogEnd(model: Model, { committedOffsets, to }: CommitStall): boolean {
+  const logs = committedOffsets.flatMap(({ log }) => log ?? []);
+  return logs.some((log) => log.highWatermark.maxInterpolationError(to) > 0 || isLogEndOld(model, log, to));
 }
 
 /** The evidence begins at the last commit that moved the offset, unless that was long before the stall. It always includes `proof`. */
