@@ -111,7 +111,7 @@ export class Lifetime implements LifetimeFacts {
     // A stray reset is no sign that the connection went on.
     if (verdict !== 'ignored') this.#expireCandidate(segment.packet);
     if (verdict === 'accepted') {
-      this.#end = this.end ?? endOf(segment, direction, receiver);
+      this.#end = this.end ?? endByReset(segment, direction, sender, receiver);
       this.#resetBy = direction;
       this.#resetSeconds = segment.packet.seconds;
       this.#candidate = null;
@@ -120,7 +120,7 @@ export class Lifetime implements LifetimeFacts {
         direction,
         seq: seqAdd(segment.seq, segment.payloadLength),
         ack: (segment.flags & TcpFlag.ack) === 0 ? null : segment.ack,
-        end: endOf(segment, direction, receiver),
+        end: endByReset(segment, direction, sender, receiver),
         acked: sender.acked,
         isContradicted: false,
         isAssumedEnd: true,
@@ -185,6 +185,13 @@ function endOf(segment: Segment, direction: Direction, receiver: HalfStream): Co
   const at = copyPosition(segment.packet);
   if (acknowledgesMissingFin(segment, receiver)) return { at, by: opposite(direction), isReset: false };
   return { at, by: direction, isReset: (segment.flags & TcpFlag.rst) !== 0 };
+}
+
+/** A closed socket's reset has no ACK flag, and its sequence number is what the peer acknowledged (RFC 9293, section 3.10.7.1). */
+function endByReset(segment: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): ConnectionEnd {
+  const end = endOf(segment, direction, receiver);
+  const followsFin = (segment.flags & TcpFlag.ack) === 0 && sender.seen && seqDiff(segment.seq, sender.dataEnd) === 1;
+  return followsFin ? { ...end, followsMissingFin: true } : end;
 }
 
 /**

@@ -1,6 +1,7 @@
 import { MAX_ACKNOWLEDGED_BATCHES, MAX_PRODUCERS } from '../../../limits.ts';
 import { asCaptured, epochMillis } from '../../../pipeline/capture/packet.ts';
 import { type Attempt, Resends } from '../../../protocol/decode/records/resends.ts';
+import { outcomeOf } from '../../../protocol/schema/produce-outcome.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Brokers } from '../brokers/brokers.ts';
@@ -53,6 +54,8 @@ export interface SkewedRecords extends PartitionEvent {
 interface Repeat {
   readonly original: Produced;
   readonly retry: Produced;
+  /** An attempt before `original` that may have been written too; null if there was none. */
+  readonly earlierAttempt: Produced | null;
   /** The broker acknowledged both copies. */
   readonly isProven: boolean;
 }
@@ -81,6 +84,8 @@ export class Producers extends PerClusterStore {
   );
   readonly repeats = this.list<Repeat>('duplicated batches', MAX_ACKNOWLEDGED_BATCHES, ({ retry }) => senderTextLength(retry.request));
   readonly #resends = new Resends<Attempt & { readonly event: Produced }>();
+  /** For a retry that failed too, the first attempt that may have been written. */
+  readonly #earlierAttempts = new WeakMap<Produced, Produced>();
   readonly #topics: Topics;
   /** The time series of producers have their own budget of points, because a broker has far more partitions than producers. */
   readonly #resolution = new Resolution();
@@ -182,8 +187,13 @@ export class Producers extends PerClusterStore {
       event,
     });
 
+    if (resend === null) return;
+
+    const original = resend.original.event;
+    const retry = resend.retry.event;
+    const earlierAttempt = this.#earlierAttempts.get(original) ?? null;
     // The kind `retry` means that nothing points to a second copy in the log.
-    if (resend === null || resend.kind === 'retry') return;
-    this.repeats.push({ original: resend.original.event, retry: resend.retry.event, isProven: resend.kind === 'duplicate' });
+    if (resend.kind !== 'retry') this.repeats.push({ original, retry, earlierAttempt, isProven: resend.kind === 'duplicate' });
+    else if (outcomeOf(original.errorCode) !== 'refused') this.#earlierAttempts.set(retry, earlierAttempt ?? original);
   }
 }

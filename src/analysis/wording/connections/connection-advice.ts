@@ -7,12 +7,22 @@ import { clientSetting, commonLibrary, lacksSetting } from '../client-settings.t
 
 // Advice that several rules about connections and the network give.
 
-/** How clients avoid sending on a connection that `closer` has dropped for being idle. */
-export function idleTimeoutAdvice(model: Model, clients: readonly Client[], closer = message`firewall, NAT or load balancer`): Message {
-  const who = theClient(clients);
-  return lacksSetting(model, clients, 'connections.max.idle.ms')
-    ? message`raise the idle timeout of the ${closer}, or make ${who} send TCP keepalives at a shorter interval than that`
-    : message`set ${clientSetting(model, clients, 'connections.max.idle.ms')} in ${who} below the idle timeout of the ${closer}, or raise that timeout`;
+/** How clients avoid sending on a connection that a device on the path has dropped for being idle. */
+export function idleTimeoutAdvice(model: Model, clients: readonly Client[]): Message {
+  const closer = message`firewall, NAT or load balancer`;
+  if (!lacksSetting(model, clients, 'connections.max.idle.ms')) return closeFirstAdvice(model, clients, closer);
+  return message`raise the idle timeout of the ${closer}, or make ${theClient(clients)} send TCP keepalives at a shorter interval than that`;
+}
+
+/** The same if the server dropped it. TCP keepalives don't help there: a broker counts only Kafka's messages (`Selector.IdleExpiryManager`). */
+export function serverIdleTimeoutAdvice(model: Model, clients: readonly Client[]): Message {
+  const closer = message`broker or its proxy`;
+  if (!lacksSetting(model, clients, 'connections.max.idle.ms')) return closeFirstAdvice(model, clients, closer);
+  return message`check that ${theClient(clients)} retries such requests, or raise the idle timeout of the ${closer}`;
+}
+
+function closeFirstAdvice(model: Model, clients: readonly Client[], closer: Message): Message {
+  return message`set ${clientSetting(model, clients, 'connections.max.idle.ms')} in ${theClient(clients)} below the idle timeout of the ${closer}, or raise that timeout`;
 }
 
 /** Names clients briefly, for advice: `client "a"`, or `the client` if no client id could be read. */

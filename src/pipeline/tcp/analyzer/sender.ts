@@ -16,6 +16,8 @@ export const MAX_JUMP_BYTES = 1 << 26;
 export const TIMEOUT_MILLIS = 100;
 /** Bytes that are repeated sooner are a duplicate in the capture, as `tcpdump -i any` makes them. No tail loss probe comes this soon. */
 const COPY_MILLIS = 2;
+/** A later reset is no reply to a segment's first transmission, which may have arrived although its ACK did not. */
+const MAX_ROUND_TRIP_MILLIS = 500;
 /** This many duplicate ACKs signal a lost segment (RFC 5681, section 3.2). */
 const DUPLICATE_ACKS = 3;
 
@@ -123,6 +125,13 @@ export class Sender {
     const millis = isWaiting ? tap.now - peer.#waitSince : 0;
     const first = copyPosition(packet);
     return { kind: 'foreign-reset', first, last: first, millis, outcome: 'closed', idleMillis, ttls: [ttl, sums.maxTtl] };
+  }
+
+  /** The first packet of this endpoint's data that a reset from its peer rejects; null if the peer may have received that data. */
+  firstRejectedBy({ flags, ack }: Segment): PacketPosition | null {
+    const isAcknowledged = this.#acked === this.next || ((flags & TcpFlag.ack) !== 0 && seqGt(ack, this.#acked));
+    const isPromptReply = this.tap.now - this.#waitSince < MAX_ROUND_TRIP_MILLIS;
+    return !isAcknowledged && isPromptReply ? copyPosition(this.#waitFirst) : null;
   }
 
   /** The stall that currently blocks this endpoint's data; null if there is none, or it is too short. */
