@@ -22,5 +22,11 @@ const downBrokersByCluster = memoized((model) => {
 /** Whether the capture shows an outage of another broker of this cluster, but not its end. */
 export function isAnotherBrokerDown(model: Model, broker: Broker): boolean {
   const downBrokers = downBrokersByCluster(model).get(broker.clusterId) ?? [];
-  return !broker.isController && downBrokers.some((other) => other !== broker);
+  return !broker.isController && downBrokers.some((other) => !mayBeSameBroker(broker, other));
+}
+
+/** With advertised host names, one broker may appear both as an address without a node id, and as a follower without an address. */
+function mayBeSameBroker(one: Broker, other: Broker): boolean {
+  const mayHaveAddressOf = (follower: Broker, listener: Broker) => follower.servers.length === 0 && listener.nodeId === null;
+  return one === other || mayHaveAddressOf(one, other) || mayHaveAddressOf(other, one);
 }
