@@ -27,10 +27,9 @@ export function firstLongGap(gaps: readonly PollGap[], intervalMillis: number | 
 export function isProbableTimeout(model: Model, member: Member, inactivity: Inactivity, offsets: readonly CommittedOffset[]): boolean {
   if (hasCommittedRecently(inactivity) || !hasRejoined(model, member)) return false;
 
-  // Without a long gap, a timeout is possible only if the last poll came before the capture began.
+  // Members also leave and join again after an error, or to change their subscription.
   const { intervalMillis, longGap } = inactivity;
-  const joinedBeforeCapture = !member.isNew;
-  if (longGap === null) return joinedBeforeCapture;
+  if (longGap === null) return false;
 
   const hasConsumed = offsets.length > 0 || member.fetchedAt !== null;
   if (hasConsumed) return true;
