@@ -9,9 +9,8 @@ import { outlastsRestart } from '../../../inference/consumers/stalls/downtime.ts
 import { isUnusuallyLong, stoppedConsumerKind } from '../../../inference/consumers/stalls/stalls.ts';
 import { POLL_INTERVAL_MILLIS } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
-import * as say from '../../../names/say.ts';
 import { CHECK_TASK_STATUS } from '../../../wording/consumers/connect-tasks.ts';
-import { MAY_RUN_AGAIN, tooShortToTell } from '../../../wording/doubts.ts';
+import { CHECK_OFFSETS, endsTooEarlyToTell, MAY_RUN_AGAIN, tooShortToTell } from '../../../wording/doubts.ts';
 import type { CommitStall } from './combined-stalls.ts';
 
 // Words the harmless explanations of a stall. A problem needs a longer stall than the state "makes no progress" does.
@@ -56,13 +55,13 @@ export function doubtOf(model: Model, stall: CommitStall): DoubtFields | null {
   const neededCaptureMillis = Math.max(owner?.assumedPollIntervalMillis ?? 0, POLL_INTERVAL_MILLIS);
   const hasStopped = (state === 'left' || state === 'silent') && !isConnected;
   const cannotTell = hasStopped ? message`whether the consumer is only restarting` : message`a hang from a slow poll or a pause`;
-  return tooShortToTell(cannotTell, say.duration(neededCaptureMillis), checkWithoutCapture(stall));
+  return endsTooEarlyToTell(model, cannotTell, neededCaptureMillis, checkWithoutCapture(stall));
 }
 
 function checkWithoutCapture(stall: CommitStall): Message {
   const client = clientOfStall(stall);
   if (client !== undefined && isConnectTask(client)) return message`${CHECK_TASK_STATUS} and read the Connect worker's log`;
-  return message`check with ${KAFKA_COMMANDS.describeGroup} whether the offsets advance in that time`;
+  return CHECK_OFFSETS;
 }
 
 /** A hang lasts longer than a restart. If the usual commit interval is unknown, it also lasts longer than one poll may take. */
