@@ -1,5 +1,6 @@
 import { inOrderOfTime, type ScriptedConnection, timeAt } from '../helpers/lab.ts';
 import { type CapturedPacket, pcapFile } from '../helpers/packets.ts';
+import { FOLLOWER_HOST, FOLLOWER_ID } from './follower.ts';
 import type { Connection } from './network.ts';
 import { showsConnection, showsTime } from './view.ts';
 import type { World } from './world.ts';
@@ -44,7 +45,7 @@ export function captureOfView({ story: { view }, network }: World, end: number):
 }
 
 function scriptedConnectionOf({ host, broker, script, closedAt, closedBy }: Connection, index: number): ScriptedConnection {
-  const client = `10.0.0.${20 + host}:${40_000 + index}`;
+  const client = `10.0.0.${host === FOLLOWER_HOST ? FOLLOWER_ID : 20 + host}:${40_000 + index}`;
   const server = `10.0.0.${broker}:9092`;
   return closedAt === null ? { client, server, script, closedBy: null } : { client, server, script, closedBy, closedAt };
 }

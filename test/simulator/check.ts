@@ -3,7 +3,7 @@ import { captureOfView, endOf } from './capture.ts';
 import { play } from './play.ts';
 import { drawStory } from './plots.ts';
 import { expectedVerdict, type Property, properties } from './properties.ts';
-import { describeStory, type Story } from './story.ts';
+import { ACKS_ALL, describeStory, type Story } from './story.ts';
 import { Truth } from './truth.ts';
 
 export interface Outcome {
@@ -15,8 +15,8 @@ export interface Outcome {
 }
 
 /** Plays a seed's story, and compares the product's answers with the truth. A dry run only finds the properties that apply. */
-export async function checkSeed(seed: number, { isDryRun = false } = {}): Promise<Outcome> {
-  const story = drawStory(seed);
+export async function checkSeed(seed: number, { isDryRun = false, writing = ACKS_ALL } = {}): Promise<Outcome> {
+  const story = drawStory(seed, writing);
   const world = play(story);
   const end = endOf(world);
   const faults = new Map<Property, string>();

@@ -25,7 +25,8 @@ export function recordsOf(count: number, baseOffset: number): Buffer[] {
 }
 
 export function metadataOf(story: Story): ScriptedExchange {
-  const replicas = { errorCode: 0, leaderId: 1, leaderEpoch: 0, replicaNodes: [1], isrNodes: [1], offlineReplicas: [] };
+  const replicaNodes = story.writing.acks === 'all' ? [1] : [1, 2];
+  const replicas = { errorCode: 0, leaderId: 1, leaderEpoch: 0, replicaNodes, isrNodes: replicaNodes, offlineReplicas: [] };
   const topics = story.topics.map(({ name, partitionCount }) => ({
     errorCode: 0,
     name,
@@ -34,7 +35,7 @@ export function metadataOf(story: Story): ScriptedExchange {
     topicAuthorizedOperations: 0,
     partitions: range(partitionCount).map((partitionIndex) => ({ partitionIndex, ...replicas })),
   }));
-  const brokers = (story.move ? [1, 2] : [1]).map((id): [number, string, number] => [id, `10.0.0.${id}`, 9092]);
+  const brokers = (story.move ? [1, 2] : replicaNodes).map((id): [number, string, number] => [id, `10.0.0.${id}`, 9092]);
   return changed(metadata(0, brokers), { topics }, { topics });
 }
 

@@ -3,6 +3,7 @@ import { Consumer } from './consumer.ts';
 import { Coordinator } from './coordinator.ts';
 import { Dice } from './dice.ts';
 import { events } from './events.ts';
+import { Follower } from './follower.ts';
 import { Network } from './network.ts';
 import { Partition, type Sample } from './partition.ts';
 import { Producer } from './producer.ts';
@@ -15,6 +16,7 @@ export function play(story: Story): World {
   // The story's own seed would repeat the numbers from which the story was drawn.
   const world: World = { story, partitions, dice: new Dice(~story.seed), network: new Network() };
   const producer = new Producer(world);
+  const follower = story.writing.showsReplication ? new Follower(world) : null;
   const coordinator = new Coordinator(world);
   const consumers: Consumer[] = [];
   const startOn = (host: number) => {
@@ -24,6 +26,7 @@ export function play(story: Story): World {
   for (let now = 0; now <= story.view.to; now += TICK_SECONDS) {
     world.network.advanceTo(now);
     producer.tick();
+    follower?.tick();
 
     if (now === story.move?.from || now === story.move?.to) {
       coordinator.broker = now === story.move.from ? 2 : 1;

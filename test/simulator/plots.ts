@@ -1,7 +1,7 @@
 import { range } from '../helpers/group-lab.ts';
 import { Dice } from './dice.ts';
 import { events, FAULTS } from './events.ts';
-import type { CoordinatorMove, EventKind, Story, StoryEvent, Topic } from './story.ts';
+import { ACKS_ALL, type CoordinatorMove, type EventKind, type Story, type StoryEvent, type Topic } from './story.ts';
 import { drawView, type Period } from './view.ts';
 
 /** What is drawn before the plot. The group is judged at `to`. */
@@ -134,7 +134,7 @@ const stepwisePlots: Readonly<Record<string, Plot>> = {
   },
 };
 
-export function drawStory(seed: number): Story {
+export function drawStory(seed: number, writing = ACKS_ALL): Story {
   const dice = new Dice(seed);
   const candidates = seed % STEPWISE_SEED_INTERVAL === 0 ? stepwisePlots : plots;
   const plot = dice.pick(Object.values(candidates).flatMap((each) => range(each.weight).map(() => each)));
@@ -150,6 +150,7 @@ export function drawStory(seed: number): Story {
     assignor: dice.pick(['range', 'roundrobin']),
     hostCount,
     topics,
+    writing,
     workload: { kind: 'stream' },
     events: [],
     move: null,
@@ -158,6 +159,8 @@ export function drawStory(seed: number): Story {
 
   const host = dice.chance(plot.hostViewShare ?? 0.25) ? dice.below(story.hostCount) : null;
   const view = drawView(dice, period, host);
+  // A transaction requires acks=all.
+  if (story.workload.kind === 'transactions') return { ...story, writing: ACKS_ALL, view };
   if (story.workload.kind !== 'stream' || !dice.chance(0.4)) return { ...story, view };
 
   return { ...story, move: drawMove(dice, period), view: { ...view, lacksSecondBroker: host === null && dice.chance(0.4) } };

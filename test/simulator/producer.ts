@@ -33,9 +33,10 @@ export class Producer {
     if (written.length === 0) return;
 
     const places = placesOf(written, (partition) => ({ baseOffset: partition.logEnd, records: recordsOf(counts.get(partition) ?? 0, 0) }));
-    network.send(this.#connection, produce(0, places));
+    const { acks } = story.writing;
+    network.send(this.#connection, produce(0, places, { acks: acks === 'all' ? -1 : acks }));
     for (const [partition, count] of counts) partition.logEnd += count;
-    network.reveal(this.#connection, 'produce', written);
+    if (acks !== 0) network.reveal(this.#connection, 'produce', written);
 
     const { workload } = story;
     const isInTransaction = workload.kind === 'transactions' && network.now % workload.everySeconds !== 0;

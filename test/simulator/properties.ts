@@ -65,6 +65,7 @@ export const properties: readonly Property[] = [
   { name: 'no reported stall includes a commit', appliesTo: () => true, faultOf: inventedStall },
   { name: 'long transactions and whole files raise no alarm', appliesTo: (truth) => truth.isHealthyWithLargeSteps, faultOf: falseAlarm },
   { name: "a stall's lag was reached at one time", appliesTo: () => true, faultOf: excessivePeakLag },
+  { name: "a stalled group's lag is whole, or marked as a lower bound", appliesTo: (truth) => truth.isStalled, faultOf: understatedLag },
 ];
 
 /** The right verdict for a group that is clearly stalled or clearly healthy. Null for all others. */
@@ -119,6 +120,17 @@ function excessiveLag({ summary, traffic }: Answers, truth: Truth): string | nul
     const shownLag = (measuredLag?.latest ?? 0) + (withoutCommit?.lagAtLeast ?? 0);
     const maxLag = truth.maxLagSince(topic, lastKnown ? storyTimeOf(lastKnown.time) : truth.end);
     if (shownLag > maxLag + MARGIN_RECORDS) return `lag ${shownLag} in ${topic}, but truly at most ${maxLag}`;
+  }
+  return null;
+}
+
+function understatedLag({ summary }: Answers, truth: Truth): string | null {
+  for (const { topic, measuredLag, withoutCommit, lastKnown, partitions, partitionsKnown, isPartitionCountKnown } of summary.groupRows) {
+    const isOfAllPartitions = isPartitionCountKnown && partitionsKnown === partitions;
+    if (measuredLag === null || measuredLag.isLowerBound || withoutCommit || lastKnown || !isOfAllPartitions) continue;
+
+    const minLag = truth.minLagAtEnd(topic);
+    if (measuredLag.latest < minLag - MARGIN_RECORDS) return `lag ${measuredLag.latest} in ${topic}, but truly at least ${minLag}`;
   }
   return null;
 }

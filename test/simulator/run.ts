@@ -5,11 +5,11 @@ import { checkSeed, failureOf, type Outcome } from './check.ts';
 import { play } from './play.ts';
 import { drawStory } from './plots.ts';
 import { properties } from './properties.ts';
-import { describeStory } from './story.ts';
+import { ACKS_ALL, describeStory, OTHER_WRITINGS, type Writing } from './story.ts';
 import { appliedCount, describeTally } from './tally.ts';
 
 const USAGE =
-  'Usage: node dist/test/simulator/run.js (SEED | FIRST-LAST).. [--dry-run]\n       node dist/test/simulator/run.js SEED --write FILE';
+  'Usage: node dist/test/simulator/run.js (SEED | FIRST-LAST).. [--dry-run]\n       node dist/test/simulator/run.js SEED --write FILE\nBoth take --acks 1 or --acks 0, and then --replication.';
 
 function fail(message: string): never {
   console.error(message);
@@ -22,7 +22,7 @@ function parseSeeds(text: string): number[] {
 }
 
 function writeCapture(seed: number, path: string): void {
-  const world = play(drawStory(seed));
+  const world = play(drawStory(seed, writing));
   console.log(describeStory(world.story));
 
   const { file, until } = captureOfView(world, endOf(world) ?? fail('This view has no packets.'));
@@ -32,7 +32,7 @@ function writeCapture(seed: number, path: string): void {
 
 async function countProperties(seeds: readonly number[]): Promise<void> {
   const outcomes: Outcome[] = [];
-  for (const seed of seeds) outcomes.push(await checkSeed(seed, { isDryRun: true }));
+  for (const seed of seeds) outcomes.push(await checkSeed(seed, { isDryRun: true, writing }));
 
   for (const property of properties) console.log(`${String(appliedCount(outcomes, property)).padStart(7)}  ${property.name}`);
 }
@@ -40,7 +40,7 @@ async function countProperties(seeds: readonly number[]): Promise<void> {
 async function checkSeeds(seeds: readonly number[]): Promise<void> {
   const outcomes: Outcome[] = [];
   for (const seed of seeds) {
-    const outcome = await checkSeed(seed);
+    const outcome = await checkSeed(seed, { writing });
     outcomes.push(outcome);
     if (outcome.faults.size === 0) continue;
 
@@ -53,8 +53,15 @@ async function checkSeeds(seeds: readonly number[]): Promise<void> {
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { write: { type: 'string' }, 'dry-run': { type: 'boolean' } },
+  options: {
+    write: { type: 'string' },
+    'dry-run': { type: 'boolean' },
+    acks: { type: 'string', default: 'all' },
+    replication: { type: 'boolean', default: false },
+  },
 });
+const isChosen = ({ acks, showsReplication }: Writing) => `${acks}` === values.acks && showsReplication === values.replication;
+const writing = [ACKS_ALL, ...OTHER_WRITINGS].find(isChosen) ?? fail(USAGE);
 const seeds = positionals.flatMap(parseSeeds);
 const firstSeed = seeds[0] ?? fail(USAGE);
 if (values.write !== undefined && seeds.length > 1) fail(USAGE);

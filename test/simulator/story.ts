@@ -38,6 +38,21 @@ export interface CoordinatorMove extends Period {
   readonly isAnnounced: boolean;
 }
 
+/** How records get into the logs. It is not drawn, so a seed's story can be played with each kind. */
+export interface Writing {
+  /** With `all`, broker 1 has the only replicas. Otherwise broker 2 follows it. */
+  readonly acks: 'all' | 1 | 0;
+  /** A capture at the brokers has the follower's requests. It lacks them if the replication has its own listener. */
+  readonly showsReplication: boolean;
+}
+
+export const ACKS_ALL: Writing = { acks: 'all', showsReplication: false };
+export const OTHER_WRITINGS: readonly Writing[] = ([1, 0] as const).flatMap((acks) =>
+  [false, true].map((showsReplication) => ({ acks, showsReplication })),
+);
+
+export const describeWriting = ({ acks, showsReplication }: Writing) => `acks=${acks}${showsReplication ? ' with the replication' : ''}`;
+
 /** What happens to one consumer group, and which part of it is captured. All times are seconds from the start of the story. */
 export interface Story {
   readonly seed: number;
@@ -46,6 +61,7 @@ export interface Story {
   /** Each host runs one member. Hosts are numbered from 0. */
   readonly hostCount: number;
   readonly topics: readonly Topic[];
+  readonly writing: Writing;
   readonly workload: Workload;
   readonly events: readonly StoryEvent[];
   readonly move: CoordinatorMove | null;
@@ -53,10 +69,11 @@ export interface Story {
 }
 
 /** The story in one line. */
-export function describeStory({ client, assignor, hostCount, topics, workload, events, move, view }: Story): string {
+export function describeStory({ client, assignor, hostCount, topics, writing, workload, events, move, view }: Story): string {
   const parts = [
     `${hostCount} × ${client}, ${assignor}`,
     topics.map(({ name, partitionCount, writes }) => `${name} (${partitionCount}, ${writes})`).join(' and '),
+    describeWriting(writing),
   ];
   if (workload.kind === 'job') parts.push(`a job every ${workload.everySeconds} s`);
   if (workload.kind === 'batches') parts.push(`batches of ${workload.batchSeconds} s`);

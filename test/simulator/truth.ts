@@ -173,6 +173,13 @@ export class Truth {
     return sumOf(partitions, (partition) => Math.max(...partition.samplesBetween(from, this.end).map(({ lag }) => lag)));
   }
 
+  /** A lower bound for a topic's lag, whenever it is measured shortly before the end. A log end may be half a minute old on a member's host. */
+  minLagAtEnd(topicName: string | null): number {
+    const from = this.end - (this.story.view.host === null ? 1 : 3) * MIN_STANDSTILL_SECONDS;
+    const partitions = this.#partitions.filter(({ topic }) => topic.name === topicName);
+    return sumOf(partitions, (partition) => Math.min(...partition.samplesBetween(from, this.end).map(({ lag }) => lag)));
+  }
+
   /** The partitions whose long stall is seen at the broker, after five commits that show how often the group usually commits. */
   #longStalls(): Partition[] {
     if (this.story.view.host !== null || this.#mayLookLikeJob()) return [];

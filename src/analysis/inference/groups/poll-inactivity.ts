@@ -1,6 +1,9 @@
 import type { CommittedOffset } from '../../entities/consumers/offsets.ts';
+import { MIN_STALL_SECONDS } from '../../model/consumers/group-offset.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
+import { secondsOf } from '../../model/statistics/series.ts';
+import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { POLL_TOLERANCE_MILLIS, type PollGap } from './poll-intervals.ts';
 import { successorOf } from './successors.ts';
 
@@ -29,13 +32,35 @@ export function isProbableTimeout(model: Model, member: Member, inactivity: Inac
 
   // Members also leave and join again after an error, or to change their subscription.
   const { intervalMillis, longGap } = inactivity;
-  if (longGap === null) return false;
+  if (longGap === null) return !member.isNew && hadStalled(member, inactivity, offsets);
 
   const hasConsumed = offsets.length > 0 || member.fetchedAt !== null;
   if (hasConsumed) return true;
 
   // Without any record or commit, the only evidence is a membership that ended within two poll intervals (a heuristic limit).
   return intervalMillis !== null && longGap.millis <= 2 * intervalMillis;
+}
+
+/** Whether a member that joined its group again may have last polled before the capture began. That alone is no evidence of a timeout. */
+export function mayHaveTimedOutUnseen(model: Model, member: Member, inactivity: Inactivity): boolean {
+  const joinedBeforeCapture = !member.isNew;
+  return joinedBeforeCapture && inactivity.longGap === null && !hasCommittedRecently(inactivity) && hasRejoined(model, member);
+}
+
+/** Whether records had been waiting for a while when a member left, and it committed none of them. */
+function hadStalled({ end }: Member, { intervalMillis, commitGap }: Inactivity, offsets: readonly CommittedOffset[]): boolean {
+  if (end?.how !== 'left' || intervalMillis === null) return false;
+
+  const minMillis = Math.min(intervalMillis - POLL_TOLERANCE_MILLIS, MIN_STALL_SECONDS * 1000);
+  if (commitGap !== null && commitGap.millis < minMillis) return false;
+
+  const leftAt = secondsOf(end.request.sentAt);
+  const stalledSince = leftAt - minMillis / 1000;
+  return offsets.some((offset) => {
+    const committed = offset.committed.at(leftAt - POLL_TOLERANCE_MILLIS / 1000);
+    const logEnd = offset.log?.highWatermark.at(stalledSince) ?? null;
+    return committed !== null && logEnd !== null && logEnd - committed > MAX_UNSEEN_MARKERS;
+  });
 }
 
 /** Whether a commit shows that the application still polled within the last poll interval, which rules out a timeout. */
