@@ -1,9 +1,16 @@
 import test from 'ava';
 import { assertSeedsPass, firstSeeds } from './assert-seeds.ts';
+import { describeWriting, OTHER_WRITINGS } from './story.ts';
 
 test('the judgement of 100 simulated groups agrees with the truth', async (t) => {
   await assertSeedsPass(t, firstSeeds(100));
 });
+
+for (const writing of OTHER_WRITINGS) {
+  test(`the judgement of 50 simulated groups agrees with the truth, for ${describeWriting(writing)}`, async (t) => {
+    await assertSeedsPass(t, firstSeeds(50), writing);
+  });
+}
 
 test('an exit is a problem at a coordinator that no other client uses', async (t) => {
   await assertSeedsPass(t, [593, 731]);

@@ -1,3 +1,4 @@
+import { clientModels } from './client-models.ts';
 import type { Evidence } from './network.ts';
 import { type Partition, sumOf } from './partition.ts';
 import { type Story, TICK_SECONDS } from './story.ts';
@@ -143,9 +144,9 @@ export class Truth {
 
   /** At the broker, the lag fell clearly in each of the last three half minutes, and no member was stuck or too slow. */
   get showsShrinkingLag(): boolean {
-    const { view, workload } = this.story;
+    const { workload } = this.story;
     const since = this.end - 90;
-    if (view.host !== null || workload.kind !== 'stream' || since <= this.#watchedSince) return false;
+    if (!this.#showsAllWrittenOffsets || workload.kind !== 'stream' || since <= this.#watchedSince) return false;
 
     const samples = this.#partitions.flatMap((partition) => partition.samplesBetween(since, this.end));
     if (samples.some(({ isBlocked, isMemberSlow }) => isBlocked || isMemberSlow)) return false;
@@ -180,6 +181,21 @@ export class Truth {
     return sumOf(partitions, (partition) => Math.min(...partition.samplesBetween(from, this.end).map(({ lag }) => lag)));
   }
 
+  /** Otherwise a log end is seen only when its consumer fetches. */
+  get #showsAllWrittenOffsets(): boolean {
+    const { view, writing } = this.story;
+    return view.host === null && (writing.acks !== 0 || writing.showsReplication);
+  }
+
+  /** In a fetch session that is older than the view, a paused partition looks like one whose followers lack the writes with acks=1. */
+  #mayBeUnreplicated(partition: Partition): boolean {
+    const { client, writing } = this.story;
+    if (writing.acks !== 1 || writing.showsReplication || !clientModels[client].hasFetchSession) return false;
+
+    const isFetched = this.#evidence.some((each) => each.kind === 'fetch' && each.partition === partition);
+    return !isFetched && this.#evidence.some(({ kind }) => kind === 'fetch');
+  }
+
   /** The partitions whose long stall is seen at the broker, after five commits that show how often the group usually commits. */
   #longStalls(): Partition[] {
     if (this.story.view.host !== null || this.#mayLookLikeJob()) return [];
@@ -203,7 +219,7 @@ export class Truth {
   }
 
   #showsStallFor(partition: Partition, seconds: number): boolean {
-    if (!this.#isStalledFor(partition, seconds)) return false;
+    if (!this.#isStalledFor(partition, seconds) || this.#mayBeUnreplicated(partition)) return false;
 
     const wouldShowCommits = partition.samplesBetween(this.#watchedSince, this.end).every(({ host }) => showsHost(this.story.view, host));
     const logEnds = this.#watched(partition, 'produce', 'fetch').filter(({ at }) => at <= this.#latestStartOfStall(seconds));

@@ -129,8 +129,8 @@ export class Partition {
     return logsOf(this.#model).get(this);
   }
 
-  /** Its high watermark as each server showed it, under the topic's name and its id. */
-  get logsByServer(): Pick<PartitionLog, 'server' | 'highWatermark'>[] {
+  /** Its log ends as each server showed it, under the topic's name and its id. */
+  get logsByServer(): Pick<PartitionLog, 'server' | 'highWatermark' | 'writtenEnd'>[] {
     const { name, id } = this.topic;
     const hasNameAndId = id !== null && id !== name;
     const keys = hasNameAndId ? [name, id] : [name];

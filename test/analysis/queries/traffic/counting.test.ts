@@ -153,7 +153,7 @@ test('a flow has the settings, errors and latency of its producer', async (t) =>
     compression: 'lz4',
   });
   t.like(flows[0], { recordsPerBatch: 4, errors: { MESSAGE_TOO_LARGE: 1 }, latencyMs: { p95: 20, max: 20 }, firstTime: timeAt(1) });
-  t.like(partitions[0], { leader: 1, share: 1, bytesConsumed: null, bytesReplicated: null, highWatermark: null });
+  t.like(partitions[0], { leader: 1, share: 1, bytesConsumed: null, bytesReplicated: null, highWatermark: 4 });
 });
 
 for (const valueBytes of [10, 2000]) {
