@@ -9,7 +9,7 @@ import { configKey, keysOfEveryRelease } from '../../src/protocol/schema/config-
 import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import type { MessageSide } from '../../src/protocol/schema/schemas.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
-import { type CapturedPacket, type Endpoint, Flag, pcapFile, tcpConversation } from './packets.ts';
+import { type CapturedPacket, type Endpoint, ethernet, Flag, ipv4, pcapFile, tcp, tcpConversation } from './packets.ts';
 
 // Builds small synthetic captures: a few connections, each with a few request/response exchanges at times that the test chooses.
 
@@ -18,6 +18,8 @@ schemas.add(messages);
 
 /** Offset of the TCP flags byte in a packet with Ethernet and IPv4 headers. */
 const TCP_FLAGS_OFFSET = 47;
+const TCP_SEQ_OFFSET = 38;
+const TCP_ACK_OFFSET = 42;
 const FIRST_SECOND = 1_700_000_000;
 
 /** One request and its response. */
@@ -59,6 +61,8 @@ export interface ScriptedConnection {
   readonly closedAt?: number;
   /** The other side sends nothing after the first FIN. */
   readonly isHalfClosed?: boolean;
+  /** The server resets the connection in reply to the client's last message, as a host does if its socket is already closed. */
+  readonly rejectsLastMessage?: 'after-fin' | 'after-missing-fin' | 'without-fin';
   /** Makes the connection attempt fail at `closedAt`: the SYN gets a reset (`refused`) or no reply (`ignored`). */
   readonly syn?: 'refused' | 'ignored';
   /** How many times the last packet of the connection is retransmitted, at intervals of one second. */
@@ -107,6 +111,8 @@ export function inOrderOfTime(connections: readonly ScriptedConnection[]): Captu
 }
 
 function packetsOf(connection: ScriptedConnection): CapturedPacket[] {
+  if (connection.rejectsLastMessage !== undefined) return packetsWithRejection(connection);
+
   const scripted = connection.script.flatMap(messagesOf);
   const client = endpoint(connection.client ?? '10.0.0.9:40000');
   const frames = tcpConversation({
@@ -139,6 +145,27 @@ function packetsOf(connection: ScriptedConnection): CapturedPacket[] {
   const again = (index: number) => packets.slice(-1).map((last) => ({ ...last, seconds: last.seconds + index + 1 }));
   const captured = packets.filter((_, index) => scripted[index - before]?.isMissing !== true);
   return captured.concat(...Array.from({ length: connection.retransmissions ?? 0 }, (_, index) => again(index)));
+}
+
+/** The server's FIN is at `closedAt`. */
+function packetsWithRejection({ rejectsLastMessage, closedAt = 0, ...connection }: ScriptedConnection): CapturedPacket[] {
+  const packets = packetsOf({ ...connection, closedBy: null });
+  const request = packets.at(-1) as CapturedPacket;
+  const header = Buffer.from(request.bytes.buffer, request.bytes.byteOffset);
+  const seq = header.readUInt32BE(TCP_SEQ_OFFSET);
+  const ack = header.readUInt32BE(TCP_ACK_OFFSET);
+  const client = endpoint(connection.client ?? '10.0.0.9:40000');
+  const server = endpoint(connection.server ?? '10.0.0.1:9092');
+  const fromServer = (numbers: { seq: number; ack: number; flags: number }) => {
+    const segment = tcp(new Uint8Array(), { sourcePort: server.port, destinationPort: client.port, ...numbers });
+    return ethernet(ipv4(segment, { source: server.address, destination: client.address }));
+  };
+
+  const finBytes = rejectsLastMessage === 'without-fin' ? 0 : 1;
+  header.writeUInt32BE(ack + finBytes, TCP_ACK_OFFSET);
+  const fin = { bytes: fromServer({ seq: ack, ack: seq, flags: Flag.fin | Flag.ack }), seconds: FIRST_SECOND + closedAt, nanos: 0 };
+  const reset = { ...request, bytes: fromServer({ seq: ack + finBytes, ack: 0, flags: Flag.rst }), nanos: (request.nanos ?? 0) + 100_000 };
+  return [...packets, ...(rejectsLastMessage === 'after-fin' ? [fin] : []), reset];
 }
 
 function messagesOf(scripted: ScriptedExchange | Raw): Raw[] {

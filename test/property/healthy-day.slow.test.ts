@@ -22,7 +22,8 @@ interface HealthyScene {
   readonly code: string;
   /** The most events that one repetition may have. */
   readonly mostEvents: number;
-  connections(times: readonly number[]): ScriptedConnection[];
+  /** `host` is what broker 1 advertises. */
+  connections(times: readonly number[], host: string): ScriptedConnection[];
 }
 
 const onOneConnection = (event: (at: number, n: number) => ScriptedExchange | ScriptedExchange[]) => (times: readonly number[]) => [
@@ -51,7 +52,7 @@ const scenes: readonly HealthyScene[] = [
     about: 'input for a job with checkpoints',
     code: 'transaction-open',
     mostEvents: 4,
-    connections: jobWithSparseInput,
+    connections: (times) => jobWithSparseInput(times),
   },
   {
     about: 'a slow response',
@@ -104,7 +105,7 @@ const scenes: readonly HealthyScene[] = [
     about: 'a run of a tool',
     code: 'connection-churn',
     mostEvents: 9,
-    connections: onNewConnections((at) => ({ closedBy: 'client', script: [metadata(at, [[1, '10.0.0.1', 9092]])] })),
+    connections: (times, host) => onNewConnections((at) => ({ closedBy: 'client', script: [metadata(at, [[1, host, 9092]])] }))(times),
   },
   {
     about: 'a burst of writes',
@@ -114,11 +115,11 @@ const scenes: readonly HealthyScene[] = [
   },
 ];
 
-async function findingsOf(connections: readonly ScriptedConnection[], seconds: number): Promise<Set<string>> {
+async function findingsOf(connections: readonly ScriptedConnection[], seconds: number, host = '10.0.0.1'): Promise<Set<string>> {
   const monitor = connectionOnPort(
     'monitor',
     0,
-    [0, seconds].map((at) => metadata(at, [[1, '10.0.0.1', 9092]])),
+    [0, seconds].map((at) => metadata(at, [[1, host, 9092]])),
   );
   const findings = await findingsIn([monitor, ...connections]);
   return new Set(findings.map(({ code, severity }) => `${severity} ${code}`));
@@ -126,22 +127,24 @@ async function findingsOf(connections: readonly ScriptedConnection[], seconds: n
 
 const eventsFrom = (start: number, count: number) => range(count).map((n) => start + 1 + 2 * n);
 
-for (const { about, code, mostEvents, connections } of scenes) {
-  test(`${about} now and then gives no more findings in 24 hours than in one repetition`, async (t) => {
+const scenesByHost = ['10.0.0.1', 'kafka-1.example'].flatMap((host) => scenes.map((scene) => ({ ...scene, host })));
+
+for (const { about, code, mostEvents, connections, host } of scenesByHost) {
+  test(`${about} now and then gives no more findings in 24 hours than in one repetition, at ${host}`, async (t) => {
     const periods = fc.integer({ min: 660, max: 7200 });
     const counts = fc.integer({ min: 1, max: mostEvents });
     const property = fc.asyncProperty(periods, counts, async (period, count) => {
-      const once = await findingsOf(connections(eventsFrom(0, count)), period);
+      const once = await findingsOf(connections(eventsFrom(0, count), host), period, host);
       const times = range(Math.floor(DAY / period)).flatMap((n) => eventsFrom(n * period, count));
-      const allDay = await findingsOf(connections(times), DAY);
+      const allDay = await findingsOf(connections(times, host), DAY, host);
       return [...allDay].every((finding) => once.has(finding));
     });
     await t.notThrowsAsync(fc.assert(property, { numRuns: 5 }));
   });
 
-  test(`${about} every 2 s for two minutes of a healthy day is ${code}`, async (t) => {
+  test(`${about} every 2 s for two minutes of a healthy day is ${code}, at ${host}`, async (t) => {
     const times = range(24).flatMap((hour) => eventsFrom(3600 * hour, hour === 12 ? 60 : 1));
-    t.regex([...(await findingsOf(connections(times), DAY))].join(), new RegExp(code));
+    t.regex([...(await findingsOf(connections(times, host), DAY, host))].join(), new RegExp(code));
   });
 }
 

@@ -46,7 +46,11 @@ function replicatedEnds(model: Model, highWatermark: Gauge, writtenEnd: Gauge, e
     const writesInStep = writesThatFit(writes.slice(countUntil(step.from), countUntil(step.to)), step);
     const [firstWrite] = writesInStep;
     const shortlyBeforeEnd = Math.min(step.to, secondsAt(model.capture.end)) - REPLICATION_SECONDS;
-    if (firstWrite === undefined || firstWrite.time > shortlyBeforeEnd) return [];
+    if (firstWrite === undefined) return [];
+
+    // Writes that a report follows at once add nothing, except before the first report: they show that its records are new.
+    const endsWithFirstReport = step.value === null && step.nextValue !== null;
+    if (firstWrite.time > shortlyBeforeEnd) return endsWithFirstReport ? writesInStep : [];
 
     const observedUntil = lastObservedAt(model, entries, step);
     const wasObservedThroughout = observedUntil > shortlyBeforeEnd;

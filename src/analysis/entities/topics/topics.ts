@@ -130,7 +130,7 @@ export class Partition {
   }
 
   /** Its log ends as each server showed it, under the topic's name and its id. */
-  get logsByServer(): Pick<PartitionLog, 'server' | 'highWatermark' | 'writtenEnd'>[] {
+  get logsByServer(): Pick<PartitionLog, 'server' | 'highWatermark' | 'writtenEnd' | 'unobservedPeriods'>[] {
     const { name, id } = this.topic;
     const hasNameAndId = id !== null && id !== name;
     const keys = hasNameAndId ? [name, id] : [name];

@@ -13,7 +13,7 @@ const CURRENT_LOG_END_SECONDS = 30;
 
 /** Whether the known log end may be out of date at a time. */
 export function isLogEndOld(model: Model, log: PartitionLog, time: number, committedOffset?: Gauge): boolean {
-  const confirmedAt = lastConfirmedAt(model, log);
+  const confirmedAt = lastConfirmedAt(model, log, time);
   if (time - confirmedAt > CURRENT_LOG_END_SECONDS || hasUncountedWrites(model, log, time)) return true;
   if (!committedOffset) return false;
 
@@ -26,13 +26,21 @@ export function isLogEndOld(model: Model, log: PartitionLog, time: number, commi
 /** Whether records may have been written by a time that the known log end lacks. Writes with acks=0 get no response with offsets. */
 export function hasUncountedWrites(model: Model, log: PartitionLog, time: number): boolean {
   const writtenAt = Math.min(secondsAt(log.lastProduce?.sentAt), time);
-  return writtenAt - lastConfirmedAt(model, log) > REPLICATION_SECONDS;
+  return writtenAt - lastConfirmedAt(model, log, time) > REPLICATION_SECONDS;
 }
 
-function lastConfirmedAt(model: Model, log: PartitionLog): number {
+function lastConfirmedAt(model: Model, { partition, highWatermark }: PartitionLog, time: number): number {
+  const lastSeenAt = secondsAt(highWatermark.lastSeenAt);
+  if (lastSeenAt >= time) return lastSeenAt;
+
   // A fetch session also confirms the high watermarks that its responses omit (KIP-227).
-  const lastSessionResponseAt = lastSessionResponses(model).get(log.partition) ?? 0;
-  return Math.max(secondsAt(log.highWatermark.lastSeenAt), lastSessionResponseAt);
+  const lastSessionResponseAt = lastSessionResponses(model).get(partition) ?? 0;
+  if (lastSessionResponseAt <= time) return Math.max(lastSeenAt, lastSessionResponseAt);
+
+  // A later response, as after `--until`, confirms nothing if the consumer was not fetching at that time.
+  const unobservedPeriods = partition.logsByServer.flatMap((entry) => entry.unobservedPeriods?.periods() ?? []);
+  const unobservedSince = unobservedPeriods.find(({ from, to }) => from < time && time < to)?.from;
+  return Math.max(lastSeenAt, unobservedSince ?? lastSessionResponseAt);
 }
 
 /** For each partition, the time of the last response in any fetch session that includes it. */

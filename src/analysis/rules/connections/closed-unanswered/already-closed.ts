@@ -43,6 +43,7 @@ function findingOf(model: Model, group: NonEmpty<UnansweredClose>): Finding {
     ],
     probableCause: idleTime && message`an idle timeout had expired (connections.max.idle.ms on a broker)`,
     action: message`check in the log of ${theClient(clients)} that it sent the request again. If it did not, turn on its retries`,
+    routine: !wasInUse && count === 1 && message`one old connection that ${say.listener(model, server, 'short')} closed`,
     about: aboutServers(model, [server]),
     variant: 'already-closed',
     count,

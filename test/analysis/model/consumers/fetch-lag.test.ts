@@ -1,0 +1,41 @@
+import test from 'ava';
+import { connectionOnPort, range } from '../../../helpers/group-lab.ts';
+import { batch, fetchExchange } from '../../../helpers/traffic-lab.ts';
+import { findingsIn } from '../../rules/scene.ts';
+
+interface Reading {
+  /** From a response to the consumer's next request. */
+  readonly pauseSeconds: number;
+  readonly batchesPerResponse: number;
+}
+
+/** Every 5 s, a consumer without commits gets more records than the time before, and they take it to the log end. */
+async function codesOf({ pauseSeconds, batchesPerResponse }: Reading): Promise<string[]> {
+  let logEnd = 0;
+  const fetches = range(40).map((n) => {
+    const fetchOffset = logEnd;
+    const size = Math.round(2 * 1.13 ** n);
+    const records = range(batchesPerResponse).map((index) => batch(size, { offset: fetchOffset + index * size }));
+    logEnd += size * batchesPerResponse;
+    const takes = 5 - pauseSeconds;
+    return fetchExchange(
+      5 * n,
+      { 'orders-0': { fetchOffset } },
+      { 'orders-0': { highWatermark: logEnd, records } },
+      { takes, fields: { maxWaitMs: 5000 } },
+    );
+  });
+  return (await findingsIn([connectionOnPort('reader', 0, fetches)])).map(({ code }) => code);
+}
+
+for (const [pauseSeconds, batchesPerResponse, isLag] of [
+  [0.001, 1, false],
+  [0.001, 3, false],
+  [0.4, 3, false],
+  [4.99, 1, false],
+  [4.99, 3, true],
+] as const) {
+  test(`growing responses with ${batchesPerResponse} batches after a pause of ${pauseSeconds} s are ${isLag ? 'a' : 'no'} lag`, async (t) => {
+    t.is((await codesOf({ pauseSeconds, batchesPerResponse })).includes('lag-growing'), isLag);
+  });
+}
