@@ -117,6 +117,7 @@ export interface PartitionRow extends TopicMembers, PartitionStateMembers {
   readonly bytesProduced: Count | null;
   readonly bytesConsumed: Count | null;
   readonly bytesReplicated: Count | null;
+  /** Where no response showed it, it is assumed to have followed the writes with acks=1. */
   readonly highWatermark: Count | null;
   readonly lastStableOffset: Count | null;
   /** The latest that a Fetch, Produce, ListOffsets or DeleteRecords response showed. @added */

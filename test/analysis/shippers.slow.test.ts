@@ -54,6 +54,12 @@ test("Telegraf's writes after an idle timeout are no finding if the capture begi
   t.deepEqual(await verdictsOf(await worsened(recording('quiet-source'), ({ share }) => share > 0.92)), []);
 });
 
+test('a client is not told to upgrade before brokers that already refuse it, even if the capture lacks the closes', async (t) => {
+  const findings = await findingsIn(await worsened(recording('fetch-version-3'), ({ hasData }) => hasData));
+  t.true(findings.some(({ code }) => code === 'kafka4-refuses' || code === 'version-refused'));
+  t.notRegex(findings.map(({ advice }) => advice).join(), /before the brokers/);
+});
+
 test("a group that only sends heartbeats gets Kafka's command, and no request for a shorter capture", async (t) => {
   const { stdout } = await runCli(['summary', '--full', '-f', 'table', recording('only-heartbeats')]);
   t.regex(stdout, /kafka-consumer-groups\s+--describe/);

@@ -5,6 +5,8 @@ import { commits, endAt, keepsUp, reads } from '../../../helpers/consumer-lab.ts
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
 import { changed, connectionOnPort, heartbeat, range } from '../../../helpers/group-lab.ts';
 import { captureOf, type ScriptedConnection, type ScriptedExchange, timeAt } from '../../../helpers/lab.ts';
+import { runCli } from '../../../helpers/run-cli.ts';
+import { scratchFile } from '../../../helpers/scratch.ts';
 import { batch, fetchExchange, produce, topicNames } from '../../../helpers/traffic-lab.ts';
 
 // A producer writes ten records a second for 200 s. In the first 30 s, the group reads and commits them all.
@@ -120,6 +122,11 @@ test('--until ignores the writes with acks=1 that a fetch session shows to be un
 
 test('a lag behind writes with acks=0 is a lower bound', async (t) => {
   t.like(await answerOf([writer(0), ...consumer({})]), { progress: 'unknown', lag: 0, isLowerBound: true });
+});
+
+test('a group that has long not fetched writes with acks=0 is worth a look', async (t) => {
+  const file = scratchFile(t, 'a.pcap', captureOf(writer(0), ...consumer({})));
+  t.regex((await runCli(['summary', '-f', 'table', file])).stdout, /Worth a look\s+\? +group billing.*acks=0/);
 });
 
 test('a lag at --until is a lower bound if the consumer fetched again only later', async (t) => {

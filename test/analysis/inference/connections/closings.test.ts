@@ -56,7 +56,7 @@ test('a write after the FIN is no duplicate even if the client reconnects late',
 test('a new connection that the server closes again is no recovery', async (t) => {
   const { script, client } = connectionOnPort('shipper', 2, metadata(640.1, [[1, '10.0.0.1', 9092]]), unanswered(secondWrite(640.2)));
   const findings = await findingsIn([monitor(700), closedConnection(), { script, client: client as string, closedBy: 'server' }]);
-  t.true(findings.some(({ title }) => /already closed/.test(title)));
+  t.true(findings.some(({ title }) => title?.includes('already closed')));
 });
 
 test('a write that the server received before it closed an old connection may be a duplicate', async (t) => {

@@ -9,7 +9,7 @@ async function isPollTimeoutNamed(exchangesAt: (second: number) => ScriptedExcha
   const rejoin = [leave(60), join(62, 2, 'member-2'), sync(62.1, 'member-2', [0])];
   const member = { ...connectionOnPort('reader', 0, range(60).flatMap(exchangesAt), rejoin), handshake: false };
   const findings = await findingsIn([writerFor(70), member]);
-  return findings.some(({ title }) => title.includes('max.poll.interval.ms'));
+  return findings.some(({ title }) => title?.includes('max.poll.interval.ms'));
 }
 
 for (const [about, exchangesAt, expected] of [

@@ -31,7 +31,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'committer-unseen': 'the capture may lack its latest commits',
   'writers-unseen': 'needs a capture that has the writes to its partitions',
   'leaders-unseen': 'needs a capture that includes the leaders of all its partitions',
-  'writes-without-offsets': 'it has not fetched the latest writes, and with acks=0 their offsets are unknown',
+  'writes-without-offsets': 'it has not fetched the latest writes, and acks=0 hides their offsets',
   'member-without-commit': 'a member committed nothing: it may be idle or hung',
   'topic-unnamed': 'needs a capture that includes Metadata of its topic',
   'open-transaction': 'it probably waits for an open transaction',

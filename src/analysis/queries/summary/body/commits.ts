@@ -77,7 +77,8 @@ function progressClauses(facts: ScopeFacts, use: GroupUse, topicLag: Lag, hasFin
   const progress = facts.lag.progressOf(use.group);
   const rates = ratesText(facts, progress);
   const isLagNotable = isTrouble(progress.state) ? hasOverdueRecords(topicLag) : isOverdueDespiteCommits(use, topicLag, progress.state);
-  const isStateNotable = isTrouble(progress.state) || isLagNotable;
+  const mayHideLag = progress.state === 'unknown' && progress.obstacle === 'writes-without-offsets';
+  const isStateNotable = isTrouble(progress.state) || isLagNotable || mayHideLag;
 
   const showsLag = topicLag.lag !== null || progress.state !== 'idle';
   // The time lag is a fallback for a line without rates. A finding about the group already says how long the group has stalled.
