@@ -47,15 +47,12 @@ export function mayHaveTimedOutUnseen(model: Model, member: Member, inactivity: 
   return joinedBeforeCapture && inactivity.longGap === null && !hasCommittedRecently(inactivity) && hasRejoined(model, member);
 }
 
-/** Whether records had been waiting for a while when a member left, and it committed none of them. */
-function hadStalled({ end }: Member, { intervalMillis, commitGap }: Inactivity, offsets: readonly CommittedOffset[]): boolean {
+/** Whether records had been waiting for a commit when a member left: for half its poll interval, or long enough for a stall. */
+function hadStalled({ end }: Member, { intervalMillis }: Inactivity, offsets: readonly CommittedOffset[]): boolean {
   if (end?.how !== 'left' || intervalMillis === null) return false;
 
-  const minMillis = Math.min(intervalMillis - POLL_TOLERANCE_MILLIS, MIN_STALL_SECONDS * 1000);
-  if (commitGap !== null && commitGap.millis < minMillis) return false;
-
   const leftAt = secondsOf(end.request.sentAt);
-  const stalledSince = leftAt - minMillis / 1000;
+  const stalledSince = leftAt - Math.min(intervalMillis / 2000, MIN_STALL_SECONDS);
   return offsets.some((offset) => {
     const committed = offset.committed.at(leftAt - POLL_TOLERANCE_MILLIS / 1000);
     const logEnd = offset.log?.highWatermark.at(stalledSince) ?? null;

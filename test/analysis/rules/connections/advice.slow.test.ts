@@ -35,7 +35,7 @@ testAdvice([
   ['closed-unanswered', 'leaves out TLS after a late close', /long after the first/, /proxy/, /TLS/],
   ['closed-unanswered', "replaces ZooKeeper's port", /ZooKeeper/, /9092/, /TLS/],
   ['closed-unanswered', 'announces the restart for a larger limit', /too large is no/, /smaller requests.* socket\.request\.max\.bytes.* restart/],
-  ['closed-unanswered', 'names no idle setting that the library lacks', idleSarama, /keepalive/, /max\.idle/],
+  ['closed-unanswered', 'names no idle setting that the library lacks', idleSarama, /raise the idle timeout/, /max\.idle|keepalive/],
   ['closed-after-handshake', 'mentions the intermediate certificates', recording('client-chain-without-keys'), /add the intermediate certificates/],
   ['closed-after-handshake', 'checks the credentials', recording('password-at-client'), /password/, /certificate/],
   ['login-wanted', "keeps the listener's protocol, and warns", recording('plain-client-on-a-sasl-listener'), /SASL_PLAINTEXT.* unencrypted/, /SASL_SSL/],

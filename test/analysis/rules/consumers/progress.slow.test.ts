@@ -299,7 +299,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   ],
   'a hang since before the capture, within max.poll.interval.ms': [
     [writer(300, 10), consumerConnection(beats(300)), exporter(0, 1, 300)],
-    /^notice: .*"reader" in the group, but no successful commit in these partitions\. The capture is too short/,
+    /^notice: .*"reader" in the group, but no successful commit in these partitions\. The capture ends too early/,
   ],
   'a hang since before the capture, beyond it': [[writer(300, 10), consumerConnection(beats(300)), exporter(0, 1, 302)], /^problem: /],
   'a group that nobody uses': [[writer(400, 10), exporter(0, 1, 400)], null],
