@@ -7,6 +7,7 @@ import type { Budget } from '../memory/budget.ts';
 import { buildIndex, candidates, itemsOf, NO_ITEMS, type SmallIndex, withItem } from '../memory/small-index.ts';
 import type { Limits, PrioritizedEntry } from '../memory/store-limits.ts';
 import { STORE_NAMES } from '../memory/store-names.ts';
+import { Gauge } from '../statistics/gauge.ts';
 import { Resolution } from '../statistics/resolution.ts';
 import type { Topics } from '../topics/topics.ts';
 import { newLog, newTraffic, type StoredPartitionLog, type StoredTraffic } from './traffic-entries.ts';
@@ -15,6 +16,8 @@ import type { PartitionEvent, TrafficRole } from './traffic-events.ts';
 /** The estimated heap sizes of a `StoredTraffic` and of a `StoredPartitionLog`. */
 const TRAFFIC_BYTES = 1200;
 const LOG_BYTES = 700;
+/** What writes with acks=1 add to that: their series, and the copy of the log that a query makes. */
+const WRITTEN_END_BYTES = 400;
 /** What each distinct error code in a client's traffic takes of the budget for that traffic. */
 const ERROR_CODE_COST = 1;
 
@@ -128,6 +131,12 @@ export class TrafficTable extends Store {
     return this.logOf(event) ?? this.#addLog(event);
   }
 
+  protected ensureWrittenEnd(log: StoredPartitionLog): Gauge {
+    if (log.writtenEnd === null) this.limits.heap.take(WRITTEN_END_BYTES);
+    log.writtenEnd ??= new Gauge(this.resolution);
+    return log.writtenEnd;
+  }
+
   #addLog({ request, topic, partition }: PartitionEvent): StoredPartitionLog | null {
     // Hundreds of servers for one partition would make `logOf` slow, so each log to search costs as much as a character of text.
     const searchPenalty = candidates(this.#findTopic(topic)?.logs, partition).length;
@@ -194,11 +203,12 @@ export class TrafficTable extends Store {
     this.#cachedTraffic = undefined;
   }
 
-  /** Frees what `#addLog` reserved, except for the search penalty. Each log is reported to the user as a dropped result. */
+  /** Frees what was reserved for the logs, except for the search penalty. Each log is reported to the user as a dropped result. */
   #releaseLogs(topicTraffic: TopicTraffic): void {
-    const logCount = itemsOf(topicTraffic.logs).length;
-    const cost = logCount * costInEntries(topicTraffic.topic.length);
-    this.#logBudget.releaseDropped(cost, logCount, this.limits.priorityOf(topicTraffic));
+    const logs = itemsOf(topicTraffic.logs);
+    const cost = logs.length * costInEntries(topicTraffic.topic.length);
+    this.#logBudget.releaseDropped(cost, logs.length, this.limits.priorityOf(topicTraffic));
+    this.limits.heap.take(-WRITTEN_END_BYTES * logs.filter(({ writtenEnd }) => writtenEnd !== null).length);
   }
 
   /** Frees what `addTraffic` and `recordError` reserved. Each of the entry's requests is reported to the user as a dropped result. */
