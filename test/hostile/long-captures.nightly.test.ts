@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import test from 'ava';
 
 const CHUNKS = 300_000;
-/** MemoryBudget for no more than 60 bytes of garbage that stays for each. */
-const HEAP_MIB = 32;
+/** The unbundled modules take 25 MiB. The rest leaves no room for a leak of 60 bytes for each chunk. */
+const HEAP_MIB = 40;
 
 test("memory doesn't grow while a capture of several weeks is read", (t) => {
   const script = `
