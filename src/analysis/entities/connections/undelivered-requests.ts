@@ -19,6 +19,7 @@ export function neverReachedServer(request: RequestInfo, connection: CapturedCon
   return wasSentAfterClose(request, connection) || wasRejected(request, connection);
 }
 
+/** Whether the server's TCP answered the request's data with a reset, and never acknowledged it. */
 function wasRejected({ sentAt }: RequestInfo, { outcome, rejectedData }: CapturedConnection): boolean {
   return outcome === 'closed-by-server' && rejectedData !== null && !isBefore(sentAt, rejectedData.first);
 }

@@ -29,7 +29,7 @@ export function highWatermarkWithWrites(model: Model, { highWatermark, writtenEn
   return highWatermark.withPointsOf(writtenEnd, replicatedEnds(model, highWatermark, writtenEnd, entries));
 }
 
-/** For the log of a filter, which lacks fetch sessions: counts the writes that count in the high watermark of the whole capture. */
+/** The high watermark under a filter. That lacks the fetch sessions, so it follows the same writes as in the whole capture. */
 export function highWatermarkWithSameWrites({ highWatermark, writtenEnd }: Log, unfiltered: Gauge | undefined): Gauge {
   if (writtenEnd === null || unfiltered === undefined) return highWatermark;
 
@@ -48,7 +48,8 @@ function replicatedEnds(model: Model, highWatermark: Gauge, writtenEnd: Gauge, e
     const shortlyBeforeEnd = Math.min(step.to, secondsAt(model.capture.end)) - REPLICATION_SECONDS;
     if (firstWrite === undefined) return [];
 
-    // Writes that a report follows at once add nothing, except before the first report: they show that its records are new.
+    // If a response shows the high watermark right after these writes, they add nothing. Before the first such response they are kept,
+    // so that the new records aren't taken for an old backlog.
     const endsWithFirstReport = step.value === null && step.nextValue !== null;
     if (firstWrite.time > shortlyBeforeEnd) return endsWithFirstReport ? writesInStep : [];
 

@@ -30,7 +30,7 @@ for (const [about, ending] of [
   test(`a consumer that ${about} is to be restarted only if it hangs, with the risk of that`, async (t) => {
     const advice = await adviceFor(ending);
     t.notRegex(advice, /start it again/);
-    t.regex(advice, /If the consumer hangs, restart it.*may drop records/);
+    t.regex(advice, /If the consumer hangs, restart it.*loses any that it has committed/);
   });
 }
 
