@@ -74,6 +74,8 @@ export function maxShiftMillis({ shiftsNanos }: CaptureState): number {
  */
 export class Model {
   capture: CaptureState = { record: null, start: null, end: null, shiftsNanos: [], hasUnalignedClocks: false, clockOffsetChanges: [] };
+  /** What {@link memoized} has cached for the current query, by the function that derived it. */
+  derivedValues = new Map<unknown, unknown>();
   readonly limits = new Limits();
   readonly directory = new ServerDirectory(this.limits);
   readonly brokers = new Brokers(this.limits);
@@ -115,6 +117,11 @@ export class Model {
     return (this.traffic.isId(nameOrId) || this.offsets.isId(nameOrId)) && this.topics.name(nameOrId) === nameOrId;
   }
 
+  /** Discards all entities and other {@link memoized} values, so that each is derived again. */
+  forgetDerivedValues(): void {
+    this.derivedValues = new Map();
+  }
+
   /** Drops the state of connections that their clients have replaced, so that a live run's memory doesn't grow as clients reconnect. */
   forgetReplacedConnections(): void {
     this.fetchers.forgetReplaced();
@@ -123,14 +130,11 @@ export class Model {
   }
 }
 
-/**
- * Caches a value that is derived from the model, so that it is computed once for each query however many rules need it. The cache key is
- * `model.capture`, which is replaced by a new object whenever the model is handed to a query.
- */
+/** Caches a value that is derived from the model, so that it is computed once for each query however many rules need it. */
 export function memoized<Value>(derive: (model: Model) => Value): (model: Model) => Value {
-  const values = new WeakMap<CaptureState, Value>();
   return (model) => {
-    if (!values.has(model.capture)) values.set(model.capture, derive(model));
-    return values.get(model.capture) as Value;
+    const { derivedValues } = model;
+    if (!derivedValues.has(derive)) derivedValues.set(derive, derive(model));
+    return derivedValues.get(derive) as Value;
   };
 }

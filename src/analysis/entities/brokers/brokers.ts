@@ -30,13 +30,8 @@ const inferredNodeIds = memoized(() => new Map<Server, number>());
 
 /** Gives servers the node ids that inference has found. This discards all entities and other derived values of the query. */
 export function identifyServers(model: Model, nodeIds: ReadonlyMap<Server, number>): void {
-  clearMemoizedValues(model);
+  model.forgetDerivedValues();
   for (const [server, nodeId] of nodeIds) inferredNodeIds(model).set(server, nodeId);
-}
-
-function clearMemoizedValues(model: Model): void {
-  // `memoized` caches its values by the identity of `model.capture`, so after this copy each one is derived again.
-  model.capture = { ...model.capture };
 }
 
 function nodeIdAt(model: Model, server: Server): number | null {
