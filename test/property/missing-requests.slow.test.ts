@@ -1,11 +1,14 @@
-// Reads the project's recordings with only the brokers' packets. The same recording with both directions says what each response is.
+// Reads the project's recordings without requests. The whole recording says what each response is.
 
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import type { ExchangeRecord } from '../../src/contract/records.ts';
+import type { Packet } from '../../src/pipeline/capture/packet.ts';
 import { type Segment, TcpFlag } from '../../src/pipeline/net/segment.ts';
 import { dissectSegments, readPackets, segmentsOf } from '../helpers/dissect-packets.ts';
+import { pcapFile } from '../helpers/packets.ts';
+import { readAll } from '../helpers/read-all.ts';
 import { sweep } from '../helpers/sweep.ts';
 
 /** Recordings of real brokers. The other folders have many that are encrypted, or damaged on purpose. */
@@ -15,12 +18,21 @@ const FOLDERS = [
 ];
 const MAX_SHARE_MISSED = 0.02;
 
-const recordings = FOLDERS.flatMap((folder) =>
-  readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((name) => /\.pcap(ng)?(\.gz)?$/.test(name))
+const CAPTURE_EXTENSION = /\.pcap(ng)?(\.gz)?$/;
+
+function recordingsIn(folder: string): string[] {
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((name) => CAPTURE_EXTENSION.test(name))
     .sort()
-    .map((name) => join(folder, name)),
-);
+    .map((name) => join(folder, name));
+}
+
+function keyLogOf(path: string): string {
+  return path.replace(CAPTURE_EXTENSION, '.keys');
+}
+
+const recordings = FOLDERS.flatMap(recordingsIn);
+const tlsRecordings = ['captures', 'test/data/answers/tls'].flatMap(recordingsIn).filter((path) => existsSync(keyLogOf(path)));
 
 /** A broker's port got a SYN or a DescribeConfigs request. If neither port did, it is the lower one. */
 function segmentsFromBrokers(segments: readonly Segment[], exchanges: readonly ExchangeRecord[]): Segment[] {
@@ -73,4 +85,35 @@ test('in recordings without their requests, nearly all DescribeConfigs responses
   // A sample of the recordings may have fewer than 50 responses, and among them one without a result, which is never found.
   const missed = described - Math.min(found.withHandshakes, found.withoutHandshakes);
   t.true(described > 1 && missed <= Math.max(1, MAX_SHARE_MISSED * described));
+});
+
+/** The capture without the client's packets that hold the request. */
+function withoutRequest(packets: readonly Packet[], { client, requestFrame }: ExchangeRecord): Uint8Array {
+  const clientPort = Number(client.split(':').at(-1));
+  const ofRequest = packets.filter(({ number }) => number >= requestFrame.packet && number <= (requestFrame.lastPacket ?? 0));
+  const lost = segmentsOf(ofRequest).flatMap(({ sourcePort, packet }) => (sourcePort === clientPort ? [packet.number] : []));
+  const kept = packets.filter(({ number }) => !lost.includes(number));
+  return pcapFile(kept, { linkType: packets[0]?.linkType ?? 1, nanoseconds: true });
+}
+
+test('in TLS recordings, each DescribeConfigs response is read after its request was lost, and the loss is reported', async (t) => {
+  const wrong: string[] = [];
+  let removed = 0;
+
+  for (const path of sweep(tlsRecordings)) {
+    const settings = { keyLogs: [keyLogOf(path)] };
+    const packets = await readPackets(path);
+    const whole = (await readAll(path, settings)).exchanges;
+    for (const original of whole.filter(({ status, tls }) => status === 'complete' && tls !== undefined)) {
+      const { exchanges, codes } = await readAll(withoutRequest(packets, original), settings);
+      const lone = exchanges.find(({ client, correlationId }) => client === original.client && correlationId === original.correlationId);
+      const isRead = lone?.reason === 'request-missing' && isSameResponse(lone, original);
+      if (!isRead || exchanges.length !== whole.length || !codes.includes('tcp-gap')) wrong.push(`${path}: ${placeOf(original)}`);
+      removed++;
+    }
+  }
+
+  t.log(`${removed - wrong.length} of ${removed} responses read`);
+  t.deepEqual(wrong, []);
+  t.true(removed > 0);
 });

@@ -41,6 +41,11 @@ export class DecryptionState {
     this.skippedBytes += length;
   }
 
+  /** The bytes that the next stage has not yet got as a gap. Skipped ones count with the overhead of their records. */
+  get unreportedBytes(): number {
+    return this.skippedBytes + this.missingPlaintextBytes;
+  }
+
   /** How many sequence numbers the next record may have: as many as records fit into the skipped bytes. */
   get possibleNumbers(): number {
     return this.skippedBytes === 0 ? 1 : SPARE_RECORDS + Math.ceil(this.skippedBytes / MIN_RECORD_BYTES);
