@@ -51,6 +51,8 @@ export interface ScriptedConnection {
   readonly client?: string;
   readonly server?: string;
   readonly script: readonly (ScriptedExchange | Raw)[];
+  /** The server's initial sequence number, which is otherwise the same for all connections. */
+  readonly serverIsn?: number;
   /** False to leave out the TCP handshake, as if the capture had started in the middle of the connection. */
   readonly handshake?: boolean;
   /** The side that closes the connection. Defaults to the client. Null leaves the connection open. */
@@ -114,6 +116,7 @@ function packetsOf(connection: ScriptedConnection): CapturedPacket[] {
     // Vary the initial sequence number. The dissector treats connections with the same initial sequence numbers as one connection that was
     // captured on both sides of a NAT.
     clientIsn: client.port,
+    ...(connection.serverIsn !== undefined && { serverIsn: connection.serverIsn }),
     server: endpoint(connection.server ?? '10.0.0.1:9092'),
     messages: scripted,
     mss: 65_000,

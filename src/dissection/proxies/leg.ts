@@ -1,4 +1,4 @@
-import type { LegTransport } from '../../pipeline/kafka/exchange.ts';
+import type { KafkaConnection, LegTransport } from '../../pipeline/kafka/exchange.ts';
 import type { ComparedRequest } from './compared-request.ts';
 
 /** After this many forwarded requests, a connection counts as a proxy's leg to the broker. */
@@ -8,18 +8,22 @@ export const MAX_MISSES = 8;
 
 /** The evidence that a connection is a proxy's leg to the broker. It exists once the connection has repeated a request of another one. */
 export class Leg {
+  readonly connection: KafkaConnection;
   /** The request that it repeated last. */
   latest: ComparedRequest;
   /** How many of its requests had an original, and how many had none. */
   matches = 0;
   misses: number;
+  /** At least one of its exchanges was passed on as a copy. */
+  hasCopies = false;
   /** How many requests have had none since `latest`. */
   #recentMisses = 0;
   /** It has done what a proxy can't. */
   #isRefuted = false;
   readonly #transport: LegTransport;
 
-  constructor(transport: LegTransport, latest: ComparedRequest, misses: number) {
+  constructor({ connection, transport }: ComparedRequest, latest: ComparedRequest, misses: number) {
+    this.connection = connection;
     this.#transport = transport;
     this.latest = latest;
     this.misses = misses;

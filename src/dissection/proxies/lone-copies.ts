@@ -1,0 +1,71 @@
+// A proxy's copies are recognised by their requests (`proxy-legs.ts`). This file does it for a DescribeConfigs response whose request is not
+// in the capture. Equal clients get equal responses, so the same bytes at the same time are not enough. One of these must hold too:
+//
+// - The connection has no packet of the client, and another one of that host got the response just before. In a pod with a sidecar, a
+//   filter by port keeps all of the sidecar's connection, but only the responses of the application's.
+// - Earlier requests of the connection were forwarded on the other one. Then only this request was lost.
+
+import { getOrCreate } from '../../base/collections.ts';
+import { hostOf } from '../../base/text/endpoint.ts';
+import { crc32c } from '../../base/wire/crc32c.ts';
+import { MAX_COMPARED_RESPONSES } from '../../limits.ts';
+import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts';
+import type { ConnectionName, Frame } from '../../pipeline/kafka/exchange.ts';
+
+/** A proxy passes a response on within milliseconds. This leaves room for one that is short of CPU. */
+const MAX_FORWARDING_SECONDS = 2;
+
+interface Original extends ConnectionName {
+  readonly at: PacketTime;
+}
+
+/** The latest DescribeConfigs responses that may get a copy. Each gets at most one. */
+export class LoneCopies {
+  /** By {@link keyOf}. The older half is dropped when the newer one is full. */
+  #newer = new Map<string, Original[]>();
+  #older = new Map<string, Original[]>();
+  #newerCount = 0;
+
+  addOriginal({ stream, client, server }: ConnectionName, response: Frame): void {
+    if (++this.#newerCount > MAX_COMPARED_RESPONSES / 2) {
+      this.#older = this.#newer;
+      this.#newer = new Map();
+      this.#newerCount = 1;
+    }
+
+    const key = keyOf(client, checksumOf(response), response.first.seconds);
+    getOrCreate(this.#newer, key, () => []).push({ stream, client, server, at: response.first });
+  }
+
+  /** The connection of a host that got this response just before, and has no copy of it yet. Of several, the one that `fits` and was first. */
+  takeOriginal(client: string, response: Frame, fits: (original: ConnectionName) => boolean): ConnectionName | null {
+    const checksum = checksumOf(response);
+    const isOriginal = (original: Original) => isJustBefore(original.at, response.first) && fits(original);
+
+    for (let secondsBefore = MAX_FORWARDING_SECONDS; secondsBefore >= 0; secondsBefore--) {
+      const key = keyOf(client, checksum, response.first.seconds - secondsBefore);
+      const original = takeFirst(this.#older.get(key), isOriginal) ?? takeFirst(this.#newer.get(key), isOriginal);
+      if (original !== undefined) return { stream: original.stream, client: original.client, server: original.server };
+    }
+    return null;
+  }
+}
+
+/** It covers the size and the correlation id too. */
+function checksumOf({ bytes }: Frame): number {
+  return crc32c(bytes, 0, bytes.length);
+}
+
+function keyOf(client: string, checksum: number, second: number): string {
+  return `${hostOf(client)} ${checksum} ${second}`;
+}
+
+function isJustBefore(original: PacketTime, copy: PacketTime): boolean {
+  const nanos = nanosBetween(original, copy);
+  return nanos >= 0 && nanos <= MAX_FORWARDING_SECONDS * 1e9;
+}
+
+function takeFirst(originals: Original[] | undefined, isOriginal: (original: Original) => boolean): Original | undefined {
+  const index = originals?.findIndex(isOriginal) ?? -1;
+  return index < 0 ? undefined : originals?.splice(index, 1)[0];
+}
