@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../../base/collections.ts';
 import type { ConfigEntry } from '../../../configs/config-set.ts';
 import type { Dispute } from '../../../configs/disputes.ts';
 import type { ConfigResource, ResourceDescription } from '../../../configs/facts.ts';
@@ -14,6 +15,7 @@ import type { Server } from '../../../request/server.ts';
 import { serverAt } from '../../entities/brokers/servers.ts';
 import type { Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
+import { DisputeFinder } from '../shared/configs/dispute-finder.ts';
 import type { DiffSide } from './diff-side.ts';
 
 // What one side of `diff` knows about configs. A description stands for identical DescribeConfigs results for one resource from one server,
@@ -89,6 +91,8 @@ function isInCluster(model: Model, server: Server, cluster: string | null): bool
   return servers.clusterOf(namedServer) === servers.clusterOf(server);
 }
 
+const findersBySide = new WeakMap<ComparedSide, DisputeFinder>();
+
 /** The selected configs on which the servers of a side still differ at its end. */
 export function disputesOn({ side, resource, descriptions }: SideResource): Dispute[] {
   const { selector, scope, model } = side;
@@ -97,16 +101,23 @@ export function disputesOn({ side, resource, descriptions }: SideResource): Disp
   const ofSide = { ...resource, descriptions: descriptions.filter(({ isOfController }) => !isOfController) };
 
   const stillDiffers = ({ currentRuns: [first, ...others] }: Dispute) => first && others.some((run) => !hasValue(first, run.entry.value));
-  return model.configs.history.disputesInAnyCluster(ofSide, isPast).filter((each) => scope.selectsKey(each.key) && stillDiffers(each));
+  const finder = getOrCreate(findersBySide, side, () => new DisputeFinder(model.configs.history, isPast));
+  return finder.inAnyCluster(ofSide).filter((each) => scope.selectsKey(each.key) && stillDiffers(each));
 }
 
-/** Applies the descriptions in order. A complete one replaces all earlier values, and a partial one only those that it lists. */
-export function snapshotOf({ side, resource, descriptions }: SideResource): ConfigSnapshot {
+/**
+ * Applies the descriptions in order. A complete one replaces all earlier values, and a partial one only those that it lists. With `keys`, the
+ * snapshot has only those.
+ */
+export function snapshotOf({ side, resource, descriptions }: SideResource, keys?: readonly string[]): ConfigSnapshot {
   let configs = new Map<string, SnapshotValue>();
   for (const description of descriptions) {
     const nextConfigs = description.isComplete ? new Map<string, SnapshotValue>() : configs;
 
-    for (const listedEntry of description.configs.entries) {
+    const listedEntries = keys?.map((key) => description.configs.get(key)) ?? description.configs.entries;
+    for (const listedEntry of listedEntries) {
+      if (listedEntry === undefined) continue;
+
       // DescribeConfigs v0 has no config source. If it repeats the known value, keep the source from the earlier response.
       const previousEntry = configs.get(listedEntry.key)?.entry;
       const isRepeatWithoutSource = listedEntry.source === null && previousEntry?.value === listedEntry.value;
