@@ -23,6 +23,8 @@ export interface Scale {
   /** The fraction of each capture's default size. */
   readonly fraction: number;
   readonly runs: number;
+  /** The `bin/kafka-dissect.js` of an earlier release, for the row that compares with one. */
+  readonly against?: string | undefined;
 }
 
 const DISSECT: Command = [process.execPath, 'bin/kafka-dissect.js'];
@@ -66,6 +68,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
   chatty: (scale) => realTraffic('chatty', scale),
   records: recordRows,
   wide: wideCluster,
+  rolling: differingBrokers,
   crowd: simultaneousConnections,
   'mix-1500': async ({ fraction, runs }) => {
     const file = await captureOf('mix-1500', fraction);
@@ -319,6 +322,27 @@ async function wideCluster({ fraction, runs }: Scale): Promise<Figure[]> {
     figure('wide', 'report, CPU / summary', report.cpuSeconds / summary.cpuSeconds, '×', null),
     figure('wide', 'peak memory', Math.max(summary.peakMegabytes, describe.peakMegabytes, report.peakMegabytes), 'MB', null),
   ];
+}
+
+/** Version 1.3.0 didn't compare the brokers, so it shows what that costs. */
+async function differingBrokers({ fraction, runs, against }: Scale): Promise<Figure[]> {
+  const file = await captureOf('rolling', fraction);
+  const { base } = await measure({ base: ndjson(file) }, runs);
+  const figures: Figure[] = [];
+  for (const [name, files] of Object.entries({ diff: [file, file], timeline: [file] })) {
+    const words = [name, '--quiet', '--format', 'table', ...files];
+    const command: Command = [...DISSECT, ...words];
+    const { ours } = await measure({ ours: command }, runs);
+    figures.push(
+      figure('rolling', `${name}, CPU / NDJSON`, ours.cpuSeconds / base.cpuSeconds, '×', null),
+      figure('rolling', `${name}, peak memory`, ours.peakMegabytes, 'MB', null),
+    );
+    if (against === undefined) continue;
+
+    const { now, earlier } = await measure({ now: command, earlier: [process.execPath, against, ...words] }, runs);
+    figures.push(figure('rolling', `${name}, CPU / earlier release`, now.cpuSeconds / earlier.cpuSeconds, '×', 1.2));
+  }
+  return figures;
 }
 
 async function againstTcpdump(name: CaptureName, fraction: number, runs: number, target: number, nanos: number | null): Promise<Figure[]> {

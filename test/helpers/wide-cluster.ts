@@ -13,7 +13,11 @@ const DEFAULTS = keysOfEveryRelease(TOPIC).map((key): Config => {
 
 /** DescribeConfigs for `topic-0` and so on, each with all its defaults and their synonyms. */
 export function describeTopics(count: number, version: number): ScriptedExchange {
-  const one = describeConfigs(0, 'topic:any', DEFAULTS, { version });
+  return forTopics(describeConfigs(0, 'topic:any', DEFAULTS, { version }), count);
+}
+
+/** A DescribeConfigs exchange about one topic, with its result repeated for `topic-0` and so on. */
+export function forTopics(one: ScriptedExchange, count: number): ScriptedExchange {
   const copies = (list: unknown) => range(count).map((number) => ({ ...(list as object[])[0], resourceName: `topic-${number}` }));
   return {
     ...one,

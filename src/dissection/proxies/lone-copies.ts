@@ -14,6 +14,8 @@ import type { ConnectionName, Frame } from '../../pipeline/kafka/exchange.ts';
 
 /** A proxy passes a response on within milliseconds. This leaves room for one that is short of CPU. */
 const MAX_FORWARDING_SECONDS = 2;
+/** Only this much of a response is compared, which bounds the work. It includes the response's size and correlation id. */
+const COMPARED_BYTES = 16 << 10;
 
 interface Original extends ConnectionName {
   readonly at: PacketTime;
@@ -51,9 +53,8 @@ export class LoneCopies {
   }
 }
 
-/** It covers the size and the correlation id too. */
 function checksumOf({ bytes }: Frame): number {
-  return crc32c(bytes, 0, bytes.length);
+  return crc32c(bytes, 0, Math.min(bytes.length, COMPARED_BYTES));
 }
 
 function keyOf(client: string, checksum: number, second: number): string {

@@ -15,6 +15,7 @@ import type { Scope } from '../../../scope/scope.ts';
 /** The disputes of a topic, with the descriptions that they were derived from. */
 interface Derived {
   readonly descriptions: readonly ResourceDescription[];
+  readonly varyingKeys: ReadonlySet<string>;
   readonly disputes: readonly Dispute[];
 }
 
@@ -57,11 +58,11 @@ function sharedDisputes(resource: ConfigResource, remembered: Derived[], derive:
   if (!isOnlyDescribedTopic(resource)) return derive();
 
   const { descriptions } = resource;
-  const keys = varyingKeysOf(descriptions);
-  if (keys.length === 0) return [];
+  const keys = varyingKeys(descriptions.map(({ configs }) => configs));
+  if (keys.size === 0) return [];
 
-  const index = remembered.findIndex((other) => areAlike(descriptions, other.descriptions, keys));
-  const [derived = { descriptions, disputes: derive() }] = index < 0 ? [] : remembered.splice(index, 1);
+  const index = remembered.findIndex((other) => other.varyingKeys.size === keys.size && areAlike(descriptions, other.descriptions, keys));
+  const derived = index < 0 ? { descriptions, varyingKeys: keys, disputes: derive() } : (remembered.splice(index, 1)[0] as Derived);
   if (remembered.unshift(derived) > MAX_REMEMBERED) remembered.pop();
   return derived.disputes;
 }
@@ -71,18 +72,17 @@ function isOnlyDescribedTopic({ type, writes, deletions, records, recreations = 
   return type === TOPIC && writes.length + deletions.length + records.length + recreations.length === 0;
 }
 
-function varyingKeysOf(descriptions: readonly ResourceDescription[]): string[] {
-  return [...varyingKeys(descriptions.map(({ configs }) => configs))];
-}
-
-/** Whether two topics are in the same responses, vary in the same keys, and have the same entries for those. */
-function areAlike(descriptions: readonly ResourceDescription[], others: readonly ResourceDescription[], keys: readonly string[]): boolean {
+/** Whether two topics are in the same responses, and have the same entries for these keys. */
+function areAlike(
+  descriptions: readonly ResourceDescription[],
+  others: readonly ResourceDescription[],
+  keys: ReadonlySet<string>,
+): boolean {
   if (descriptions.length !== others.length) return false;
 
-  const areEqual = descriptions.every(({ server, first, last, configs }, index) => {
+  return descriptions.every(({ server, first, last, configs }, index) => {
     const other = others[index] as ResourceDescription;
     const isSameResponse = server === other.server && first === other.first && last === other.last;
-    return isSameResponse && keys.every((key) => configs.get(key) === other.configs.get(key));
+    return isSameResponse && (configs === other.configs || [...keys].every((key) => configs.get(key) === other.configs.get(key)));
   });
-  return areEqual && varyingKeysOf(others).length === keys.length;
 }
