@@ -1,8 +1,9 @@
 import test, { type ExecutionContext } from 'ava';
 import { reads } from '../helpers/consumer-lab.ts';
-import { apiVersions, captureOf, metadata, missing, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
+import { errorCodeOf } from '../helpers/error-codes.ts';
+import { apiVersions, captureOf, describeConfigs, metadata, missing, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
 import { resizedBy, withChanged } from '../helpers/malformed-lab.ts';
-import { runCli } from '../helpers/run-cli.ts';
+import { runCli, runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { batch, produce } from '../helpers/traffic-lab.ts';
 
@@ -112,5 +113,34 @@ for (const [name, [connection, small, large]] of Object.entries(endings)) {
       t.deepEqual(note.match(/\w+(?= requests? got no response)/g) ?? [], apis);
       t.deepEqual(listedApis, apis);
     }
+  });
+}
+
+const ORDERS = describeConfigs(2, 'topic:orders', [{ key: 'retention.ms', value: '1000' }]);
+const REFUSAL = describeConfigs(1, 'topic:payments', [], { errorCode: errorCodeOf('TOPIC_AUTHORIZATION_FAILED') });
+const SIMILAR = /No config matches --key retention\.sm\.\s+Similar config keys: "retention\.ms"/;
+
+for (const command of ['-f ndjson', '-f table', '-f line', '--rows config', 'trace', 'trace -f ndjson']) {
+  test.serial(`a mistyped key gets its hint beside a refusal: ${command}`, async (t) => {
+    const file = scratchFile(t, 'a.pcap', captureOf({ script: [REFUSAL, ORDERS] }));
+    for (const terminal of [null, { columns: 80, rows: 24 }]) {
+      const { stdout, stderr } = await runInProcess([...command.split(' '), '--no-color', '--key', 'retention.sm', file], terminal);
+      t.regex(`${stdout}${stderr}`, SIMILAR);
+      if (command !== '--rows config') t.regex(stdout.toString(), /TOPIC_AUTHORIZATION_FAILED/);
+    }
+  });
+}
+
+for (const [situation, script, options, hint] of [
+  ['a mistyped key, if all configs were refused', [REFUSAL], '--key retention.sm', /Kafka has a similar key: "retention\.ms"/],
+  ["one of Kafka's keys that the capture lacks", [REFUSAL, ORDERS], '--key log.retention.ms', /No config matches/],
+  ['a key that matches', [REFUSAL, ORDERS], '--key retention.ms', null],
+  ['a right key of a refused topic', [REFUSAL, ORDERS], '--topic payments --key retention.ms', null],
+  ['a right key after the last exchange that is read', [REFUSAL, ORDERS], '-c 1 --key retention.ms', null],
+] as const) {
+  test(`${situation} gets ${hint === null ? 'no' : 'a'} hint beside a refusal`, async (t) => {
+    const { stderr } = await runCli([...options.split(' '), scratchFile(t, 'a.pcap', captureOf({ script }))]);
+    if (hint === null) t.notRegex(stderr, /No config matches/);
+    else t.regex(stderr, hint);
   });
 }

@@ -52,8 +52,8 @@ export function filterHints(filter: Filter, span: IsoTimeSpan, run: Run): string
 }
 
 /** Says how to find a record if the capture has records, and `--key` is neither a config in the capture nor close to one of Kafka's. */
-export function recordKeyHints(filter: Filter | null, run: Run): string[] {
-  const key = filter?.unmatchedKey;
+function recordKeyHints(filter: Filter, run: Run): string[] {
+  const key = filter.unmatchedKey;
   if (key === undefined || ![...recordApis].some((api) => run.totals?.apis.has(api)) || resemblesConfig(key)) return [];
   return [
     '--key selects configs, not records. To find a record by its key:',
@@ -61,9 +61,34 @@ export function recordKeyHints(filter: Filter | null, run: Run): string[] {
   ];
 }
 
+/**
+ * The lines for a `--key` that matched no config, although the filter selected something: it also keeps refusals. One of Kafka's own keys
+ * is no typing error, so it gets them only with `includesKafkaKeys`, and if the capture has other keys.
+ */
+export function unmatchedKeyLines(filter: Filter, run: Run, { includesKafkaKeys = false } = {}): string[] {
+  const key = filter.unmatchedKey;
+  if (key === undefined) return [];
+
+  const hints = filter.misses.flatMap((each) => each.hints());
+  if (isKafkaKey(key) && !(includesKafkaKeys && hints.length > 0)) return [];
+
+  const recordHints = recordKeyHints(filter, run);
+  const meant = nearest(key, kafkaKeys());
+  if (hints.length === 0 && meant !== null) hints.push(`Kafka has a similar key: ${JSON.stringify(meant)}.`);
+  if (hints.length === 0) return recordHints;
+  return [`No config matches ${filterText(filter, run)}.`, ...(run.redactor ? [] : hints), ...recordHints];
+}
+
 function resemblesConfig(key: string): boolean {
-  const known = `${brokerKeyNames}${otherKeyNames}`.split('\n');
-  return known.some(parseTexts('--key', key)) || nearest(key, known) !== null;
+  return isKafkaKey(key) || nearest(key, kafkaKeys()) !== null;
+}
+
+function isKafkaKey(pattern: string): boolean {
+  return kafkaKeys().some(parseTexts('--key', pattern));
+}
+
+function kafkaKeys(): string[] {
+  return `${brokerKeyNames}${otherKeyNames}`.split('\n');
 }
 
 /** Names may contain spaces, so a list that lost its commas in PowerShell can't be told from one name. */
