@@ -41,6 +41,11 @@ export function commandText(words: readonly string[], isWindows = IS_WINDOWS): s
   return text.slice(1);
 }
 
+/** Keeps each value on the line of its option, as {@link commandText} does. The words of `command` must be quoted already. */
+export function withValuesAtOptions(command: string): string {
+  return command.replace(/(?<= )--[\w-]+ (?!--)/g, nonBreaking);
+}
+
 /** PowerShell reads words with commas as an array, which npm's launcher passes on with spaces instead. It also splits `-a.b` into `-a` and `.b`. */
 function quotedForWindows(word: string): string {
   if (NEEDS_NO_QUOTES.test(word) && !/,|^-.*[.:]/.test(word)) return word;

@@ -3,11 +3,17 @@ import { missingTopicHints } from '../../analysis/scope/missing-topic.ts';
 import type { Scope } from '../../analysis/scope/scope.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { Filter } from '../../filters/filter.ts';
+import { wrapAdvice } from '../../output/wrap-advice.ts';
+import { hasCommand } from '../../wording/commands-in-text.ts';
 import { withNames } from '../../wording/filled-commands.ts';
 import { type Message, messageText } from '../../wording/message.ts';
 import { inReadPart } from '../../wording/unread.ts';
+import { terminalWidth } from '../io/terminal.ts';
 import type { Run } from '../run/run.ts';
 import { filterHints, filterText, undecryptedNote } from './filter-notes.ts';
+
+/** On standard error, the lines after the first are indented. */
+const NOTE_INDENT = 2;
 
 /** The message for a filter that matched nothing. Empty if something matched. */
 export function noMatchLines(scope: Scope, run: Run): string[] {
@@ -42,6 +48,9 @@ export function missingNameHints({ options }: Filter, model: Model, groupHints: 
   return hints.map((hint) => withNames(hint, { topic: options.topic, group: options.group }));
 }
 
-export function hintLines(hints: readonly Message[], { redactor }: Run): string[] {
-  return hints.map((hint) => redactor?.message(hint) ?? messageText(hint));
+/** Only a hint with a command is wrapped here, since the caller would break the command without a backslash. */
+export function hintLines(hints: readonly Message[], { redactor, streams }: Run): string[] {
+  const textOf = (words: Message) => redactor?.message(words) ?? messageText(words);
+  const columns = (terminalWidth(streams) ?? Number.POSITIVE_INFINITY) - NOTE_INDENT;
+  return hints.flatMap((hint) => (hasCommand(hint) ? wrapAdvice(hint, columns, textOf) : textOf(hint)));
 }

@@ -3,8 +3,9 @@ import { apiNameOf, codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { type ErrorFacts, errorFacts } from '../../protocol/schema/error-table.ts';
 import { requiredAcl } from '../../protocol/schema/required-acls.ts';
+import { literal } from '../../wording/message.ts';
 import { paint, type Theme } from '../theme.ts';
-import { wrapText } from '../wrap.ts';
+import { wrapAdvice } from '../wrap-advice.ts';
 
 const ANY_API = -1;
 /** Text is wrapped at this width even on a wider terminal, because longer lines are hard to read. */
@@ -41,7 +42,7 @@ export function sectionsPage(title: string, sections: NonNullable<CodeDocs['more
     .map(([heading, paragraphs]) =>
       [
         paint(theme.type, heading),
-        ...paragraphs.map((text) => wrapText(text, columns).join(paragraphs.length > 1 ? '\n    ' : '\n  ')),
+        ...paragraphs.map((text) => wrapAdvice(literal(text), columns).join(paragraphs.length > 1 ? '\n    ' : '\n  ')),
       ].join('\n  '),
     );
   return `${[paint(theme.heading, title), ...texts].join('\n\n')}\n`;

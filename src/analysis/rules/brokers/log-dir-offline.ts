@@ -25,8 +25,8 @@ export const logDirOffline: Rule = {
     routineWhen: 'The disk is being replaced.',
     action:
       "Find the I/O error in the broker's log, fix it, and restart the broker. Do not wipe a failed disk until every partition has a leader " +
-      'elsewhere, since it may hold the only current copy. In KRaft mode, the broker will not start with a new disk until you run ' +
-      `${KAFKA_COMMANDS.formatNewLogDirs}, with this cluster's id.`,
+      'elsewhere, since it may hold the only current copy. In KRaft mode, the broker will not start with a new disk until you format it ' +
+      `with this cluster's id (${KAFKA_COMMANDS.formatNewLogDirs}).`,
   },
   *find(model) {
     for (const [broker, dirs] of offlineLogDirsOf(model)) yield findingOf(model, broker, dirs);
@@ -84,6 +84,6 @@ function adviceFor(broker: Broker, isRepaired: boolean): Message {
   if (isRepaired) return message`find the I/O error in the log of ${say.broker(broker)}, and check the disk's health and free space`;
 
   const warning = message`Do not wipe a failed disk until every partition has a leader elsewhere`;
-  const newDisk = message`In KRaft mode, a new disk needs ${KAFKA_COMMANDS.formatNewLogDirs}, with this cluster's id`;
+  const newDisk = message`In KRaft mode, format a new disk with this cluster's id (${KAFKA_COMMANDS.formatNewLogDirs})`;
   return message`fix the I/O error that ${say.broker(broker)} logged, and then restart that broker. ${warning}. ${newDisk}`;
 }

@@ -1,0 +1,48 @@
+import test from 'ava';
+import { commandTemplates, KAFKA_COMMANDS } from '../../src/protocol/schema/kafka-commands.ts';
+import { passagesOf, withoutMarksAtCommands } from '../../src/wording/commands-in-text.ts';
+import { filledCommand, withNames } from '../../src/wording/filled-commands.ts';
+import { literal, type Message, message, messageText, typed } from '../../src/wording/message.ts';
+
+const GROUP = 'kafka-consumer-groups --describe --group a.b.';
+const describeGroup = withNames(literal(KAFKA_COMMANDS.describeGroup), { group: 'a.b.' });
+
+/** Commands are in brackets. */
+function shown(advice: Message): string {
+  return passagesOf(advice)
+    .map(({ text, isCommand }) => (isCommand ? `[${messageText(text)}]` : messageText(text)))
+    .join('|');
+}
+
+for (const [place, advice, inParts, onOneLine] of [
+  ['between words', message`Run ${describeGroup} to see it.`, `Run|[${GROUP}]|to see it.`, `Run ${GROUP} to see it.`],
+  ['at the end', message`Run ${describeGroup}.`, `Run|[${GROUP}]`, `Run ${GROUP}`],
+  ['before a sentence', message`Run ${describeGroup}. Wait.`, `Run|[${GROUP}]|Wait.`, `Run ${GROUP} . Wait.`],
+  [
+    'in parentheses',
+    message`Save them (${describeGroup}), and stop.`,
+    `Save them:|[${GROUP}]|and stop.`,
+    `Save them (${GROUP}), and stop.`,
+  ],
+  ['at the start', message`${describeGroup} shows it.`, `[${GROUP}]|shows it.`, `${GROUP} shows it.`],
+] as const) {
+  test(`a command ${place} is set apart without punctuation, but keeps a dot that is part of a name`, (t) => {
+    const oneLine = withoutMarksAtCommands(advice);
+    t.deepEqual([shown(advice), shown(oneLine), messageText(oneLine)], [inParts, inParts, onOneLine]);
+  });
+}
+
+test("each of Kafka's commands is found whole, even if it begins with another one", (t) => {
+  for (const command of commandTemplates()) t.is(shown(literal(`Run ${command}. Wait.`)), `Run|[${command}]|Wait.`);
+});
+
+test('a quoted list is part of its command', (t) => {
+  const setting = message`'log.cleanup.policy=[${typed('value', 'compact,delete', 'compact,delete')}]'`;
+  const advice = message`Undo it (${filledCommand(KAFKA_COMMANDS.setBrokerDefault, 'SETTING', setting)}).`;
+  t.regex(shown(advice), /^Undo it:\|\[kafka-configs .* --add-config 'log\.cleanup\.policy=\[compact,delete\]'\]$/);
+});
+
+test('a name from the capture that looks like a command is not set apart as one', (t) => {
+  const advice = message`Stop client ${typed('client', KAFKA_COMMANDS.deleteBrokerDefault)}.`;
+  t.is(shown(advice), messageText(advice));
+});
