@@ -76,10 +76,22 @@ test("none of Kafka's current broker keys is called removed or misspelled", (t) 
   );
 });
 
+/** Keys that show the broker's release. */
+const ON_3_3 = { beside: 'early.start.listeners' };
+const ON_4_2 = { beside: 'group.streams.max.size' };
+
 for (const [title, key, entry, expected] of [
   ['a key that 4.0 removed', 'log.message.format.version', {}, removedAfter('3.9')],
   ['a key that 3.0 removed', 'advertised.host.name', {}, removedAfter('2.8')],
-  ['a removed key that was set dynamically', 'log.message.downconversion.enable', { source: DYNAMIC_BROKER_CONFIG }, removedAfter('3.9')],
+  [
+    'a removed key that was set dynamically',
+    'log.message.downconversion.enable',
+    { ...ON_4_2, source: DYNAMIC_BROKER_CONFIG },
+    removedAfter('3.9'),
+  ],
+  ['a key of 3.4 to 3.9 on a broker that is too old for it', 'zookeeper.metadata.migration.enable', ON_3_3, null],
+  ['that key on a broker of unknown release', 'zookeeper.metadata.migration.enable', {}, null],
+  ['that key on a later broker', 'zookeeper.metadata.migration.enable', ON_4_2, removedAfter('3.9')],
   ['a removed key whose value an older broker shows', 'log.message.format.version', { value: '3.0-IV1' }, null],
   ['a removed key that is not set', 'zookeeper.connect', { source: DEFAULT_CONFIG }, null],
   ['a removed key in version 0, which has no sources', 'advertised.host.name', { source: null }, null],
