@@ -57,7 +57,7 @@ export class PacketFile implements SegmentSink {
     const payloadBytes = segment.end - segment.start;
     const packetBytes = PACKET_HEADER_BYTES + payloadBytes;
     const recordBytes = RECORD_HEADER_BYTES + packetBytes;
-    if (this.#length + recordBytes > BUFFER_BYTES) this.#flush();
+    if (this.#length + recordBytes > BUFFER_BYTES) this.flush();
     const at = this.#length;
     this.#recordHeader(at, packetBytes);
     writePacket(this.#buffer, at + RECORD_HEADER_BYTES, segment, this.packets, this.now);
@@ -67,7 +67,7 @@ export class PacketFile implements SegmentSink {
   }
 
   close(): void {
-    this.#flush();
+    this.flush();
     closeSync(this.#descriptor);
   }
 
@@ -79,7 +79,7 @@ export class PacketFile implements SegmentSink {
     buffer.writeUInt32LE(packetBytes, at + 12);
   }
 
-  #flush(): void {
+  flush(): void {
     for (let at = 0; at < this.#length; ) at += writeSync(this.#descriptor, this.#buffer, at, this.#length - at);
     this.#length = 0;
   }
