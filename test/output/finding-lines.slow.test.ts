@@ -89,3 +89,16 @@ test('what a capture lacks stands below a proven problem, and above a guess', as
   t.regex(await screen('test/data/answers/places/k8s-healthy-in-the-pod.pcap.gz'), /✖ {2}Retention.*\nIncomplete capture: /s);
   t.regex(await screen('test/data/answers/places/managed-deleted-api-key.pcap.gz'), /\nThe traffic is encrypted .*✖.*Probably/s);
 });
+
+test('NDJSON, CSV and the library mark a possible problem, and no other notice', async (t) => {
+  const hung = recording('hung-before-the-capture');
+  const marksIn = async (file: string) =>
+    (await findingsIn(file)).flatMap((row) => ('isPossibleProblem' in row ? [[row.code, row.severity, row.isPossibleProblem]] : []));
+  t.deepEqual(await marksIn(hung), [['consumer-stopped', 'notice', true]]);
+  t.deepEqual(await marksIn(INCIDENT), []);
+
+  const output = async (format: string) => (await runCli(['summary', '-f', format, '--rows', 'finding', hung])).stdout;
+  t.regex(await output('ndjson'), /"isPossibleProblem":true/);
+  t.regex(await output('csv'), /^type,.*,isPossibleProblem\r\n/);
+  t.is((await runCli(['summary', '--fail-on', 'problem', hung])).code, 0);
+});
