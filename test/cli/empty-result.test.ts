@@ -1,7 +1,15 @@
 import test, { type ExecutionContext } from 'ava';
 import { reads } from '../helpers/consumer-lab.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
-import { apiVersions, captureOf, describeConfigs, metadata, missing, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
+import {
+  apiVersions,
+  captureOf,
+  describeConfigs,
+  metadata,
+  missing,
+  type ScriptedConnection,
+  type ScriptedExchange,
+} from '../helpers/lab.ts';
 import { resizedBy, withChanged } from '../helpers/malformed-lab.ts';
 import { runCli, runInProcess } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';

@@ -90,7 +90,7 @@ test.serial('a Kafka command in the advice has the pseudonyms of --redact', asyn
 });
 
 test.serial('the command that locates a missing group can be pasted', async (t) => {
-  const words = ['describe', '--no-color', '--group', 'some-absent-group', 'test/data/answers/consumers/idle-members-and-lag.pcap.gz'];
+  const words = ['describe', '--no-color', '--group', 'some-absent-group', 'test/data/progress/not-the-coordinator.pcap.gz'];
   const { stdout, stderr } = await runInProcess(words, { columns: 80, rows: 50 });
   t.regex(`${stdout}${stderr}`, /^ *kafka-consumer-groups .* \\\n *--group some-absent-group$/m);
 });

@@ -1,5 +1,6 @@
 import test from 'ava';
 import { traffic } from '../../../src/index.ts';
+import { everySecond, reads, writes } from '../../helpers/consumer-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
 import { changed, connectionOnPort, endTxn, initProducerId } from '../../helpers/group-lab.ts';
 import { captureOf, describeConfigs, metadata, type ScriptedConnection, type ScriptedExchange } from '../../helpers/lab.ts';
@@ -112,3 +113,43 @@ test('a client that floods one of two clusters with DescribeConfigs is said to c
   const findings = await findingsIn([clusterA(0), clusterB(0), inB(connectionOnPort('ui', 0, ...polls))]);
   t.regex(findings.find(({ code }) => code === 'config-storm')?.text ?? '', /This concerns cluster "cluster-b"/);
 });
+
+const inTransaction = (at: number, offset: number) =>
+  changed(writes(at, offset, { attributes: 0x10, producerId: 7, producerEpoch: 0 }), { transactionalId: 'import-7' });
+const waitAt = (at: number) =>
+  changed(reads(at, { offset: 50, count: 0, highWatermark: 500, lastStableOffset: 50 }), { isolationLevel: 1 });
+const BLOCKED_READER = connectionOnPort(
+  'reader',
+  2,
+  everySecond(16, (n) => waitAt(n + 4)),
+);
+
+test('a producer that left a transaction open is not excused by the writes of the same transactional id in another cluster', async (t) => {
+  const importer = { ...connectionOnPort('importer', 1, inTransaction(3, 50)), closedBy: 'client' as const };
+  const namesake = inB(
+    connectionOnPort(
+      'importer',
+      3,
+      everySecond(20, (n) => inTransaction(n, 1000 + 10 * n)),
+    ),
+  );
+
+  const findings = await findingsIn([clusterA(0), clusterB(0), importer, BLOCKED_READER, namesake]);
+  t.like(
+    findings.filter(({ code }) => code === 'transaction-open'),
+    [{ severity: 'problem' }],
+  );
+});
+
+for (const knownAt of [2.6, 3.6]) {
+  test(`a producer's earlier transactions are kept if a namesake's cluster is known only at ${knownAt} s`, async (t) => {
+    const transactions = (starts: readonly number[]) => starts.flatMap((at) => [inTransaction(at, 10 * at), endTxn(at + 0.1, 'import-7')]);
+    const importer = connectionOnPort('importer', 1, transactions([0, 1, 2]), inTransaction(3, 50));
+    const namesake = { ...inB(connectionOnPort('importer', 3, transactions([2.4]))), client: '10.5.0.9:40003' };
+
+    const findings = await findingsIn([clusterA(0), clusterB(knownAt), importer, BLOCKED_READER, namesake]);
+    const [finding] = findings.filter(({ code }) => code === 'transaction-open');
+    t.is(finding?.severity, 'problem');
+    t.regex(finding?.text ?? '', /previous transactions took at most/);
+  });
+}

@@ -1,6 +1,7 @@
 import { MAX_PRODUCERS, MAX_TRANSACTION_WRITES } from '../../../../limits.ts';
 import type { Marker } from '../../../../protocol/decode/records/skipped-batches.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
+import type { Server } from '../../../../request/server.ts';
 import type { Brokers } from '../../brokers/brokers.ts';
 import { PerClusterStore } from '../../memory/per-cluster.ts';
 import type { Limits } from '../../memory/store-limits.ts';
@@ -223,8 +224,7 @@ export class Transactions extends PerClusterStore {
     if (previous !== undefined) {
       // An id has one transaction at a time, so the previous one has ended by now.
       previous.endedAt ??= request.sentAt;
-      const needsRoom = transactions.length === KEPT_TRANSACTIONS || this.#budget.isUsedUp;
-      if (needsRoom) this.#retireOldest(transactions);
+      if (this.#budget.isUsedUp || this.#isFull(transactions, request, client)) this.#retireOldest(transactions);
     }
     if (!this.#budget.take()) return undefined;
 
@@ -236,6 +236,12 @@ export class Transactions extends PerClusterStore {
     this.#clients.ensure(client, () => new ClientTransactions()).add(transaction, state);
     this.#byProducerId.set(request.server, producerId, state);
     return transaction;
+  }
+
+  /** Another client's transactions at another server may turn out to be of another cluster. They get as much room again. */
+  #isFull(transactions: readonly Transaction[], { server }: RequestInfo, client: Client): boolean {
+    const own = transactions.filter((each) => each.client === client || this.brokers.isOneCluster(each.request.server, server));
+    return own.length >= KEPT_TRANSACTIONS || transactions.length >= 2 * KEPT_TRANSACTIONS;
   }
 
   #retireOldest(transactions: Transaction[]): void {
@@ -255,8 +261,29 @@ export class Transactions extends PerClusterStore {
     recordAcceptedBatches(writer, event);
   }
 
-  #ensureState(request: RequestInfo, transactionalId: string): TransactionalIdState {
-    return this.#ids.ensure(request.server, transactionalId, () => ({
+  #ensureState({ server }: RequestInfo, transactionalId: string): TransactionalIdState {
+    const state = this.#stateAt(server, transactionalId);
+    if (this.brokers.clusterIds.size > 1) this.#moveToOwnClusters(state, server);
+    return state;
+  }
+
+  /** Until their cluster ids are seen, two clusters share the state of an id. This leaves it to the cluster of `server`. */
+  #moveToOwnClusters(state: TransactionalIdState, server: Server): void {
+    const { transactionalId, transactions } = state;
+    for (let index = transactions.length - 1; index >= 0; index--) {
+      const transaction = transactions[index] as Transaction;
+      if (this.brokers.mayBeOneCluster(transaction.request.server, server)) continue;
+
+      const ownState = this.#stateAt(transaction.request.server, transactionalId);
+      if (ownState === state) continue;
+
+      transactions.splice(index, 1);
+      if (ownState.transactions.unshift(transaction) > KEPT_TRANSACTIONS) this.#retireOldest(ownState.transactions);
+    }
+  }
+
+  #stateAt(server: Server, transactionalId: string): TransactionalIdState {
+    return this.#ids.ensure(server, transactionalId, () => ({
       transactionalId,
       init: null,
       hasCoordinator: false,
