@@ -27,7 +27,7 @@ export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange)
   const removal = filledCommand(KAFKA_COMMANDS.deleteBrokerDefault, 'KEY', say.configKey(brokerKeyOf(change)));
   return joinSentences(
     message`if this was a mistake, override it at once, since deleted records cannot be restored (${override})`,
-    message`that sets the value on all brokers, so use a higher one if any broker must keep records for longer`,
+    message`that sets the value on all brokers, so choose another one if any broker must keep records for longer`,
     message`then correct the properties file of ${say.brokers(brokers)}, and ${ROLLING_RESTART}`,
     message`finally remove the override, since it hides the file's value (${removal})`,
   );

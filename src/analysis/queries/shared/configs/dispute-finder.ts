@@ -19,7 +19,7 @@ interface Derived {
   readonly disputes: readonly Dispute[];
 }
 
-/** A topic that overrides a disputed key has other disputes than the topics around it. Those stay known for this many such topics. */
+/** How many distinct results are cached. Most topics have the same one, but a topic that overrides a disputed key has its own. */
 const MAX_REMEMBERED = 8;
 
 /** Finds the disputes up to one moment. Several topics may get the same objects. */
