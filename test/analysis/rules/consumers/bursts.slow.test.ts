@@ -27,7 +27,7 @@ for (const [name, group, expected] of [
 
 test('a lag that may be a burst has a check that fits the kind of group, and the remedy', async (t) => {
   const [ofGroup] = await lagFindingsOf(SHORT_AND_SLOW, 'thumbnails');
-  t.regex(ofGroup?.advice ?? '', /^To find out, .* kafka-consumer-groups .* If the lag keeps growing, speed up /);
+  t.regex(ofGroup?.advice ?? '', /^To find out, .* \(kafka-consumer-groups .*\)\. If the lag keeps growing, speed up /);
 
   const [ofShareGroup] = await lagFindingsOf(recording('queue-bulk-load'), 'resizes-queue');
   t.regex(ofShareGroup?.advice ?? '', /^To find out, .* kafka-share-groups\. If the lag keeps growing, .* add members/);
