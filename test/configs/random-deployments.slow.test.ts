@@ -9,7 +9,7 @@ import { range } from './simulation/truth.ts';
 
 const SEEDS = range(1, 500);
 /** Seeds that once failed. Add each new one. */
-const FAILED_SEEDS = [42, 171, 522, 560, 679, 695, 975];
+const FAILED_SEEDS = [42, 93, 171, 522, 560, 679, 695, 975];
 
 /**
  * A topic inherits a default, and a captured write overrides it. The default changes before the topic inherits it again, so the value that
@@ -30,8 +30,8 @@ test('no command invents, denies or hides a config value on one or two clusters'
     trueChangeCount += trueChanges.length;
   }
 
-  // Saying less must not pass. A sample of the seeds may have fewer true changes than its share.
+  // Saying less must not pass: the captures of all seeds show 402 true changes. A sample of the seeds may have fewer true changes than its share.
   t.log(`${trueChangeCount} true changes in ${seeds.length} deployments`);
-  const minimum = seeds.length < SEEDS.length ? 0.7 * seeds.length : 393;
+  const minimum = seeds.length < SEEDS.length ? 0.7 * seeds.length : 402;
   t.true(trueChangeCount >= minimum || seedsFromEnvironment() !== null);
 });
