@@ -57,7 +57,7 @@ const LAYERS = {
   'configs/': [...RECORDS, ...NO_FIELDS, 'request/'],
   'dissection/': [...RECORDS, 'pipeline/', 'request/timings.ts'],
   'extract/': [...CONTRACT, 'pipeline/capture/', 'pipeline/net/'],
-  'filters/': [...DECODING, ...EXCHANGE, 'dissection/interfaces.ts', 'contract/exchange-timing.ts', 'configs/synonyms.ts'],
+  'filters/': [...DECODING, ...EXCHANGE, 'dissection/interfaces.ts', 'contract/exchange-timing.ts', 'configs/semantics/synonyms.ts'],
   'redact/': [...DECODING, ...EXCHANGE, PLATFORM, 'contract/value-kind.ts', 'wording/message.ts'],
   'output/': [...RECORDS, 'request/', 'configs/', 'wording/exchanges/', 'protocol/encode/', 'paste/pasted-frame.ts'],
   'analysis/model/': [...MODEL, ...NO_FIELDS],

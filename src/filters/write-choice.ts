@@ -1,5 +1,5 @@
 import { getOrCreate } from '../base/collections.ts';
-import { fallbackKeys } from '../configs/synonyms.ts';
+import { fallbackKeys } from '../configs/semantics/synonyms.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import { configEntries } from '../protocol/decode/configs.ts';
 import { affectedResources, type Resource, resourceKey } from '../protocol/decode/resources.ts';

@@ -1,9 +1,9 @@
 import test from 'ava';
-import type { Cause, ConfigWrite, LogRecord } from '../../src/configs/facts.ts';
-import { justAfter, type LevelChange, type LevelReport } from '../../src/configs/level.ts';
-import { LevelHistory } from '../../src/configs/level-history.ts';
-import { ConfigServers } from '../../src/configs/servers.ts';
-import { type ConfigEdit, type ConfigValue, stored, UNKNOWN, UNSET } from '../../src/configs/values.ts';
+import { justAfter, type LevelChange, type LevelReport } from '../../src/configs/levels/level.ts';
+import { LevelHistory } from '../../src/configs/levels/level-history.ts';
+import type { Cause, ConfigWrite, LogRecord } from '../../src/configs/messages/facts.ts';
+import { ConfigServers } from '../../src/configs/messages/servers.ts';
+import { type ConfigEdit, type ConfigValue, stored, UNKNOWN, UNSET } from '../../src/configs/semantics/values.ts';
 import type { PacketPosition } from '../../src/pipeline/capture/packet.ts';
 import { ALTER_CONFIGS, CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../src/protocol/schema/api-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../src/protocol/schema/enums.ts';

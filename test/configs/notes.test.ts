@@ -1,6 +1,6 @@
 import test from 'ava';
-import { caveatOf, reloadsFile } from '../../src/configs/caveats.ts';
-import { actionMessage, type Change, effectMessage, readBackMessage } from '../../src/configs/wording.ts';
+import { caveatOf, reloadsFile } from '../../src/configs/wording/caveats.ts';
+import { actionMessage, type Change, effectMessage, readBackMessage } from '../../src/configs/wording/changes.ts';
 import {
   BROKER,
   DEFAULT_CONFIG,

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { fallbackKeys } from '../../src/configs/synonyms.ts';
+import { fallbackKeys } from '../../src/configs/semantics/synonyms.ts';
 
 const TOPIC = 2;
 const BROKER = 4;

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { caveatOf } from '../../src/configs/caveats.ts';
+import { caveatOf } from '../../src/configs/wording/caveats.ts';
 import { configKey, configKeys } from '../../src/protocol/schema/config-keys.ts';
 import {
   BROKER,

@@ -1,5 +1,5 @@
 import type { ExecutionContext } from 'ava';
-import { fallbackKeys } from '../../src/configs/synonyms.ts';
+import { fallbackKeys } from '../../src/configs/semantics/synonyms.ts';
 import type { Bodies } from '../../src/protocol/decode/views.ts';
 import { DESCRIBE_CONFIGS } from '../../src/protocol/schema/api-keys.ts';
 import { configKey, configKeys, type KeyRevision } from '../../src/protocol/schema/config-keys.ts';

@@ -9,7 +9,7 @@
 //   It drops what has ended first. With a small heap, the limits are lower (memory/heap-budget.ts).
 // - producers/transactions/ tracks the latest transactions of each transactional id. When the user gives a filter, the matching traffic is
 //   counted separately, but transactions are still looked up in this unfiltered store. So a filter can't hide an abort.
-// - configs/completeness.ts decides whether a key that is missing from a DescribeConfigs result means anything.
+// - configs/messages/completeness.ts decides whether a key that is missing from a DescribeConfigs result means anything.
 //
 // A Server is an address, a port and a TLS server name. A Client is a client id on a host; that host is the source in the PROXY header, if
 // there is one.

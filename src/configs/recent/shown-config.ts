@@ -1,5 +1,5 @@
 import type { ConfigOrigin, ReportedConfig } from '../../protocol/schema/config-verdicts.ts';
-import type { MaskedValue } from '../synonyms.ts';
+import type { MaskedValue } from '../semantics/synonyms.ts';
 
 /** The value of a config, or of one of its synonyms. A secret is replaced by its length. */
 export interface ShownValue extends ReportedConfig {

@@ -1,7 +1,7 @@
 import { getOrCreate } from '../../base/collections.ts';
 import { crc32c } from '../../base/wire/crc32c.ts';
+import { REQUEST_TIMED_OUT } from '../../configs/messages/writes.ts';
 import type { ShownEdit } from '../../configs/recent/shown-config.ts';
-import { REQUEST_TIMED_OUT } from '../../configs/writes.ts';
 import { withoutMalformed } from '../../contract/exchange-status.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { configEntries } from '../../protocol/decode/configs.ts';

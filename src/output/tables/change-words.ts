@@ -2,8 +2,8 @@
 
 import { configValueText, describedValueText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
-import { isStaticChange, ownSource } from '../../configs/values.ts';
-import { conflictMessage, editMessage, effectMessage, MAY_STILL_APPLY, readBackMessage } from '../../configs/wording.ts';
+import { isStaticChange, ownSource } from '../../configs/semantics/values.ts';
+import { conflictMessage, editMessage, effectMessage, MAY_STILL_APPLY, readBackMessage } from '../../configs/wording/changes.ts';
 import type { CauseMembers, HistoryRow, HistoryValue, PacketRef } from '../../contract/rows.ts';
 import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
 import { NO_OVERRIDE, sourceText } from '../../wording/config-source.ts';

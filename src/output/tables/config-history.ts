@@ -1,6 +1,6 @@
 import { groupBy, groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
-import { loggersText } from '../../configs/loggers.ts';
-import type { Change } from '../../configs/wording.ts';
+import { loggersText } from '../../configs/levels/loggers.ts';
+import type { Change } from '../../configs/wording/changes.ts';
 import type { HistoryRow, PacketRef, ResourceMembers } from '../../contract/rows.ts';
 import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
@@ -103,7 +103,7 @@ export function withEvents(changes: readonly HistoryRow[], events: readonly Topi
   return all.concat(ofRequests.slice(taken).map((rest) => ({ events: rest })));
 }
 
-/** A row in the form that configs/wording.ts puts into words. */
+/** A row in the form that configs/wording/changes.ts puts into words. */
 export function changeOf(row: HistoryRow): Change {
   const { resourceType: type, resourceName: name, key, from, to, effect, evidence, isSensitive: isSecret } = row;
   const [cause] = row.by;

@@ -2,8 +2,8 @@
 
 import { getOrCreate, groupBy, groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
 import { hostOf } from '../../base/text/endpoint.ts';
-import { isStaticChange } from '../../configs/values.ts';
-import { isReload } from '../../configs/wording.ts';
+import { isStaticChange } from '../../configs/semantics/values.ts';
+import { isReload } from '../../configs/wording/changes.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { AlterationRow, HistoryRow, PacketRef } from '../../contract/rows.ts';
 import type { TopicEventRow } from '../../contract/topic-event-row.ts';

@@ -4,9 +4,9 @@ import { groupByFields, type NonEmpty, unique } from '../../base/collections.ts'
 import { configText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { pluralize } from '../../base/text/quantities.ts';
-import { inheritorsMessage } from '../../configs/inheritors.ts';
-import { loggersText } from '../../configs/loggers.ts';
-import { effectMessage, readBackMessage } from '../../configs/wording.ts';
+import { loggersText } from '../../configs/levels/loggers.ts';
+import { effectMessage, readBackMessage } from '../../configs/wording/changes.ts';
+import { inheritorsMessage } from '../../configs/wording/inheritors.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { AlterationRow, HistoryRow } from '../../contract/rows.ts';
 import type { TopicEventRow } from '../../contract/topic-event-row.ts';

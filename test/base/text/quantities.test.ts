@@ -1,7 +1,7 @@
 import test from 'ava';
 import { configText } from '../../../src/base/text/config-values.ts';
 import { bytesText, durationText, millisText, pluralize, pluralizeRaw } from '../../../src/base/text/quantities.ts';
-import { settingMessage } from '../../../src/configs/wording.ts';
+import { settingMessage } from '../../../src/configs/wording/changes.ts';
 import { wrapText } from '../../../src/output/wrap.ts';
 import { messageText } from '../../../src/wording/message.ts';
 

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import { isAccepted, isCreation } from '../../../configs/writes.ts';
+import { isAccepted, isCreation } from '../../../configs/messages/writes.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Access } from '../../../protocol/schema/acls.ts';
 import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';

@@ -1,5 +1,5 @@
-import { type ConfigChange, MAX_LAG_MILLIS, mayHaveEffect } from '../../../configs/facts.ts';
-import { isStaticChange } from '../../../configs/values.ts';
+import { type ConfigChange, MAX_LAG_MILLIS, mayHaveEffect } from '../../../configs/messages/facts.ts';
+import { isStaticChange } from '../../../configs/semantics/values.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { type Model, memoized } from '../../model/model.ts';
 

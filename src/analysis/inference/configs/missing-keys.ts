@@ -1,4 +1,4 @@
-import { type ConfigChange, MAX_SEARCHED_ITEMS, mayHaveEffect, type ResourceDescription } from '../../../configs/facts.ts';
+import { type ConfigChange, MAX_SEARCHED_ITEMS, mayHaveEffect, type ResourceDescription } from '../../../configs/messages/facts.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed } from '../../../request/instants.ts';

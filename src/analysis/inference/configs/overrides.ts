@@ -1,6 +1,6 @@
 import { isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/facts.ts';
-import { isClusterDefault } from '../../../configs/values.ts';
+import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import { isClusterDefault } from '../../../configs/semantics/values.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';

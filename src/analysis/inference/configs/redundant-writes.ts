@@ -1,6 +1,6 @@
 import { groupBy, groupByFields } from '../../../base/collections.ts';
-import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
-import { isAccepted, isCreation, replacesAll } from '../../../configs/writes.ts';
+import type { ConfigChange, ConfigWrite } from '../../../configs/messages/facts.ts';
+import { isAccepted, isCreation, replacesAll } from '../../../configs/messages/writes.ts';
 import { isBefore } from '../../../request/instants.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { type Changes, senderKeyOf } from './batches.ts';

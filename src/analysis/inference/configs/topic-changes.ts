@@ -1,5 +1,5 @@
-import { type ConfigChange, MAX_SEARCHED_ITEMS } from '../../../configs/facts.ts';
-import { countUntil, isAccepted, isCreation } from '../../../configs/writes.ts';
+import { type ConfigChange, MAX_SEARCHED_ITEMS } from '../../../configs/messages/facts.ts';
+import { countUntil, isAccepted, isCreation } from '../../../configs/messages/writes.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed, isBefore } from '../../../request/instants.ts';

@@ -1,5 +1,5 @@
-import { caveatOf } from '../../../configs/caveats.ts';
-import type { ConfigChange } from '../../../configs/facts.ts';
+import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import { caveatOf } from '../../../configs/wording/caveats.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { apiKeysOf, PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { CLIENT_METRICS } from '../../../protocol/schema/enums.ts';

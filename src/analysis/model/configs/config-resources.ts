@@ -1,4 +1,4 @@
-import type { ConfigResource } from '../../../configs/facts.ts';
+import type { ConfigResource } from '../../../configs/messages/facts.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { type ConfigMemory, EMPTY_LIST, type Pool } from './config-memory.ts';
 import { BYTES } from './config-sizes.ts';

@@ -1,4 +1,4 @@
-import type { ConfigWrite } from '../../../configs/facts.ts';
+import type { ConfigWrite } from '../../../configs/messages/facts.ts';
 import { senderTextLength } from '../clients/clients.ts';
 import { textLength } from '../memory/bounded.ts';
 

@@ -1,7 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
-import { ConfigSets } from '../../../configs/config-set.ts';
-import type { ConfigChange, ConfigResource, ConfigWrite } from '../../../configs/facts.ts';
 import { ConfigHistory, type DatedValue } from '../../../configs/history.ts';
+import { ConfigSets } from '../../../configs/messages/config-set.ts';
+import type { ConfigChange, ConfigResource, ConfigWrite } from '../../../configs/messages/facts.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { CREATE_TOPICS } from '../../../protocol/schema/api-keys.ts';

@@ -1,4 +1,4 @@
-import type { ResourceDescription } from '../../../configs/facts.ts';
+import type { ResourceDescription } from '../../../configs/messages/facts.ts';
 
 /** What one DescribeConfigs result says about a resource. `absentKeys` were requested by name, but not returned. */
 export type DescribeResult = Pick<ResourceDescription, 'configs' | 'isComplete' | 'absentKeys'>;

@@ -1,4 +1,4 @@
-import { type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from '../../../configs/facts.ts';
+import { type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from '../../../configs/messages/facts.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { isAfter, isBefore } from '../../../request/instants.ts';

@@ -1,4 +1,4 @@
-import type { LogRecord, LogRun, MetadataLog } from '../../../configs/facts.ts';
+import type { LogRecord, LogRun, MetadataLog } from '../../../configs/messages/facts.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';

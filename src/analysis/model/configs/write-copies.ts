@@ -1,7 +1,7 @@
 // A capture may have a config write more than once: a broker forwards it to the controller in an Envelope (KIP-590), and a connection may
 // be captured at both ends. This file recognises these copies.
 
-import { type ConfigWrite, MAX_LAG_MILLIS } from '../../../configs/facts.ts';
+import { type ConfigWrite, MAX_LAG_MILLIS } from '../../../configs/messages/facts.ts';
 import { elapsed, isAfter, isBefore } from '../../../request/instants.ts';
 import type { Brokers } from '../brokers/brokers.ts';
 

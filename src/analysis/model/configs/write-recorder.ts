@@ -1,4 +1,4 @@
-import { type ConfigWrite, MAX_SEARCHED_ITEMS } from '../../../configs/facts.ts';
+import { type ConfigWrite, MAX_SEARCHED_ITEMS } from '../../../configs/messages/facts.ts';
 import { DELETE_TOPICS } from '../../../protocol/schema/api-keys.ts';
 import type { Brokers } from '../brokers/brokers.ts';
 import { appended, CHANGE_POOL, type ConfigMemory } from './config-memory.ts';

@@ -2,10 +2,10 @@
 // value that was just written confirms the write all the same, so it is stored with the source that Apache Kafka would give it.
 
 import { getOrCreate } from '../../../base/collections.ts';
-import type { ConfigEntry, ConfigSet, ConfigSets } from '../../../configs/config-set.ts';
-import { type ConfigResource, type ConfigWrite, MAX_LAG_MILLIS, MAX_SEARCHED_ITEMS } from '../../../configs/facts.ts';
-import { ownSource } from '../../../configs/values.ts';
-import { isAccepted, replacesAll } from '../../../configs/writes.ts';
+import type { ConfigEntry, ConfigSet, ConfigSets } from '../../../configs/messages/config-set.ts';
+import { type ConfigResource, type ConfigWrite, MAX_LAG_MILLIS, MAX_SEARCHED_ITEMS } from '../../../configs/messages/facts.ts';
+import { isAccepted, replacesAll } from '../../../configs/messages/writes.ts';
+import { ownSource } from '../../../configs/semantics/values.ts';
 import { isSameValue, originOf } from '../../../protocol/schema/config-verdicts.ts';
 import { elapsed, isBefore } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import type { Configured } from '../../../configs/last-values.ts';
+import type { Configured } from '../../../configs/conclusions/last-values.ts';
 import { codeName, resourceTypes } from '../../../protocol/schema/enums.ts';
 import { capturePointText } from '../../../wording/capture-point.ts';
 import { clientsAndBrokersText, countClients } from '../../../wording/client-count.ts';

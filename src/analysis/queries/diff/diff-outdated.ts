@@ -1,7 +1,7 @@
-import type { ConfigEntry } from '../../../configs/config-set.ts';
-import { type ConfigChange, type ConfigResource, mayHaveEffect, type ResourceDescription } from '../../../configs/facts.ts';
-import type { LastConfig } from '../../../configs/last-values.ts';
-import { isStaticChange } from '../../../configs/values.ts';
+import type { LastConfig } from '../../../configs/conclusions/last-values.ts';
+import type { ConfigEntry } from '../../../configs/messages/config-set.ts';
+import { type ConfigChange, type ConfigResource, mayHaveEffect, type ResourceDescription } from '../../../configs/messages/facts.ts';
+import { isStaticChange } from '../../../configs/semantics/values.ts';
 import { hasChanged } from '../../../protocol/schema/config-verdicts.ts';
 import { isBefore } from '../../../request/instants.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';

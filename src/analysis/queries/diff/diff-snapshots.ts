@@ -1,11 +1,11 @@
 import { getOrCreate } from '../../../base/collections.ts';
-import type { ConfigEntry } from '../../../configs/config-set.ts';
-import type { Dispute } from '../../../configs/disputes.ts';
-import type { ConfigResource, ResourceDescription } from '../../../configs/facts.ts';
-import { justAfter } from '../../../configs/level.ts';
-import { hasValue } from '../../../configs/server-runs.ts';
-import { ownSource } from '../../../configs/values.ts';
-import { allDescriptions } from '../../../configs/writes.ts';
+import type { Dispute } from '../../../configs/conclusions/disputes.ts';
+import { justAfter } from '../../../configs/levels/level.ts';
+import type { ConfigEntry } from '../../../configs/messages/config-set.ts';
+import type { ConfigResource, ResourceDescription } from '../../../configs/messages/facts.ts';
+import { hasValue } from '../../../configs/messages/server-runs.ts';
+import { allDescriptions } from '../../../configs/messages/writes.ts';
+import { ownSource } from '../../../configs/semantics/values.ts';
 import { nanosSince } from '../../../filters/moment.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';

@@ -1,8 +1,8 @@
 import { getOrCreate, groupByFields } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/facts.ts';
-import { inheritorsMessage } from '../../../configs/inheritors.ts';
-import type { ConfigEdit } from '../../../configs/values.ts';
-import { actionMessage, isIgnored, valuesMessage } from '../../../configs/wording.ts';
+import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigEdit } from '../../../configs/semantics/values.ts';
+import { actionMessage, isIgnored, valuesMessage } from '../../../configs/wording/changes.ts';
+import { inheritorsMessage } from '../../../configs/wording/inheritors.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';

@@ -1,10 +1,10 @@
 // A config's lane in the report's timeline has a band, which is a coloured period, for each value that the config had.
 
 import { configQuantity } from '../../../base/text/config-values.ts';
-import type { ConfigChange } from '../../../configs/facts.ts';
-import type { ConfigValue } from '../../../configs/values.ts';
-import { valueMessage } from '../../../configs/wording.ts';
-import { isAccepted, isCreation } from '../../../configs/writes.ts';
+import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import { isAccepted, isCreation } from '../../../configs/messages/writes.ts';
+import type { ConfigValue } from '../../../configs/semantics/values.ts';
+import { valueMessage } from '../../../configs/wording/changes.ts';
 import { isDefaultConfig, isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { DEFAULT_CONFIG } from '../../../protocol/schema/enums.ts';
 import { isBefore } from '../../../request/instants.ts';

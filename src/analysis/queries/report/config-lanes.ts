@@ -1,5 +1,5 @@
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
-import { type ConfigChange, mayHaveEffect } from '../../../configs/facts.ts';
+import { type ConfigChange, mayHaveEffect } from '../../../configs/messages/facts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal } from '../../../wording/message.ts';
 import type { Lane } from '../../../wording/report.ts';

@@ -1,10 +1,10 @@
 import { groupBy, groupByFields } from '../../../base/collections.ts';
-import type { ConfigChange, ConfigResource, ResourceDescription } from '../../../configs/facts.ts';
-import type { IsBeforeMoment } from '../../../configs/level.ts';
-import type { Synonym } from '../../../configs/synonyms.ts';
-import { fallbackKeys } from '../../../configs/synonyms.ts';
-import { isClusterDefault, ownSource } from '../../../configs/values.ts';
-import { allDescriptions } from '../../../configs/writes.ts';
+import type { IsBeforeMoment } from '../../../configs/levels/level.ts';
+import type { ConfigChange, ConfigResource, ResourceDescription } from '../../../configs/messages/facts.ts';
+import { allDescriptions } from '../../../configs/messages/writes.ts';
+import type { Synonym } from '../../../configs/semantics/synonyms.ts';
+import { fallbackKeys } from '../../../configs/semantics/synonyms.ts';
+import { isClusterDefault, ownSource } from '../../../configs/semantics/values.ts';
 import type { SynonymRow } from '../../../contract/synonym-row.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { isDefaultConfig } from '../../../protocol/schema/config-verdicts.ts';

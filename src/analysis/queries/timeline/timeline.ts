@@ -1,5 +1,5 @@
-import type { ConfigChange } from '../../../configs/facts.ts';
-import { timeOf, topicEventsOf } from '../../../configs/updates.ts';
+import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import { timeOf, topicEventsOf } from '../../../configs/messages/updates.ts';
 import type { HistoryRow, TimelineRow } from '../../../contract/rows.ts';
 import { isoTime } from '../../../contract/time.ts';
 import type { TopicEventRow } from '../../../contract/topic-event-row.ts';

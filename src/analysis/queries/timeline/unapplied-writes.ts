@@ -1,4 +1,4 @@
-import { isCreation, mayBeApplied, replacesAll } from '../../../configs/writes.ts';
+import { isCreation, mayBeApplied, replacesAll } from '../../../configs/messages/writes.ts';
 import type { AlterationRow } from '../../../contract/rows.ts';
 import { TOPIC_ALREADY_EXISTS } from '../../../protocol/schema/effective-error.ts';
 import type { Model } from '../../model/model.ts';

@@ -1,4 +1,5 @@
 import { getOrCreate, type NonEmpty } from '../../../base/collections.ts';
+import type { ConfigHistory } from '../../../configs/history.ts';
 import {
   type Cause,
   type ConfigChange,
@@ -6,11 +7,10 @@ import {
   type LogRecord,
   mayHaveEffect,
   type ResourceDescription,
-} from '../../../configs/facts.ts';
-import type { ConfigHistory } from '../../../configs/history.ts';
-import { entriesWithSource, type Observation, type ResponseRun, runsOf } from '../../../configs/series.ts';
-import { isClusterDefault, reported, stored } from '../../../configs/values.ts';
-import { isAccepted } from '../../../configs/writes.ts';
+} from '../../../configs/messages/facts.ts';
+import { entriesWithSource, type Observation, type ResponseRun, runsOf } from '../../../configs/messages/runs.ts';
+import { isAccepted } from '../../../configs/messages/writes.ts';
+import { isClusterDefault, reported, stored } from '../../../configs/semantics/values.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../../../protocol/schema/enums.ts';
 import { UNKNOWN_SOURCE } from '../../../protocol/schema/special-values.ts';

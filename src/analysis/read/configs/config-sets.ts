@@ -1,7 +1,7 @@
 import { getOrCreate } from '../../../base/collections.ts';
-import type { ConfigEntry, ConfigSet, ConfigSets } from '../../../configs/config-set.ts';
-import { maskedValue, type Synonym } from '../../../configs/synonyms.ts';
-import { ownSource } from '../../../configs/values.ts';
+import type { ConfigEntry, ConfigSet, ConfigSets } from '../../../configs/messages/config-set.ts';
+import { maskedValue, type Synonym } from '../../../configs/semantics/synonyms.ts';
+import { ownSource } from '../../../configs/semantics/values.ts';
 import { MAX_MEMO_BYTES } from '../../../limits.ts';
 import { type Decoded, Word } from '../../../protocol/decode/decoded.ts';
 import { withDeferredConfigs } from '../../../protocol/decode/deferred-configs.ts';

@@ -1,4 +1,4 @@
-import type { TopicLayout } from '../../../configs/facts.ts';
+import type { TopicLayout } from '../../../configs/messages/facts.ts';
 import type { Bodies, PartialBody } from '../../../protocol/decode/views.ts';
 
 /** A number of partitions or replicas that leaves the choice to the broker (KIP-464), or to the assignments. */

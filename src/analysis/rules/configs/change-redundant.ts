@@ -1,4 +1,4 @@
-import { isReload, readBackMessage } from '../../../configs/wording.ts';
+import { isReload, readBackMessage } from '../../../configs/wording/changes.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import type { Changes } from '../../inference/configs/batches.ts';

@@ -1,6 +1,6 @@
 import { groupByFields, maxOf, type NonEmpty, unique } from '../../../base/collections.ts';
-import { agree } from '../../../configs/values.ts';
-import { valuesMessage } from '../../../configs/wording.ts';
+import { agree } from '../../../configs/semantics/values.ts';
+import { valuesMessage } from '../../../configs/wording/changes.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { recurrences } from '../../findings/repetitions.ts';

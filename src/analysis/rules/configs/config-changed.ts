@@ -2,7 +2,7 @@
 // made to the same keys of one or more resources. A "blind delete" deletes a key that may never have been set.
 
 import { groupByFields } from '../../../base/collections.ts';
-import { effectMessage, fallbackMessage, isReload, isShortValue, readBackMessage, valueMessage } from '../../../configs/wording.ts';
+import { effectMessage, fallbackMessage, isReload, isShortValue, readBackMessage, valueMessage } from '../../../configs/wording/changes.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers/brokers.ts';

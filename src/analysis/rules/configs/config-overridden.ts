@@ -1,7 +1,7 @@
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/facts.ts';
-import { isClusterDefault } from '../../../configs/values.ts';
-import { valueMessage } from '../../../configs/wording.ts';
+import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import { isClusterDefault } from '../../../configs/semantics/values.ts';
+import { valueMessage } from '../../../configs/wording/changes.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';

@@ -1,6 +1,6 @@
 import { groupByFields } from '../../../base/collections.ts';
-import type { ConfigWrite } from '../../../configs/facts.ts';
-import { isAccepted } from '../../../configs/writes.ts';
+import type { ConfigWrite } from '../../../configs/messages/facts.ts';
+import { isAccepted } from '../../../configs/messages/writes.ts';
 import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { evidenceOfRequests } from '../../findings/evidence.ts';

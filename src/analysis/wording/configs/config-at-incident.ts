@@ -1,7 +1,7 @@
-import { type ConfigChange, MAX_LAG_MILLIS } from '../../../configs/facts.ts';
-import type { ConfigValue } from '../../../configs/values.ts';
-import { conflictMessage, valueMessage } from '../../../configs/wording.ts';
-import { allDescriptions } from '../../../configs/writes.ts';
+import { type ConfigChange, MAX_LAG_MILLIS } from '../../../configs/messages/facts.ts';
+import { allDescriptions } from '../../../configs/messages/writes.ts';
+import type { ConfigValue } from '../../../configs/semantics/values.ts';
+import { conflictMessage, valueMessage } from '../../../configs/wording/changes.ts';
 import type { Instant } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';

@@ -1,7 +1,7 @@
 import { groupBy, unique } from '../../../base/collections.ts';
-import type { ConfigChange, ConfigWrite } from '../../../configs/facts.ts';
-import { actionMessage, conflictMessage, isReload, valueMessage } from '../../../configs/wording.ts';
-import { isAccepted } from '../../../configs/writes.ts';
+import type { ConfigChange, ConfigWrite } from '../../../configs/messages/facts.ts';
+import { isAccepted } from '../../../configs/messages/writes.ts';
+import { actionMessage, conflictMessage, isReload, valueMessage } from '../../../configs/wording/changes.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
@@ -12,7 +12,7 @@ import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { configsMessage, defaultMessage, keysMessage, resourcesMessage, type WithResource } from './config-names.ts';
 
-// The sentences of findings about config changes. The words for a single change are in configs/wording.ts.
+// The sentences of findings about config changes. The words for a single change are in configs/wording/changes.ts.
 
 /** The subject of a sentence about a change. It ends in "may have" if no response confirms the request. */
 export function authorMessage({ madeBy }: ConfigChange): Message {

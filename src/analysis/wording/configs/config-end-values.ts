@@ -1,6 +1,6 @@
 import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
-import { isClusterDefault } from '../../../configs/values.ts';
-import { fallbackMessage, valueMessage } from '../../../configs/wording.ts';
+import { isClusterDefault } from '../../../configs/semantics/values.ts';
+import { fallbackMessage, valueMessage } from '../../../configs/wording/changes.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { dottedKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';

@@ -1,6 +1,6 @@
 import { isNonEmpty, unique } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/facts.ts';
-import { valueMessage } from '../../../configs/wording.ts';
+import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import { valueMessage } from '../../../configs/wording/changes.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';

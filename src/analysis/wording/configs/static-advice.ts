@@ -1,6 +1,6 @@
-import type { ConfigChange } from '../../../configs/facts.ts';
-import { inMillis } from '../../../configs/synonyms.ts';
-import { isShortValue, valueMessage } from '../../../configs/wording.ts';
+import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import { inMillis } from '../../../configs/semantics/synonyms.ts';
+import { isShortValue, valueMessage } from '../../../configs/wording/changes.ts';
 import { canonical } from '../../../protocol/schema/config-verdicts.ts';
 import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import { filledCommand } from '../../../wording/filled-commands.ts';

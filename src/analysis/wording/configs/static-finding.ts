@@ -1,6 +1,6 @@
-import type { ConfigChange } from '../../../configs/facts.ts';
-import { isOneBroker } from '../../../configs/values.ts';
-import { valuesMessage } from '../../../configs/wording.ts';
+import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import { isOneBroker } from '../../../configs/semantics/values.ts';
+import { valuesMessage } from '../../../configs/wording/changes.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { entitiesOfConfigs } from '../../entities/resources.ts';
 import type { Finding } from '../../findings/rule.ts';

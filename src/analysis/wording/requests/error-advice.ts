@@ -1,4 +1,4 @@
-import { fallbackKeys } from '../../../configs/synonyms.ts';
+import { fallbackKeys } from '../../../configs/semantics/synonyms.ts';
 import { topicDataDeletionApis } from '../../../protocol/schema/api-keys.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';

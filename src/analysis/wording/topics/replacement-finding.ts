@@ -1,6 +1,6 @@
 import { groupBy } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/facts.ts';
-import { valuesMessage } from '../../../configs/wording.ts';
+import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import { valuesMessage } from '../../../configs/wording/changes.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { compareTimes, elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';

@@ -1,7 +1,7 @@
 // A "run" is a period in which one broker kept reporting one value for a config key, from its first such response to its last.
 // A "static" value comes from a broker's properties file or from Kafka's default.
 
-import type { ResponseRun } from '../../../../configs/series.ts';
+import type { ResponseRun } from '../../../../configs/messages/runs.ts';
 import { elapsed, isAfter, isBefore } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
 import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';

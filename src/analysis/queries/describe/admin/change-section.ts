@@ -1,7 +1,7 @@
 // The section "Changes" of a page of `describe`. The subjects of a page are the clients, brokers, topics or groups that it is about.
 // `indexedLookup(itemsOf, keysOf)` returns a function that finds the items by any of their keys.
 
-import { timeOf, topicEventsOf } from '../../../../configs/updates.ts';
+import { timeOf, topicEventsOf } from '../../../../configs/messages/updates.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, message } from '../../../../wording/message.ts';

@@ -1,7 +1,7 @@
 // A broker's page of `describe`. A usage (`ApiUsage`) holds the counts of the requests of one API that one client sent to one server.
 
 import { groupBy, sumOf } from '../../../../base/collections.ts';
-import type { Configured } from '../../../../configs/last-values.ts';
+import type { Configured } from '../../../../configs/conclusions/last-values.ts';
 import { BROKER, BROKER_LOGGER } from '../../../../protocol/schema/enums.ts';
 import { ALL_BROKERS } from '../../../../protocol/schema/special-values.ts';
 import type { Client } from '../../../../request/request-info.ts';

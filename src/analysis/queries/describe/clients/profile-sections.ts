@@ -1,5 +1,5 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../../../base/collections.ts';
-import type { ResourceDescription } from '../../../../configs/facts.ts';
+import type { ResourceDescription } from '../../../../configs/messages/facts.ts';
 import type { ProfileRow } from '../../../../contract/profile-row.ts';
 import { ANONYMOUS } from '../../../../pipeline/kafka/exchange.ts';
 import { DESCRIBE_CONFIGS } from '../../../../protocol/schema/api-keys.ts';

@@ -1,6 +1,6 @@
 // The config resources that the command line of `describe` asks for.
 
-import type { Configured } from '../../../../configs/last-values.ts';
+import type { Configured } from '../../../../configs/conclusions/last-values.ts';
 import { BROKER, BROKER_LOGGER } from '../../../../protocol/schema/enums.ts';
 import type { SubjectChoice } from '../../../scope/subject-choice.ts';
 import { configuredResources } from '../../shared/configs/last-values.ts';

@@ -3,9 +3,9 @@
 
 import { groupBy, groupByFields, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { visibleText } from '../../../../base/text/config-values.ts';
-import type { ConfigChange, ConfigWrite } from '../../../../configs/facts.ts';
-import { actionMessage, effectMessage, readBackMessage, settingMessage, valuesMessage } from '../../../../configs/wording.ts';
-import { isAccepted, isCreation } from '../../../../configs/writes.ts';
+import type { ConfigChange, ConfigWrite } from '../../../../configs/messages/facts.ts';
+import { isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
+import { actionMessage, effectMessage, readBackMessage, settingMessage, valuesMessage } from '../../../../configs/wording/changes.ts';
 import { BROKER_LOGGER } from '../../../../protocol/schema/enums.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';

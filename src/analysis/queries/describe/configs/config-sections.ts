@@ -2,7 +2,7 @@
 // says why a value may have no effect.
 
 import { visibleText } from '../../../../base/text/config-values.ts';
-import type { Configured } from '../../../../configs/last-values.ts';
+import type { Configured } from '../../../../configs/conclusions/last-values.ts';
 import type { Resource } from '../../../../protocol/decode/resources.ts';
 import { BROKER, STATIC_BROKER_CONFIG, TOPIC } from '../../../../protocol/schema/enums.ts';
 import { spanOf } from '../../../../request/instants.ts';

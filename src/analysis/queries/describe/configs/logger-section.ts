@@ -1,6 +1,6 @@
 import { groupBy } from '../../../../base/collections.ts';
 import { visibleText } from '../../../../base/text/config-values.ts';
-import type { Configured } from '../../../../configs/last-values.ts';
+import type { Configured } from '../../../../configs/conclusions/last-values.ts';
 import { parentLoggers } from '../../../../protocol/schema/config-verdicts.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';

@@ -2,10 +2,10 @@
 
 import type { NonEmpty } from '../../../../base/collections.ts';
 import { visibleText } from '../../../../base/text/config-values.ts';
-import type { ResourceDescription } from '../../../../configs/facts.ts';
-import type { Configured } from '../../../../configs/last-values.ts';
-import { ownSource } from '../../../../configs/values.ts';
-import { allDescriptions } from '../../../../configs/writes.ts';
+import type { Configured } from '../../../../configs/conclusions/last-values.ts';
+import type { ResourceDescription } from '../../../../configs/messages/facts.ts';
+import { allDescriptions } from '../../../../configs/messages/writes.ts';
+import { ownSource } from '../../../../configs/semantics/values.ts';
 import { BROKER, BROKER_LOGGER } from '../../../../protocol/schema/enums.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';

@@ -1,7 +1,7 @@
 // Selects the config changes and writes for a page in two steps: an index finds the candidates, and each of those is then tested.
 
-import type { ConfigChange, ConfigWrite } from '../../../../configs/facts.ts';
-import { isAccepted, isCreation } from '../../../../configs/writes.ts';
+import type { ConfigChange, ConfigWrite } from '../../../../configs/messages/facts.ts';
+import { isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
 import type { Resource } from '../../../../protocol/decode/resources.ts';
 import { configKey, topicKeyOf } from '../../../../protocol/schema/config-keys.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../../protocol/schema/enums.ts';

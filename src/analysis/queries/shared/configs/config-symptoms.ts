@@ -1,6 +1,6 @@
 import { groupBy } from '../../../../base/collections.ts';
-import type { Configured } from '../../../../configs/last-values.ts';
-import { valueMessage } from '../../../../configs/wording.ts';
+import type { Configured } from '../../../../configs/conclusions/last-values.ts';
+import { valueMessage } from '../../../../configs/wording/changes.ts';
 import { misplacedText } from '../../../../protocol/schema/config-keys.ts';
 import { listItems } from '../../../../protocol/schema/config-verdicts.ts';
 import { decidingConfigs } from '../../../../protocol/schema/deciding-configs.ts';

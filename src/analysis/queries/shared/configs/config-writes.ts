@@ -1,6 +1,6 @@
 import { groupBy } from '../../../../base/collections.ts';
-import { type ConfigWrite, MAX_SEARCHED_ITEMS } from '../../../../configs/facts.ts';
-import { countUntil, isAccepted, isCreation } from '../../../../configs/writes.ts';
+import { type ConfigWrite, MAX_SEARCHED_ITEMS } from '../../../../configs/messages/facts.ts';
+import { countUntil, isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
 import type { AlterationRow, CreatedRow } from '../../../../contract/rows.ts';
 import { isoTime } from '../../../../contract/time.ts';
 import { apiNameOf, codeName } from '../../../../protocol/schema/enums.ts';

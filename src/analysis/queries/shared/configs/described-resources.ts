@@ -1,4 +1,4 @@
-import type { Configured } from '../../../../configs/last-values.ts';
+import type { Configured } from '../../../../configs/conclusions/last-values.ts';
 import { BROKER_LOGGER } from '../../../../protocol/schema/enums.ts';
 import type { ScopeFacts } from '../scope-facts.ts';
 import { configuredResources } from './last-values.ts';

@@ -1,13 +1,13 @@
-// A broker's default applies to all topics, so brokers that differ on it have the same dispute about each of them (configs/disputes.ts).
+// A broker's default applies to all topics, so brokers that differ on it have the same dispute about each of them (configs/conclusions/disputes.ts).
 // This file derives it once for the topics that were described together.
 
 import { getOrCreate } from '../../../../base/collections.ts';
-import type { Dispute } from '../../../../configs/disputes.ts';
-import type { ConfigResource, ResourceDescription } from '../../../../configs/facts.ts';
+import type { Dispute } from '../../../../configs/conclusions/disputes.ts';
+import type { Configured } from '../../../../configs/conclusions/last-values.ts';
 import type { ConfigHistory } from '../../../../configs/history.ts';
-import type { Configured } from '../../../../configs/last-values.ts';
-import type { IsBeforeMoment } from '../../../../configs/level.ts';
-import { varyingKeys } from '../../../../configs/series.ts';
+import type { IsBeforeMoment } from '../../../../configs/levels/level.ts';
+import type { ConfigResource, ResourceDescription } from '../../../../configs/messages/facts.ts';
+import { varyingKeys } from '../../../../configs/messages/runs.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { memoized } from '../../../model/model.ts';
 import type { Scope } from '../../../scope/scope.ts';

@@ -1,6 +1,6 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
-import type { Configured } from '../../../../configs/last-values.ts';
-import { isClusterDefault } from '../../../../configs/values.ts';
+import type { Configured } from '../../../../configs/conclusions/last-values.ts';
+import { isClusterDefault } from '../../../../configs/semantics/values.ts';
 import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { plainName } from '../../../../wording/resources.ts';

@@ -1,6 +1,6 @@
 import { pluralize } from '../../../../base/text/quantities.ts';
-import type { ConfigResource } from '../../../../configs/facts.ts';
-import { allDescriptions } from '../../../../configs/writes.ts';
+import type { ConfigResource } from '../../../../configs/messages/facts.ts';
+import { allDescriptions } from '../../../../configs/messages/writes.ts';
 import type { UnseenRow } from '../../../../contract/rows.ts';
 import { hidesTraffic, totalOf, type Unread, undecryptedConnections } from '../../../../contract/unread.ts';
 import { unreadTexts } from '../../../../wording/unread.ts';

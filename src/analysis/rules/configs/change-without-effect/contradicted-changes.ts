@@ -1,6 +1,6 @@
-import type { ConfigChange } from '../../../../configs/facts.ts';
-import { isOneBroker } from '../../../../configs/values.ts';
-import { valueMessage } from '../../../../configs/wording.ts';
+import type { ConfigChange } from '../../../../configs/messages/facts.ts';
+import { isOneBroker } from '../../../../configs/semantics/values.ts';
+import { valueMessage } from '../../../../configs/wording/changes.ts';
 import { isSameValue } from '../../../../protocol/schema/config-verdicts.ts';
 import { elapsed, isKnownBefore } from '../../../../request/instants.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';

@@ -1,6 +1,6 @@
 import { groupByFields } from '../../../../base/collections.ts';
-import { whyIgnored } from '../../../../configs/caveats.ts';
-import type { ConfigResource } from '../../../../configs/facts.ts';
+import type { ConfigResource } from '../../../../configs/messages/facts.ts';
+import { whyIgnored } from '../../../../configs/wording/caveats.ts';
 import { BROKER, STATIC_BROKER_CONFIG } from '../../../../protocol/schema/enums.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import { clusterIdOf } from '../../../entities/brokers/brokers.ts';

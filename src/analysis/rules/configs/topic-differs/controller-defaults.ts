@@ -1,7 +1,7 @@
 import { groupByFields, type NonEmpty } from '../../../../base/collections.ts';
-import type { ConfigResource, ConfigWrite } from '../../../../configs/facts.ts';
 import type { DatedValue } from '../../../../configs/history.ts';
-import { isAccepted } from '../../../../configs/writes.ts';
+import type { ConfigResource, ConfigWrite } from '../../../../configs/messages/facts.ts';
+import { isAccepted } from '../../../../configs/messages/writes.ts';
 import { isDefaultConfig } from '../../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../../protocol/schema/enums.ts';
 import { literal, message } from '../../../../wording/message.ts';

@@ -1,7 +1,7 @@
 // A topic's "layout" is its partition count and replication factor. `write` is the part of a CreateTopics request for one topic.
 
-import type { ConfigWrite } from '../../../../configs/facts.ts';
-import { isAccepted } from '../../../../configs/writes.ts';
+import type { ConfigWrite } from '../../../../configs/messages/facts.ts';
+import { isAccepted } from '../../../../configs/messages/writes.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import type { AdminOperation } from '../../../entities/operations.ts';
 import { topicOfConfig } from '../../../entities/resources.ts';

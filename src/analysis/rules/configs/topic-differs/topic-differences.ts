@@ -1,10 +1,10 @@
 // In this file, `write` is the part of a CreateTopics request for one topic. A "description" is a DescribeConfigs result.
 
 import { groupBy } from '../../../../base/collections.ts';
-import type { ConfigResource, ConfigWrite, ResourceDescription } from '../../../../configs/facts.ts';
-import type { ConfigEdit } from '../../../../configs/values.ts';
-import { valueMessage } from '../../../../configs/wording.ts';
-import { allDescriptions, isAccepted } from '../../../../configs/writes.ts';
+import type { ConfigResource, ConfigWrite, ResourceDescription } from '../../../../configs/messages/facts.ts';
+import { allDescriptions, isAccepted } from '../../../../configs/messages/writes.ts';
+import type { ConfigEdit } from '../../../../configs/semantics/values.ts';
+import { valueMessage } from '../../../../configs/wording/changes.ts';
 import { isSameValue, listItems } from '../../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { isSecretConfig } from '../../../../protocol/schema/secret-keys.ts';

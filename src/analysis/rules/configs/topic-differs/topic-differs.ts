@@ -1,6 +1,6 @@
 import { groupByFields, type NonEmpty, unique } from '../../../../base/collections.ts';
-import type { ConfigWrite } from '../../../../configs/facts.ts';
-import { isAccepted, isCreation } from '../../../../configs/writes.ts';
+import type { ConfigWrite } from '../../../../configs/messages/facts.ts';
+import { isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
 import { isRefusedDuringDeletion } from '../../../../protocol/schema/effective-error.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';

@@ -1,4 +1,4 @@
-import { conflictMessage } from '../../../../configs/wording.ts';
+import { conflictMessage } from '../../../../configs/wording/changes.ts';
 import { elapsed, isBefore } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';

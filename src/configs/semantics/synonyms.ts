@@ -1,7 +1,7 @@
-import { listenerConfig } from '../protocol/schema/broker-configs.ts';
-import { configKey } from '../protocol/schema/config-keys.ts';
-import { type OtherEntry, parentLoggers } from '../protocol/schema/config-verdicts.ts';
-import { BROKER, BROKER_LOGGER, GROUP, STATIC_BROKER_CONFIG, TOPIC } from '../protocol/schema/enums.ts';
+import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
+import { configKey } from '../../protocol/schema/config-keys.ts';
+import { type OtherEntry, parentLoggers } from '../../protocol/schema/config-verdicts.ts';
+import { BROKER, BROKER_LOGGER, GROUP, STATIC_BROKER_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
 import { isSetOnBrokers } from './values.ts';
 
 /**

@@ -1,8 +1,8 @@
-import type { Resource } from '../protocol/decode/resources.ts';
-import { keysOfEveryRelease } from '../protocol/schema/config-keys.ts';
-import { BROKER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../protocol/schema/enums.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { keysOfEveryRelease } from '../../protocol/schema/config-keys.ts';
+import { BROKER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
+import { isClusterDefault } from '../semantics/values.ts';
 import type { ConfigSet } from './config-set.ts';
-import { isClusterDefault } from './values.ts';
 
 /** Less than all, because a release that is older or newer than our catalogue of config keys lacks a few of them. */
 const MIN_SHARE_OF_KEYS = 0.9;

@@ -1,20 +1,20 @@
 // The changes of one config are those of its own level, and those of the levels below it that its responses show.
 
-import { lastWhere } from '../base/collections.ts';
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { parentLoggers } from '../protocol/schema/config-verdicts.ts';
-import { BROKER, BROKER_LOGGER, DYNAMIC_BROKER_CONFIG, TOPIC } from '../protocol/schema/enums.ts';
-import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
-import { PROPAGATION_MILLIS } from '../request/timings.ts';
-import type { ClusterLevels } from './cluster-levels.ts';
-import { type ConfigChange, type ConfigResource, isOnlyDescribed, MAX_SEARCHED_ITEMS } from './facts.ts';
-import type { LevelReport } from './level.ts';
-import { type IsBeforeMoment, justAfter, justBefore, type Level, type LevelChange, type LevelEvent, valueIn } from './level.ts';
-import type { ReplayedKey } from './replay.ts';
-import { CONTROLLER } from './shown-levels.ts';
-import { differ, isForAllBrokers, isSameInEffect, stepsBetween, type ValueStep } from './steps.ts';
-import { type ConfigValue, completed, isClusterDefault, isStaticOrDefault } from './values.ts';
-import { countUntil, isAccepted, isCreation } from './writes.ts';
+import { lastWhere } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { parentLoggers } from '../../protocol/schema/config-verdicts.ts';
+import { BROKER, BROKER_LOGGER, DYNAMIC_BROKER_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
+import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
+import { CONTROLLER } from '../levels/inferred-reports.ts';
+import type { InheritedLevels } from '../levels/inherited-levels.ts';
+import type { LevelReport } from '../levels/level.ts';
+import { type IsBeforeMoment, justAfter, justBefore, type Level, type LevelChange, type LevelEvent, valueIn } from '../levels/level.ts';
+import type { ReplayedKey } from '../levels/replay.ts';
+import { type ConfigChange, type ConfigResource, isOnlyDescribed, MAX_SEARCHED_ITEMS } from '../messages/facts.ts';
+import { countUntil, isAccepted, isCreation } from '../messages/writes.ts';
+import { type ConfigValue, completed, isClusterDefault, isStaticOrDefault } from '../semantics/values.ts';
+import { differ, isForAllBrokers, isSameInEffect, stepsBetween, type ValueStep } from './inherited-steps.ts';
 
 /** A change that one broker showed, and the change of a level that caused it. */
 interface InheritedChange {
@@ -29,7 +29,7 @@ export class KeyChanges {
   readonly #key: string;
   readonly #keys: ReadonlyMap<string, ReplayedKey>;
   readonly #own: ReplayedKey;
-  readonly #levels: ClusterLevels;
+  readonly #levels: InheritedLevels;
   readonly #inherited: InheritedChange[] = [];
   /** The last report of each broker. */
   readonly #lastReports = new Map<string, LevelReport>();
@@ -37,7 +37,7 @@ export class KeyChanges {
   readonly #lastReportsByServer = new Map<string, LevelReport>();
 
   /** `keys` are all changing keys of the resource. */
-  constructor(resource: ConfigResource, key: string, keys: ReadonlyMap<string, ReplayedKey>, levels: ClusterLevels) {
+  constructor(resource: ConfigResource, key: string, keys: ReadonlyMap<string, ReplayedKey>, levels: InheritedLevels) {
     this.#resource = resource;
     this.#key = key;
     this.#keys = keys;

@@ -4,14 +4,14 @@
 //
 // A level is identified by a key and a code of `configSources`. A request writes one level. This file says what a response shows of them.
 
-import type { Resource } from '../protocol/decode/resources.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
 import {
   BROKER,
   DEFAULT_CONFIG,
   DYNAMIC_BROKER_CONFIG,
   DYNAMIC_DEFAULT_BROKER_CONFIG,
   STATIC_BROKER_CONFIG,
-} from '../protocol/schema/enums.ts';
+} from '../../protocol/schema/enums.ts';
 import { fallbackKeys, inMillis, type Synonym } from './synonyms.ts';
 import { isClusterDefault, ownSource } from './values.ts';
 

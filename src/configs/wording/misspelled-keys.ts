@@ -1,7 +1,7 @@
-import { editDistance } from '../base/text/nearest.ts';
-import { listenerConfig } from '../protocol/schema/broker-configs.ts';
-import { configKey, configKeys } from '../protocol/schema/config-keys.ts';
-import { BROKER } from '../protocol/schema/enums.ts';
+import { editDistance } from '../../base/text/nearest.ts';
+import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
+import { configKey, configKeys } from '../../protocol/schema/config-keys.ts';
+import { BROKER } from '../../protocol/schema/enums.ts';
 
 /** Kafka's authorizers read these from the broker's configs, but the broker doesn't define them (`StandardAuthorizer`). */
 const AUTHORIZER_KEYS = ['super.users', 'allow.everyone.if.no.acl.found'];

@@ -1,8 +1,8 @@
-import type { ChangeMembers } from '../contract/rows.ts';
-import type { Resource } from '../protocol/decode/resources.ts';
-import { configKey } from '../protocol/schema/config-keys.ts';
-import { isSameValue, listItems } from '../protocol/schema/config-verdicts.ts';
-import * as codes from '../protocol/schema/enums.ts';
+import type { ChangeMembers } from '../../contract/rows.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { configKey } from '../../protocol/schema/config-keys.ts';
+import { isSameValue, listItems } from '../../protocol/schema/config-verdicts.ts';
+import * as codes from '../../protocol/schema/enums.ts';
 
 /** What the capture shows of a config at one moment; null is unknown. */
 export interface ConfigValue {

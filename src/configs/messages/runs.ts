@@ -1,6 +1,6 @@
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { hasChanged } from '../protocol/schema/config-verdicts.ts';
-import { compareTimes } from '../request/instants.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { hasChanged } from '../../protocol/schema/config-verdicts.ts';
+import { compareTimes } from '../../request/instants.ts';
 import type { ConfigEntry, ConfigSet } from './config-set.ts';
 import { isSameEntry } from './config-set.ts';
 import type { ResourceDescription } from './facts.ts';

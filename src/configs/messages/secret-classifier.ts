@@ -1,5 +1,5 @@
-import { BROKER, PASSWORD_TYPE, TOPIC, UNKNOWN_TYPE } from '../protocol/schema/enums.ts';
-import { isSecretConfig, isSecretKey, mayHoldSecret } from '../protocol/schema/secret-keys.ts';
+import { BROKER, PASSWORD_TYPE, TOPIC, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
+import { isSecretConfig, isSecretKey, mayHoldSecret } from '../../protocol/schema/secret-keys.ts';
 import type { ConfigEntry, ConfigSet } from './config-set.ts';
 import type { ConfigResource } from './facts.ts';
 

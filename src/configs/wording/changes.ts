@@ -1,16 +1,16 @@
 // The words for config values and their changes. Findings, `describe`, `timeline` and the HTML report all use these.
 
-import { configValueText, escapeInvisible, visibleText, withListBrackets } from '../base/text/config-values.ts';
-import type { Resource } from '../protocol/decode/resources.ts';
-import { isMisplaced, misplacedText } from '../protocol/schema/config-keys.ts';
-import { canonical, isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../protocol/schema/enums.ts';
-import { SET_FOR_ALL_BROKERS, STATIC_CONFIG } from '../wording/config-source.ts';
-import { literal, type Message, message, term, typed } from '../wording/message.ts';
+import { configValueText, escapeInvisible, visibleText, withListBrackets } from '../../base/text/config-values.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { isMisplaced, misplacedText } from '../../protocol/schema/config-keys.ts';
+import { canonical, isSameValue } from '../../protocol/schema/config-verdicts.ts';
+import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
+import { SET_FOR_ALL_BROKERS, STATIC_CONFIG } from '../../wording/config-source.ts';
+import { literal, type Message, message, term, typed } from '../../wording/message.ts';
+import type { ConfigChange } from '../messages/facts.ts';
+import { isPlaceholder } from '../semantics/synonyms.ts';
+import { afterEdit, type ConfigEdit, type ConfigValue, isClusterDefault, isStaticValue } from '../semantics/values.ts';
 import { reloadsFile } from './caveats.ts';
-import type { ConfigChange } from './facts.ts';
-import { isPlaceholder } from './synonyms.ts';
-import { afterEdit, type ConfigEdit, type ConfigValue, isClusterDefault, isStaticValue } from './values.ts';
 
 /** What is said of a change. A `history` row has all of it too. */
 export type Change = Pick<ConfigChange, 'resource' | 'key' | 'from' | 'to' | 'isSecret' | 'op' | 'edit' | 'effect' | 'evidence'>;

@@ -1,11 +1,11 @@
-import type { ConfigEffect, ConfigEvidence } from '../contract/rows.ts';
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import type { Resource } from '../protocol/decode/resources.ts';
-import type { Span } from '../request/instants.ts';
-import type { RequestInfo } from '../request/request-info.ts';
-import type { Server } from '../request/server.ts';
+import type { ConfigEffect, ConfigEvidence } from '../../contract/rows.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import type { Span } from '../../request/instants.ts';
+import type { RequestInfo } from '../../request/request-info.ts';
+import type { Server } from '../../request/server.ts';
+import type { ConfigEdit, ConfigValue } from '../semantics/values.ts';
 import type { ConfigSet } from './config-set.ts';
-import type { ConfigEdit, ConfigValue } from './values.ts';
 
 /** How long a broker may still report a value that has been replaced. */
 export const MAX_LAG_MILLIS = 60_000;

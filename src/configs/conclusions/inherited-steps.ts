@@ -1,9 +1,8 @@
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import type { Resource } from '../protocol/decode/resources.ts';
-import { isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { DYNAMIC_DEFAULT_BROKER_CONFIG } from '../protocol/schema/enums.ts';
-import { elapsed, isAfter } from '../request/instants.ts';
-import { isOnlyDescribed, MAX_LAG_MILLIS } from './facts.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
+import { DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
 import {
   effectiveFrom,
   eventsBetween,
@@ -15,10 +14,11 @@ import {
   NO_VALUE,
   THE_START,
   valueIn,
-} from './level.ts';
-import { rankOf } from './levels.ts';
-import type { ConfigServers } from './servers.ts';
-import { agree, type ConfigValue, completed, isStaticOrDefault, reported } from './values.ts';
+} from '../levels/level.ts';
+import { isOnlyDescribed, MAX_LAG_MILLIS } from '../messages/facts.ts';
+import type { ConfigServers } from '../messages/servers.ts';
+import { rankOf } from '../semantics/precedence.ts';
+import { agree, type ConfigValue, completed, isStaticOrDefault, reported } from '../semantics/values.ts';
 
 /** Each step is listed for every topic that inherits it. So more changes than this between two responses count as one step. */
 const MAX_STEPS = 8;

@@ -1,16 +1,16 @@
-import { getOrCreate, groupBy } from '../base/collections.ts';
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import type { Resource } from '../protocol/decode/resources.ts';
-import { BROKER, BROKER_LOGGER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../protocol/schema/enums.ts';
-import { compareTimes } from '../request/instants.ts';
-import type { ConfigEntry, ConfigSet } from './config-set.ts';
-import type { ConfigResource, ResourceDescription } from './facts.ts';
+import { getOrCreate, groupBy } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { BROKER, BROKER_LOGGER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
+import { compareTimes } from '../../request/instants.ts';
+import type { ConfigEntry, ConfigSet } from '../messages/config-set.ts';
+import type { ConfigResource, ResourceDescription } from '../messages/facts.ts';
+import { observationsOf } from '../messages/runs.ts';
+import { allDescriptions } from '../messages/writes.ts';
+import { BROKER_SOURCES, levelsShownBy, type ShownLevel } from '../semantics/precedence.ts';
+import { fallbackKeys } from '../semantics/synonyms.ts';
+import { isOneBroker, isSetOnBrokers, ownSource, UNSET } from '../semantics/values.ts';
 import type { LevelReport } from './level.ts';
-import { BROKER_SOURCES, levelsShownBy, type ShownLevel } from './levels.ts';
-import { observationsOf } from './series.ts';
-import { fallbackKeys } from './synonyms.ts';
-import { isOneBroker, isSetOnBrokers, ownSource, UNSET } from './values.ts';
-import { allDescriptions } from './writes.ts';
 
 /** Stands for a broker's name in the levels that CreateTopics responses show. They are the controller's own (`KafkaConfigSchema`). */
 export const CONTROLLER = ' controller';
@@ -37,7 +37,7 @@ export function levelId(source: number, broker: string): string {
 }
 
 /** Finds what the responses of one cluster show of the levels of a broker's key. */
-export class ShownLevels {
+export class InferredReports {
   /** The names of the brokers that responded. */
   readonly brokers = new Set<string>();
   /** The keys that some result shows as set for one broker or for all. */
@@ -147,7 +147,7 @@ function isSameTopicEntry({ key, result }: KeyResult, other: KeyResult | undefin
   return other.result.broker === result.broker && other.result.description.configs.get(key) === result.description.configs.get(key);
 }
 
-/** False for the names that {@link ShownLevels.brokerKeyOf} makes up. */
+/** False for the names that {@link InferredReports.brokerKeyOf} makes up. */
 function isBrokerKey(name: string): boolean {
   return !name.includes(' ');
 }

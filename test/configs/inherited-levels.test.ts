@@ -1,5 +1,5 @@
 import test from 'ava';
-import { THE_END } from '../../src/configs/level.ts';
+import { THE_END } from '../../src/configs/levels/level.ts';
 import {
   BROKER,
   DYNAMIC_BROKER_CONFIG,

@@ -1,10 +1,10 @@
-import { groupBy, groupByFields, type NonEmpty, unique } from '../base/collections.ts';
-import { pluralize } from '../base/text/quantities.ts';
-import { BROKER_LOGGER } from '../protocol/schema/enums.ts';
-import { literal, type Message, message } from '../wording/message.ts';
-import { plainName, resourceTypeName } from '../wording/resources.ts';
-import { loggersText } from './loggers.ts';
-import type { Change } from './wording.ts';
+import { groupBy, groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
+import { pluralize } from '../../base/text/quantities.ts';
+import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
+import { literal, type Message, message } from '../../wording/message.ts';
+import { plainName, resourceTypeName } from '../../wording/resources.ts';
+import { loggersText } from '../levels/loggers.ts';
+import type { Change } from './changes.ts';
 
 /**
  * `inherited by 40 topics and broker 1 in this capture`, for the changes that followed from a write to a default. The cluster may have

@@ -1,16 +1,16 @@
 // The record of which server reported which value of a config, and when. A "run" is a period in which one broker kept reporting one value.
 // The history, `timeline`, `describe`, `summary`, `diff` and the rule `brokers-disagree` compare servers by these runs.
 
-import { getOrCreate, groupBy } from '../base/collections.ts';
-import { isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../protocol/schema/enums.ts';
-import type { Server } from '../request/server.ts';
+import { getOrCreate, groupBy } from '../../base/collections.ts';
+import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
+import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
+import type { Server } from '../../request/server.ts';
+import { type IsBeforeMoment, THE_END } from '../levels/level.ts';
+import { isClusterDefault } from '../semantics/values.ts';
 import type { ConfigEntry } from './config-set.ts';
 import { type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from './facts.ts';
-import { type IsBeforeMoment, THE_END } from './level.ts';
-import { type ResponseRun, runsOf, varyingKeys } from './series.ts';
+import { type ResponseRun, runsOf, varyingKeys } from './runs.ts';
 import type { ConfigServers } from './servers.ts';
-import { isClusterDefault } from './values.ts';
 
 /** Runs are compared with each other and with the changes, so this limit bounds the work. Its size is a heuristic. */
 export const MAX_COMPARED_RUNS = 4 * MAX_SEARCHED_ITEMS;

@@ -1,8 +1,9 @@
-import { countWhile, groupBy, type NonEmpty } from '../base/collections.ts';
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { DELETE_TOPICS } from '../protocol/schema/api-keys.ts';
-import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
-import { PROPAGATION_MILLIS } from '../request/timings.ts';
+import { countWhile, groupBy, type NonEmpty } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { DELETE_TOPICS } from '../../protocol/schema/api-keys.ts';
+import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
+import { afterEdit, agree, type ConfigValue, stored, UNKNOWN } from '../semantics/values.ts';
 import {
   type ConfigResource,
   type ConfigWrite,
@@ -12,7 +13,6 @@ import {
   type Recreation,
   writtenAt,
 } from './facts.ts';
-import { afterEdit, agree, type ConfigValue, stored, UNKNOWN } from './values.ts';
 import { isAccepted, isCreation, mayBeApplied } from './writes.ts';
 
 /** One operation on a resource, known from its request, from its records in the metadata log, or from both. */

@@ -1,10 +1,10 @@
-import { getOrCreate } from '../base/collections.ts';
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { BROKER, BROKER_LOGGER } from '../protocol/schema/enums.ts';
-import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
-import type { Server } from '../request/server.ts';
-import { PROPAGATION_MILLIS } from '../request/timings.ts';
-import type { ConfigSet } from './config-set.ts';
+import { getOrCreate } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { BROKER, BROKER_LOGGER } from '../../protocol/schema/enums.ts';
+import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
+import type { ConfigSet } from '../messages/config-set.ts';
 import {
   type ConfigRead,
   type ConfigResource,
@@ -13,16 +13,26 @@ import {
   MAX_SEARCHED_ITEMS,
   type ResourceDescription,
   writtenAt,
-} from './facts.ts';
+} from '../messages/facts.ts';
+import { type Observation, observationsOf, varyingKeys } from '../messages/runs.ts';
+import { type ServerRun, serverRunsOf } from '../messages/server-runs.ts';
+import type { ConfigServers } from '../messages/servers.ts';
+import { isConfirmed, timeOf, type Update, unseenRecreations, updatesOf } from '../messages/updates.ts';
+import { countUntil, isAccepted, isCreation, leftOut, mayBeApplied, replacesAll } from '../messages/writes.ts';
+import {
+  afterEdit,
+  type ConfigValue,
+  isClusterDefault,
+  isSetOnBrokers,
+  ownSource,
+  reported,
+  stored,
+  UNKNOWN,
+  UNSET,
+} from '../semantics/values.ts';
 import { justBefore, type Level, type LevelReport, NO_VALUE } from './level.ts';
 import { LevelHistory } from './level-history.ts';
 import { mayFollowAncestor } from './loggers.ts';
-import { type Observation, observationsOf, varyingKeys } from './series.ts';
-import { type ServerRun, serverRunsOf } from './server-runs.ts';
-import type { ConfigServers } from './servers.ts';
-import { isConfirmed, timeOf, type Update, unseenRecreations, updatesOf } from './updates.ts';
-import { afterEdit, type ConfigValue, isClusterDefault, isSetOnBrokers, ownSource, reported, stored, UNKNOWN, UNSET } from './values.ts';
-import { countUntil, isAccepted, isCreation, leftOut, mayBeApplied, replacesAll } from './writes.ts';
 
 type ReportsOf = (key: string) => readonly LevelReport[];
 

@@ -1,14 +1,17 @@
-import { groupBy } from '../base/collections.ts';
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { configKey, configKeys } from '../protocol/schema/config-keys.ts';
-import { isSameValue, type ReportedConfig } from '../protocol/schema/config-verdicts.ts';
-import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, STATIC_BROKER_CONFIG } from '../protocol/schema/enums.ts';
-import { isSecretConfig } from '../protocol/schema/secret-keys.ts';
-import { compareTimes, elapsed, isAfter, type Span } from '../request/instants.ts';
-import type { Server } from '../request/server.ts';
-import { PROPAGATION_MILLIS } from '../request/timings.ts';
-import type { ClusterLevels } from './cluster-levels.ts';
-import type { ConfigEntry } from './config-set.ts';
+import { groupBy } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { configKey, configKeys } from '../../protocol/schema/config-keys.ts';
+import { isSameValue, type ReportedConfig } from '../../protocol/schema/config-verdicts.ts';
+import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, STATIC_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
+import { isSecretConfig } from '../../protocol/schema/secret-keys.ts';
+import { compareTimes, elapsed, isAfter, type Span } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
+import { CONTROLLER } from '../levels/inferred-reports.ts';
+import type { InheritedLevels } from '../levels/inherited-levels.ts';
+import { effectiveFrom, eventsBetween, type IsBeforeMoment, justAfter, justBefore, type Level, THE_START } from '../levels/level.ts';
+import { mayFollowAncestor } from '../levels/loggers.ts';
+import type { ConfigEntry } from '../messages/config-set.ts';
 import {
   type ConfigChange,
   type ConfigResource,
@@ -17,13 +20,10 @@ import {
   MAX_SEARCHED_ITEMS,
   mayHaveEffect,
   type ResourceDescription,
-} from './facts.ts';
-import { effectiveFrom, eventsBetween, type IsBeforeMoment, justAfter, justBefore, type Level, THE_START } from './level.ts';
-import { mayFollowAncestor } from './loggers.ts';
-import { isSecretEntry } from './secret-classifier.ts';
-import { CONTROLLER } from './shown-levels.ts';
-import { afterEdit, agree, type ConfigValue, isOneBroker, ownSource, reported } from './values.ts';
-import { allDescriptions, isAccepted, isCreation, leftOut, mayBeApplied, replacesAll } from './writes.ts';
+} from '../messages/facts.ts';
+import { isSecretEntry } from '../messages/secret-classifier.ts';
+import { allDescriptions, isAccepted, isCreation, leftOut, mayBeApplied, replacesAll } from '../messages/writes.ts';
+import { afterEdit, agree, type ConfigValue, isOneBroker, ownSource, reported } from '../semantics/values.ts';
 
 /** The configs of a resource in one cluster, with a server of that cluster. */
 export interface Configured {
@@ -56,7 +56,7 @@ export interface LastConfig extends ReportedConfig {
 export function lastConfigsOf(
   resource: ConfigResource,
   changes: readonly ConfigChange[],
-  levels: ClusterLevels,
+  levels: InheritedLevels,
   isPast: IsBeforeMoment,
 ): LastConfig[] {
   const values = lastDescribed(resource, levels, isPast);
@@ -73,7 +73,7 @@ export function lastConfigsOf(
   return withDoubtsMarked(resource, effectiveConfigs, levels, isPast);
 }
 
-function lastDescribed(resource: ConfigResource, levels: ClusterLevels, isPast: IsBeforeMoment): Map<string, LastConfig> {
+function lastDescribed(resource: ConfigResource, levels: InheritedLevels, isPast: IsBeforeMoment): Map<string, LastConfig> {
   const values = new Map<string, LastConfig>();
   const timeOf = ({ first, last }: Span) => (isPast(last) ? last : first);
   const described = allDescriptions(resource).filter(({ first }) => isPast(first));
@@ -137,7 +137,7 @@ function resultOf(change: ConfigChange, isPast: IsBeforeMoment): LastConfig {
 function withInheritedValues(
   resource: ConfigResource,
   configs: readonly LastConfig[],
-  levels: ClusterLevels,
+  levels: InheritedLevels,
   isPast: IsBeforeMoment,
 ): LastConfig[] {
   const creation = resource.writes.findLast((write) => isCreation(write) && isAccepted(write) && isPast(write.sentAt));
@@ -154,7 +154,7 @@ function withInheritedValues(
 function withDoubtsMarked(
   resource: ConfigResource,
   configs: readonly LastConfig[],
-  levels: ClusterLevels,
+  levels: InheritedLevels,
   isPast: IsBeforeMoment,
 ): LastConfig[] {
   const unconfirmedWrites = resource.writes
@@ -172,7 +172,7 @@ function withDoubtsMarked(
 function withDefaultOfBrokers(
   { resource, server }: ConfigWrite,
   known: LastConfig,
-  levels: ClusterLevels,
+  levels: InheritedLevels,
   isPast: IsBeforeMoment,
 ): LastConfig {
   if (known.isSet !== false) return known;
@@ -228,7 +228,7 @@ function mayReplace(write: ConfigWrite, last: LastConfig): boolean {
 }
 
 /** Whether the response for another resource has shown a broker's level since a request whose outcome is unknown. */
-function isSettledByOthers({ resource, sentAt }: ConfigWrite, key: string, levels: ClusterLevels, isPast: IsBeforeMoment): boolean {
+function isSettledByOthers({ resource, sentAt }: ConfigWrite, key: string, levels: InheritedLevels, isPast: IsBeforeMoment): boolean {
   if (resource.type !== BROKER) return false;
   const level = levels.level(key, ownSource(resource) ?? 0, resource.name);
   return level.isInDoubt(justAfter(sentAt)) && !level.isInDoubt(isPast);
@@ -238,7 +238,7 @@ function isSettledByOthers({ resource, sentAt }: ConfigWrite, key: string, level
 function addInferredChanges(
   resource: ConfigResource,
   values: Map<string, LastConfig>,
-  levels: ClusterLevels,
+  levels: InheritedLevels,
   isPast: IsBeforeMoment,
 ): void {
   const writtenKeys = [...values.values()].filter(({ broker }) => broker === null).map(({ key }) => key);
@@ -276,7 +276,7 @@ function isInDoubtSince(level: Level, config: LastConfig, isPast: IsBeforeMoment
 }
 
 /** A broker lists a replication throttle only while it is set, so it gains that key when it is set for all brokers. */
-function addNewDefaults({ name }: ConfigResource, values: Map<string, LastConfig>, levels: ClusterLevels, isPast: IsBeforeMoment): void {
+function addNewDefaults({ name }: ConfigResource, values: Map<string, LastConfig>, levels: InheritedLevels, isPast: IsBeforeMoment): void {
   for (const key of dynamicOnlyKeys()) {
     if (values.has(key) || levels.level(key, DYNAMIC_BROKER_CONFIG, name).at(isPast).isSet !== false) continue;
     const level = levels.level(key, DYNAMIC_DEFAULT_BROKER_CONFIG, '');
@@ -294,7 +294,7 @@ function dynamicOnlyKeys(): string[] {
 }
 
 /** A value without an override, after the changes of the levels that it inherits from. */
-function withParentChanges(resource: ConfigResource, config: LastConfig, levels: ClusterLevels, isPast: IsBeforeMoment): LastConfig {
+function withParentChanges(resource: ConfigResource, config: LastConfig, levels: InheritedLevels, isPast: IsBeforeMoment): LastConfig {
   const { key, at, broker } = config;
   const preferredBrokers = levels.brokersLike(resource, broker);
   // A level below the value's own matters only once that one changes.

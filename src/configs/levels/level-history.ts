@@ -1,9 +1,9 @@
-import type { ConfigEffect, ConfigEvidence } from '../contract/rows.ts';
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import type { Resource } from '../protocol/decode/resources.ts';
-import { isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { elapsed, isAfter } from '../request/instants.ts';
-import { PROPAGATION_MILLIS } from '../request/timings.ts';
+import type { ConfigEffect, ConfigEvidence } from '../../contract/rows.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import {
   type Cause,
   type ConfigChange,
@@ -14,7 +14,11 @@ import {
   MAX_LAG_MILLIS,
   MAX_RECORD_DISTANCE_MILLIS,
   mayHaveEffect,
-} from './facts.ts';
+} from '../messages/facts.ts';
+import type { ConfigServers } from '../messages/servers.ts';
+import { isAccepted, isCreation } from '../messages/writes.ts';
+import { isPlaceholder } from '../semantics/synonyms.ts';
+import { afterEdit, agree, type ConfigEdit, type ConfigValue, completed, stored, UNKNOWN } from '../semantics/values.ts';
 import { type Doubt, Level, type LevelChange, type LevelReport } from './level.ts';
 import {
   ambiguityOf,
@@ -33,10 +37,6 @@ import {
   stateOf,
   unconfirmedCauseOf,
 } from './report-verdicts.ts';
-import type { ConfigServers } from './servers.ts';
-import { isPlaceholder } from './synonyms.ts';
-import { afterEdit, agree, type ConfigEdit, type ConfigValue, completed, stored, UNKNOWN } from './values.ts';
-import { isAccepted, isCreation } from './writes.ts';
 
 const ONLY: Readonly<Record<ConfigEvidence, readonly ConfigEvidence[]>> = {
   accepted: ['accepted'],

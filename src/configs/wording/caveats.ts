@@ -1,10 +1,10 @@
 // Brokers accept and describe values that they don't use. These notes say so, where the catalogue and the other entries of the same
 // response show it. They contain no text from the capture, so they need no redaction.
 
-import type { Resource } from '../protocol/decode/resources.ts';
-import { listenerConfig } from '../protocol/schema/broker-configs.ts';
-import { brokerKeysAddedAfter, configKey, dottedKeyOf, misplacedText } from '../protocol/schema/config-keys.ts';
-import { listItems, type OtherEntry } from '../protocol/schema/config-verdicts.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
+import { brokerKeysAddedAfter, configKey, dottedKeyOf, misplacedText } from '../../protocol/schema/config-keys.ts';
+import { listItems, type OtherEntry } from '../../protocol/schema/config-verdicts.ts';
 import {
   BROKER,
   DEFAULT_CONFIG,
@@ -13,11 +13,11 @@ import {
   DYNAMIC_TOPIC_CONFIG,
   STATIC_BROKER_CONFIG,
   TOPIC,
-} from '../protocol/schema/enums.ts';
-import { NEWEST_RELEASE, OLDEST_RELEASE } from '../protocol/schema/generated/key-table.ts';
+} from '../../protocol/schema/enums.ts';
+import { NEWEST_RELEASE, OLDEST_RELEASE } from '../../protocol/schema/generated/key-table.ts';
+import { inMillis, type Synonym } from '../semantics/synonyms.ts';
+import { isOneBroker } from '../semantics/values.ts';
 import { intendedBrokerKey } from './misspelled-keys.ts';
-import { inMillis, type Synonym } from './synonyms.ts';
-import { isOneBroker } from './values.ts';
 
 /** The key that says whether a KRaft node is a broker, a controller or both. */
 export const ROLES = 'process.roles';

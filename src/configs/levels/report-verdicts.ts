@@ -8,19 +8,19 @@
 //
 // test/configs/level-history.test.ts has an example of each verdict.
 
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import type { Resource } from '../protocol/decode/resources.ts';
-import { configKey } from '../protocol/schema/config-keys.ts';
-import { isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { elapsed, isAfter } from '../request/instants.ts';
-import { PROPAGATION_MILLIS } from '../request/timings.ts';
-import { type Cause, type ConfigChange, isOnlyDescribed, MAX_LAG_MILLIS, MAX_SEARCHED_ITEMS } from './facts.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { configKey } from '../../protocol/schema/config-keys.ts';
+import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
+import { type Cause, type ConfigChange, isOnlyDescribed, MAX_LAG_MILLIS, MAX_SEARCHED_ITEMS } from '../messages/facts.ts';
+import { MAX_COMPARED_RUNS } from '../messages/server-runs.ts';
+import type { ConfigServers } from '../messages/servers.ts';
+import { countUntil } from '../messages/writes.ts';
+import { isPlaceholder } from '../semantics/synonyms.ts';
+import { afterEdit, agree, type ConfigValue, mayResultFrom, UNKNOWN } from '../semantics/values.ts';
 import type { LevelChange, LevelReport } from './level.ts';
-import { MAX_COMPARED_RUNS } from './server-runs.ts';
-import type { ConfigServers } from './servers.ts';
-import { isPlaceholder } from './synonyms.ts';
-import { afterEdit, agree, type ConfigValue, mayResultFrom, UNKNOWN } from './values.ts';
-import { countUntil } from './writes.ts';
 
 /** Requests to two brokers may have been captured on two hosts, whose clocks NTP keeps within a few tens of milliseconds (RFC 5905). */
 const CLOCK_ERROR_MILLIS = 100;

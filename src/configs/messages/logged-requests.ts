@@ -1,8 +1,9 @@
 // A record of the metadata log doesn't name the request that caused it. They are matched by resource, key, value and time.
 
-import { countWhile, groupBy, groupByFields } from '../base/collections.ts';
-import { isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
+import { countWhile, groupBy, groupByFields } from '../../base/collections.ts';
+import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
+import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
+import { type ConfigEdit, mayResultFrom } from '../semantics/values.ts';
 import {
   type ConfigResource,
   type ConfigWrite,
@@ -13,7 +14,6 @@ import {
   writtenAt,
 } from './facts.ts';
 import type { ConfigServers } from './servers.ts';
-import { type ConfigEdit, mayResultFrom } from './values.ts';
 import { isCreation, leftOut, mayBeApplied, replacesAll } from './writes.ts';
 
 /** The part of a request that may have caused a record: one edit or, if that is null, the creation or deletion of a topic. */

@@ -1,10 +1,10 @@
-import { countWhile, lastWhere } from '../base/collections.ts';
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { DEFAULT_CONFIG } from '../protocol/schema/enums.ts';
-import { compareTimes, isAfter } from '../request/instants.ts';
-import type { Server } from '../request/server.ts';
-import { type ConfigChange, type ConfigRead, MAX_SEARCHED_ITEMS, mayHaveEffect } from './facts.ts';
-import { type ConfigValue, UNKNOWN, UNSET } from './values.ts';
+import { countWhile, lastWhere } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { DEFAULT_CONFIG } from '../../protocol/schema/enums.ts';
+import { compareTimes, isAfter } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
+import { type ConfigChange, type ConfigRead, MAX_SEARCHED_ITEMS, mayHaveEffect } from '../messages/facts.ts';
+import { type ConfigValue, UNKNOWN, UNSET } from '../semantics/values.ts';
 
 /** A moment, as the test of whether a packet lies before it. */
 export type IsBeforeMoment = (at: PacketPosition) => boolean;

@@ -1,7 +1,7 @@
-import type { Resource } from '../protocol/decode/resources.ts';
-import { BROKER } from '../protocol/schema/enums.ts';
-import { hasUnits } from './levels.ts';
-import { fallbackKeys, inMillis, type Synonym } from './synonyms.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { BROKER } from '../../protocol/schema/enums.ts';
+import { hasUnits } from '../semantics/precedence.ts';
+import { fallbackKeys, inMillis, type Synonym } from '../semantics/synonyms.ts';
 
 /** One config in a response. */
 export interface ConfigEntry extends Synonym {

@@ -1,10 +1,10 @@
-import { groupByFields, sumOf } from '../base/collections.ts';
-import { compareTimes } from '../request/instants.ts';
-import type { Server } from '../request/server.ts';
-import type { BrokerIdentity, Topology } from '../request/topology.ts';
+import { groupByFields, sumOf } from '../../base/collections.ts';
+import { compareTimes } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
+import type { BrokerIdentity, Topology } from '../../request/topology.ts';
+import type { LevelReport } from '../levels/level.ts';
 import type { ConfigResource, ResourceDescription } from './facts.ts';
-import type { LevelReport } from './level.ts';
-import { entriesWithSource, runsOf, varyingKeys } from './series.ts';
+import { entriesWithSource, runsOf, varyingKeys } from './runs.ts';
 import { isCreation } from './writes.ts';
 
 /**

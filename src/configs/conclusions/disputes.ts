@@ -1,16 +1,16 @@
 // A config is "disputed" if two servers reported different values for it, and no known change leads from one to the other. That says nothing
 // about the cause: a broker may be stale or have another default, or the servers may be in two clusters. For "run", see server-runs.ts.
 
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { isSameValue } from '../protocol/schema/config-verdicts.ts';
-import { compareTimes, elapsed, isAfter } from '../request/instants.ts';
-import { PROPAGATION_MILLIS } from '../request/timings.ts';
-import type { ConfigChange } from './facts.ts';
-import type { IsBeforeMoment } from './level.ts';
-import { hasValue, MAX_COMPARED_RUNS, type ServerRun } from './server-runs.ts';
-import type { ConfigServers } from './servers.ts';
-import { isWithheld } from './values.ts';
-import { countUntil } from './writes.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
+import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
+import type { IsBeforeMoment } from '../levels/level.ts';
+import type { ConfigChange } from '../messages/facts.ts';
+import { hasValue, MAX_COMPARED_RUNS, type ServerRun } from '../messages/server-runs.ts';
+import type { ConfigServers } from '../messages/servers.ts';
+import { countUntil } from '../messages/writes.ts';
+import { isWithheld } from '../semantics/values.ts';
 
 /** How many other brokers a run is compared with, and how many changes before and after a response are searched. Both only bound the work. */
 const MAX_NEIGHBOURS = 16;

@@ -1,10 +1,10 @@
-import { countWhile } from '../base/collections.ts';
-import type { PacketPosition } from '../pipeline/capture/packet.ts';
-import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../protocol/schema/api-keys.ts';
-import { isAfter } from '../request/instants.ts';
+import { countWhile } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { isAfter } from '../../request/instants.ts';
+import type { ConfigEdit } from '../semantics/values.ts';
 import { listsAllKeys } from './completeness.ts';
 import type { ConfigResource, ConfigWrite, ResourceDescription } from './facts.ts';
-import type { ConfigEdit } from './values.ts';
 
 /** The controller may have applied a request even though its response is this error. */
 export const REQUEST_TIMED_OUT = 7;

@@ -1,7 +1,7 @@
-import { getOrCreate } from '../base/collections.ts';
-import type { Resource } from '../protocol/decode/resources.ts';
-import { listenerConfig } from '../protocol/schema/broker-configs.ts';
-import { isSameValue } from '../protocol/schema/config-verdicts.ts';
+import { getOrCreate } from '../../base/collections.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
+import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
 import {
   BROKER,
   BROKER_LOGGER,
@@ -9,19 +9,19 @@ import {
   DYNAMIC_BROKER_CONFIG,
   DYNAMIC_DEFAULT_BROKER_CONFIG,
   STATIC_BROKER_CONFIG,
-} from '../protocol/schema/enums.ts';
-import { compareTimes } from '../request/instants.ts';
-import type { Server } from '../request/server.ts';
-import { type Cause, type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from './facts.ts';
+} from '../../protocol/schema/enums.ts';
+import { compareTimes } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
+import { type Cause, type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from '../messages/facts.ts';
+import type { ConfigServers } from '../messages/servers.ts';
+import { isAccepted, replacesAll } from '../messages/writes.ts';
+import { BROKER_SOURCES, hasUnits, rankOf } from '../semantics/precedence.ts';
+import { fallbackKeys, type Synonym } from '../semantics/synonyms.ts';
+import { type ConfigValue, isOneBroker, isStaticOrDefault, ownSource, UNSET } from '../semantics/values.ts';
+import { CONTROLLER, InferredReports, levelId } from './inferred-reports.ts';
 import { type IsBeforeMoment, justAfter, type Level, type LevelReport, NO_VALUE, valueIn } from './level.ts';
 import { LevelHistory } from './level-history.ts';
-import { BROKER_SOURCES, hasUnits, rankOf } from './levels.ts';
 import { changingKeys, type ReplayedKey, replay } from './replay.ts';
-import type { ConfigServers } from './servers.ts';
-import { CONTROLLER, levelId, ShownLevels } from './shown-levels.ts';
-import { fallbackKeys, type Synonym } from './synonyms.ts';
-import { type ConfigValue, isOneBroker, isStaticOrDefault, ownSource, UNSET } from './values.ts';
-import { isAccepted, replacesAll } from './writes.ts';
 
 /** The levels of one key, by {@link levelId}. Each is derived when it is first needed. */
 interface KeyLevels {
@@ -30,11 +30,11 @@ interface KeyLevels {
 }
 
 /** The levels that the resources of one cluster inherit from: each broker, all brokers, each broker's file, and the defaults. */
-export class ClusterLevels {
+export class InheritedLevels {
   readonly servers: ConfigServers;
   /** By name, which is empty for all brokers. */
   readonly #brokers = new Map<string, ConfigResource>();
-  readonly #shown: ShownLevels;
+  readonly #shown: InferredReports;
   readonly #keys = new Map<string, KeyLevels>();
   readonly #replayed = new Map<ConfigResource, Map<string, ReplayedKey>>();
   /** The names of the brokers whose configs a server described or was sent. Clients send those to that broker (`KafkaAdminClient.nodeFor`). */
@@ -55,7 +55,7 @@ export class ClusterLevels {
     for (const resource of this.#brokers.values()) this.#noteWrites(resource);
     for (const { name, descriptions } of this.#brokers.values())
       for (const { server } of name === '' ? [] : descriptions) this.#namesByServer.set(server, name);
-    this.#shown = new ShownLevels(resources, (resource, description) => this.brokerOf(resource, description));
+    this.#shown = new InferredReports(resources, (resource, description) => this.brokerOf(resource, description));
     this.#brokerNames = [...new Set([...this.#shown.brokers, ...this.#brokers.keys()])].filter(Boolean).slice(0, MAX_SEARCHED_ITEMS);
   }
 
