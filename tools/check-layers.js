@@ -18,11 +18,12 @@ const FACTS = ['pipeline/tcp/connection-facts.ts', 'pipeline/tls/tls-facts.ts'];
 
 const CONTRACT = [...DECODING, ...EXCHANGE, PLATFORM, 'contract/'];
 const RECORDS = [...CONTRACT, 'wording/*.ts'];
+/** Only handlers know the fields of messages. */
+const NO_FIELDS = ['views', 'walk', 'values', 'results'].map((name) => `!protocol/decode/${name}.ts`);
+const CONFIGS = [...RECORDS, ...NO_FIELDS, 'request/', 'configs/semantics/'];
 const MODEL = [...RECORDS, ...FACTS, 'request/', 'configs/', 'analysis/model/'];
 const INFERENCE = [...MODEL, 'analysis/entities/', 'analysis/inference/'];
 const FINDINGS = [...INFERENCE, 'analysis/names/', 'analysis/findings/', 'analysis/wording/'];
-/** Only handlers know the fields of messages. */
-const NO_FIELDS = ['views', 'walk', 'values', 'results'].map((name) => `!protocol/decode/${name}.ts`);
 /** Rules get brokers and hosts from entities/. They never import each other, or a file in another rule's folder. */
 const RULE = [...FINDINGS, ...NO_FIELDS, '!contract/address.ts', '!analysis/model/brokers/brokers.ts'];
 const ANSWERS = [...RECORDS, 'request/', 'configs/', 'analysis/', 'dissection/', 'filters/', 'redact/', 'library/'];
@@ -53,8 +54,12 @@ const LAYERS = {
   'contract/': [...CONTRACT, ...FACTS, ADDRESS, 'paste/pasted-frame.ts'],
   'wording/exchanges/': [...DECODING, ...EXCHANGE, 'contract/', 'wording/'],
   'wording/*.ts': [...RECORDS, ...FACTS],
-  'request/': [...EXCHANGE, 'contract/', 'base/text/endpoint.ts'],
-  'configs/': [...RECORDS, ...NO_FIELDS, 'request/'],
+  'request/': [...EXCHANGE, 'contract/', 'base/collections.ts', 'base/text/endpoint.ts'],
+  'configs/semantics/': CONFIGS,
+  'configs/messages/': CONFIGS,
+  'configs/recent/': CONFIGS,
+  'configs/levels/': [...CONFIGS, 'configs/messages/'],
+  'configs/': [...CONFIGS, 'configs/'],
   'dissection/': [...RECORDS, 'pipeline/', 'request/timings.ts'],
   'extract/': [...CONTRACT, 'pipeline/capture/', 'pipeline/net/'],
   'filters/': [...DECODING, ...EXCHANGE, 'dissection/interfaces.ts', 'contract/exchange-timing.ts', 'configs/semantics/synonyms.ts'],

@@ -1,5 +1,4 @@
 import test from 'ava';
-import { THE_END } from '../../src/configs/levels/level.ts';
 import {
   BROKER,
   DYNAMIC_BROKER_CONFIG,
@@ -7,6 +6,7 @@ import {
   STATIC_BROKER_CONFIG,
   TOPIC,
 } from '../../src/protocol/schema/enums.ts';
+import { THE_END } from '../../src/request/instants.ts';
 import { Server } from '../../src/request/server.ts';
 import { fetched } from '../analysis/configs/metadata-log-lab.ts';
 import { create } from '../analysis/configs/topic-lab.ts';

@@ -1,12 +1,16 @@
 import test from 'ava';
-import { justAfter, type LevelChange, type LevelReport } from '../../src/configs/levels/level.ts';
+import { applyReport } from '../../src/configs/levels/apply-reports.ts';
+import { applyDeletion, applyOmission, applyRecord, applyRequest, applyUnconfirmedRequest } from '../../src/configs/levels/apply-writes.ts';
+import type { Cause } from '../../src/configs/levels/change.ts';
+import type { LevelChange, LevelReport } from '../../src/configs/levels/level.ts';
 import { LevelHistory } from '../../src/configs/levels/level-history.ts';
-import type { Cause, ConfigWrite, LogRecord } from '../../src/configs/messages/facts.ts';
+import type { ConfigWrite, LogRecord } from '../../src/configs/messages/facts.ts';
 import { ConfigServers } from '../../src/configs/messages/servers.ts';
 import { type ConfigEdit, type ConfigValue, stored, UNKNOWN, UNSET } from '../../src/configs/semantics/values.ts';
 import type { PacketPosition } from '../../src/pipeline/capture/packet.ts';
 import { ALTER_CONFIGS, CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../src/protocol/schema/api-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../src/protocol/schema/enums.ts';
+import { justAfter } from '../../src/request/instants.ts';
 import { Server } from '../../src/request/server.ts';
 
 // The cases of one level's history: its facts in order, the changes that follow from them, and its state at the end. Times are seconds.
@@ -41,34 +45,34 @@ function request(time: number, op: ConfigEdit['op'], value: string | null, membe
 
 /** A response. Null means that the level isn't set. */
 function read(time: number, value: string | null, server = broker1, members: Partial<LevelReport> = {}): Fact {
-  return (history) => history.described({ state: stored(topic, value), server, at: at(time), ...members });
+  return (history) => applyReport(history, { state: stored(topic, value), server, at: at(time), ...members });
 }
 
 function set(time: number, value: string, members: Partial<ConfigWrite> = {}): Fact {
-  return (history) => history.accepted(request(time, 'SET', value, members));
+  return (history) => applyRequest(history, request(time, 'SET', value, members));
 }
 
 function append(time: number, value: string): Fact {
-  return (history) => history.accepted(request(time, 'APPEND', value));
+  return (history) => applyRequest(history, request(time, 'APPEND', value));
 }
 
 function setWithoutResponse(time: number, value: string): Fact {
-  return (history) => history.mayHaveChanged(request(time, 'SET', value, { errorCode: null }));
+  return (history) => applyUnconfirmedRequest(history, request(time, 'SET', value, { errorCode: null }));
 }
 
 /** An AlterConfigs that names only other keys. */
 function leaveOut(time: number): Fact {
   const cause = request(time, 'REPLACE_ALL', null, { apiKey: ALTER_CONFIGS });
-  return (history) => history.cleared({ state: UNSET, server: broker1, at: cause.write.answeredAt }, cause);
+  return (history) => applyOmission(history, { state: UNSET, server: broker1, at: cause.write.answeredAt }, cause);
 }
 
 function logRecord(time: number, value: string, cause: Cause | null = null): Fact {
   const record = { log: { server: broker1 }, value, at: at(time), request: cause?.write ?? null, edit: cause?.edit ?? null };
-  return (history) => history.logged(record as LogRecord, at(time));
+  return (history) => applyRecord(history, record as LogRecord, at(time));
 }
 
 function deleteTopic(time: number): Fact {
-  return (history) => history.deleted(at(time));
+  return (history) => applyDeletion(history, at(time));
 }
 
 const INFERRED = { isInferred: true };
@@ -335,13 +339,13 @@ const cases: readonly (readonly [title: string, facts: readonly Fact[], changes:
 
 for (const [title, facts, changes, lastState] of cases) {
   test(`history of a level: ${title}`, (t) => {
-    const history = new LevelHistory(topic, KEY, DYNAMIC_TOPIC_CONFIG, servers);
+    const history = new LevelHistory(topic, KEY, servers);
     t.deepEqual(outcomeOf(history, facts), { changes, lastState });
   });
 }
 
 test('history of a level: a replication throttle that a broker does not list is in doubt', (t) => {
-  const history = new LevelHistory({ type: BROKER, name: '1' }, 'leader.replication.throttled.rate', DYNAMIC_TOPIC_CONFIG, servers);
+  const history = new LevelHistory({ type: BROKER, name: '1' }, 'leader.replication.throttled.rate', servers);
   t.is(outcomeOf(history, [set(20, '1000'), read(90, null, broker1, { isAbsent: true })]).lastState, 'unknown');
 });
 
@@ -351,15 +355,15 @@ for (const [title, members, isInferred] of [
   ['is inferred if the new value has no source', { state: { ...UNKNOWN, value: 'b' } }, true],
 ] as const) {
   test(`history of a level: a change ${title}`, (t) => {
-    const history = new LevelHistory(topic, KEY, DYNAMIC_TOPIC_CONFIG, servers);
+    const history = new LevelHistory(topic, KEY, servers);
     for (const fact of [read(0, 'a'), read(20, 'b', broker1, members)]) fact(history);
-    t.like(history.finish().changes, [{ isInferred }]);
+    t.like(history.finish(DYNAMIC_TOPIC_CONFIG).changes, [{ isInferred }]);
   });
 }
 
 function outcomeOf(history: LevelHistory, facts: readonly Fact[]) {
   for (const fact of facts) fact(history);
-  const level = history.finish();
+  const level = history.finish(DYNAMIC_TOPIC_CONFIG);
   return { changes: level.changes.map(changeText), lastState: stateText(level.at(justAfter(at(1000)))) };
 }
 

@@ -1,5 +1,5 @@
 import { unique } from '../../base/collections.ts';
-import type { ConfigChange } from '../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../configs/levels/change.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { BROKER, codeName, GROUP, resourceTypes, TOPIC } from '../../protocol/schema/enums.ts';
 import type { Server } from '../../request/server.ts';

@@ -1,4 +1,4 @@
-import type { ConfigChange } from '../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../configs/levels/change.ts';
 import { isBefore, type Span } from '../../request/instants.ts';
 import type { Scope } from './scope.ts';
 

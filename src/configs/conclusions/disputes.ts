@@ -3,17 +3,17 @@
 
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
-import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
+import { compareTimes, countUntil, elapsed, type IsBeforeMoment, isAfter } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
-import type { IsBeforeMoment } from '../levels/level.ts';
-import type { ConfigChange } from '../messages/facts.ts';
+import { type ConfigChange, hasPropagated, orderOf } from '../levels/change.ts';
 import { hasValue, MAX_COMPARED_RUNS, type ServerRun } from '../messages/server-runs.ts';
 import type { ConfigServers } from '../messages/servers.ts';
-import { countUntil } from '../messages/writes.ts';
 import { isWithheld } from '../semantics/values.ts';
 
-/** How many other brokers a run is compared with, and how many changes before and after a response are searched. Both only bound the work. */
+/** How many other brokers a run is compared with. The limit only bounds the work. */
 const MAX_NEIGHBOURS = 16;
+/** How many changes before and after a response are searched. The limit only bounds the work. */
+const MAX_NEARBY_CHANGES = 16;
 
 type RunTest = (one: ServerRun, other: ServerRun) => boolean;
 
@@ -29,33 +29,31 @@ export interface Dispute {
 
 /** The dispute about one config in one cluster; null if its `changes` explain all differences between its runs. */
 export function disputeIn(
-  allRuns: readonly ServerRun[],
+  runs: readonly ServerRun[],
   changes: readonly ConfigChange[],
   servers: ConfigServers,
   isPast: IsBeforeMoment,
 ): Dispute | null {
-  const runs = allRuns.filter(({ entry }) => !isWithheld(entry));
-  const isUnexplained: RunTest = (one, other) => !leadsTo(changes, one, other, servers) && !leadsTo(changes, other, one, servers);
-  if (!someDifferingNeighbours(runs, isUnexplained)) return null;
-
+  const isUnexplained: RunTest = (one, other) => !changesLead(one, other, changes, servers) && !changesLead(other, one, changes, servers);
   const pastChanges = changes.filter(({ at }) => isPast(at));
-  return disputeOf(runs, isUnexplained, (run) => !isReplaced(run, pastChanges, servers));
+  return disputeAmong(runs, isUnexplained, (run) => !isReplaced(run, pastChanges, servers));
 }
 
 /**
  * The dispute between a server of unknown cluster and any other, if the capture has several clusters. Such a server is never compared with
  * others to find a change, but equal values can't be claimed either.
  */
-export function disputeAcrossClusters(allRuns: readonly ServerRun[], servers: ConfigServers): Dispute | null {
-  const runs = allRuns.filter(({ entry }) => !isWithheld(entry));
+export function disputeAcrossClusters(runs: readonly ServerRun[], servers: ConfigServers): Dispute | null {
   const involvesUnknownCluster: RunTest = (one, other) => servers.hasUnknownCluster(one.server) || servers.hasUnknownCluster(other.server);
-  return someDifferingNeighbours(runs, involvesUnknownCluster) ? disputeOf(runs, involvesUnknownCluster, () => true) : null;
+  return disputeAmong(runs, involvesUnknownCluster, () => true);
 }
 
-function disputeOf(runs: readonly ServerRun[], isUnexplained: RunTest, mayStillHold: (run: ServerRun) => boolean): Dispute {
-  const { key } = (runs[0] as ServerRun).entry;
+function disputeAmong(allRuns: readonly ServerRun[], isUnexplained: RunTest, mayStillHold: (run: ServerRun) => boolean): Dispute | null {
+  const runs = allRuns.filter(({ entry }) => !isWithheld(entry));
+  if (!someDifferingNeighbours(runs, isUnexplained)) return null;
+
   const currentRuns = runs.filter((run) => run.isLastRun && mayStillHold(run));
-  return { key, runs, currentRuns, isUnexplained };
+  return { key: (runs[0] as ServerRun).entry.key, runs, currentRuns, isUnexplained };
 }
 
 /** Tests each run with the latest earlier runs of other brokers, if their values differ. */
@@ -71,18 +69,22 @@ function someDifferingNeighbours(runs: readonly ServerRun[], test: RunTest): boo
   return false;
 }
 
-/** Whether one change may have ended the first run, and the same or another one may have given the value of the second. */
-function leadsTo(changes: readonly ConfigChange[], from: ServerRun, to: ServerRun, servers: ConfigServers): boolean {
+/**
+ * Whether one change may have ended the run `from`, and the same or a later one may have begun `to`. Take a change from A to B at 20 s. It
+ * leads from a broker that reports A until 25 s to one that reports B. It doesn't if the first still reports A at 60 s, because a change
+ * reaches all brokers in 10 s, or if the second already reported B at 5 s.
+ */
+function changesLead(from: ServerRun, to: ServerRun, changes: readonly ConfigChange[], servers: ConfigServers): boolean {
   if (persistsDuring(to, from, changes)) return false;
 
-  const mayBeBetween = (change: ConfigChange) => mayEnd(change, from, servers) && !isAfter(change.notBefore, to.last);
-  const mayEndFirst = changesAround(changes, from.last).some((change) => mayBeBetween(change) && mayBeValueOf(from, change.from));
-  if (!mayEndFirst) return false;
-
-  // A change can't explain a value that was reported long before it. An undo can: its run has responses before and after the other run.
+  // After an undo, `to` has responses before and after `from`, so its first one says nothing of the time of the change.
   const mayBeUndo = isAfter(from.first, to.first);
   const isTooLate = ({ notBefore }: ConfigChange) => !mayBeUndo && elapsed(to.first, notBefore) >= PROPAGATION_MILLIS;
-  return changesAround(changes, to.first).some((change) => mayBeBetween(change) && !isTooLate(change) && mayBeValueOf(to, change.to));
+  const mayBeBetween = (change: ConfigChange) => mayEnd(change, from, servers) && !isAfter(change.notBefore, to.last);
+
+  const endsFrom = (change: ConfigChange) => mayBeBetween(change) && mayBeValueOf(from, change.from);
+  const beginsTo = (change: ConfigChange) => mayBeBetween(change) && mayBeValueOf(to, change.to) && !isTooLate(change);
+  return changesAround(changes, from.last).some(endsFrom) && changesAround(changes, to.first).some(beginsTo);
 }
 
 /**
@@ -99,23 +101,26 @@ function persistsDuring(run: ServerRun, other: ServerRun, changes: readonly Conf
 }
 
 function changesAround(changes: readonly ConfigChange[], at: PacketPosition): ConfigChange[] {
-  const index = countUntil(changes, at, (change) => change.sortedAt ?? change.at);
-  return changes.slice(Math.max(0, index - MAX_NEIGHBOURS), index + MAX_NEIGHBOURS);
+  const index = countUntil(changes, at, orderOf);
+  return changes.slice(Math.max(0, index - MAX_NEARBY_CHANGES), index + MAX_NEARBY_CHANGES);
 }
 
+/**
+ * Whether a broker's last value is out of date. If it last reported A at 10 s, a change to B at 20 s has replaced that, unless another
+ * change restored A. If it still reported A at 60 s, it has missed the change, and A is its current value.
+ */
 function isReplaced(run: ServerRun, changes: readonly ConfigChange[], servers: ConfigServers): boolean {
   const followsRun = ({ server, notBefore }: ConfigChange) => servers.isOneCluster(server, run.server) && !isAfter(run.last, notBefore);
   const replacesRun = (change: ConfigChange) => isSameValue(change.from.value, run.entry.value) || followsRun(change);
 
-  const candidates = [...changesAround(changes, run.last), ...changes.slice(-MAX_NEIGHBOURS)];
+  const candidates = [...changesAround(changes, run.last), ...changes.slice(-MAX_NEARBY_CHANGES)];
   const lastChange = candidates.findLast((change) => mayEnd(change, run, servers) && replacesRun(change));
   return lastChange !== undefined && !isSameValue(lastChange.to.value, run.entry.value);
 }
 
 /** Whether a change applies to a run's broker, and could still have been on its way there when the run ended. */
-function mayEnd({ broker, notAfter }: ConfigChange, { server, last }: ServerRun, servers: ConfigServers): boolean {
-  const hadPropagated = elapsed(notAfter, last) >= PROPAGATION_MILLIS;
-  return !hadPropagated && (broker === null || broker === servers.of(server).name);
+function mayEnd(change: ConfigChange, { server, last }: ServerRun, servers: ConfigServers): boolean {
+  return !hasPropagated(change, last) && (change.broker === null || change.broker === servers.of(server).name);
 }
 
 /**

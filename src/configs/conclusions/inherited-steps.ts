@@ -2,23 +2,13 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
 import { DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
-import { elapsed, isAfter } from '../../request/instants.ts';
-import {
-  effectiveFrom,
-  eventsBetween,
-  justAfter,
-  justBefore,
-  type Level,
-  type LevelEvent,
-  type LevelReport,
-  NO_VALUE,
-  THE_START,
-  valueIn,
-} from '../levels/level.ts';
-import { isOnlyDescribed, MAX_LAG_MILLIS } from '../messages/facts.ts';
+import { elapsed, isAfter, justAfter, justBefore, THE_START } from '../../request/instants.ts';
+import { effectiveFrom, isOnlyDescribed } from '../levels/change.ts';
+import { eventsBetween, type Level, type LevelEvent, type LevelReport, NO_VALUE, valueIn } from '../levels/level.ts';
+import { MAX_LAG_MILLIS } from '../messages/facts.ts';
 import type { ConfigServers } from '../messages/servers.ts';
 import { rankOf } from '../semantics/precedence.ts';
-import { agree, type ConfigValue, completed, isStaticOrDefault, reported } from '../semantics/values.ts';
+import { agree, type ConfigValue, completed, differ, isSameInEffect, reported } from '../semantics/values.ts';
 
 /** Each step is listed for every topic that inherits it. So more changes than this between two responses count as one step. */
 const MAX_STEPS = 8;
@@ -190,18 +180,6 @@ function datedSteps(interval: ReportInterval, steps: readonly UndatedStep[], eve
     const newValue = isLast && later.state.value !== null ? completed(later.state, to) : to;
     return { from, to: newValue, cause, notBefore, notAfter };
   });
-}
-
-/** Whether two reported values are known to differ. Within one source a null may hide any value, as it does for a secret. */
-export function differ(one: ConfigValue, other: ConfigValue): boolean {
-  if (one.source && other.source && one.source !== other.source) return true;
-  if (one.value === null || other.value === null) return !one.source && !other.source && one.value !== other.value;
-  return !isSameValue(one.value, other.value);
-}
-
-/** Servers don't agree on whether a value from the broker's file is static or a default, so that alone is no difference. */
-export function isSameInEffect(one: ConfigValue, other: ConfigValue): boolean {
-  return !differ(isStaticOrDefault(one) && isStaticOrDefault(other) ? { ...one, source: other.source } : one, other);
 }
 
 /** Whether the change of a level can have led from one value to another. Of their two levels, it must be the one that takes precedence. */

@@ -4,17 +4,18 @@ import { lastWhere } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { parentLoggers } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, BROKER_LOGGER, DYNAMIC_BROKER_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
-import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
+import { compareTimes, countUntil, elapsed, type IsBeforeMoment, isAfter, justAfter, justBefore } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
+import { type ConfigChange, hasPropagated, isOnlyDescribed } from '../levels/change.ts';
 import { CONTROLLER } from '../levels/inferred-reports.ts';
 import type { InheritedLevels } from '../levels/inherited-levels.ts';
 import type { LevelReport } from '../levels/level.ts';
-import { type IsBeforeMoment, justAfter, justBefore, type Level, type LevelChange, type LevelEvent, valueIn } from '../levels/level.ts';
+import { type Level, type LevelChange, type LevelEvent, valueIn } from '../levels/level.ts';
 import type { ReplayedKey } from '../levels/replay.ts';
-import { type ConfigChange, type ConfigResource, isOnlyDescribed, MAX_SEARCHED_ITEMS } from '../messages/facts.ts';
-import { countUntil, isAccepted, isCreation } from '../messages/writes.ts';
-import { type ConfigValue, completed, isClusterDefault, isStaticOrDefault } from '../semantics/values.ts';
-import { differ, isForAllBrokers, isSameInEffect, stepsBetween, type ValueStep } from './inherited-steps.ts';
+import { type ConfigResource, MAX_SEARCHED_ITEMS } from '../messages/facts.ts';
+import { isAccepted, isCreation } from '../messages/writes.ts';
+import { type ConfigValue, completed, differ, isClusterDefault, isSameInEffect, isStaticOrDefault } from '../semantics/values.ts';
+import { isForAllBrokers, stepsBetween, type ValueStep } from './inherited-steps.ts';
 
 /** A change that one broker showed, and the change of a level that caused it. */
 interface InheritedChange {
@@ -70,7 +71,7 @@ export class KeyChanges {
   /** Compares a report with the same broker's last one, or else with the last one of any broker. */
   #follow(report: LevelReport, previous: LevelReport | undefined): void {
     const broker = this.#brokerOf(report);
-    const server = `${broker} ${this.#levels.nameOf(report.server)}`;
+    const server = `${broker} ${this.#levels.servers.of(report.server).name}`;
     const own = this.#lastReportsByServer.get(server);
     const isRepeat = own !== undefined && !differ(own.state, report.state);
     const earlier = own ?? (this.#mayInheritChange() ? this.#lastReportInCluster(report, previous) : undefined);
@@ -85,7 +86,7 @@ export class KeyChanges {
     const isNewTopic = this.#wasCreated(earlier.at, report.at);
     const steps = stepsBetween({ resource: this.#resource, servers: this.#levels.servers, chain, earlier, later: report, isNewTopic });
 
-    if (own === undefined && !this.#showsChangeAcrossBrokers(steps, chain, earlier, report)) return;
+    if (own === undefined && !this.#appliesToBothBrokers(steps, chain, earlier, report)) return;
     for (const step of steps) this.#add(step, earlier, report);
   }
 
@@ -105,20 +106,16 @@ export class KeyChanges {
   }
 
   /**
-   * Brokers may have different values. So a difference between two counts only if the default for all brokers changed, or if requests gave
-   * the first broker the second one's value. A first broker that had missed such a change only disagrees.
+   * Whether the changes behind some steps also apply to the broker of the later report, which has not answered before. They do if the
+   * default for all brokers changed, or if requests gave the earlier broker the later one's value, unless it had missed them.
    */
-  #showsChangeAcrossBrokers(steps: readonly ValueStep[], chain: readonly Level[], earlier: LevelReport, later: LevelReport): boolean {
-    if (steps.some(({ cause }) => cause && elapsed(cause.change.notAfter, earlier.at) >= PROPAGATION_MILLIS)) return false;
+  #appliesToBothBrokers(steps: readonly ValueStep[], chain: readonly Level[], earlier: LevelReport, later: LevelReport): boolean {
+    if (steps.some(({ cause }) => cause && hasPropagated(cause.change, earlier.at))) return false;
 
     const isRequested = ({ cause }: ValueStep) => Boolean(cause?.change.madeBy);
     const hasOwnValue = chain.some((level) => level.source === DYNAMIC_BROKER_CONFIG && level.at(justAfter(later.at)).isSet);
-    if (
-      steps.every(({ cause }) => isForAllBrokers(cause)) &&
-      !hasOwnValue &&
-      this.#levels.servers.isOneCluster(earlier.server, later.server)
-    )
-      return true;
+    const sharesDefault = !hasOwnValue && this.#levels.servers.isOneCluster(earlier.server, later.server);
+    if (sharesDefault && steps.every(({ cause }) => isForAllBrokers(cause))) return true;
 
     const now = valueIn(chain, justAfter(later.at));
     const hasFollowed = now !== null && !differ({ ...now, isSet: null }, later.state);
@@ -148,7 +145,7 @@ export class KeyChanges {
   #changeOf({ from, to, cause, notBefore, notAfter }: ValueStep, earlier: LevelReport, later: LevelReport): ConfigChange {
     const { madeBy = null, edit = null, evidence = [] } = cause?.change ?? {};
     const isInLaterReport = notAfter === later.at;
-    // A server may give a new topic overrides that CreateTopics didn't ask for.
+    // An override that came with the topic is no change of its level (levels/creation-overrides.ts), and so has no cause.
     const isOverrideOfNewTopic = to.isSet && cause === undefined && this.#wasCreated(earlier.at, later.at);
 
     return {
@@ -167,7 +164,7 @@ export class KeyChanges {
       notBefore,
       notAfter,
       evidence: isInLaterReport ? ['described'] : evidence,
-      broker: this.#mayBeLimitedToBroker(cause, earlier) ? this.#levels.nameOf(earlier.server) : null,
+      broker: this.#mayBeLimitedToBroker(cause, earlier) ? this.#levels.servers.of(earlier.server).name : null,
       contradictedAt: null,
       firstShownAt: isInLaterReport ? notAfter : null,
       isUndo: false,

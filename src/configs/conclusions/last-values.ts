@@ -4,25 +4,27 @@ import { configKey, configKeys } from '../../protocol/schema/config-keys.ts';
 import { isSameValue, type ReportedConfig } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, STATIC_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import { isSecretConfig } from '../../protocol/schema/secret-keys.ts';
-import { compareTimes, elapsed, isAfter, type Span } from '../../request/instants.ts';
+import {
+  compareTimes,
+  elapsed,
+  type IsBeforeMoment,
+  isAfter,
+  justAfter,
+  justBefore,
+  type Span,
+  THE_START,
+} from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
+import { type ConfigChange, effectiveFrom, isOnlyDescribed, mayHaveEffect } from '../levels/change.ts';
 import { CONTROLLER } from '../levels/inferred-reports.ts';
 import type { InheritedLevels } from '../levels/inherited-levels.ts';
-import { effectiveFrom, eventsBetween, type IsBeforeMoment, justAfter, justBefore, type Level, THE_START } from '../levels/level.ts';
+import { eventsBetween, type Level } from '../levels/level.ts';
 import { mayFollowAncestor } from '../levels/loggers.ts';
 import type { ConfigEntry } from '../messages/config-set.ts';
-import {
-  type ConfigChange,
-  type ConfigResource,
-  type ConfigWrite,
-  isOnlyDescribed,
-  MAX_SEARCHED_ITEMS,
-  mayHaveEffect,
-  type ResourceDescription,
-} from '../messages/facts.ts';
+import { type ConfigResource, type ConfigWrite, MAX_SEARCHED_ITEMS, type ResourceDescription } from '../messages/facts.ts';
 import { isSecretEntry } from '../messages/secret-classifier.ts';
-import { allDescriptions, isAccepted, isCreation, leftOut, mayBeApplied, replacesAll } from '../messages/writes.ts';
+import { allDescriptions, editOf, isAccepted, isCreation, mayBeApplied } from '../messages/writes.ts';
 import { afterEdit, agree, type ConfigValue, isOneBroker, ownSource, reported } from '../semantics/values.ts';
 
 /** The configs of a resource in one cluster, with a server of that cluster. */
@@ -49,31 +51,32 @@ export interface LastConfig extends ReportedConfig {
   readonly defaultOf?: 'controller' | 'brokers';
 }
 
+/** The resource and the moment whose values are wanted. */
+interface Query {
+  readonly resource: ConfigResource;
+  readonly levels: InheritedLevels;
+  readonly isPast: IsBeforeMoment;
+}
+
 /**
  * The values of a resource at a moment. `changes` are those of the resource in its cluster. If a request led to a value that isn't known,
  * both `value` and `broker` are null.
  */
-export function lastConfigsOf(
-  resource: ConfigResource,
-  changes: readonly ConfigChange[],
-  levels: InheritedLevels,
-  isPast: IsBeforeMoment,
-): LastConfig[] {
-  const values = lastDescribed(resource, levels, isPast);
-  addOwnChanges(resource, values, changes, isPast);
-  if (resource.type === BROKER) addInferredChanges(resource, values, levels, isPast);
-  if (isOneBroker(resource)) addNewDefaults(resource, values, levels, isPast);
+export function lastConfigsOf(query: Query, changes: readonly ConfigChange[]): LastConfig[] {
+  const { resource, levels, isPast } = query;
+  const values = lastDescribed(query);
+  addOwnChanges(query, values, changes);
+  if (resource.type === BROKER) addInferredChanges(query, values);
+  if (isOneBroker(resource)) addNewDefaults(query, values);
 
   // A listener's key that is set nowhere no longer exists. The value in effect is listed under the general key.
   const isRemovedListenerKey = ({ key, isSet, broker }: LastConfig) =>
     isSet === false && broker === null && levels.fallsBackOnGeneralKey(resource, key, isPast);
   const existingConfigs = [...values.values()].filter((config) => !isRemovedListenerKey(config));
-
-  const effectiveConfigs = withInheritedValues(resource, existingConfigs, levels, isPast);
-  return withDoubtsMarked(resource, effectiveConfigs, levels, isPast);
+  return withDoubtsMarked(query, withInheritedValues(query, existingConfigs));
 }
 
-function lastDescribed(resource: ConfigResource, levels: InheritedLevels, isPast: IsBeforeMoment): Map<string, LastConfig> {
+function lastDescribed({ resource, levels, isPast }: Query): Map<string, LastConfig> {
   const values = new Map<string, LastConfig>();
   const timeOf = ({ first, last }: Span) => (isPast(last) ? last : first);
   const described = allDescriptions(resource).filter(({ first }) => isPast(first));
@@ -94,17 +97,10 @@ function lastDescribed(resource: ConfigResource, levels: InheritedLevels, isPast
 }
 
 /** Applies the last change of each key on the resource itself to the described values. */
-function addOwnChanges(
-  resource: ConfigResource,
-  values: Map<string, LastConfig>,
-  changes: readonly ConfigChange[],
-  isPast: IsBeforeMoment,
-): void {
-  const ownChanges = changes.filter(
-    ({ at, effect, writesToDefault }) => isPast(at) && effect !== 'not-applied' && writesToDefault.length === 0,
-  );
+function addOwnChanges({ resource, isPast }: Query, values: Map<string, LastConfig>, changes: readonly ConfigChange[]): void {
+  const isOwn = ({ at, effect, writesToDefault }: ConfigChange) => isPast(at) && effect !== 'not-applied' && writesToDefault.length === 0;
 
-  for (const [key, keyChanges] of groupBy(ownChanges, (change) => change.key)) {
+  for (const [key, keyChanges] of groupBy(changes.filter(isOwn), (change) => change.key)) {
     const described = values.get(key);
     // Without a description, even a request that changed nothing shows the value.
     const change = keyChanges.findLast(mayHaveEffect) ?? (described ? undefined : keyChanges.at(-1));
@@ -134,47 +130,34 @@ function resultOf(change: ConfigChange, isPast: IsBeforeMoment): LastConfig {
 }
 
 /** Brings the configs without an override up to date with the levels that they inherit from. */
-function withInheritedValues(
-  resource: ConfigResource,
-  configs: readonly LastConfig[],
-  levels: InheritedLevels,
-  isPast: IsBeforeMoment,
-): LastConfig[] {
+function withInheritedValues(query: Query, configs: readonly LastConfig[]): LastConfig[] {
+  const { resource, levels, isPast } = query;
   const creation = resource.writes.findLast((write) => isCreation(write) && isAccepted(write) && isPast(write.sentAt));
 
   return configs.map((config) => {
     const mayInheritOtherValue = config.isSet === false && (config.source === null || levels.mayHaveChanged(resource, config.key));
-    const updatedConfig = mayInheritOtherValue ? withParentChanges(resource, config, levels, isPast) : config;
-    if (creation && updatedConfig.broker === CONTROLLER) return withDefaultOfBrokers(creation, updatedConfig, levels, isPast);
+    const updatedConfig = mayInheritOtherValue ? withParentChanges(query, config) : config;
+    if (creation && updatedConfig.broker === CONTROLLER) return withDefaultOfBrokers(query, creation, updatedConfig);
     return updatedConfig;
   });
 }
 
 /** Marks a value as outdated if a request with an unknown outcome, or a change of a parent logger, may have replaced it. */
-function withDoubtsMarked(
-  resource: ConfigResource,
-  configs: readonly LastConfig[],
-  levels: InheritedLevels,
-  isPast: IsBeforeMoment,
-): LastConfig[] {
+function withDoubtsMarked(query: Query, configs: readonly LastConfig[]): LastConfig[] {
+  const { resource, isPast } = query;
   const unconfirmedWrites = resource.writes
     .filter((write) => mayBeApplied(write) && !isAccepted(write) && isPast(write.sentAt))
     .slice(-MAX_SEARCHED_ITEMS);
 
   return configs.map((config) => {
-    const raisesDoubt = (write: ConfigWrite) => mayReplace(write, config) && !isSettledByOthers(write, config.key, levels, isPast);
+    const raisesDoubt = (write: ConfigWrite) => mayReplace(write, config) && !isSettledByOthers(query, write, config.key);
     const isInDoubt = unconfirmedWrites.some(raisesDoubt) || mayFollowAncestor(resource, config, isPast);
     return isInDoubt ? { ...config, isOutdated: true } : config;
   });
 }
 
 /** A value from a CreateTopics response, with the default of the brokers in place of the controller's. */
-function withDefaultOfBrokers(
-  { resource, server }: ConfigWrite,
-  known: LastConfig,
-  levels: InheritedLevels,
-  isPast: IsBeforeMoment,
-): LastConfig {
+function withDefaultOfBrokers({ resource, levels, isPast }: Query, { server }: ConfigWrite, known: LastConfig): LastConfig {
   if (known.isSet !== false) return known;
   const actual = levels.defaultOfBrokers(resource, known.key, server, isPast);
   if (actual === null) return { ...known, defaultOf: 'controller' };
@@ -220,7 +203,7 @@ function isUnlistedSince({ descriptions }: ConfigResource, { key, to, at }: Conf
 
 /** Whether a request whose outcome is unknown may have replaced a value. */
 function mayReplace(write: ConfigWrite, last: LastConfig): boolean {
-  const edit = write.edits.find(({ key }) => key === last.key) ?? (replacesAll(write) ? leftOut(last.key) : null);
+  const edit = editOf(write, last.key);
   if (edit === null || (last.broker === null ? isAfter(last.at, write.sentAt) : elapsed(write.sentAt, last.at) >= PROPAGATION_MILLIS))
     return false;
   const { isSet, value } = afterEdit(write.resource, edit, last);
@@ -228,19 +211,14 @@ function mayReplace(write: ConfigWrite, last: LastConfig): boolean {
 }
 
 /** Whether the response for another resource has shown a broker's level since a request whose outcome is unknown. */
-function isSettledByOthers({ resource, sentAt }: ConfigWrite, key: string, levels: InheritedLevels, isPast: IsBeforeMoment): boolean {
+function isSettledByOthers({ resource, levels, isPast }: Query, { sentAt }: ConfigWrite, key: string): boolean {
   if (resource.type !== BROKER) return false;
   const level = levels.level(key, ownSource(resource) ?? 0, resource.name);
   return level.isInDoubt(justAfter(sentAt)) && !level.isInDoubt(isPast);
 }
 
 /** The responses for other resources may show that the level of a broker, or of all brokers, has changed since. */
-function addInferredChanges(
-  resource: ConfigResource,
-  values: Map<string, LastConfig>,
-  levels: InheritedLevels,
-  isPast: IsBeforeMoment,
-): void {
+function addInferredChanges({ resource, levels, isPast }: Query, values: Map<string, LastConfig>): void {
   const writtenKeys = [...values.values()].filter(({ broker }) => broker === null).map(({ key }) => key);
 
   for (const key of new Set([...levels.dynamicKeys, ...writtenKeys])) {
@@ -257,15 +235,8 @@ function addInferredChanges(
     if (!takesState) continue;
 
     const isSecret = config?.isSecret ?? isSecretConfig(BROKER, key);
-    values.set(key, {
-      key,
-      ...state,
-      isSecret,
-      at: change.notAfter,
-      broker: null,
-      isDescribed: change.firstShownAt !== null,
-      isOutdated: false,
-    });
+    const isDescribed = change.firstShownAt !== null;
+    values.set(key, { key, ...state, isSecret, at: change.notAfter, broker: null, isDescribed, isOutdated: false });
   }
 }
 
@@ -276,7 +247,7 @@ function isInDoubtSince(level: Level, config: LastConfig, isPast: IsBeforeMoment
 }
 
 /** A broker lists a replication throttle only while it is set, so it gains that key when it is set for all brokers. */
-function addNewDefaults({ name }: ConfigResource, values: Map<string, LastConfig>, levels: InheritedLevels, isPast: IsBeforeMoment): void {
+function addNewDefaults({ resource: { name }, levels, isPast }: Query, values: Map<string, LastConfig>): void {
   for (const key of dynamicOnlyKeys()) {
     if (values.has(key) || levels.level(key, DYNAMIC_BROKER_CONFIG, name).at(isPast).isSet !== false) continue;
     const level = levels.level(key, DYNAMIC_DEFAULT_BROKER_CONFIG, '');
@@ -294,7 +265,7 @@ function dynamicOnlyKeys(): string[] {
 }
 
 /** A value without an override, after the changes of the levels that it inherits from. */
-function withParentChanges(resource: ConfigResource, config: LastConfig, levels: InheritedLevels, isPast: IsBeforeMoment): LastConfig {
+function withParentChanges({ resource, levels, isPast }: Query, config: LastConfig): LastConfig {
   const { key, at, broker } = config;
   const preferredBrokers = levels.brokersLike(resource, broker);
   // A level below the value's own matters only once that one changes.

@@ -131,13 +131,8 @@ export class InferredReports {
   }
 
   #levelsIn(resource: Resource, configs: ConfigSet, entry: ConfigEntry): ShownLevel[] {
-    const { key, source, fallbacks } = entry;
-    return levelsShownBy(
-      resource,
-      this.brokerKeyOf(resource, key),
-      { key, source, value: configs.effectiveValue(resource, entry) },
-      fallbacks,
-    );
+    const inEffect = { ...entry, value: configs.effectiveValue(resource, entry) };
+    return levelsShownBy(resource, this.brokerKeyOf(resource, entry.key), inEffect, entry.fallbacks);
   }
 }
 

@@ -10,18 +10,22 @@ import {
   DYNAMIC_DEFAULT_BROKER_CONFIG,
   STATIC_BROKER_CONFIG,
 } from '../../protocol/schema/enums.ts';
-import { compareTimes } from '../../request/instants.ts';
+import { compareTimes, type IsBeforeMoment, justAfter } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
-import { type Cause, type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from '../messages/facts.ts';
+import { type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from '../messages/facts.ts';
 import type { ConfigServers } from '../messages/servers.ts';
 import { isAccepted, replacesAll } from '../messages/writes.ts';
 import { BROKER_SOURCES, hasUnits, rankOf } from '../semantics/precedence.ts';
 import { fallbackKeys, type Synonym } from '../semantics/synonyms.ts';
 import { type ConfigValue, isOneBroker, isStaticOrDefault, ownSource, UNSET } from '../semantics/values.ts';
+import { applyReport } from './apply-reports.ts';
+import { applyUnconfirmedRequest } from './apply-writes.ts';
+import type { Cause } from './change.ts';
+import { changingKeys } from './changing-keys.ts';
 import { CONTROLLER, InferredReports, levelId } from './inferred-reports.ts';
-import { type IsBeforeMoment, justAfter, type Level, type LevelReport, NO_VALUE, valueIn } from './level.ts';
+import { type Level, type LevelReport, NO_VALUE, valueIn } from './level.ts';
 import { LevelHistory } from './level-history.ts';
-import { changingKeys, type ReplayedKey, replay } from './replay.ts';
+import { type ReplayedKey, replay } from './replay.ts';
 
 /** The levels of one key, by {@link levelId}. Each is derived when it is first needed. */
 interface KeyLevels {
@@ -34,7 +38,7 @@ export class InheritedLevels {
   readonly servers: ConfigServers;
   /** By name, which is empty for all brokers. */
   readonly #brokers = new Map<string, ConfigResource>();
-  readonly #shown: InferredReports;
+  readonly #inferred: InferredReports;
   readonly #keys = new Map<string, KeyLevels>();
   readonly #replayed = new Map<ConfigResource, Map<string, ReplayedKey>>();
   /** The names of the brokers whose configs a server described or was sent. Clients send those to that broker (`KafkaAdminClient.nodeFor`). */
@@ -55,13 +59,13 @@ export class InheritedLevels {
     for (const resource of this.#brokers.values()) this.#noteWrites(resource);
     for (const { name, descriptions } of this.#brokers.values())
       for (const { server } of name === '' ? [] : descriptions) this.#namesByServer.set(server, name);
-    this.#shown = new InferredReports(resources, (resource, description) => this.brokerOf(resource, description));
-    this.#brokerNames = [...new Set([...this.#shown.brokers, ...this.#brokers.keys()])].filter(Boolean).slice(0, MAX_SEARCHED_ITEMS);
+    this.#inferred = new InferredReports(resources, (resource, description) => this.brokerOf(resource, description));
+    this.#brokerNames = [...new Set([...this.#inferred.brokers, ...this.#brokers.keys()])].filter(Boolean).slice(0, MAX_SEARCHED_ITEMS);
   }
 
   /** The keys that some response shows as set for one broker or for all. */
   get dynamicKeys(): ReadonlySet<string> {
-    return this.#shown.dynamicKeys;
+    return this.#inferred.dynamicKeys;
   }
 
   /** The name under which the levels of the broker that described a resource are kept. */
@@ -90,12 +94,7 @@ export class InheritedLevels {
 
   /** Whether a request wrote a config's key for a single broker. The controller's levels then say nothing of the brokers'. */
   isWrittenPerBroker(resource: Resource, key: string): boolean {
-    return this.#perBrokerKeys.has(this.#shown.brokerKeyOf(resource, key));
-  }
-
-  /** The name of a server's broker in rows. */
-  nameOf(server: Server): string {
-    return this.servers.of(server).name;
+    return this.#perBrokerKeys.has(this.#inferred.brokerKeyOf(resource, key));
   }
 
   /** The keys of a resource that may have changed. */
@@ -115,7 +114,7 @@ export class InheritedLevels {
   parents(resource: Resource, key: string, broker: string): Level[] {
     if (resource.type === BROKER_LOGGER) return [];
     const own = rankOf(ownSource(resource) ?? 0);
-    const brokerKey = this.#shown.brokerKeyOf(resource, key);
+    const brokerKey = this.#inferred.brokerKeyOf(resource, key);
     const name = isOneBroker(resource) ? resource.name : broker;
     return BROKER_SOURCES.filter((source) => source > own).map((source) => this.level(brokerKey, source, name));
   }
@@ -132,7 +131,7 @@ export class InheritedLevels {
    * none, the controller's levels stand in for them, or the value for all brokers.
    */
   candidates(resource: Resource, key: string, isPast: IsBeforeMoment, preferred: readonly string[], prefersNew = false): ConfigValue[] {
-    const brokerKey = this.#shown.brokerKeyOf(resource, key);
+    const brokerKey = this.#inferred.brokerKeyOf(resource, key);
     const mayStandIn = !isOneBroker(resource) && !this.isWrittenPerBroker(resource, key);
     for (const brokers of isOneBroker(resource) ? [[resource.name]] : [preferred, this.#brokerNames, [CONTROLLER]]) {
       const usable = brokers.filter((broker) => broker !== CONTROLLER || mayStandIn);
@@ -170,7 +169,7 @@ export class InheritedLevels {
 
   /** By broker, the value that its file or else Kafka's default gives a config, and when a response last showed that. */
   lastOfFiles(resource: Resource, key: string): [string, Pick<LevelReport, 'at' | 'state'>][] {
-    const brokerKey = this.#shown.brokerKeyOf(resource, key);
+    const brokerKey = this.#inferred.brokerKeyOf(resource, key);
     return this.#brokerNames.flatMap((broker) => {
       const last = this.#levelsOf(brokerKey).reports.get(levelId(STATIC_BROKER_CONFIG, broker))?.at(-1);
       const found = last && valueIn(this.parents(resource, key, broker).filter(isStaticOrDefault), justAfter(last.at));
@@ -237,15 +236,15 @@ export class InheritedLevels {
     const broker = source < STATIC_BROKER_CONFIG ? this.#brokers.get(name) : undefined;
     if (broker !== undefined)
       return ((this.replayed(broker).get(key) ?? this.#replayBroker(broker, new Set([key])).get(key)) as ReplayedKey).level;
-    const history = new LevelHistory({ type: BROKER, name }, key, source, this.servers, () => reports);
+    const history = new LevelHistory({ type: BROKER, name }, key, this.servers, () => reports);
     // Redpanda may describe a value that was written under its own name with any source but that of one broker.
     const aliasWrites = source === DYNAMIC_BROKER_CONFIG ? [] : (this.#aliasWrites.get(key) ?? []);
     const events = [
-      ...aliasWrites.map((cause) => ({ at: cause.write.sentAt, play: () => history.mayHaveChanged(cause) })),
-      ...reports.map((report) => ({ at: report.at, play: () => history.described(report) })),
+      ...aliasWrites.map((cause) => ({ at: cause.write.sentAt, play: () => applyUnconfirmedRequest(history, cause) })),
+      ...reports.map((report) => ({ at: report.at, play: () => applyReport(history, report) })),
     ];
     for (const { play } of events.sort((one, other) => compareTimes(one.at, other.at))) play();
-    return history.finish();
+    return history.finish(source);
   }
 
   #replayBroker(broker: ConfigResource, keys: ReadonlySet<string>): Map<string, ReplayedKey> {
@@ -254,7 +253,7 @@ export class InheritedLevels {
   }
 
   #levelsOf(key: string): KeyLevels {
-    return getOrCreate(this.#keys, key, () => ({ reports: this.#shown.of(key), levels: new Map() }));
+    return getOrCreate(this.#keys, key, () => ({ reports: this.#inferred.of(key), levels: new Map() }));
   }
 
   #noteWrites({ name, writes, records }: ConfigResource): void {

@@ -1,24 +1,11 @@
 import { countWhile, lastWhere } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { DEFAULT_CONFIG } from '../../protocol/schema/enums.ts';
-import { compareTimes, isAfter } from '../../request/instants.ts';
+import { compareTimes, type IsBeforeMoment } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
-import { type ConfigChange, type ConfigRead, MAX_SEARCHED_ITEMS, mayHaveEffect } from '../messages/facts.ts';
+import { MAX_SEARCHED_ITEMS } from '../messages/facts.ts';
 import { type ConfigValue, UNKNOWN, UNSET } from '../semantics/values.ts';
-
-/** A moment, as the test of whether a packet lies before it. */
-export type IsBeforeMoment = (at: PacketPosition) => boolean;
-
-export const THE_START: IsBeforeMoment = () => false;
-export const THE_END: IsBeforeMoment = () => true;
-
-export function justBefore(packet: PacketPosition): IsBeforeMoment {
-  return (at) => isAfter(packet, at);
-}
-
-export function justAfter(packet: PacketPosition): IsBeforeMoment {
-  return (at) => !isAfter(at, packet);
-}
+import { type ConfigChange, type ConfigRead, effectiveFrom, mayHaveEffect } from './change.ts';
 
 /** The state of a level, as one response shows it. */
 export interface LevelReport {
@@ -51,12 +38,6 @@ export interface LevelChange extends ConfigChange {
 export interface Doubt {
   readonly first: PacketPosition | null;
   last: PacketPosition | null;
-}
-
-/** The time from which a level is known to have the result of a change. A response on another clock may show it before its request. */
-export function effectiveFrom({ madeBy, at, notAfter, firstShownAt }: ConfigChange): PacketPosition {
-  const time = madeBy === null ? notAfter : at;
-  return firstShownAt !== null && isAfter(time, firstShownAt) ? firstShownAt : time;
 }
 
 /**

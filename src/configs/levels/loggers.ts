@@ -3,10 +3,10 @@ import { pluralize } from '../../base/text/quantities.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { parentLoggers } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
+import { countUntil, type IsBeforeMoment } from '../../request/instants.ts';
 import { type ConfigResource, MAX_SEARCHED_ITEMS } from '../messages/facts.ts';
-import { countUntil, mayBeApplied } from '../messages/writes.ts';
+import { mayBeApplied } from '../messages/writes.ts';
 import type { ConfigEdit } from '../semantics/values.ts';
-import type { IsBeforeMoment } from './level.ts';
 
 /** The level that a logger was known to have at some time; null if only the request that deleted its own level is known. */
 interface KnownLevel {

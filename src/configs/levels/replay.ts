@@ -1,36 +1,22 @@
 import { getOrCreate } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { BROKER, BROKER_LOGGER } from '../../protocol/schema/enums.ts';
-import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
+import { compareTimes, elapsed, justBefore } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import type { ConfigSet } from '../messages/config-set.ts';
-import {
-  type ConfigRead,
-  type ConfigResource,
-  type ConfigWrite,
-  type LogRecord,
-  MAX_SEARCHED_ITEMS,
-  type ResourceDescription,
-  writtenAt,
-} from '../messages/facts.ts';
-import { type Observation, observationsOf, varyingKeys } from '../messages/runs.ts';
+import { type ConfigResource, type ConfigWrite, type LogRecord, writtenAt } from '../messages/facts.ts';
+import { type Observation, observationsOf } from '../messages/runs.ts';
 import { type ServerRun, serverRunsOf } from '../messages/server-runs.ts';
 import type { ConfigServers } from '../messages/servers.ts';
 import { isConfirmed, timeOf, type Update, unseenRecreations, updatesOf } from '../messages/updates.ts';
-import { countUntil, isAccepted, isCreation, leftOut, mayBeApplied, replacesAll } from '../messages/writes.ts';
-import {
-  afterEdit,
-  type ConfigValue,
-  isClusterDefault,
-  isSetOnBrokers,
-  ownSource,
-  reported,
-  stored,
-  UNKNOWN,
-  UNSET,
-} from '../semantics/values.ts';
-import { justBefore, type Level, type LevelReport, NO_VALUE } from './level.ts';
+import { editOf, isAccepted, isCreation, leftOut, mayBeApplied, replacesAll } from '../messages/writes.ts';
+import { afterEdit, type ConfigValue, isClusterDefault, ownSource, reported, stored, UNKNOWN, UNSET } from '../semantics/values.ts';
+import { applyReport } from './apply-reports.ts';
+import { applyDeletion, applyOmission, applyRecord, applyRequest, applyUnconfirmedRequest } from './apply-writes.ts';
+import type { ConfigRead } from './change.ts';
+import { applyOverrideOfCreation, listedOverridesOf, mayBeOfCreation, unlistedCreationTime } from './creation-overrides.ts';
+import { type Level, type LevelReport, NO_VALUE } from './level.ts';
 import { LevelHistory } from './level-history.ts';
 import { mayFollowAncestor } from './loggers.ts';
 
@@ -93,7 +79,7 @@ function reportsByKey(resource: ConfigResource, servers: ConfigServers, inferred
 /** The states that requests and metadata records may have given a key. */
 function writtenStates(resource: ConfigResource, key: string): LevelReport[] {
   const ofRequests = resource.writes.filter(mayBeApplied).flatMap((write) => {
-    const edit = write.edits.find((each) => each.key === key) ?? (replacesAll(write) ? leftOut(key) : null);
+    const edit = editOf(write, key);
     return edit === null ? [] : { state: afterEdit(resource, edit, UNKNOWN), server: write.server, at: write.sentAt };
   });
   const records = resource.records.filter((record) => record.key === key);
@@ -106,41 +92,6 @@ function levelStateOf(value: ConfigValue): ConfigValue {
   return value.isSet === false ? UNSET : value;
 }
 
-/** The keys that may have changed. For most topics there is none. */
-export function changingKeys(resource: ConfigResource): Set<string> {
-  const { descriptions, writes, records } = resource;
-  const sets = [...descriptions.map(({ configs }) => configs), ...writes.flatMap(({ createdConfigs }) => createdConfigs ?? [])];
-  const keys = varyingKeys(sets);
-  for (const { edits } of writes) for (const { key } of edits) keys.add(key);
-  for (const { key } of records) if (key !== null) keys.add(key);
-  if (isClusterDefault(resource) || writes.some(replacesAll))
-    for (const { entries } of new Set(sets)) for (const { key, source } of entries) if (source === ownSource(resource)) keys.add(key);
-  if (resource.type === BROKER) for (const key of sometimesListed(descriptions)) keys.add(key);
-  return keys;
-}
-
-/** The keys with a dynamic value that some of a broker's descriptions lack, although they were asked for. */
-function sometimesListed(descriptions: readonly ResourceDescription[]): string[] {
-  const complete = new Set(descriptions.flatMap(({ configs, isComplete }) => (isComplete ? configs : [])));
-  const absent = new Set(descriptions.flatMap(({ absentKeys }) => absentKeys));
-  const counts = new Map<string, number>();
-  const dynamic = new Set<string>();
-  for (const set of new Set(descriptions.map(({ configs }) => configs))) {
-    for (const entry of set.entries) {
-      const { key } = entry;
-      if (complete.has(set)) counts.set(key, (counts.get(key) ?? 0) + 1);
-      if (isSetOnBrokers(entry)) dynamic.add(key);
-    }
-  }
-  return [...dynamic].filter((key) => absent.has(key) || (counts.get(key) ?? 0) !== complete.size);
-}
-
-/** The time of an accepted creation, or null if its response or the metadata log lists the topic's overrides. */
-function unlistedCreationTime({ write, records }: Update): PacketPosition | null {
-  if (write === null || !isAccepted(write)) return null;
-  return write.createdConfigs === null && records.length === 0 ? write.answeredAt : null;
-}
-
 interface KeyState {
   readonly history: LevelHistory;
   readonly reports: LevelReport[];
@@ -150,12 +101,6 @@ interface KeyState {
   namedAt: PacketPosition | null;
   /** How many complete descriptions had begun at its last fact. */
   listings: number;
-}
-
-/** Whether a creation left a key out, and no request or response has named it since. */
-function isUnnamedSinceCreation({ history, namedAt }: KeyState, createdAt: PacketPosition): boolean {
-  if (history.state.isSet !== false) return false;
-  return namedAt === null || !isAfter(namedAt, createdAt);
 }
 
 /** Passes each fact to the histories of the keys that it affects, including keys that it doesn't name. */
@@ -199,7 +144,7 @@ class Replayer {
     for (const key of this.#keys) this.#update(key, () => {});
     const replayed = new Map<string, ReplayedKey>();
     for (const [key, { history, reports, isSensitive, unexplainedOverride }] of this.#states)
-      replayed.set(key, { level: history.finish(), reports, isSensitive, unexplainedOverride });
+      replayed.set(key, { level: history.finish(ownSource(this.#resource) ?? 0), reports, isSensitive, unexplainedOverride });
     return replayed;
   }
 
@@ -221,7 +166,7 @@ class Replayer {
     } else if (kind === 'creation') {
       const [first] = records;
       for (const key of [...this.#overridden]) if (!recorded.has(key)) this.#logged(key, { ...first, key, value: null }, at);
-      this.#omitted('request', ({ history }) => history.cleared({ state: UNSET, server: first.log.server, at: first.at }, null));
+      this.#omitted('request', ({ history }) => applyOmission(history, { state: UNSET, server: first.log.server, at: first.at }, null));
     }
   }
 
@@ -238,14 +183,15 @@ class Replayer {
 
   restored(record: LogRecord): void {
     const report = { state: stored(this.#resource, record.value), server: record.log.server, at: writtenAt(record) };
-    if (record.key !== null) this.#update(record.key, ({ history }) => history.restored(report));
+    // A snapshot of the metadata log gives only the first known state.
+    if (record.key !== null) this.#update(record.key, ({ history }) => (history.current ??= report));
   }
 
   #logged(key: string, record: LogRecord, at: PacketPosition): void {
     this.#mentioned.add(key);
     this.#update(key, (state) => {
       state.namedAt = at;
-      state.history.logged(record, at);
+      applyRecord(state.history, record, at);
     });
   }
 
@@ -254,7 +200,10 @@ class Replayer {
     const { edits, createdConfigs, server, answeredAt: at } = write;
     const isApplied = isAccepted(write) || recorded.size > 0;
     const named = new Set(edits.map(({ key }) => key));
-    if (isApplied) for (const key of this.#addOverridesOfServer(write, named, recorded)) named.add(key);
+    for (const [key, report] of isApplied ? listedOverridesOf(write) : []) {
+      if (!named.has(key) && !recorded.has(key)) this.#update(key, ({ history }) => applyOverrideOfCreation(history, report, at));
+      named.add(key);
+    }
 
     const others = replacesAll(write) ? [...this.#overridden].filter((key) => !named.has(key)) : [];
     for (const edit of [...edits, ...others.map(leftOut)].filter(({ key }) => !recorded.has(key))) {
@@ -262,15 +211,16 @@ class Replayer {
       this.#followAncestors(edit.key, write.sentAt);
       this.#update(edit.key, (state) => {
         state.namedAt = at;
-        if (isApplied) state.history.accepted({ write, edit });
-        else state.history.mayHaveChanged({ write, edit });
+        if (isApplied) applyRequest(state.history, { write, edit });
+        else applyUnconfirmedRequest(state.history, { write, edit });
       });
     }
     if (!replacesAll(write) || !isApplied) return;
     const clear = ({ history }: KeyState, key: string) => {
       const cause = { write, edit: leftOut(key) };
-      if (history.mayHaveBeenSet) history.accepted(cause);
-      else history.cleared({ state: UNSET, server, at }, isCreation(write) ? null : cause);
+      const mayHaveBeenSet = history.unconfirmed !== null && afterEdit(this.#resource, history.unconfirmed.edit, UNKNOWN).isSet;
+      if (mayHaveBeenSet) applyRequest(history, cause);
+      else applyOmission(history, { state: UNSET, server, at }, isCreation(write) ? null : cause);
     };
     for (const key of [...this.#uncertain]) if (!named.has(key) && !recorded.has(key)) this.#update(key, clear);
     // A lagging broker may still show what the previous request removed, so that one remains the cause.
@@ -284,26 +234,16 @@ class Replayer {
       );
   }
 
-  /** Redpanda and some hosted services give a new topic overrides of their own. Returns the keys of those that the response lists. */
-  #addOverridesOfServer(write: ConfigWrite, named: ReadonlySet<string>, recorded: ReadonlySet<string | null>): string[] {
-    const { createdConfigs, server, answeredAt: at } = write;
-    const overrides = createdConfigs?.entries.filter(({ source }) => source === ownSource(this.#resource)) ?? [];
-    const unrequested = overrides.filter(({ key }) => !named.has(key) && !recorded.has(key));
-    for (const { key, value, source } of unrequested)
-      this.#update(key, ({ history }) => history.givenAtCreation({ state: reported(this.#resource, value, source), server, at }));
-    return unrequested.map(({ key }) => key);
-  }
-
   #deleted(at: PacketPosition): void {
     this.#unlistedCreationAt = null;
     this.#omissions.delete('request');
-    for (const key of this.#shownSinceDeletion) this.#states.get(key)?.history.deleted(at);
+    for (const key of this.#shownSinceDeletion) applyDeletion((this.#states.get(key) as KeyState).history, at);
     this.#shownSinceDeletion.clear();
   }
 
   inferred(key: string, report: LevelReport): void {
     this.#mentioned.add(key);
-    this.#update(key, ({ history }) => history.described(report));
+    this.#update(key, ({ history }) => applyReport(history, report));
   }
 
   described({ description: { configs, server, isComplete, absentKeys }, at }: Observation): void {
@@ -316,18 +256,19 @@ class Replayer {
         const value = reported(this.#resource, configs.effectiveValue(this.#resource, entry), entry.source);
         this.#mentioned.add(entry.key);
         state.isSensitive ||= entry.isSensitive;
+        const report = { state: levelStateOf(value), server, at };
         const createdAt = this.#unlistedCreationAt;
-        if (value.isSet && createdAt !== null && isUnnamedSinceCreation(state, createdAt) && !this.#isOfDeletedTopic(entry.key, at)) {
-          state.history.forgetRemovalByCreation(createdAt);
-          state.unexplainedOverride = { state: value, at };
+        if (createdAt !== null && mayBeOfCreation(state.history, report, createdAt, state.namedAt)) {
+          applyOverrideOfCreation(state.history, report, createdAt);
+          state.unexplainedOverride = report;
         }
         state.namedAt = at;
-        if (state.history.described({ state: levelStateOf(value), server, at })) state.reports.push({ state: value, server, at });
+        if (applyReport(state.history, report)) state.reports.push({ state: value, server, at });
       });
     }
     // Brokers list cluster-wide defaults, replication throttles and the keys of listeners and plugins only while they are set.
     const absent = ({ history, reports }: KeyState) => {
-      if (history.described({ state: UNSET, server, at, isAbsent: !isClusterDefault(this.#resource) }))
+      if (applyReport(history, { state: UNSET, server, at, isAbsent: !isClusterDefault(this.#resource) }))
         reports.push({ state: { ...NO_VALUE, isSet: false }, server, at, isAbsent: true });
     };
     for (const key of absentKeys) this.#update(key, absent);
@@ -338,16 +279,6 @@ class Replayer {
     this.#listed.set(server, configs);
     this.#omitted('description', absent);
     this.#listings.ended++;
-  }
-
-  /** An override that the server gave a new topic stays. One that is read just after the creation, and is then gone, was the deleted topic's. */
-  #isOfDeletedTopic(key: string, readAt: PacketPosition): boolean {
-    if (!(elapsed(this.#unlistedCreationAt, readAt) < PROPAGATION_MILLIS)) return false;
-
-    const reports = this.#allReportsOf(key);
-    const start = countUntil(reports, readAt, ({ at }) => at);
-    const next = reports.slice(start, start + MAX_SEARCHED_ITEMS).find(({ isWrite, state }) => isWrite || !state.isSet);
-    return next !== undefined && !next.isWrite;
   }
 
   /** Call this before each fact of a logger. A write to one of its ancestors may have changed its level since the previous fact. */
@@ -369,7 +300,7 @@ class Replayer {
     let state = this.#states.get(key);
     if (state === undefined) {
       state = {
-        history: new LevelHistory(this.#resource, key, ownSource(this.#resource) ?? 0, this.#servers, () => this.#allReportsOf(key)),
+        history: new LevelHistory(this.#resource, key, this.#servers, () => this.#allReportsOf(key)),
         reports: [],
         isSensitive: false,
         unexplainedOverride: null,

@@ -1,77 +1,19 @@
-// Decides what one response means for the history of a level, such as a topic's override of one key (level.ts). A "report" is what the
-// response shows of that level. Nothing here changes the history: level-history.ts acts on the verdicts.
-//
-// 1. `ambiguityOf`: can the report be used at all?
-// 2. `matchOf`: if its broker isn't known to have applied all changes, does it show one of them, the state before them, or a new state?
-// 3. `oldStateVerdict`: why does the broker still show an old state?
-// 4. `comparisonOf`: is a state that no known change explains a change of its own?
-//
-// test/configs/level-history.test.ts has an example of each verdict.
+// Decides how a report relates to the known changes of a level. A "report" is what one response shows of that level. Nothing here changes
+// the history: apply-reports.ts acts on these verdicts, and test/configs/level-history.test.ts has an example of each.
 
-import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { configKey } from '../../protocol/schema/config-keys.ts';
 import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
-import { type Cause, type ConfigChange, isOnlyDescribed, MAX_LAG_MILLIS, MAX_SEARCHED_ITEMS } from '../messages/facts.ts';
-import { MAX_COMPARED_RUNS } from '../messages/server-runs.ts';
-import type { ConfigServers } from '../messages/servers.ts';
-import { countUntil } from '../messages/writes.ts';
-import { isPlaceholder } from '../semantics/synonyms.ts';
-import { afterEdit, agree, type ConfigValue, mayResultFrom, UNKNOWN } from '../semantics/values.ts';
+import { MAX_LAG_MILLIS, MAX_SEARCHED_ITEMS } from '../messages/facts.ts';
+import { afterEdit, agree, type ConfigValue, isPlaceholder, mayBeSameState, mayResultFrom } from '../semantics/values.ts';
+import { type ConfigChange, hasPropagated, isOnlyDescribed } from './change.ts';
 import type { LevelChange, LevelReport } from './level.ts';
+import { type BrokerView, type LevelHistory, repeatsLastReport } from './level-history.ts';
 
 /** Requests to two brokers may have been captured on two hosts, whose clocks NTP keeps within a few tens of milliseconds (RFC 5905). */
 const CLOCK_ERROR_MILLIS = 100;
-
-/** What the facts so far say about a level. */
-export interface KnownLevel {
-  readonly resource: Resource;
-  readonly key: string;
-  readonly servers: ConfigServers;
-  /** What all brokers report of this level and what is written to it, in order of time. Unlike the other members, it includes later responses. */
-  readonly allReports: () => readonly LevelReport[];
-  readonly changes: LevelChange[];
-  readonly viewsByBroker: Map<string, BrokerView>;
-  /** The state now, and where it was last seen. */
-  current: LevelReport | null;
-  /** The last request that may have changed this level: it got no response, used an alias of the key, or left the key out. */
-  unconfirmed: Cause | null;
-  /** The last report that may be of a lagging broker, or show an unseen change. */
-  undecided: LevelReport | null;
-}
-
-/** What is known of one broker. */
-export interface BrokerView {
-  readonly lastReport: LevelReport | null;
-  /** How many of the level's changes it is known to have applied. */
-  readonly applied: number;
-}
-
-export function stateOf({ current }: KnownLevel): ConfigValue {
-  return current?.state ?? UNKNOWN;
-}
-
-/** Like {@link agree}, but a placeholder may be whatever a broker resolved it to. */
-export function mayBeSameState(one: ConfigValue, other: ConfigValue): boolean {
-  return agree(one, other) || (isPlaceholder(one.value) !== isPlaceholder(other.value) && agree(one, { ...other, value: null }));
-}
-
-/** Whether all brokers have had the time to apply a change. */
-function hasPropagated({ notAfter }: ConfigChange, at: PacketPosition): boolean {
-  return elapsed(notAfter, at) >= PROPAGATION_MILLIS;
-}
-
-/** The unconfirmed request, if it would have led to a state that was not yet seen at `notBefore`. */
-export function unconfirmedCauseOf(level: KnownLevel, state: ConfigValue, notBefore: PacketPosition): Cause | null {
-  const cause = level.unconfirmed;
-  if (cause === null || elapsed(cause.write.answeredAt, notBefore) > MAX_LAG_MILLIS) return null;
-
-  const before = stateOf(level);
-  const result = { ...afterEdit(level.resource, cause.edit, before), source: null };
-  return mayBeSameState(result, state) && (state.isSet || before.isSet !== false) ? cause : null;
-}
 
 /** Whether a report has an override that was replaced a moment ago, as a lagging broker shows it. */
 export function showsJustReplacedOverride(changes: readonly LevelChange[], { state, at }: LevelReport): boolean {
@@ -83,7 +25,7 @@ export function showsJustReplacedOverride(changes: readonly LevelChange[], { sta
 /** Why a report can neither confirm nor contradict the latest change. */
 type Ambiguity = 'key-may-be-hidden' | 'key-should-be-listed' | 'lagging-or-changed-again' | 'unknown-order';
 
-export function ambiguityOf(level: KnownLevel, report: LevelReport, { applied }: BrokerView): Ambiguity | null {
+export function ambiguityOf(level: LevelHistory, report: LevelReport, { applied }: BrokerView): Ambiguity | null {
   const latest = level.changes.at(-1);
   if (latest === undefined) return null;
 
@@ -109,7 +51,7 @@ function mayBeUnknownOldState({ state, at }: LevelReport, change: ConfigChange):
  * Whether a report and the undecided one before it can't both be of a lagging broker. Two brokers hardly lag that far behind at once, and
  * one that lags keeps its state.
  */
-function rulesOutLag({ undecided, servers }: KnownLevel, { state, server }: LevelReport, { notAfter }: ConfigChange): boolean {
+function rulesOutLag({ undecided, servers }: LevelHistory, { state, server }: LevelReport, { notAfter }: ConfigChange): boolean {
   if (undecided === null || !isAfter(undecided.at, notAfter)) return false;
 
   const isSameBroker = servers.of(undecided.server).id === servers.of(server).id;
@@ -118,14 +60,14 @@ function rulesOutLag({ undecided, servers }: KnownLevel, { state, server }: Leve
 }
 
 /** A state that no known change explains may precede the latest write, if the clocks of two captures put it only just after that. */
-function isOfUnknownOrder({ changes }: KnownLevel, { state, at, server }: LevelReport, latest: ConfigChange): boolean {
+function isOfUnknownOrder({ changes }: LevelHistory, { state, at, server }: LevelReport, latest: ConfigChange): boolean {
   const hasTwoClocks = latest.madeBy !== null && latest.server !== server && latest.notAfter.capture !== at.capture;
   if (!hasTwoClocks || !(elapsed(latest.notAfter, at) <= CLOCK_ERROR_MILLIS)) return false;
   return !changes.slice(-MAX_SEARCHED_ITEMS).some(({ from, to }) => mayBeSameState(from, state) || mayBeSameState(to, state));
 }
 
 /** Whether the last two requests were in flight together, and the earlier one took effect last. The order of the metadata log stands. */
-export function showsReversedOrder({ changes, resource }: KnownLevel, { state, at }: LevelReport): boolean {
+export function showsReversedOrder({ changes, resource }: LevelHistory, { state, at }: LevelReport): boolean {
   const earlier = changes.at(-2);
   const later = changes.at(-1);
   if (!earlier?.madeBy || !later?.madeBy || !hasPropagated(later, at) || !mayOverlap(earlier, later)) return false;
@@ -166,7 +108,7 @@ type Match =
   | { readonly kind: 'new-state' };
 
 /** What a report shows of the changes that its broker isn't known to have applied. */
-export function matchOf({ changes }: KnownLevel, report: LevelReport, view: BrokerView, latest: LevelChange): Match {
+export function matchOf({ changes }: LevelHistory, report: LevelReport, view: BrokerView, latest: LevelChange): Match {
   const isSettled = hasPropagated(latest, report.at);
   const index = indexOfResult(changes, report, view.applied, isSettled);
   if (index !== null) {
@@ -206,10 +148,6 @@ function indexOfResult(changes: readonly LevelChange[], { state, at }: LevelRepo
   return null;
 }
 
-export function repeatsLastReport({ state }: LevelReport, { lastReport }: BrokerView): boolean {
-  return lastReport !== null && mayBeSameState(lastReport.state, state);
-}
-
 function mayLagBehind({ firstShownAt, madeBy, notAfter }: ConfigChange, { at, isInferred }: LevelReport): boolean {
   if (firstShownAt === null) return true;
 
@@ -223,18 +161,18 @@ function isOnlyRequestedAtCreation({ op, key, to, madeBy, evidence }: ConfigChan
   return !isSameValue(madeBy?.createdConfigs?.get(key)?.value ?? null, to.value);
 }
 
-/** Why a broker reports a state that the latest change replaced. */
+/** Why a broker reports a state that the latest change replaced. It is `lagging` while that change may still be on its way to it. */
 type OldStateVerdict = 'lagging' | 'undone' | 'not-applied' | 'stuck-or-undone';
 
-export function oldStateVerdict(level: KnownLevel, { state, at, isInferred }: LevelReport, latest: LevelChange): OldStateVerdict {
+export function oldStateVerdict(level: LevelHistory, { state, at, isInferred }: LevelReport, latest: LevelChange): OldStateVerdict {
   const isSettled = hasPropagated(latest, at);
   const awaitsReadBack = latest.madeBy !== null && !latest.evidence.includes('described');
-  const differs = !mayBeSameState(stateOf(level), state);
+  const differs = !mayBeSameState(level.state, state);
 
   // No broker lags this long. Another resource's response proves the level's state, but not that the request had no effect.
   if (differs && awaitsReadBack && isInferred && elapsed(latest.notAfter, at) > MAX_LAG_MILLIS) return 'undone';
   // A request without a response explains the old state better than a stuck broker does.
-  if (differs && isSettled && unconfirmedCauseOf(level, state, latest.notAfter) !== null) return 'undone';
+  if (differs && isSettled && level.unconfirmedCauseOf(state, latest.notAfter) !== null) return 'undone';
   if (awaitsReadBack && isSettled && !isInferred) return 'not-applied';
 
   // What a broker showed just after a request may have been the state before it, and not a change after it.
@@ -244,94 +182,7 @@ export function oldStateVerdict(level: KnownLevel, { state, at, isInferred }: Le
 }
 
 /** Whether a report has just contradicted a request, so soon that its broker may yet apply it. */
-export function isEarlyContradiction(level: KnownLevel, report: LevelReport, change: ConfigChange): boolean {
+export function isEarlyContradiction(level: LevelHistory, report: LevelReport, change: ConfigChange): boolean {
   if (change.contradictedAt !== report.at || rulesOutLag(level, report, change)) return false;
   return elapsed(change.notAfter, report.at) <= MAX_LAG_MILLIS;
-}
-
-type Comparison =
-  | { readonly kind: 'same' | 'not-comparable' | 'changed-or-other-cluster' | 'disputed' }
-  | { readonly kind: 'changed'; readonly baseline: LevelReport; readonly isInferred: boolean };
-
-/** Compares a report that no known change explains with the last state: that of its own broker, or else that of the cluster. */
-export function comparisonOf(level: KnownLevel, report: LevelReport, view: BrokerView): Comparison {
-  const isFirstReport = view.lastReport === null;
-  const baseline = hasOwnBaseline(level, report, view) ? view.lastReport : lastReportInCluster(level, report);
-  if (baseline === null || repeatsLastReport(report, view) || mayBeSameState(baseline.state, report.state)) return { kind: 'same' };
-
-  // A server's first report shows a change only if it should have the earlier state too, or if a request without a response explains it.
-  if (isFirstReport && unconfirmedCauseOf(level, report.state, baseline.at) === null) {
-    // A value without a source may be a broker's own, unless an override of this level should have taken precedence over it.
-    if (report.state.isSet === null && !baseline.state.isSet) return { kind: 'not-comparable' };
-    if (!level.servers.isOneCluster(baseline.server, report.server)) return { kind: 'changed-or-other-cluster' };
-    if (isKeptElsewhere(level, baseline.state, report)) return { kind: 'disputed' };
-  }
-
-  // A value without a source may be that of any level.
-  const lacksSource = report.state.isSet === null || baseline.state.isSet === null;
-  return { kind: 'changed', baseline, isInferred: report.isInferred === true || (!isFirstReport && lacksSource) };
-}
-
-/** A broker is compared with itself if it is up to date, or if it may never have had the state that another server showed. */
-function hasOwnBaseline(level: KnownLevel, report: LevelReport, { lastReport, applied }: BrokerView): boolean {
-  const { changes, current, servers } = level;
-  if (lastReport === null) return false;
-  if (applied === changes.length) return true;
-  if (current === null || mayBeSameState(current.state, report.state)) return false;
-  if (!servers.isOneCluster(current.server, report.server)) return true;
-
-  const wasStale = hasPropagated(changes.at(-1) as LevelChange, lastReport.at);
-  return wasStale && isKeptElsewhere(level, current.state, report);
-}
-
-/** The current state, unless another cluster may have shown that, and a broker of the report's own cluster is up to date. */
-function lastReportInCluster({ current, changes, viewsByBroker, servers }: KnownLevel, { server }: LevelReport): LevelReport | null {
-  if (current === null || servers.isOneCluster(current.server, server) || viewsByBroker.size > MAX_SEARCHED_ITEMS) return current;
-
-  const upToDateViews = [...viewsByBroker.values()].filter(({ applied }) => applied === changes.length);
-  const reports = upToDateViews.flatMap(({ lastReport }) => lastReport ?? []).filter(({ isOfController }) => !isOfController);
-  return servers.latestInCluster(reports, server) ?? current;
-}
-
-/**
- * Whether another broker goes on reporting the old state after a report of a new one, and isn't seen to follow it promptly. False if a broker
- * returns from the new state to the old one: that is an undo, and the others may only not have been asked in between.
- */
-function isKeptElsewhere({ allReports, servers }: KnownLevel, oldState: ConfigValue, report: LevelReport): boolean {
-  const start = countUntil(allReports(), report.at, ({ at }) => at);
-  const laterReports = allReports().slice(start, start + MAX_COMPARED_RUNS);
-  const withOtherState = new Set([servers.of(report.server).id]);
-  const lagging = new Set<string>();
-  let hasOutlastedPropagation = false;
-
-  for (const { server, state, at, isWrite, isOfController } of laterReports) {
-    if (isWrite && mayBeSameState(state, oldState)) break;
-    if (isWrite || isOfController) continue;
-
-    const broker = servers.of(server).id;
-    if (mayBeSameState(state, report.state) || !mayBeSameState(state, oldState)) {
-      if (hasOutlastedPropagation) return true;
-      withOtherState.add(broker);
-      lagging.delete(broker);
-      continue;
-    }
-
-    if (withOtherState.has(broker)) return false;
-    hasOutlastedPropagation ||= elapsed(report.at, at) >= PROPAGATION_MILLIS;
-    lagging.add(broker);
-  }
-  return lagging.size > 0;
-}
-
-/**
- * The state that a write to a server replaces, if the current state may be that of another cluster: the servers aren't known to be in one,
- * this server last showed another state, and no change has replaced that. Null if the current state applies.
- */
-export function stateAtOwnServer({ current, changes, servers }: KnownLevel, { lastReport, applied }: BrokerView): ConfigValue | null {
-  if (lastReport === null || current === null || servers.isOneCluster(lastReport.server, current.server)) return null;
-  if (mayBeSameState(current.state, lastReport.state)) return null;
-
-  const replacesOwnState = ({ from }: LevelChange) => from.isSet !== null && mayBeSameState(from, lastReport.state);
-  if (changes.slice(applied, applied + MAX_SEARCHED_ITEMS).some(replacesOwnState)) return null;
-  return isAfter(lastReport.at, current.at) ? lastReport.state : UNKNOWN;
 }

@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../base/collections.ts';
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { keysOfEveryRelease } from '../../protocol/schema/config-keys.ts';
 import { BROKER, DYNAMIC_DEFAULT_BROKER_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
@@ -17,13 +18,12 @@ const verdicts: Readonly<Record<number, WeakMap<ConfigSet, boolean>>> = { [TOPIC
 export function listsAllKeys(resource: Resource, configs: ConfigSet): boolean {
   // Of the cluster-wide defaults, Apache Kafka lists exactly those that are set (`ConfigHelper.describeConfigs`).
   if (isClusterDefault(resource)) return configs.entries.every(({ source }) => source === null || source === DYNAMIC_DEFAULT_BROKER_CONFIG);
+
   const known = verdicts[resource.type];
   if (known === undefined) return true;
-  let verdict = known.get(configs);
-  if (verdict === undefined) {
+
+  return getOrCreate(known, configs, () => {
     const expected = keysOfEveryRelease(resource.type);
-    verdict = expected.filter((key) => configs.get(key)).length >= MIN_SHARE_OF_KEYS * expected.length;
-    known.set(configs, verdict);
-  }
-  return verdict;
+    return expected.filter((key) => configs.get(key)).length >= MIN_SHARE_OF_KEYS * expected.length;
+  });
 }

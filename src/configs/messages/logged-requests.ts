@@ -71,7 +71,9 @@ function candidatesIn({ writes, deletions, records }: ConfigResource, servers: C
   };
   const candidatesFor = (record: LogRecord) =>
     sourcesOf(record)
-      .filter(({ write }) => servers.clusterOf(write.server) === servers.clusterOf(record.log.server) && !wasFetchedBefore(record, write))
+      .filter(
+        ({ write }) => servers.clusterKeyOf(write.server) === servers.clusterKeyOf(record.log.server) && !wasFetchedBefore(record, write),
+      )
       .map(({ write, edit }) => ({ write, edit, record, gapMillis: gapBetween(write, record) }))
       .filter(({ gapMillis }) => Math.abs(gapMillis) <= MAX_LAG_MILLIS)
       .sort(byDistance)

@@ -4,8 +4,8 @@
 import { getOrCreate, groupBy } from '../../base/collections.ts';
 import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
 import { DEFAULT_CONFIG, UNKNOWN_TYPE } from '../../protocol/schema/enums.ts';
+import { type IsBeforeMoment, THE_END } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
-import { type IsBeforeMoment, THE_END } from '../levels/level.ts';
 import { isClusterDefault } from '../semantics/values.ts';
 import type { ConfigEntry } from './config-set.ts';
 import { type ConfigResource, MAX_SEARCHED_ITEMS, type ResourceDescription } from './facts.ts';

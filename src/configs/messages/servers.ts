@@ -1,15 +1,15 @@
-import { groupByFields, sumOf } from '../../base/collections.ts';
+import { getOrCreate, groupByFields, sumOf } from '../../base/collections.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { compareTimes } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
 import type { BrokerIdentity, Topology } from '../../request/topology.ts';
-import type { LevelReport } from '../levels/level.ts';
 import type { ConfigResource, ResourceDescription } from './facts.ts';
 import { entriesWithSource, runsOf, varyingKeys } from './runs.ts';
 import { isCreation } from './writes.ts';
 
 /**
- * Decides which servers share their configs. It uses the broker and cluster that {@link Topology} gives, unless the configs prove that
- * wrong.
+ * Decides which servers share their configs. {@link Topology} has the fact, which is a server's cluster id. This class adds what the configs
+ * prove, and gives each cluster a key by which they are split and compared.
  */
 export class ConfigServers {
   readonly #brokers: Topology;
@@ -41,36 +41,33 @@ export class ConfigServers {
   }
 
   /** The cluster id, where it is known or the capture shows only one. */
-  clusterIdOf(server: Server): string | null {
+  presumedClusterIdOf(server: Server): string | null {
     if (this.#clusterIds.length < 2) return this.#clusterIds[0] ?? null;
     return this.#brokers.clusterOf(server);
   }
 
-  /**
-   * A key that is the same for all servers that share their configs. If there are several clusters, a server of unknown cluster gets its
-   * own key.
-   */
-  clusterOf(server: Server): string {
+  /** The same for all servers that may share their configs. If there are several clusters, a server of unknown cluster has its own. */
+  clusterKeyOf(server: Server): string {
     if (this.#withDuplicateIds.has(server)) return server.address;
-    return this.clusterIdOf(server) ?? (this.#clusterIds.length === 0 ? '' : server.address);
+    return this.presumedClusterIdOf(server) ?? (this.#clusterIds.length === 0 ? '' : server.address);
   }
 
   /** Whether a server is compared with no other: the capture has several clusters, and doesn't show which one it is in. */
   hasUnknownCluster(server: Server): boolean {
-    return this.clusterOf(server) === server.address;
+    return this.clusterKeyOf(server) === server.address;
   }
 
+  /** Whether two servers are known to share their configs. Equal keys only presume that, as they do if no cluster id was captured. */
   isOneCluster(one: Server, other: Server): boolean {
-    return this.#brokers.isOneCluster(one, other);
+    return this.#brokers.isOneCluster(one, other) && this.clusterKeyOf(one) === this.clusterKeyOf(other);
   }
 
-  /** Whether the servers are known to share their configs. */
   areOneCluster(servers: readonly Server[]): boolean {
     return servers.every((server) => this.isOneCluster(server, servers[0] ?? server) && !this.hasUnknownCluster(server));
   }
 
   /** The latest of the reports that are known to come from the cluster of a server. */
-  latestInCluster(reports: readonly LevelReport[], server: Server): LevelReport | undefined {
+  latestInCluster<Report extends { server: Server; at: PacketPosition }>(reports: readonly Report[], server: Server): Report | undefined {
     const inCluster = reports.filter((report) => this.isOneCluster(report.server, server));
     return inCluster.sort((one, other) => compareTimes(one.at, other.at)).at(-1);
   }
@@ -79,29 +76,23 @@ export class ConfigServers {
   split(resource: ConfigResource): Map<string, ConfigResource> {
     if (this.#clusterIds.length < 2 && this.#withDuplicateIds.size === 0) return new Map([[this.#clusterIds[0] ?? '', resource]]);
     const parts = new Map<string, ConfigResource>();
-    const partOf = (server: Server) => {
-      const part = parts.get(this.clusterOf(server)) ?? { ...resource, descriptions: [], writes: [], deletions: [], records: [] };
-      parts.set(this.clusterOf(server), part);
-      return part;
-    };
+    const newPart = () => ({ ...resource, descriptions: [], writes: [], deletions: [], records: [] });
+    const partOf = (server: Server) => getOrCreate(parts, this.clusterKeyOf(server), newPart);
     for (const description of resource.descriptions) partOf(description.server).descriptions.push(description);
     for (const write of resource.writes) partOf(write.server).writes.push(write);
     for (const deletion of resource.deletions) partOf(deletion.server).deletions.push(deletion);
     for (const record of resource.records) partOf(record.log.server).records.push(record);
     if (resource.recreations)
       for (const [cluster, part] of parts)
-        part.recreations = resource.recreations.filter(({ server }) => this.clusterOf(server) === cluster);
+        part.recreations = resource.recreations.filter(({ server }) => this.clusterKeyOf(server) === cluster);
     return parts.size === 1 && !resource.recreations ? new Map([...parts.keys()].map((cluster) => [cluster, resource])) : parts;
   }
 }
 
 /** Whether the servers disagree on a config: its value changes more often in their combined responses than their own responses explain. */
 function contradict(descriptions: readonly ResourceDescription[], keys: ReadonlySet<string>): boolean {
-  const runs = (some: readonly ResourceDescription[]) =>
-    runsOf(
-      some,
-      entriesWithSource((key) => keys.has(key)),
-    );
+  const entriesOf = entriesWithSource((key) => keys.has(key));
+  const runs = (some: readonly ResourceDescription[]) => runsOf(some, entriesOf);
   const byServer = groupByFields(descriptions, ({ server }) => server);
   if (byServer.length < 2) return false;
   const apart = byServer.map(runs);

@@ -1,7 +1,4 @@
-import { countWhile } from '../../base/collections.ts';
-import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { CREATE_TOPICS, INCREMENTAL_ALTER_CONFIGS } from '../../protocol/schema/api-keys.ts';
-import { isAfter } from '../../request/instants.ts';
 import type { ConfigEdit } from '../semantics/values.ts';
 import { listsAllKeys } from './completeness.ts';
 import type { ConfigResource, ConfigWrite, ResourceDescription } from './facts.ts';
@@ -56,7 +53,7 @@ export function leftOut(key: string): ConfigEdit {
   return { key, op: 'REPLACE_ALL', value: null };
 }
 
-/** How many items of a list that is sorted by time are not after `at`. */
-export function countUntil<Item>(items: readonly Item[], at: PacketPosition, timeOf: (item: Item) => PacketPosition): number {
-  return countWhile(items, (item) => !isAfter(timeOf(item), at));
+/** What a write does to a key; null if it keeps it. */
+export function editOf(write: ConfigWrite, key: string): ConfigEdit | null {
+  return write.edits.find((edit) => edit.key === key) ?? (replacesAll(write) ? leftOut(key) : null);
 }

@@ -5,8 +5,7 @@ import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
 import { isPseudonym, isSameValue, listItems } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER_LOGGER, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import { rankOf } from '../semantics/precedence.ts';
-import { isPlaceholder } from '../semantics/synonyms.ts';
-import { ownSource } from '../semantics/values.ts';
+import { isPlaceholder, ownSource } from '../semantics/values.ts';
 import { actualValue, type ShownConfig, type ShownEdit, type ShownValue } from './shown-config.ts';
 
 /** Whether a config is set on the resource or on one broker, so that the defaults of all brokers don't affect it. */

@@ -71,8 +71,3 @@ export function maskedValue(
   if (preferred === undefined) return { value: null, isCertain: value === null };
   return isSetOnBrokers(preferred) ? { value: null, isCertain: true } : null;
 }
-
-/** Whether a value refers to a config provider, as in `${file:/etc/kafka/secrets:key}` (KIP-421). Brokers describe the resolved value. */
-export function isPlaceholder(value: string | null): boolean {
-  return value !== null && /\$\{[^${}:]*:[^${}]*\}/.test(value);
-}

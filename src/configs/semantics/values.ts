@@ -127,3 +127,25 @@ export function mayResultFrom({ op, value }: ConfigEdit, list: string | null): b
   const items = new Set(listItems(list));
   return listItems(value ?? '').every((item) => items.has(item) === (op === 'APPEND'));
 }
+
+/** Whether a value refers to a config provider, as in `${file:/etc/kafka/secrets:key}` (KIP-421). Brokers describe the resolved value. */
+export function isPlaceholder(value: string | null): boolean {
+  return value !== null && /\$\{[^${}:]*:[^${}]*\}/.test(value);
+}
+
+/** Like {@link agree}, but a placeholder may be whatever a broker resolved it to. */
+export function mayBeSameState(one: ConfigValue, other: ConfigValue): boolean {
+  return agree(one, other) || (isPlaceholder(one.value) !== isPlaceholder(other.value) && agree(one, { ...other, value: null }));
+}
+
+/** Whether two reported values are known to differ. Within one source a null may hide any value, as it does for a secret. */
+export function differ(one: ConfigValue, other: ConfigValue): boolean {
+  if (one.source && other.source && one.source !== other.source) return true;
+  if (one.value === null || other.value === null) return !one.source && !other.source && one.value !== other.value;
+  return !isSameValue(one.value, other.value);
+}
+
+/** Servers don't agree on whether a value from the broker's file is static or a default, so that alone is no difference. */
+export function isSameInEffect(one: ConfigValue, other: ConfigValue): boolean {
+  return !differ(isStaticOrDefault(one) && isStaticOrDefault(other) ? { ...one, source: other.source } : one, other);
+}

@@ -7,9 +7,8 @@ import { canonical, isSameValue } from '../../protocol/schema/config-verdicts.ts
 import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import { SET_FOR_ALL_BROKERS, STATIC_CONFIG } from '../../wording/config-source.ts';
 import { literal, type Message, message, term, typed } from '../../wording/message.ts';
-import type { ConfigChange } from '../messages/facts.ts';
-import { isPlaceholder } from '../semantics/synonyms.ts';
-import { afterEdit, type ConfigEdit, type ConfigValue, isClusterDefault, isStaticValue } from '../semantics/values.ts';
+import type { ConfigChange } from '../levels/change.ts';
+import { afterEdit, type ConfigEdit, type ConfigValue, isClusterDefault, isPlaceholder, isStaticValue } from '../semantics/values.ts';
 import { reloadsFile } from './caveats.ts';
 
 /** What is said of a change. A `history` row has all of it too. */

@@ -1,4 +1,5 @@
-import { type ConfigChange, MAX_LAG_MILLIS, mayHaveEffect } from '../../../configs/messages/facts.ts';
+import { type ConfigChange, mayHaveEffect } from '../../../configs/levels/change.ts';
+import { MAX_LAG_MILLIS } from '../../../configs/messages/facts.ts';
 import { isStaticChange } from '../../../configs/semantics/values.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { type Model, memoized } from '../../model/model.ts';

@@ -1,5 +1,5 @@
 import { groupBy, groupByFields, type NonEmpty } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { BROKER_LOGGER } from '../../../protocol/schema/enums.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { clusterIdOf } from '../../entities/brokers/brokers.ts';

@@ -1,5 +1,5 @@
 import type { NonEmpty } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';
 import { memoized } from '../../model/model.ts';
 import { alterations } from './alterations.ts';

@@ -1,4 +1,5 @@
-import { type ConfigChange, MAX_SEARCHED_ITEMS, mayHaveEffect, type ResourceDescription } from '../../../configs/messages/facts.ts';
+import { type ConfigChange, mayHaveEffect } from '../../../configs/levels/change.ts';
+import { MAX_SEARCHED_ITEMS, type ResourceDescription } from '../../../configs/messages/facts.ts';
 import { configKey } from '../../../protocol/schema/config-keys.ts';
 import { BROKER_LOGGER, TOPIC } from '../../../protocol/schema/enums.ts';
 import { elapsed } from '../../../request/instants.ts';

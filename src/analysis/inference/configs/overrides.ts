@@ -1,5 +1,5 @@
 import { isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { isClusterDefault } from '../../../configs/semantics/values.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';

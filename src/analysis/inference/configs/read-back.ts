@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { isAfter } from '../../../request/instants.ts';
 import { partitionChanges } from '../../entities/replication/replicas.ts';

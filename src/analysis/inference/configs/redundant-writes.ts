@@ -1,5 +1,6 @@
 import { groupBy, groupByFields } from '../../../base/collections.ts';
-import type { ConfigChange, ConfigWrite } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
+import type { ConfigWrite } from '../../../configs/messages/facts.ts';
 import { isAccepted, isCreation, replacesAll } from '../../../configs/messages/writes.ts';
 import { isBefore } from '../../../request/instants.ts';
 import { type Model, memoized } from '../../model/model.ts';

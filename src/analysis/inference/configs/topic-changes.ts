@@ -1,8 +1,9 @@
-import { type ConfigChange, MAX_SEARCHED_ITEMS } from '../../../configs/messages/facts.ts';
-import { countUntil, isAccepted, isCreation } from '../../../configs/messages/writes.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
+import { MAX_SEARCHED_ITEMS } from '../../../configs/messages/facts.ts';
+import { isAccepted, isCreation } from '../../../configs/messages/writes.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
-import { elapsed, isBefore } from '../../../request/instants.ts';
+import { countUntil, elapsed, isBefore } from '../../../request/instants.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import type { Model } from '../../model/model.ts';
 

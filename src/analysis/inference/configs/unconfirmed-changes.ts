@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { isSameValue } from '../../../protocol/schema/config-verdicts.ts';

@@ -1,6 +1,6 @@
 // What the responses tell of a change whose request is not in the capture: which level it changed, and what else would look the same.
 
-import { type ConfigChange, isOnlyDescribed } from '../../../configs/messages/facts.ts';
+import { type ConfigChange, isOnlyDescribed } from '../../../configs/levels/change.ts';
 import { fallbackKeys } from '../../../configs/semantics/synonyms.ts';
 import { isOneBroker, isSetOnBrokers } from '../../../configs/semantics/values.ts';
 import { BROKER_LOGGER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../../protocol/schema/enums.ts';

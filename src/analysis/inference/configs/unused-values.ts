@@ -1,4 +1,4 @@
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { caveatOf } from '../../../configs/wording/caveats.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { apiKeysOf, PRODUCE } from '../../../protocol/schema/api-keys.ts';

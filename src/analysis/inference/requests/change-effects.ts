@@ -1,4 +1,4 @@
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { isPseudonym } from '../../../contract/pseudonym.ts';
 import { DELETE_TOPICS } from '../../../protocol/schema/api-keys.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';

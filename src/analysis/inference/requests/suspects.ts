@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import { type ConfigChange, mayHaveEffect } from '../../../configs/messages/facts.ts';
+import { type ConfigChange, mayHaveEffect } from '../../../configs/levels/change.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { compareTimes } from '../../../request/instants.ts';

@@ -1,7 +1,7 @@
 import { MAX_BROKER_ADDRESSES, MAX_SUMMARY_ROWS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { controllerApis, PRODUCE } from '../../../protocol/schema/api-keys.ts';
-import { elapsed, isKnownBefore } from '../../../request/instants.ts';
+import { elapsed, isKnownBefore, isOlderThanKnown } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { senderTextLength } from '../clients/clients.ts';
@@ -154,7 +154,7 @@ export class Servers extends PerClusterStore {
 
     // Responses may be recorded out of order, and an older one must not move `lastResponse` back.
     if (isFirstResponse || isKnownBefore(state.lastResponse, at)) state.lastResponse = at;
-    if (apiKey === PRODUCE && !isKnownBefore(at, state.lastProduce)) state.lastProduce = at;
+    if (apiKey === PRODUCE && !isOlderThanKnown(at, state.lastProduce)) state.lastProduce = at;
     if (controllerApis.has(apiKey)) state.isController = true;
     state.apis.add(apiKey);
     return state;
@@ -171,7 +171,7 @@ export class Servers extends PerClusterStore {
 
   recordAcceptedHeartbeat({ server, answeredAt }: RequestInfo): void {
     const state = this.ensure(server);
-    if (isKnownBefore(answeredAt, state.lastHeartbeat)) return;
+    if (isOlderThanKnown(answeredAt, state.lastHeartbeat)) return;
 
     if (state.lastHeartbeat === null || isSilence(state.lastHeartbeat, answeredAt)) this.activations.push({ server, at: answeredAt });
     state.lastHeartbeat = answeredAt;
@@ -184,10 +184,10 @@ export class Servers extends PerClusterStore {
       const dir = this.offlineLogDirs.ensure(key, () => ({ request, path, count: 0, last: answeredAt, recoveredAt: null }));
       dir.count++;
       if (isKnownBefore(dir.last, answeredAt)) dir.last = answeredAt;
-      if (!isKnownBefore(answeredAt, dir.recoveredAt)) dir.recoveredAt = null;
+      if (!isOlderThanKnown(answeredAt, dir.recoveredAt)) dir.recoveredAt = null;
     } else {
       const recoveredDir = this.offlineLogDirs.get(key);
-      if (recoveredDir !== undefined && !isKnownBefore(answeredAt, recoveredDir.last)) recoveredDir.recoveredAt ??= answeredAt;
+      if (recoveredDir !== undefined && !isOlderThanKnown(answeredAt, recoveredDir.last)) recoveredDir.recoveredAt ??= answeredAt;
     }
   }
 

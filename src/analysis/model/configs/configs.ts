@@ -1,7 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
 import { ConfigHistory, type DatedValue } from '../../../configs/history.ts';
-import { ConfigSets } from '../../../configs/messages/config-set.ts';
-import type { ConfigChange, ConfigResource, ConfigWrite } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
+import type { ConfigResource, ConfigWrite } from '../../../configs/messages/facts.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { CREATE_TOPICS } from '../../../protocol/schema/api-keys.ts';
@@ -15,6 +15,7 @@ import type { IdChange } from '../topics/topic-ids.ts';
 import type { Topics } from '../topics/topics.ts';
 import { ConfigMemory, DESCRIPTION_POOL } from './config-memory.ts';
 import { ConfigResources } from './config-resources.ts';
+import { ConfigSets } from './config-set-store.ts';
 import type { DescribeResult } from './describe-results.ts';
 import { DescriptionRecorder, type MergeTest } from './description-recorder.ts';
 import { type FetchedOffsets, type FetchedRecord, MetadataLogRecorder } from './metadata-log-recorder.ts';
@@ -88,7 +89,7 @@ export class Configs {
     if (resource === undefined || server === undefined) return resource;
     const { servers } = this.history;
     const factsByCluster = servers.split(resource);
-    return factsByCluster.get(servers.clusterOf(server));
+    return factsByCluster.get(servers.clusterKeyOf(server));
   }
 
   /** The resources of one type, or of all types. */

@@ -2,7 +2,7 @@
 // value that was just written confirms the write all the same, so it is stored with the source that Apache Kafka would give it.
 
 import { getOrCreate } from '../../../base/collections.ts';
-import type { ConfigEntry, ConfigSet, ConfigSets } from '../../../configs/messages/config-set.ts';
+import type { ConfigEntry, ConfigSet } from '../../../configs/messages/config-set.ts';
 import { type ConfigResource, type ConfigWrite, MAX_LAG_MILLIS, MAX_SEARCHED_ITEMS } from '../../../configs/messages/facts.ts';
 import { isAccepted, replacesAll } from '../../../configs/messages/writes.ts';
 import { ownSource } from '../../../configs/semantics/values.ts';
@@ -10,6 +10,7 @@ import { isSameValue, originOf } from '../../../protocol/schema/config-verdicts.
 import { elapsed, isBefore } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Brokers } from '../brokers/brokers.ts';
+import type { ConfigSets } from './config-set-store.ts';
 
 interface WrittenValue {
   readonly write: ConfigWrite;

@@ -1,6 +1,6 @@
 import { MAX_COMMITTED_OFFSETS, MAX_TOPIC_NAMES } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed, isBefore } from '../../../request/instants.ts';
+import { elapsed, isOlderThanKnown } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Brokers } from '../brokers/brokers.ts';
@@ -85,7 +85,7 @@ export class Offsets extends PerClusterStore {
   recordCommit(event: Commit, at = event.request.answeredAt): void {
     const entry = this.#ensureOffset(event);
     // An exchange may get here long after its response, if the capture lacks the end of its connection.
-    const isOutdated = entry.committed.lastSeenAt !== null && isBefore(at, entry.committed.lastSeenAt);
+    const isOutdated = isOlderThanKnown(at, entry.committed.lastSeenAt);
     if (isOutdated) return;
 
     if (event.member) event.member.hasCommitted = true;

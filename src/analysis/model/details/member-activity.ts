@@ -1,5 +1,5 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed, isBefore, type Span } from '../../../request/instants.ts';
+import { elapsed, isOlderThanKnown, type Span } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 
 /** When a member of a group last sent each kind of request. */
@@ -30,7 +30,7 @@ export class MemberActivity {
   /** The gap before a heartbeat is measured only if the heartbeat lies in the time window of `--since` and `--until`. */
   recordHeartbeat(request: RequestInfo, isInTimeWindow: boolean): void {
     // A request without a response is reported late, and so may be older than the latest heartbeat.
-    if (this.heartbeat !== null && isBefore(request.sentAt, this.heartbeat)) return;
+    if (isOlderThanKnown(request.sentAt, this.heartbeat)) return;
 
     const previous = this.#previous;
     const hasSameCoordinator = previous?.server === request.server;
@@ -45,7 +45,7 @@ export class MemberActivity {
   }
 
   recordCommit({ sentAt: at }: RequestInfo, isRefused: boolean): void {
-    const isOutOfOrder = this.commit !== null && isBefore(at, this.commit.at);
+    const isOutOfOrder = this.commit !== null && isOlderThanKnown(at, this.commit.at);
     if (!isOutOfOrder) this.commit = { at, isRefused };
   }
 }

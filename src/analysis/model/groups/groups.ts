@@ -1,6 +1,6 @@
 import { MAX_GROUP_MEMBERS } from '../../../limits.ts';
 import type { Closing } from '../../../pipeline/kafka/exchange.ts';
-import { isBefore } from '../../../request/instants.ts';
+import { isBefore, isOlderThanKnown } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import type { Brokers } from '../brokers/brokers.ts';
@@ -68,7 +68,7 @@ export class Groups extends PerClusterStore {
     const member = existingMember ?? this.#add(request, groupId, memberId, isNew);
 
     // A request without a response is reported late, and must not replace a newer one.
-    const isOutOfOrder = isBefore(request.answeredAt, member.lastRequest.answeredAt);
+    const isOutOfOrder = isOlderThanKnown(request.answeredAt, member.lastRequest.answeredAt);
     if (isOutOfOrder) return member;
 
     const hasReconnected = isReconnection(member, request);

@@ -3,7 +3,7 @@
 
 import { MAX_TRAFFIC_PARTITIONS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed, isAfter, isKnownBefore } from '../../../request/instants.ts';
+import { elapsed, isAfter, isKnownBefore, isOlderThanKnown } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { PerClusterStore } from '../memory/per-cluster.ts';
@@ -148,7 +148,7 @@ function latestPeriodOf(server: Server, latestSign: LeaderSign | undefined): Ser
 }
 
 function extendPeriod(period: ServingPeriod, { sentAt }: RequestInfo, kind: ServingPeriod['kind']): void {
-  const isOutOfOrder = isKnownBefore(sentAt, period.last);
+  const isOutOfOrder = isOlderThanKnown(sentAt, period.last);
   if (!isOutOfOrder) period.last = sentAt;
 
   if (kind === period.kind) return;

@@ -1,5 +1,5 @@
 import type { Batches } from '../../../protocol/decode/records/batch-headers.ts';
-import { elapsed, isBefore } from '../../../request/instants.ts';
+import { elapsed, isOlderThanKnown } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import type { PartitionEvent } from '../traffic/traffic-events.ts';
@@ -102,7 +102,7 @@ export class Leadership {
     }
     this.minTimestamp = Math.min(this.minTimestamp, range.minTimestamp);
     this.maxTimestamp = Math.max(this.maxTimestamp, range.maxTimestamp);
-    const isOutOfOrder = isBefore(range.request.sentAt, this.lastRequest.sentAt);
+    const isOutOfOrder = isOlderThanKnown(range.request.sentAt, this.lastRequest.sentAt);
     if (!isOutOfOrder) this.lastRequest = range.request;
 
     mergeBurst(this.ranges, range);

@@ -4,7 +4,7 @@ import type { SaslFacts } from '../../../pipeline/kafka/decoded-exchange.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { effectiveErrorCode } from '../../../protocol/schema/effective-error.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
-import { elapsed, isBefore } from '../../../request/instants.ts';
+import { elapsed, isOlderThanKnown } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 
@@ -127,7 +127,7 @@ export class StoredFailure {
   recordError(request: RequestInfo, partitions: readonly number[]): void {
     const previousErrorAt = this.last;
     // An exchange that follows a gap in the TCP stream is reported late, and so out of order.
-    const isOutOfOrder = isBefore(request.answeredAt, previousErrorAt);
+    const isOutOfOrder = isOlderThanKnown(request.answeredAt, previousErrorAt);
     if (!isOutOfOrder) this.lastRequest = request;
 
     const isRelapse = this.recoveredAt !== null;

@@ -1,4 +1,4 @@
-import { isBefore } from '../../../request/instants.ts';
+import { isOlderThanKnown } from '../../../request/instants.ts';
 import type { Sighting } from './topic-ids.ts';
 
 /** The partition count of a topic in one response. */
@@ -41,7 +41,7 @@ export function compareCounts(highest: ListedCount, listed: ListedCount): CountV
   const isSameTopic = hasSameId(highest, listed);
   const isNewTopic = !isSameTopic && highest.topicId !== null && listed.topicId !== null;
   // A gap in a TCP stream delays decoding, so `listed` may be the older of the two responses.
-  const isOlderResponse = isBefore(listed.request.answeredAt, highest.request.answeredAt);
+  const isOlderResponse = isOlderThanKnown(listed.request.answeredAt, highest.request.answeredAt);
   if (listed.count === highest.count || isNewTopic) return 'current';
 
   if (listed.count < highest.count) {

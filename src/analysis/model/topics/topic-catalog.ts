@@ -2,7 +2,7 @@ import { MAX_SUMMARY_ROWS, MAX_TOPIC_NAMES } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { NameSource } from '../../../protocol/decode/topic-names.ts';
 import { NO_TOPIC_ID } from '../../../protocol/decode/topic-names.ts';
-import { isKnownBefore } from '../../../request/instants.ts';
+import { isOlderThanKnown } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { textLength, UNREPORTED } from '../memory/bounded.ts';
@@ -118,7 +118,7 @@ export abstract class TopicCatalog extends PerClusterStore {
    */
   isFormerId(name: string, id: string, sighting: Sighting): boolean {
     const entry = this.entries.get(sighting.server, name);
-    const isReadLate = isKnownBefore(sighting.answeredAt, entry?.lastSightingOfId?.answeredAt ?? null);
+    const isReadLate = isOlderThanKnown(sighting.answeredAt, entry?.lastSightingOfId?.answeredAt ?? null);
     if (isReadLate && id !== NO_TOPIC_ID && id !== entry?.id) return true;
 
     const change = this.#changesByFormerId.get(id);

@@ -1,6 +1,6 @@
 import { MAX_BROKER_ADDRESSES, MAX_PARTITION_STATES } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { isBefore, isKnownBefore } from '../../../request/instants.ts';
+import { isKnownBefore, isOlderThanKnown } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { STORE_NAMES } from '../memory/store-names.ts';
@@ -83,7 +83,7 @@ export class Topics extends TopicCatalog {
     if (current === undefined) {
       this.#states.set(key, this.#statePool.newState(state));
     } else if (isSameState(current, state)) {
-      const isOutOfOrder = isBefore(state.since, current.lastSeenAt);
+      const isOutOfOrder = isOlderThanKnown(state.since, current.lastSeenAt);
       if (!isOutOfOrder) this.#states.set(key, this.#statePool.repeatedState(state, current, this.isBeforeWindowEnd));
     } else if (!isStale(state, current, source, this.brokers)) {
       const next = this.#statePool.newState(state, current);

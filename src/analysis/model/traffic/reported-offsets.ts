@@ -2,7 +2,7 @@
 // An offset of -1 means that the response has none.
 
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { isKnownBefore } from '../../../request/instants.ts';
+import { isOlderThanKnown } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { AUTO_COMMIT_MILLIS } from '../groups/members.ts';
 import { ActivePeriods } from '../statistics/active-periods.ts';
@@ -20,7 +20,7 @@ const MAX_OBSERVED_PERIODS = 4;
 export function recordOffset(gauge: Gauge, { sentAt, answeredAt }: RequestInfo, offset: number): void {
   const isLower = offset < (gauge.value ?? 0);
   const isStale = isLower && secondsOf(sentAt) <= (gauge.last?.time ?? 0);
-  const isReadLate = isKnownBefore(answeredAt, gauge.lastSeenAt);
+  const isReadLate = isOlderThanKnown(answeredAt, gauge.lastSeenAt);
   if (offset >= 0 && !isStale && !isReadLate) gauge.set(answeredAt, offset);
 }
 
@@ -51,7 +51,7 @@ export function recordLogStart(log: StoredPartitionLog, { sentAt }: RequestInfo,
   if (offset < 0) return;
   // The response to an older request may have had to wait, and so have an offset from before a deletion.
   const isLower = offset < (log.logStartOffset ?? 0);
-  const isStale = isLower && isKnownBefore(sentAt, log.logStartSeen);
+  const isStale = isLower && isOlderThanKnown(sentAt, log.logStartSeen);
   if (isStale) return;
 
   log.logStartOffset = offset;

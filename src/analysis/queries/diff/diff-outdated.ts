@@ -1,6 +1,7 @@
 import type { LastConfig } from '../../../configs/conclusions/last-values.ts';
+import { type ConfigChange, mayHaveEffect } from '../../../configs/levels/change.ts';
 import type { ConfigEntry } from '../../../configs/messages/config-set.ts';
-import { type ConfigChange, type ConfigResource, mayHaveEffect, type ResourceDescription } from '../../../configs/messages/facts.ts';
+import type { ConfigResource, ResourceDescription } from '../../../configs/messages/facts.ts';
 import { isStaticChange } from '../../../configs/semantics/values.ts';
 import { hasChanged } from '../../../protocol/schema/config-verdicts.ts';
 import { isBefore } from '../../../request/instants.ts';

@@ -1,6 +1,5 @@
 import { getOrCreate } from '../../../base/collections.ts';
 import type { Dispute } from '../../../configs/conclusions/disputes.ts';
-import { justAfter } from '../../../configs/levels/level.ts';
 import type { ConfigEntry } from '../../../configs/messages/config-set.ts';
 import type { ConfigResource, ResourceDescription } from '../../../configs/messages/facts.ts';
 import { hasValue } from '../../../configs/messages/server-runs.ts';
@@ -10,7 +9,7 @@ import { nanosSince } from '../../../filters/moment.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
-import { compareTimes } from '../../../request/instants.ts';
+import { compareTimes, justAfter } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { serverAt } from '../../entities/brokers/servers.ts';
 import type { Model } from '../../model/model.ts';
@@ -82,13 +81,8 @@ export function belongsToSide({ selector, scope }: ComparedSide, { type, name }:
 /** `cluster` is a cluster id, the address of one of its brokers, or null for any cluster. */
 function isInCluster(model: Model, server: Server, cluster: string | null): boolean {
   const { servers } = model.configs.history;
-  if (cluster === null || cluster === servers.clusterIdOf(server)) return true;
-
-  const namedServer = serverAt(model, cluster);
-  if (!servers.isOneCluster(namedServer, server)) return false;
-
-  // Unlike `isOneCluster`, `clusterOf` tells apart clusters with the same id, such as those that run the same container image.
-  return servers.clusterOf(namedServer) === servers.clusterOf(server);
+  if (cluster === null || cluster === servers.presumedClusterIdOf(server)) return true;
+  return servers.isOneCluster(serverAt(model, cluster), server);
 }
 
 const findersBySide = new WeakMap<ComparedSide, DisputeFinder>();

@@ -1,5 +1,5 @@
 import { getOrCreate, groupByFields } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import type { ConfigEdit } from '../../../configs/semantics/values.ts';
 import { actionMessage, isIgnored, valuesMessage } from '../../../configs/wording/changes.ts';
 import { inheritorsMessage } from '../../../configs/wording/inheritors.ts';

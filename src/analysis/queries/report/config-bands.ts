@@ -1,7 +1,7 @@
 // A config's lane in the report's timeline has a band, which is a coloured period, for each value that the config had.
 
 import { configQuantity } from '../../../base/text/config-values.ts';
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { isAccepted, isCreation } from '../../../configs/messages/writes.ts';
 import type { ConfigValue } from '../../../configs/semantics/values.ts';
 import { valueMessage } from '../../../configs/wording/changes.ts';

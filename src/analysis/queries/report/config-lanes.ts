@@ -1,5 +1,5 @@
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
-import { type ConfigChange, mayHaveEffect } from '../../../configs/messages/facts.ts';
+import { type ConfigChange, mayHaveEffect } from '../../../configs/levels/change.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal } from '../../../wording/message.ts';
 import type { Lane } from '../../../wording/report.ts';
@@ -76,7 +76,7 @@ export function isShownSeparately({ op, madeBy, writesToDefault }: ConfigChange)
 function notableHistories({ model, scope }: ReportContext): Changes[] {
   const changes = model.configs.changes().filter((change) => change.op !== 'CREATE' && mayHaveEffect(change));
   const histories = groupByFields(changes, ({ resource, key, broker, server }) => [
-    model.configs.history.servers.clusterOf(server),
+    model.configs.history.servers.clusterKeyOf(server),
     resource.type,
     resource.name,
     key,

@@ -1,4 +1,4 @@
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import { compareTimes } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';

@@ -1,6 +1,6 @@
 import { groupBy, groupByFields } from '../../../base/collections.ts';
-import type { IsBeforeMoment } from '../../../configs/levels/level.ts';
-import type { ConfigChange, ConfigResource, ResourceDescription } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
+import type { ConfigResource, ResourceDescription } from '../../../configs/messages/facts.ts';
 import { allDescriptions } from '../../../configs/messages/writes.ts';
 import type { Synonym } from '../../../configs/semantics/synonyms.ts';
 import { fallbackKeys } from '../../../configs/semantics/synonyms.ts';
@@ -9,6 +9,7 @@ import type { SynonymRow } from '../../../contract/synonym-row.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { isDefaultConfig } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER, TOPIC } from '../../../protocol/schema/enums.ts';
+import type { IsBeforeMoment } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -57,7 +58,7 @@ function* rowsOf(resourceInAnyCluster: ConfigResource, key: string, { scope, onl
         ...resourceRowFields(resource),
         key,
         broker: isSameOnAllBrokers ? null : servers.of(server).name,
-        clusterId: resourcesByCluster.size > 1 ? servers.clusterIdOf(server) : null,
+        clusterId: resourcesByCluster.size > 1 ? servers.presumedClusterIdOf(server) : null,
         isDisputed: hasUnconfirmedChange(resource, key, valueInEffect, server, scope),
         synonyms: chain.map((synonym) => ({ key: synonym.key, ...sourcedValue(resource.type, synonym, isRedacted) })),
       };
@@ -81,7 +82,7 @@ function hasUnconfirmedChange(resource: ConfigResource, key: string, value: Syno
 const changesByConfig = memoized((model) => groupBy(model.configs.changes(), (change) => configIdOf(model, change)));
 
 function configIdOf({ configs }: Model, { resource, key, server }: Pick<ConfigChange, 'resource' | 'key' | 'server'>): string {
-  return JSON.stringify([configs.history.servers.clusterOf(server), resource.type, resource.name, key]);
+  return JSON.stringify([configs.history.servers.clusterKeyOf(server), resource.type, resource.name, key]);
 }
 
 /** The chain at each broker that described the key. */

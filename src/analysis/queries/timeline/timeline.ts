@@ -1,4 +1,5 @@
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import { possibleWriteOf } from '../../../configs/conclusions/causes.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { timeOf, topicEventsOf } from '../../../configs/messages/updates.ts';
 import type { HistoryRow, TimelineRow } from '../../../contract/rows.ts';
 import { isoTime } from '../../../contract/time.ts';
@@ -54,7 +55,7 @@ export function* topicEventRows({ configs }: Model, options: ConfigOptions): Gen
   for (const { resource, server } of configs.inEachCluster(TOPIC)) {
     if (!changedTopics.has(resource.name)) continue;
 
-    const clusterId = configs.history.servers.clusterIdOf(server);
+    const clusterId = configs.history.servers.presumedClusterIdOf(server);
     for (const event of topicEventsOf(resource)) {
       const { kind, write } = event;
       const at = timeOf(event);
@@ -99,7 +100,7 @@ function shownChanges({ scope, onlySet }: ConfigOptions): ConfigChange[] {
 }
 
 function possibleWriteFields(change: ConfigChange, { configs }: Model, { packets }: ConfigOptions): Pick<HistoryRow, 'possiblyBy'> {
-  const write = configs.history.possibleWriteOf(change);
+  const write = possibleWriteOf(configs.history, change);
   if (write === null) return {};
 
   const { client, endpoint, principal, server, sentAt } = write;
@@ -117,7 +118,7 @@ function historyRow(change: ConfigChange, model: Model, options: ConfigOptions):
   const isOfNewTopic = change.op === 'CREATE' && change.madeBy === null;
   const directCauses = change.madeBy && edit ? [{ write: change.madeBy, edit }] : [];
   const causes = causeRowFields({ by: directCauses, inherited: change.writesToDefault }, isSecret, options);
-  const clusterId = model.configs.history.servers.clusterIdOf(change.server);
+  const clusterId = model.configs.history.servers.presumedClusterIdOf(change.server);
 
   return {
     type: 'history',

@@ -1,13 +1,8 @@
 import { getOrCreate, type NonEmpty } from '../../../base/collections.ts';
+import { requestsBehind } from '../../../configs/conclusions/causes.ts';
 import type { ConfigHistory } from '../../../configs/history.ts';
-import {
-  type Cause,
-  type ConfigChange,
-  type ConfigResource,
-  type LogRecord,
-  mayHaveEffect,
-  type ResourceDescription,
-} from '../../../configs/messages/facts.ts';
+import { type Cause, type ConfigChange, mayHaveEffect } from '../../../configs/levels/change.ts';
+import type { ConfigResource, LogRecord, ResourceDescription } from '../../../configs/messages/facts.ts';
 import { entriesWithSource, type Observation, type ResponseRun, runsOf } from '../../../configs/messages/runs.ts';
 import { isAccepted } from '../../../configs/messages/writes.ts';
 import { isClusterDefault, reported, stored } from '../../../configs/semantics/values.ts';
@@ -46,7 +41,7 @@ function isSecretRewritten(resource: ConfigResource, history: ConfigHistory, run
   const { key, value, source, isSensitive } = run.entry;
   if (!isSensitive || value !== null) return false;
 
-  const { by: writesToResource } = history.causesOf(resource, key, {
+  const { by: writesToResource } = requestsBehind(history, resource, key, {
     server: response.description.server,
     to: reported(resource, value, source),
     notBefore: run.last,

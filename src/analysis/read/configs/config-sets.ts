@@ -1,5 +1,5 @@
 import { getOrCreate } from '../../../base/collections.ts';
-import type { ConfigEntry, ConfigSet, ConfigSets } from '../../../configs/messages/config-set.ts';
+import type { ConfigEntry, ConfigSet } from '../../../configs/messages/config-set.ts';
 import { maskedValue, type Synonym } from '../../../configs/semantics/synonyms.ts';
 import { ownSource } from '../../../configs/semantics/values.ts';
 import { MAX_MEMO_BYTES } from '../../../limits.ts';
@@ -11,6 +11,7 @@ import { nodeAt } from '../../../protocol/decode/walk.ts';
 import { HASH_ALL_BYTES, WireMemo } from '../../../protocol/decode/wire-memo.ts';
 import { BROKER, UNKNOWN_TYPE } from '../../../protocol/schema/enums.ts';
 import { UNKNOWN_SOURCE } from '../../../protocol/schema/special-values.ts';
+import type { ConfigSets } from '../../model/configs/config-set-store.ts';
 
 export type DescribedResult = Bodies['DescribeConfigsResponse']['results'][number];
 

@@ -1,5 +1,5 @@
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { isClusterDefault } from '../../../configs/semantics/values.ts';
 import { valueMessage } from '../../../configs/wording/changes.ts';
 import { listItems } from '../../../protocol/schema/config-verdicts.ts';

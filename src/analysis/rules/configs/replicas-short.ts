@@ -1,6 +1,7 @@
 import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import type { DatedValue } from '../../../configs/history.ts';
-import { type ConfigChange, type ConfigResource, mayHaveEffect } from '../../../configs/messages/facts.ts';
+import { type ConfigChange, mayHaveEffect } from '../../../configs/levels/change.ts';
+import type { ConfigResource } from '../../../configs/messages/facts.ts';
 import { valueMessage } from '../../../configs/wording/changes.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';

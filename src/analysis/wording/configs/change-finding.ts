@@ -1,5 +1,6 @@
 import { unique } from '../../../base/collections.ts';
-import type { ConfigChange, ConfigWrite } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
+import type { ConfigWrite } from '../../../configs/messages/facts.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { entitiesOfConfigs, namedResource, type PlacedResource } from '../../entities/resources.ts';

@@ -1,4 +1,5 @@
-import { type ConfigChange, MAX_LAG_MILLIS } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
+import { MAX_LAG_MILLIS } from '../../../configs/messages/facts.ts';
 import { allDescriptions } from '../../../configs/messages/writes.ts';
 import type { ConfigValue } from '../../../configs/semantics/values.ts';
 import { conflictMessage, valueMessage } from '../../../configs/wording/changes.ts';

@@ -1,5 +1,6 @@
 import { groupBy, unique } from '../../../base/collections.ts';
-import type { ConfigChange, ConfigWrite } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
+import type { ConfigWrite } from '../../../configs/messages/facts.ts';
 import { isAccepted } from '../../../configs/messages/writes.ts';
 import { actionMessage, conflictMessage, isReload, valueMessage } from '../../../configs/wording/changes.ts';
 import { elapsed } from '../../../request/instants.ts';

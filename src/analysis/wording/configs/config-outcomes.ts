@@ -1,5 +1,5 @@
 import { isNonEmpty, unique } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { valueMessage } from '../../../configs/wording/changes.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';

@@ -1,4 +1,4 @@
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { inMillis } from '../../../configs/semantics/synonyms.ts';
 import { isShortValue, valueMessage } from '../../../configs/wording/changes.ts';
 import { canonical } from '../../../protocol/schema/config-verdicts.ts';

@@ -1,4 +1,4 @@
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { isOneBroker } from '../../../configs/semantics/values.ts';
 import { valuesMessage } from '../../../configs/wording/changes.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';

@@ -1,5 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { valuesMessage } from '../../../configs/wording/changes.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { compareTimes, elapsed, isAfter, spanOf } from '../../../request/instants.ts';

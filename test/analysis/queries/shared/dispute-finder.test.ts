@@ -1,7 +1,7 @@
 import test from 'ava';
 import { disputesIn } from '../../../../src/analysis/queries/shared/configs/dispute-finder.ts';
 import type { Dispute } from '../../../../src/configs/conclusions/disputes.ts';
-import { THE_END } from '../../../../src/configs/levels/level.ts';
+import { THE_END } from '../../../../src/request/instants.ts';
 import { connectionOnPort } from '../../../helpers/group-lab.ts';
 import { alter, type Config, captureOf, describeConfigs, describeTogether, metadata } from '../../../helpers/lab.ts';
 import { runCli } from '../../../helpers/run-cli.ts';

@@ -1,6 +1,6 @@
 import { MAX_SHARE_ENTRIES } from '../../../../limits.ts';
 import { type ShareTransfer, sizeOf } from '../../../../protocol/decode/shares.ts';
-import { isBefore, laterRequest } from '../../../../request/instants.ts';
+import { isOlderThanKnown, laterRequest } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import { PerClusterStore } from '../../memory/per-cluster.ts';
 import type { PartitionEvent } from '../../traffic/traffic-events.ts';
@@ -85,7 +85,7 @@ export class Shares extends PerClusterStore {
   recordReport(event: ShareEvent, startOffset: number, lag: number | null): void {
     const report = { request: event.request, startOffset, lag };
     const offset = this.offsets.ensure(event.request.server, shareKey(event), () => ({ ...event, first: report, latest: report }));
-    if (!isBefore(event.request.answeredAt, offset.latest.request.answeredAt)) offset.latest = report;
+    if (!isOlderThanKnown(event.request.answeredAt, offset.latest.request.answeredAt)) offset.latest = report;
   }
 }
 

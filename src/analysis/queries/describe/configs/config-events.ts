@@ -3,7 +3,8 @@
 
 import { groupBy, groupByFields, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { visibleText } from '../../../../base/text/config-values.ts';
-import type { ConfigChange, ConfigWrite } from '../../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../../configs/levels/change.ts';
+import type { ConfigWrite } from '../../../../configs/messages/facts.ts';
 import { isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
 import { actionMessage, effectMessage, readBackMessage, settingMessage, valuesMessage } from '../../../../configs/wording/changes.ts';
 import { BROKER_LOGGER } from '../../../../protocol/schema/enums.ts';

@@ -1,6 +1,7 @@
 // Selects the config changes and writes for a page in two steps: an index finds the candidates, and each of those is then tested.
 
-import type { ConfigChange, ConfigWrite } from '../../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../../configs/levels/change.ts';
+import type { ConfigWrite } from '../../../../configs/messages/facts.ts';
 import { isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
 import type { Resource } from '../../../../protocol/decode/resources.ts';
 import { configKey, topicKeyOf } from '../../../../protocol/schema/config-keys.ts';

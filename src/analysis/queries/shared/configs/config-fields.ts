@@ -1,6 +1,6 @@
 // Builds the fields that several kinds of output rows about configs have in common.
 
-import type { Cause } from '../../../../configs/messages/facts.ts';
+import type { Cause } from '../../../../configs/levels/change.ts';
 import type { CauseMembers, ChangeAuthor, ChangeRow, KnownValue, Redactable, ResourceMembers } from '../../../../contract/rows.ts';
 import { redactedText } from '../../../../protocol/decode/content.ts';
 import type { Resource } from '../../../../protocol/decode/resources.ts';

@@ -1,10 +1,11 @@
 import { groupBy } from '../../../../base/collections.ts';
 import { type ConfigWrite, MAX_SEARCHED_ITEMS } from '../../../../configs/messages/facts.ts';
-import { countUntil, isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
+import { isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
 import type { AlterationRow, CreatedRow } from '../../../../contract/rows.ts';
 import { isoTime } from '../../../../contract/time.ts';
 import { apiNameOf, codeName } from '../../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../../protocol/schema/error-codes.ts';
+import { countUntil } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import { redundantWrites } from '../../../inference/configs/redundant-writes.ts';
 import { type Model, memoized } from '../../../model/model.ts';

@@ -5,10 +5,10 @@ import { getOrCreate } from '../../../../base/collections.ts';
 import type { Dispute } from '../../../../configs/conclusions/disputes.ts';
 import type { Configured } from '../../../../configs/conclusions/last-values.ts';
 import type { ConfigHistory } from '../../../../configs/history.ts';
-import type { IsBeforeMoment } from '../../../../configs/levels/level.ts';
 import type { ConfigResource, ResourceDescription } from '../../../../configs/messages/facts.ts';
 import { varyingKeys } from '../../../../configs/messages/runs.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
+import type { IsBeforeMoment } from '../../../../request/instants.ts';
 import { memoized } from '../../../model/model.ts';
 import type { Scope } from '../../../scope/scope.ts';
 

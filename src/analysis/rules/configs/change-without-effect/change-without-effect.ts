@@ -1,5 +1,5 @@
 import { groupByFields } from '../../../../base/collections.ts';
-import type { ConfigChange } from '../../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../../configs/levels/change.ts';
 import type { Finding, Rule } from '../../../findings/rule.ts';
 import { senderKeyOf } from '../../../inference/configs/batches.ts';
 import { isKeyMissing } from '../../../inference/configs/missing-keys.ts';

@@ -1,4 +1,4 @@
-import type { ConfigChange } from '../../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../../configs/levels/change.ts';
 import { isOneBroker } from '../../../../configs/semantics/values.ts';
 import { valueMessage } from '../../../../configs/wording/changes.ts';
 import { isSameValue } from '../../../../protocol/schema/config-verdicts.ts';

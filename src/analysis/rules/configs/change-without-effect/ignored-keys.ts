@@ -1,4 +1,4 @@
-import type { ConfigChange } from '../../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../../configs/levels/change.ts';
 import { configKey, configKeys, isClientKey, misplacedText } from '../../../../protocol/schema/config-keys.ts';
 import { BROKER, TOPIC } from '../../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';

@@ -1,4 +1,4 @@
-import type { ConfigChange } from '../../../../configs/messages/facts.ts';
+import type { ConfigChange } from '../../../../configs/levels/change.ts';
 import { aclResourceMessage, quotaMessage, quotaValueMessage } from '../../../../wording/access.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';

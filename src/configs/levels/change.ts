@@ -1,0 +1,86 @@
+import type { ConfigEffect, ConfigEvidence } from '../../contract/rows.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Resource } from '../../protocol/decode/resources.ts';
+import { elapsed, isAfter } from '../../request/instants.ts';
+import type { Server } from '../../request/server.ts';
+import { PROPAGATION_MILLIS } from '../../request/timings.ts';
+import type { ConfigWrite } from '../messages/facts.ts';
+import type { ConfigEdit, ConfigValue } from '../semantics/values.ts';
+
+/** A request, and what it did to a config. */
+export interface Cause {
+  readonly write: ConfigWrite;
+  readonly edit: ConfigEdit;
+}
+
+/** The state of a level in one response. */
+export interface ConfigRead {
+  readonly state: ConfigValue;
+  readonly at: PacketPosition;
+}
+
+/** One change of one config in a cluster, however many sources show it. */
+export interface ConfigChange {
+  readonly resource: Resource;
+  readonly key: string;
+  from: ConfigValue;
+  to: ConfigValue;
+  isSecret: boolean;
+  /** `RESET`: an AlterConfigs left the key out. `CREATE`: the topic is new. Otherwise null where the request isn't in the capture. */
+  op: ConfigEdit['op'] | 'RESET' | 'CREATE' | null;
+  effect: ConfigEffect;
+  readonly madeBy: ConfigWrite | null;
+  readonly edit: ConfigEdit | null;
+  /** The requests that changed the default which this config follows. */
+  readonly writesToDefault: readonly Cause[];
+  /** The request, or else the first packet with the new value. `server` received that request or sent that packet. */
+  readonly at: PacketPosition;
+  readonly server: Server;
+  notBefore: PacketPosition;
+  notAfter: PacketPosition;
+  evidence: readonly ConfigEvidence[];
+  /** The broker that the change applies to, if other brokers keep another value. */
+  broker: string | null;
+  /** The last response that had another value, where the effect is `not-applied`; null for a key that brokers ignore. */
+  contradictedAt: PacketPosition | null;
+  /**
+   * The last response after the change, if it has another state and none has the new one. Absent if the effect is `not-applied`: this
+   * response doesn't prove that, since the broker may only lag.
+   */
+  conflictingRead?: ConfigRead;
+  /** The first response with the new value. */
+  firstShownAt: PacketPosition | null;
+  /** The change restores the state from before the previous change, and that previous change was not itself an undo. */
+  isUndo: boolean;
+  /** The nearest changes of the same config that had an effect. */
+  previous: ConfigChange | null;
+  next: ConfigChange | null;
+  /** The time to sort by instead of `at`, if the change took effect after one with a later time. */
+  sortedAt?: PacketPosition;
+}
+
+/** Whether a change altered the config, or may have. */
+export function mayHaveEffect({ effect }: ConfigChange): boolean {
+  return effect === 'changed' || effect === 'unknown';
+}
+
+/** Whether a change is known only from two responses that differ, and not from a request or the metadata log. */
+export function isOnlyDescribed({ madeBy, evidence }: ConfigChange): boolean {
+  return madeBy === null && evidence[0] === 'described';
+}
+
+/** Whether all brokers have had the time to apply a change. */
+export function hasPropagated({ notAfter }: ConfigChange, at: PacketPosition): boolean {
+  return elapsed(notAfter, at) >= PROPAGATION_MILLIS;
+}
+
+/** The time from which a level is known to have the result of a change. A response on another clock may show it before its request. */
+export function effectiveFrom({ madeBy, at, notAfter, firstShownAt }: ConfigChange): PacketPosition {
+  const time = madeBy === null ? notAfter : at;
+  return firstShownAt !== null && isAfter(time, firstShownAt) ? firstShownAt : time;
+}
+
+/** The time by which changes are sorted. */
+export function orderOf({ at, sortedAt }: ConfigChange): PacketPosition {
+  return sortedAt ?? at;
+}
