@@ -48,7 +48,7 @@ function displayFilter({ exchange: { connection, correlationId }, captures }: Ex
 function frameFilter({ exchange, requestPackets, responsePackets }: ExchangeDetail): string {
   const { request, response } = exchange;
   const numbers = [
-    ...(requestPackets?.map(({ at }) => at.number) ?? endsOf(request.first, request.last)),
+    ...(requestPackets?.map(({ at }) => at.number) ?? endsOf(exchange.first, request?.last ?? null)),
     ...(responsePackets?.map(({ at }) => at.number) ?? (response === null ? [] : endsOf(response.first, response.last))),
   ];
   return packetsFilter(numbers);

@@ -15,29 +15,30 @@ export const LATE_MILLIS = 1000;
  * packet. Null without a response or its time, and if the allowed wait has no known limit, as in a rebalance.
  */
 export function delayMillis({ exchange: { apiKey, request, response }, request: body }: DecodedExchange): number | null {
-  if (request.last === null || response === null) return null;
+  if (!request?.last || response === null) return null;
   const nanos = nanosBetween(request.last, response.last ?? response.first) - Math.max(0, allowedWaitMillis(apiKey, body)) * 1e6;
   return Number.isFinite(nanos) ? Math.max(0, nanos) / 1e6 : null;
 }
 
 /** The part of the delay that the server caused: without the time behind earlier requests, and the time that the response took to arrive. */
 export function serverDelayMillis({ exchange: { apiKey, request, response, waited }, request: body }: DecodedExchange): number {
-  return (withoutQueueTime(millisBetween(request.last, response?.first ?? null), waited) ?? 0) - allowedWaitMillis(apiKey, body);
+  return (withoutQueueTime(millisBetween(request?.last ?? null, response?.first ?? null), waited) ?? 0) - allowedWaitMillis(apiKey, body);
 }
 
 export function exchangeTiming({ exchange, response: decoded }: DecodedExchange): ExchangeTiming {
-  const { request, response } = exchange;
+  const { first, request, response } = exchange;
+  const requestLast = request?.last ?? null;
   const responseFirst = response?.first ?? null;
   const responseLast = response?.last ?? null;
   return {
-    requestFirst: request.first,
-    requestLast: request.last,
+    requestFirst: first,
+    requestLast,
     responseFirst,
     responseLast,
-    requestMs: millisBetween(request.first, request.last),
-    brokerMs: withoutQueueTime(millisBetween(request.last, responseFirst), exchange.waited),
+    requestMs: millisBetween(first, requestLast),
+    brokerMs: withoutQueueTime(millisBetween(requestLast, responseFirst), exchange.waited),
     responseMs: millisBetween(responseFirst, responseLast),
-    latencyMs: millisBetween(request.last, responseLast),
+    latencyMs: millisBetween(requestLast, responseLast),
     throttleMs: decoded === null ? null : throttleMillis(decoded),
   };
 }

@@ -68,7 +68,7 @@ export class ExtractedTraffic implements SegmentSink {
   restored(exchange: Exchange): Exchange {
     if (!this.hasOmissions) return exchange;
     const { request, response } = exchange;
-    return { ...exchange, request: this.#restoredFrame(request), response: response && this.#restoredFrame(response) };
+    return { ...exchange, request: request && this.#restoredFrame(request), response: response && this.#restoredFrame(response) };
   }
 
   #restoredFrame(frame: Frame): Frame {

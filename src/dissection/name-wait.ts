@@ -48,11 +48,11 @@ function lacksName({ request, response, context }: DecodedExchange): boolean {
 
 function owned(decoded: DecodedExchange): DecodedExchange {
   const { exchange, forwarded } = decoded;
-  const frame = (each: Frame) => ({ ...each, bytes: new Uint8Array(each.bytes) });
+  const frame = (each: Frame | null) => each && { ...each, bytes: new Uint8Array(each.bytes) };
   const message = (each: Decoded | null) => each && copyOf(each, new Uint8Array(each.bytes), each.tape.slice(0, each.tapeLength), null);
   return {
     ...decoded,
-    exchange: { ...exchange, request: frame(exchange.request), response: exchange.response && frame(exchange.response) },
+    exchange: { ...exchange, request: frame(exchange.request), response: frame(exchange.response) },
     request: message(decoded.request),
     response: message(decoded.response),
     forwarded: forwarded && { ...forwarded, request: message(forwarded.request), response: message(forwarded.response) },

@@ -44,7 +44,7 @@ export class OverdueRequests {
       const millis = throttleMillis(decoded.response);
       if (millis) this.#mutedUntil.set(connection, { from: response.first, millis });
     }
-    if (queue === undefined) return;
+    if (request === null || queue === undefined) return;
     const sent = request.first;
     const millisUntil = (deadline?: Deadline) => deadline && deadline.millis - nanosBetween(deadline.from, sent) / 1e6;
     // This method never gets the oldest request if its API isn't decoded.

@@ -55,17 +55,17 @@ export class ExtractedPackets {
   }
 
   /** Chooses an exchange. */
-  add({ connection, request, response }: Exchange): void {
-    const extracted = this.#connectionOf(connection, connection.redirected ?? [connection.server], request.first);
-    const last = response?.last ?? response?.first ?? request.last ?? request.first;
-    if (isLater(extracted.first, request.first)) extracted.first = request.first;
+  add({ connection, first, request, response }: Exchange): void {
+    const extracted = this.#connectionOf(connection, connection.redirected ?? [connection.server], first);
+    const last = response?.last ?? response?.first ?? request?.last ?? first;
+    if (isLater(extracted.first, first)) extracted.first = first;
     if (isLater(last, extracted.last)) extracted.last = last;
-    extracted.lastRequestAt = request.first;
+    extracted.lastRequestAt = first;
     const { requests, responses } = extracted;
     const { headerBytes = 0 } = connection;
-    if (headerBytes > 0 && requests.firstSeq === null && request.seq !== null)
+    if (headerBytes > 0 && requests.firstSeq === null && request !== null && request.seq !== null)
       requests.add(0, headerBytes, (request.seq - request.streamOffset) | 0);
-    addFrame(requests, request);
+    if (request !== null) addFrame(requests, request);
     if (response !== null) addFrame(responses, response);
   }
 

@@ -49,7 +49,7 @@ export class ConfigRecordPrinter {
     }
 
     const { server, client } = connection;
-    const time = isoTime(exchange.request.first);
+    const time = isoTime(exchange.first);
     const id = exchangeId(exchange);
     const clientId = exchange.clientId && utf8Text(exchange.clientId);
     const duplicateOf = connection.duplicateOf?.stream ?? null;

@@ -57,7 +57,7 @@ test('a later connection from the same port has ids of its own', (t) => {
 test('where packets have no sequence numbers, the time tells exchanges apart', (t) => {
   const at = (nanos: number) => {
     const { exchange } = exchangeOf({ time: { nanos } });
-    return exchangeId({ ...exchange, request: { ...exchange.request, seq: null } });
+    return exchangeId({ ...exchange, request: exchange.request && { ...exchange.request, seq: null } });
   };
   t.is(at(1), at(1));
   t.not(at(1), at(2));

@@ -98,6 +98,7 @@ export function exchangeOf(facts: ExchangeFacts = {}): DecodedExchange {
   const { number = 1, version = NEWEST_VERSION, clientId = 'adm', client = '10.0.0.1:51234', reason = null, time = {} } = facts;
   const request = facts.request ?? requestFrame(version, requestBody, typeof clientId === 'string' ? clientId : null);
   const response = facts.response === undefined ? responseFrame(version, responseBody) : facts.response;
+  const sent = frameOf(request, { number: 10, ...time });
   return {
     number,
     status: statusOf(response, reason),
@@ -117,7 +118,8 @@ export function exchangeOf(facts: ExchangeFacts = {}): DecodedExchange {
       apiVersion: version,
       correlationId: 7,
       clientId: typeof clientId === 'string' ? Buffer.from(clientId) : clientId,
-      request: frameOf(request, { number: 10, ...time }),
+      first: sent.first,
+      request: sent,
       response: response && frameOf(response, { number: 12, nanos: 124_690_000, ...time }, reason),
       responseState: response !== null ? 'answered' : reason === 'capture-ended' ? 'in-flight' : 'unanswered',
       reason,

@@ -34,10 +34,13 @@ const noise = (seed: number, length = TEXT_BYTES) =>
 test('beyond MAX_REPORT_EXCHANGES the common exchanges are thinned out evenly, and the rare one and the proof stay', (t) => {
   const sample = new ExchangeSample();
   const common = exchangeOf();
-  const { request } = common.exchange;
-  const at = (number: number) => ({ ...request.first, number: 100 + number });
+  const { first, request } = common.exchange;
+  const at = (number: number) => ({ ...first, number: 100 + number });
   const add = (id: number) =>
-    sample.exchange({ ...common, exchange: { ...common.exchange, correlationId: id, request: { ...request, first: at(id) } } });
+    sample.exchange({
+      ...common,
+      exchange: { ...common.exchange, correlationId: id, first: at(id), request: request && { ...request, first: at(id) } },
+    });
   const proofs = [1, 2, 3, 4, 5, 6];
   sample.prove(proofs.map((id) => ({ text: [], at: at(id) })));
   range(MAX_REPORT_EXCHANGES).forEach(add);
@@ -171,13 +174,13 @@ test('the second pass skips a Produce unless it is sampled, or one of its packet
   };
   await observe([file], {}, { apis: 'all', exchanges: { exchange: preview } });
   sample.prove([]);
-  const skipped = all.filter(({ request, apiKey }) => sample.skips(request.first, apiKey));
+  const skipped = all.filter(({ first, apiKey }) => sample.skips(first, apiKey));
   t.true(skipped.length > MAX_REPORT_EXCHANGES / 3);
   t.false(skipped.includes(all[5001] as Exchange));
 
   const cited = skipped[100] as Exchange;
   sample.prove([{ at: cited.response?.last ?? null }]);
   await observe([file], {}, { apis: 'all', exchanges: sample, skips: (first, apiKey) => sample.skips(first, apiKey) });
-  t.is([...sample.proofs.values()][0]?.packets.split(',')[0], packetKey(cited.request.first));
-  t.true(skipped.filter(({ request, apiKey }) => !sample.skips(request.first, apiKey)).length <= 2);
+  t.is([...sample.proofs.values()][0]?.packets.split(',')[0], packetKey(cited.first));
+  t.true(skipped.filter(({ first, apiKey }) => !sample.skips(first, apiKey)).length <= 2);
 });

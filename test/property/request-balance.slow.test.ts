@@ -17,8 +17,8 @@ test('each request of each capture is in exactly one exchange', async (t) => {
 
   for (const capture of captures) {
     const places: string[] = [];
-    const exchange = ({ exchange: { connection, request }, reason }: DecodedExchange) => {
-      if (reason !== 'request-missing') places.push(`${connection.stream} ${request.first.number} ${request.streamOffset}`);
+    const exchange = ({ exchange: { connection, request } }: DecodedExchange) => {
+      if (request !== null) places.push(`${connection.stream} ${request.first.number} ${request.streamOffset}`);
     };
     const dissection = new Dissection(
       { captures: [capture], apis: 'all', maxFrameBytes: MAX_FRAME_BYTES },

@@ -10,8 +10,8 @@ export function markExchangeIfMatching({ exchangeFilter, matches }: Scope, { dec
   if (exchangeFilter === null) return true;
   if (exchangeFilter.apply(decoded) === null) return false;
 
-  const { request, response } = decoded.exchange;
-  matches.packets.add(request.first);
+  const { first, response } = decoded.exchange;
+  matches.packets.add(first);
   if (response !== null) matches.packets.add(response.first).add(response.last ?? response.first);
   return true;
 }

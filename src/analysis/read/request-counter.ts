@@ -92,12 +92,10 @@ export class RequestCounter {
 }
 
 function callOf({ request, response, ...head }: Exchange): Call {
-  const { size, first, last } = request;
   return {
     ...head,
-    requestBytes: SIZE_PREFIX_BYTES + size,
-    first,
-    last,
+    requestBytes: request === null ? 0 : SIZE_PREFIX_BYTES + request.size,
+    last: request?.last ?? null,
     response: response && { ...response, bytes: SIZE_PREFIX_BYTES + response.size },
   };
 }

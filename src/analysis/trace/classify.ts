@@ -17,7 +17,7 @@ import { mergeRules, type TraceEntry } from './step.ts';
  */
 export function entryOf(decoded: DecodedExchange, describer: Describer, clientKey: string): TraceEntry {
   const { exchange } = decoded;
-  const { apiKey, connection, request, response, responseState } = exchange;
+  const { apiKey, connection, first, request, response, responseState } = exchange;
   // `reason` says why an exchange is incomplete, such as a gap in the capture or a closed connection.
   const isComplete = decoded.reason === null;
   const body = decoded.forwarded?.response ?? decoded.response;
@@ -42,8 +42,8 @@ export function entryOf(decoded: DecodedExchange, describer: Describer, clientKe
   return {
     key,
     mergeRule,
-    first: request.first,
-    last: response?.last ?? request.last ?? request.first,
+    first,
+    last: response?.last ?? request?.last ?? first,
     client: connection.client,
     server: connection.server,
     apiKey,

@@ -37,7 +37,7 @@ export class ConnectionHistory {
       apiVersion,
       correlationId,
       sentAt: entry.first,
-      streamOffset: request.streamOffset,
+      streamOffset: request?.streamOffset ?? 0,
       responseStart: response?.first ?? null,
       responseEnd: response?.last ?? null,
     };
@@ -62,7 +62,7 @@ export class ConnectionHistory {
    */
   overtakerOf({ request, reason: whyIncomplete }: Exchange): number | null {
     // With data missing, the order of the responses is uncertain.
-    if (whyIncomplete !== null || this.followsGap) return null;
+    if (request === null || whyIncomplete !== null || this.followsGap) return null;
 
     const previous = this.lastFinished;
     const wasPreviousAnswered = previous !== null && previous.responseEnd !== null;

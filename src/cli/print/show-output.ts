@@ -100,7 +100,8 @@ export class ShowOutput {
     if (this.#printer.packets === undefined) return;
     const packets = await this.#packets();
     for (const [index, { detail, start }] of this.#found.entries()) {
-      const [requestPackets = null, responsePackets = null] = packets[index] ?? [];
+      const found = packets[index] ?? [];
+      const [requestPackets = null, responsePackets = null] = detail.exchange.request === null ? [null, ...found] : found;
       this.#printer.packets({ ...detail, requestPackets, responsePackets }, start);
     }
   }
@@ -136,6 +137,8 @@ async function printerOf(parsed: PrintArguments, run: Run, filter: Filter | null
 function framesOf({ connection, request, response }: Exchange): WantedFrame[] {
   const clients = [connection.client];
   const servers = connection.redirected ?? [connection.server];
-  const frames = [{ sources: clients, destinations: servers, frame: request }];
-  return response === null ? frames : [...frames, { sources: servers, destinations: clients, frame: response }];
+  const frames: WantedFrame[] = [];
+  if (request !== null) frames.push({ sources: clients, destinations: servers, frame: request });
+  if (response !== null) frames.push({ sources: servers, destinations: clients, frame: response });
+  return frames;
 }

@@ -59,7 +59,7 @@ export class ExchangeSpan {
     if (hasError) this.#errors++;
     this.#slowestMillis = Math.max(this.#slowestMillis, latencyMillis(exchange) ?? 0);
     this.#last = number;
-    this.#lastTime = clockTime(this.#view.times ?? 'utc', exchange.request.first, start);
+    this.#lastTime = clockTime(this.#view.times ?? 'utc', exchange.first, start);
     this.#clients.add(clientOf(decoded, this.#view));
     if (this.#servers.size <= MAX_NAMED_SERVERS) this.#servers.add(exchange.connection.server);
   }

@@ -46,10 +46,10 @@ export class SeenWrites {
    *   failed is a repeat if it has failed with the same error and message before.
    */
   add(write: ResourceWrite, decoded: DecodedExchange, isForwarded: boolean): 'new' | 'copy' | 'repeat' {
-    const { apiKey, clientId, connection, correlationId, request } = decoded.exchange;
+    const { apiKey, clientId, connection, correlationId, first } = decoded.exchange;
     const { title, edits, error } = write;
     const content = [apiKey, clientId && utf8Text(clientId), title, edits];
-    const leg = { isForwarded, at: request.first, error: error && { kind: error.kind, name: error.name } };
+    const leg = { isForwarded, at: first, error: error && { kind: error.kind, name: error.name } };
     if (this.#isCopy(digestOf([...content, correlationId]), leg)) return 'copy';
 
     const sender = [hostOf(connection.proxiedFor ?? connection.client), connection.principal, decoded.cluster?.number ?? 0];

@@ -60,7 +60,7 @@ export class WriteRun {
   }
 
   add({ exchange, start }: DecodedExchange, { title }: ResourceWrite): void {
-    this.#lastTime = clockTime(this.#view.times ?? 'utc', exchange.request.first, start) ?? 'time unknown';
+    this.#lastTime = clockTime(this.#view.times ?? 'utc', exchange.first, start) ?? 'time unknown';
     if (this.#count++ === 0) this.#firstTime = this.#lastTime;
     if (this.#titles.size <= MANY_RESOURCES || (this.#view.full && !this.#kind.isRepeat)) this.#titles.add(title);
   }

@@ -14,7 +14,7 @@ const LONGEST_TEXT = 300;
 
 export function exchangeLine(decoded: DecodedExchange, description: ExchangePhrases): ExchangeLine {
   const { exchange } = decoded;
-  const { connection, clientId, request, response } = exchange;
+  const { connection, clientId, first, response } = exchange;
   const principal = principalOf(connection, exchange.apiKey);
   const api = apiNameOf(exchange.apiKey);
   const forwarded = decoded.forwarded && apiNameOf(decoded.forwarded.apiKey);
@@ -22,7 +22,7 @@ export function exchangeLine(decoded: DecodedExchange, description: ExchangePhra
     id: exchangeId(exchange),
     api,
     version: exchange.apiVersion,
-    time: isoTime(request.first),
+    time: isoTime(first),
     latencyMs: latencyMillis(exchange),
     client: connection.client,
     clientId: clientId && shortened(utf8Text(clientId)),
@@ -33,7 +33,7 @@ export function exchangeLine(decoded: DecodedExchange, description: ExchangePhra
     result: shortened(phraseText(description.response)),
     // A capture often ends inside a message, which is no failure.
     isBad: description.isBad && (decoded.reason !== 'capture-ended' || decoded.overdueMillis !== undefined),
-    first: [request.first.capture, request.first.number],
+    first: [first.capture, first.number],
     last: response?.last ? [response.last.capture, response.last.number] : null,
   };
 }

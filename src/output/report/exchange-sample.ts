@@ -3,7 +3,7 @@ import { bytesText } from '../../base/text/quantities.ts';
 import { MAX_REPORT_EXCHANGES, MAX_REPORT_POOL_BYTES } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import { type Exchange, type Frame, lacksRequest } from '../../pipeline/kafka/exchange.ts';
+import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import { Describer } from '../../wording/exchanges/describer.ts';
 import type { Show } from '../../wording/exchanges/words.ts';
@@ -64,9 +64,9 @@ export class ExchangeSample {
     this.seen++;
     this.#previewed.offer(decoded, keyOf);
     this.#previewed.shrinkTo(MAX_REPORT_EXCHANGES);
-    const { apiKey, request } = decoded.exchange;
+    const { apiKey, first } = decoded.exchange;
     const span = spanOf(decoded.exchange);
-    if (span === Number.POSITIVE_INFINITY && this.#neededPackets.size < MAX_REPORT_EXCHANGES) this.#neededPackets.add(request.first.number);
+    if (span === Number.POSITIVE_INFINITY && this.#neededPackets.size < MAX_REPORT_EXCHANGES) this.#neededPackets.add(first.number);
     else if (span > (this.#longestSpans.get(apiKey) ?? 0)) this.#longestSpans.set(apiKey, span);
   }
 
@@ -142,14 +142,13 @@ export class ExchangeSample {
     const { request, response } = shown.exchange;
     const pooled = (side: MessageSide, frame: Frame) =>
       this.#pool.add(visibleFrame(shown, side, frame), frameSubjects(cut, side, this.#show));
-    const hasRequest = !lacksRequest(shown.exchange);
-    const frames = hasRequest ? [pooled('request', request)] : [];
+    const frames = request === null ? [] : [pooled('request', request)];
     if (response !== null) frames.push(pooled('response', response));
 
     return {
       line: cut === decoded ? line : { ...line, result: bytesText(decoded.exchange.response?.size ?? 0) },
       frames,
-      hasRequest,
+      hasRequest: request !== null,
       packets: packetsOf(shown.exchange).map(packetKey).join(),
     };
   }
@@ -162,12 +161,12 @@ export class ExchangeSample {
 }
 
 /** Tells exchanges apart well enough: if two share a key, the sample only gets one more. */
-function keyOf({ exchange: { request, correlationId } }: DecodedExchange): number {
-  return request.first.number * IDS_PER_PACKET + (correlationId & (IDS_PER_PACKET - 1));
+function keyOf({ exchange: { first, correlationId } }: DecodedExchange): number {
+  return first.number * IDS_PER_PACKET + (correlationId & (IDS_PER_PACKET - 1));
 }
 
-function spanOf({ request: { first, last }, response }: Exchange): number {
-  return Math.max(distance(first, last), distance(first, response?.first), distance(first, response?.last));
+function spanOf({ first, request, response }: Exchange): number {
+  return Math.max(distance(first, request?.last), distance(first, response?.first), distance(first, response?.last));
 }
 
 function distance(one: PacketPosition, other: PacketPosition | null = null): number {
@@ -181,6 +180,6 @@ function retained(kept: KeptExchange): KeptExchange {
   return kept;
 }
 
-function packetsOf({ request, response }: Exchange): PacketPosition[] {
-  return [request.first, request.last, response?.first ?? null, response?.last ?? null].filter((packet) => packet !== null);
+function packetsOf({ first, request, response }: Exchange): PacketPosition[] {
+  return [first, request?.last ?? null, response?.first ?? null, response?.last ?? null].filter((packet) => packet !== null);
 }

@@ -4,7 +4,7 @@
 import { isDefective } from '../../contract/exchange-status.ts';
 import type { PastedFrame } from '../../paste/pasted-frame.ts';
 import type { DecodedExchange, LeftOut } from '../../pipeline/kafka/decoded-exchange.ts';
-import { type Exchange, type Frame, lacksRequest } from '../../pipeline/kafka/exchange.ts';
+import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import type { Forwarded } from '../../protocol/decode/forwarded.ts';
 import type { MessageContext } from '../../protocol/decode/message-context.ts';
@@ -97,7 +97,7 @@ export class TreePrinter {
 
   private request(decoded: DecodedExchange, hidden: HiddenEntries | null): void {
     const { exchange, request, forwarded, context } = decoded;
-    if (lacksRequest(exchange)) this.line(`${apiNameOf(exchange.apiKey)}Request not found in the capture`);
+    if (exchange.request === null) this.line(`${apiNameOf(exchange.apiKey)}Request not found in the capture`);
     else this.message(exchange, 'Request', exchange.request, request, factsOf(decoded, 'request', hidden));
     if (forwarded !== null) {
       for (const line of forwardedHeadlines(forwarded, this.options)) this.line(line);

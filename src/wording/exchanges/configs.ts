@@ -90,7 +90,7 @@ function lengthOf(message: Decoded, parent: number, name: string): number | null
 
 /** What to say of the part of the message that decoding didn't reach. */
 function absence({ message, decoded: { exchange } }: Context): string {
-  return absenceText((message.plan.side === 'response' && exchange.response) || exchange.request);
+  return absenceText(message.plan.side === 'response' ? exchange.response : exchange.request);
 }
 
 /** The phrase for a message in which no resource was decoded. */

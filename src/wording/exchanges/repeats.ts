@@ -94,7 +94,7 @@ export class RecordRepeats {
     const { topic, partition, first: baseOffset, checksum, maxTimestamp, errorCode } = entry;
     if (entry.bytes === 0 || exchange.responseState === 'not-expected') return '';
     const { stream } = exchange.connection;
-    const sentAt = millisOf(exchange.request.first);
+    const sentAt = millisOf(exchange.first);
     const answeredAt = millisOf(exchange.response?.last);
     const attempt = { client, stream, topic, partition, checksum, maxTimestamp, errorCode, baseOffset, sentAt, answeredAt };
     const resend = this.#resends.check(attempt);

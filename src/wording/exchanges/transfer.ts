@@ -211,9 +211,9 @@ function produced(
   const batching = new Batching();
   let mode: keyof typeof ACKS_ALL_SETTINGS = '';
   let age: Transfer['age'] = null;
-  const now = epochMillis(asCaptured(exchange.request.first));
+  const now = epochMillis(asCaptured(exchange.first));
   eachPartition(asked, partitions, say, (entry, { records }) => {
-    const batches = batchesAt(request, records, Boolean(exchange.request.omittedBytes));
+    const batches = batchesAt(request, records, Boolean(exchange.request?.omittedBytes));
     const { maxTimestamp } = batches;
     entry.records = batches.records;
     entry.isUncounted = batches.problem !== null || records === NO_ENTRY;

@@ -28,39 +28,39 @@ const large = describeConfigsResponse(2, topics(200), 1000);
 const JOINED: ScriptOptions = { opener: null };
 
 const rows: readonly (readonly [title: string, steps: readonly Step[], exchanges: readonly string[], options?: ScriptOptions])[] = [
-  ['is read after its request was lost', [clientGap(33), server(small)], ['2 partial request-missing 2-/2-2']],
-  ['is read if its first segment has only the header', [clientGap(33), ...inSegments(small, 8)], ['2 partial request-missing 2-/2-7']],
-  ['is read at the start of a capture', [server(small)], ['2 partial request-missing 1-/1-1'], JOINED],
-  ['is read after the end of another response', [server(noise(90)), server(small)], ['2 partial request-missing 2-/2-2'], JOINED],
+  ['is read after its request was lost', [clientGap(33), server(small)], ['2 partial request-missing /2-2']],
+  ['is read if its first segment has only the header', [clientGap(33), ...inSegments(small, 8)], ['2 partial request-missing /2-7']],
+  ['is read at the start of a capture', [server(small)], ['2 partial request-missing /1-1'], JOINED],
+  ['is read after the end of another response', [server(noise(90)), server(small)], ['2 partial request-missing /2-2'], JOINED],
   [
     'is read after a gap in both directions',
     [clientGap(66), serverGap(20), server(noise(21)), server(small)],
-    ['2 partial request-missing 4-/4-4'],
+    ['2 partial request-missing /4-4'],
   ],
   [
     'is read if it shares a segment with the next one, whose id is a few higher',
     [server(small, describeConfigsResponse(5, 'b'))],
-    ['2 partial request-missing 1-/1-1', '5 partial request-missing 1-/1-1'],
+    ['2 partial request-missing /1-1', '5 partial request-missing /1-1'],
     JOINED,
   ],
   [
     'is read if it shares a segment with an earlier one of another API',
     [server(response(1, [0, 0]), small)],
-    ['2 partial request-missing 1-/1-1'],
+    ['2 partial request-missing /1-1'],
     JOINED,
   ],
-  ['is read from segments of one byte at the start of a capture', inSegments(small, 1), ['2 partial request-missing 1-/1-41'], JOINED],
-  ['of 200 kB is read at the start of a capture', inSegments(large, 10_000), ['2 partial request-missing 1-/1-21'], JOINED],
+  ['is read from segments of one byte at the start of a capture', inSegments(small, 1), ['2 partial request-missing /1-41'], JOINED],
+  ['of 200 kB is read at the start of a capture', inSegments(large, 10_000), ['2 partial request-missing /1-21'], JOINED],
   [
     'of 2 MB is read at the start of a capture',
     inSegments(describeConfigsResponse(2, topics(200), 10_000), 50_000),
-    ['2 partial request-missing 1-/1-41'],
+    ['2 partial request-missing /1-41'],
     JOINED,
   ],
   [
     'leaves the later exchanges of its connection complete',
     [server(small), client(describeConfigsRequest(3, 'a')), server(describeConfigsResponse(3, 'a'))],
-    ['2 partial request-missing 1-/1-1', '3 complete 2-2/3-3'],
+    ['2 partial request-missing /1-1', '3 complete 2-2/3-3'],
     JOINED,
   ],
   [
@@ -118,7 +118,7 @@ test('a record that holds a large DescribeConfigs response does not hide the rea
     ...inSegments(concat(large, [0], noise(50)), 50_000),
     server(describeConfigsResponse(9, 'a')),
   ];
-  t.deepEqual(play(steps).exchanges, ['9 partial request-missing 8-/8-8']);
+  t.deepEqual(play(steps).exchanges, ['9 partial request-missing /8-8']);
 });
 
 const described = describeConfigs(0, 'topic:orders', [{ key: 'retention.ms', value: '1' }]);

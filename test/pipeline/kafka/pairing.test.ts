@@ -291,7 +291,7 @@ const lost: Row[] = [
       server(describeConfigsResponse(7, 'a')),
       server(describeConfigsResponse(7, 'b')),
     ],
-    exchanges: ['1 complete 1-1/2-2', '7 partial request-missing 5-/5-5', '7 complete 4-4/6-6'],
+    exchanges: ['1 complete 1-1/2-2', '7 partial request-missing /5-5', '7 complete 4-4/6-6'],
     told: ['client tcp-gap 3 33'],
   },
   {

@@ -363,7 +363,7 @@ const middles: Row[] = [
       client(describeConfigsRequest(1, 'a')),
       server(describeConfigsResponse(1, 'a')),
     ],
-    exchanges: ['1 partial request-missing 2-/2-2', '1 complete 3-3/4-4'],
+    exchanges: ['1 partial request-missing /2-2', '1 complete 3-3/4-4'],
     told: ['server frames-skipped 2 100'],
   },
   {

@@ -23,10 +23,10 @@ export const NO_WAIT_MILLIS = 0;
 export function recordExchangeTime(exchange: ReadExchange, profile: Profile, timer: ConnectionTimer, allowedWaitMillis: number): number {
   const { request, decoded, connectionState, requestOutline, responseOutline } = exchange;
   const { response, waited: queueWait } = decoded.exchange;
-  const requestEnd = decoded.exchange.request.last;
+  const requestEnd = decoded.exchange.request?.last;
   const responseEnd = response?.last;
   const expectsResponse = requestOutline?.acks !== 0;
-  if (requestEnd === null || (expectsResponse && !responseEnd)) {
+  if (!requestEnd || (expectsResponse && !responseEnd)) {
     timer.forgetPreviousResponse();
     return 0;
   }

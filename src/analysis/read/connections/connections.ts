@@ -56,7 +56,7 @@ export const connections: Handler = {
     if (requestOutline?.acks !== 0) return;
 
     const topics = requestOutline.topics.slice(0, LISTED_TOPICS).map(({ topic }) => topic);
-    const bytes = decoded.exchange.request.size;
+    const bytes = decoded.exchange.request?.size ?? 0;
     const { unacknowledgedProduces, largestUnacknowledgedBytes } = connectionState;
     model.connections.closeTriggers.set(connectionState.connection.stream, {
       kind: 'acks-0',
@@ -118,8 +118,10 @@ function extendCaptureSpan({ first: packet }: Call, model: Model): void {
 
 /** Records a request that was answered after a later one. */
 function checkResponseOrder({ request, decoded, connectionState }: ReadExchange, model: Model): void {
-  const { correlationId } = decoded.exchange;
-  const { streamOffset } = decoded.exchange.request;
+  const { correlationId, request: frame } = decoded.exchange;
+  if (frame === null) return;
+
+  const { streamOffset } = frame;
   // Both offsets are positions in the client's TCP stream.
   const wasOvertaken = streamOffset < connectionState.lastAnsweredRequestOffset && !connectionState.hasGap;
   if (wasOvertaken) model.connections.overtaken.push({ request, correlationId });

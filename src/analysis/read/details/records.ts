@@ -91,7 +91,7 @@ export function isWritten({ errorCode, acks }: Produced): boolean {
 
 /** Whether the pipeline kept the records of a request. Of a large one, it may keep only the batch headers. */
 export function hasKeptRecords({ decoded }: ReadExchange): boolean {
-  return !decoded.exchange.request.omittedBytes;
+  return !decoded.exchange.request?.omittedBytes;
 }
 
 /** The size of a record's key or value in bytes; null if that field is null. */

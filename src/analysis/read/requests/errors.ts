@@ -42,7 +42,7 @@ export const errors: Handler = {
 function mayShowRecovery({ request, decoded }: ReadExchange, counts: CountingStores): boolean {
   if (counts.errors.isFailing(request)) return true;
   // A Produce also matters if it may hold a batch as large as one that was refused for its size, since that size is now accepted.
-  return request.apiKey === PRODUCE && counts.errors.mayRepeatSize(request, decoded.exchange.request.size);
+  return request.apiKey === PRODUCE && counts.errors.mayRepeatSize(request, decoded.exchange.request?.size ?? 0);
 }
 
 function readSuccesses(

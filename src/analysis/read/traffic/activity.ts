@@ -59,7 +59,7 @@ function distinctErrorCodes(apiKey: number, response: Decoded): number[] {
  */
 function latencyWithoutWaitNanos(exchange: ReadExchange): number {
   const { apiKey, request, response, waited } = exchange.decoded.exchange;
-  if (!request.last || !response?.last) return Number.NaN;
+  if (!request?.last || !response?.last) return Number.NaN;
 
   const wasQueuedBehindHeldRequest = waited && heldApis.has(waited.behind);
   const queuedNanos = wasQueuedBehindHeldRequest ? waited.nanos : 0;

@@ -57,7 +57,7 @@ export function lacksPartitions({ partitions, partitionCount }: TopicOutline): b
 
 /** From the request's last byte to the response's; NaN without either. */
 export function latencyNanos({ exchange: { request, response } }: DecodedExchange): number {
-  return request.last && response?.last ? nanosBetween(request.last, response.last) : Number.NaN;
+  return request?.last && response?.last ? nanosBetween(request.last, response.last) : Number.NaN;
 }
 
 /** A map by topic and partition, for matching the partitions of a request with those of its response, which may be in another order. */
