@@ -31,34 +31,71 @@ export interface ShareStop {
   readonly mayRunAgain: boolean;
 }
 
-/** Null unless the group had stopped by `end`, and never resumed. */
+/** The time in which no member of a share group has read a partition. */
+interface Silence {
+  readonly share: SharePartition;
+  readonly logEnd: Gauge;
+  /** The session of the member that read the partition last. */
+  readonly session: ShareSession;
+  readonly since: number;
+  readonly until: number;
+}
+
+/**
+ * Null unless the group had stopped by `end`, and never resumed. It can stop in three ways:
+ *
+ * - A member went silent while it held records, and their locks ran out.
+ * - The members vanished without finishing, as when they are killed.
+ * - The members finished and left. That is no stop while a job takes its usual pause.
+ */
 export function shareStopOf(model: Model, share: SharePartition, logEnd: Gauge, end: number): ShareStop | null {
   const { latestSession: session, nextOffset } = share;
   if (session === null || !showsAllMembers(model, session.lastRequest.server)) return null;
 
   const lastAcquiredAt = secondsAt(nextOffset.lastSeenAt);
-  const silentSince = Math.max(lastAcquiredAt, secondsOf(session.lastRequest.answeredAt), lastResumedAt(model, end));
-  const haveRecordsWaited = (seconds: number) => silentSince <= end - seconds && hasWaitingRecords(share, logEnd, end - seconds);
+  const since = Math.max(lastAcquiredAt, secondsOf(session.lastRequest.answeredAt), lastResumedAt(model, end));
+  const silence = { share, logEnd, session, since, until: end };
+  const locksExpireAt = lockExpiryOf(silence);
 
-  // A member that is still working acknowledges its records or renews their lock in time.
-  const heldRecords = share.acquisitions.filter((each) => each.session === session && each.state === 'acquired');
-  const lockEnd = silentSince + maxOf(heldRecords, ({ lockMillis }) => lockMillis || DEFAULT_LOCK_MILLIS) / 1000;
-  const hasLeftInTime = session.isClosed && session.knownUntil < lockEnd;
-  if (heldRecords.length > 0 && !hasLeftInTime) {
-    const hasStopped = lockEnd <= end && haveRecordsWaited(MIN_STALL_SECONDS);
-    return hasStopped ? { lastAcquiredAt, silentClient: session.lastRequest.client, mayRunAgain: false } : null;
+  const keptRecordsLocked = locksExpireAt !== null && !hasClosedBefore(session, locksExpireAt);
+  if (keptRecordsLocked) {
+    // A member that is still working acknowledges its records or renews their lock in time.
+    const isMemberSilent = locksExpireAt <= end && haveRecordsWaited(silence, MIN_STALL_SECONDS);
+    return isMemberSilent ? { lastAcquiredAt, silentClient: session.lastRequest.client, mayRunAgain: false } : null;
   }
 
-  // If the group still fetches elsewhere, it may just have unsubscribed from the topic.
-  const isGroupSilent = (lastRequestTimes(model).get(share.group) ?? 0) <= end - RESTART_SECONDS;
-  if (!isGroupSilent || !haveRecordsWaited(RESTART_SECONDS)) return null;
+  if (!isGroupGone(model, silence)) return null;
 
-  const hasLeftCleanly = session.isClosed && heldRecords.length === 0;
-  if (!hasLeftCleanly) return { lastAcquiredAt, silentClient: null, mayRunAgain: false };
+  const hasFinished = session.isClosed && locksExpireAt === null;
+  if (!hasFinished) return { lastAcquiredAt, silentClient: null, mayRunAgain: false };
 
   const { kind, pauseSeconds } = lastRunOf(model, share, logEnd, session);
-  const isUsualPause = kind === 'job' && end - silentSince <= STALL_FACTOR * pauseSeconds;
+  const isUsualPause = kind === 'job' && end - since <= STALL_FACTOR * pauseSeconds;
   return isUsualPause ? null : { lastAcquiredAt, silentClient: null, mayRunAgain: kind !== 'service' };
+}
+
+/** The latest time at which the locks on the member's unacknowledged records run out; null if it has no such records. */
+function lockExpiryOf({ share, session, since }: Silence): number | null {
+  const heldRecords = share.acquisitions.filter((each) => each.session === session && each.state === 'acquired');
+  if (heldRecords.length === 0) return null;
+  return since + maxOf(heldRecords, ({ lockMillis }) => lockMillis || DEFAULT_LOCK_MILLIS) / 1000;
+}
+
+function hasClosedBefore({ isClosed, knownUntil }: ShareSession, time: number): boolean {
+  return isClosed && knownUntil < time;
+}
+
+/** Whether the whole group has left records waiting for longer than a restart takes. */
+function isGroupGone(model: Model, silence: Silence): boolean {
+  // If the group still fetches elsewhere, it may just have unsubscribed from the topic.
+  const lastRequestAt = lastRequestTimes(model).get(silence.share.group) ?? 0;
+  return lastRequestAt <= silence.until - RESTART_SECONDS && haveRecordsWaited(silence, RESTART_SECONDS);
+}
+
+/** Whether the silence has lasted for `seconds`, and records have been waiting for that long. */
+function haveRecordsWaited({ share, logEnd, since, until }: Silence, seconds: number): boolean {
+  const time = until - seconds;
+  return since <= time && (logEnd.minus(share.nextOffset, time) ?? 0) > MAX_UNSEEN_MARKERS;
 }
 
 /** Whether a share group has stopped reading some of these partitions, but only as a job does between its runs. */
@@ -70,10 +107,6 @@ export function mayBeBetweenRuns(partitions: readonly { readonly shareStop?: Sha
 /** Whether the capture would show the requests of every member to a broker. One on a member's host lacks those of the others. */
 export function showsAllMembers(model: Model, server: Server): boolean {
   return isCapturedAtServer(model, server) || showsAllWrites(model);
-}
-
-function hasWaitingRecords({ nextOffset }: SharePartition, logEnd: Gauge, time: number): boolean {
-  return (logEnd.minus(nextOffset, time) ?? 0) > MAX_UNSEEN_MARKERS;
 }
 
 /** Whether the members ran as a job or a service, and how long the group had paused before that run; 0 if that is unknown. */
