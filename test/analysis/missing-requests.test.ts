@@ -60,6 +60,12 @@ test('a response without its request is a partial record that claims nothing abo
   t.like(record?.requestFrame, { bytes: 0, lastPacket: null, packet: record?.responseFrame?.packet });
 });
 
+test('a response that fits several versions gets the last of them', async (t) => {
+  const script = withoutRequest({ ...retention(1, WEEK), version: 1 });
+  const [record] = await recordsOf([scratchFile(t, 'a.pcap', captureOf({ script }))]);
+  t.like(record, { reason: 'request-missing', apiVersion: 2, fittingVersions: [1, 2] });
+});
+
 test.serial('a terminal shows the values of a response without its request, and neither a request nor a lack of schemas', async (t) => {
   const screen = await screenOf(t, lostRequest);
   t.regex(screen, /unknown client at .*\n +partial: request not found in the capture\n.*\n.*→ 3600000 .*changed since #1/);
