@@ -1,11 +1,11 @@
 import test from 'ava';
 import { commandTemplates, KAFKA_COMMANDS } from '../../src/protocol/schema/kafka-commands.ts';
 import { passagesOf, withoutMarksAtCommands } from '../../src/wording/commands-in-text.ts';
-import { filledCommand, withNames } from '../../src/wording/filled-commands.ts';
+import { fillPlaceholders } from '../../src/wording/filled-commands.ts';
 import { literal, type Message, message, messageText, typed } from '../../src/wording/message.ts';
 
 const GROUP = 'kafka-consumer-groups --describe --group a.b.';
-const describeGroup = withNames(literal(KAFKA_COMMANDS.describeGroup), { group: 'a.b.' });
+const describeGroup = fillPlaceholders(literal(KAFKA_COMMANDS.describeGroup), { group: 'a.b.' });
 
 /** Commands are in brackets. */
 function shown(advice: Message): string {
@@ -37,8 +37,8 @@ test("each of Kafka's commands is found whole, even if it begins with another on
 });
 
 test('a quoted list is part of its command', (t) => {
-  const setting = message`'log.cleanup.policy=[${typed('value', 'compact,delete', 'compact,delete')}]'`;
-  const advice = message`Undo it (${filledCommand(KAFKA_COMMANDS.setBrokerDefault, 'SETTING', setting)}).`;
+  const restoredConfig = { key: 'log.cleanup.policy', value: 'compact,delete' };
+  const advice = message`Undo it (${fillPlaceholders(literal(KAFKA_COMMANDS.setBrokerDefault), { restoredConfig })}).`;
   t.regex(shown(advice), /^Undo it:\|\[kafka-configs .* --add-config 'log\.cleanup\.policy=\[compact,delete\]'\]$/);
 });
 

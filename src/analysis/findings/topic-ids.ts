@@ -1,6 +1,6 @@
 import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
-import { filledCommand } from '../../wording/filled-commands.ts';
-import { type Message, message, typed } from '../../wording/message.ts';
+import { fillPlaceholders } from '../../wording/filled-commands.ts';
+import { literal, type Message, message } from '../../wording/message.ts';
 import { unknownTopicErrors } from '../inference/requests/change-effects.ts';
 import type { Finding } from './rule.ts';
 
@@ -17,7 +17,7 @@ export function topicNameAdvice({ about: { topics = [], errors = [] }, title, ha
   const id = topics.find((topic) => mentionedTopics.has(topic.name) && topic.isUnnamed)?.name;
   if (id === undefined) return null;
 
-  const lookup = filledCommand(KAFKA_COMMANDS.describeTopicById, 'TOPIC_ID', typed('topic', id, id));
+  const lookup = fillPlaceholders(literal(KAFKA_COMMANDS.describeTopicById), { topicId: id });
   return message`Kafka's tools need the topic's name, so look that up first (${lookup})`;
 }
 

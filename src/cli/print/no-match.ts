@@ -5,7 +5,7 @@ import type { SummaryRecord } from '../../contract/records.ts';
 import type { Filter } from '../../filters/filter.ts';
 import { wrapAdvice } from '../../output/wrap-advice.ts';
 import { hasCommand } from '../../wording/commands-in-text.ts';
-import { withNames } from '../../wording/filled-commands.ts';
+import { fillPlaceholders } from '../../wording/filled-commands.ts';
 import { type Message, messageText } from '../../wording/message.ts';
 import { inReadPart } from '../../wording/unread.ts';
 import { terminalWidth } from '../io/terminal.ts';
@@ -45,7 +45,7 @@ export function nothingMatches(
 export function missingNameHints({ options }: Filter, model: Model, groupHints: readonly Message[]): Message[] {
   const names = (kind: 'group' | 'topic') => options[kind] !== undefined || new RegExp(`(^|,)${kind}:`, 'i').test(options.resource ?? '');
   const hints = [...(names('group') ? groupHints : []), ...(names('topic') ? missingTopicHints(model) : [])];
-  return hints.map((hint) => withNames(hint, { topic: options.topic, group: options.group }));
+  return hints.map((hint) => fillPlaceholders(hint, { topic: options.topic, group: options.group }));
 }
 
 /** Only a hint with a command is wrapped here, since the caller would break the command without a backslash. */

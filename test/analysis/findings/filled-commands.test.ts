@@ -1,5 +1,5 @@
 import test from 'ava';
-import { withNames } from '../../../src/wording/filled-commands.ts';
+import { type CommandValues, fillPlaceholders } from '../../../src/wording/filled-commands.ts';
 import { literal, message, messageText, typed } from '../../../src/wording/message.ts';
 import { connectionFrom, exchange } from '../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
@@ -32,7 +32,7 @@ const HOSTILE = [
 const COMMAND = 'tool --allow-principal User:NAME --topic TOPIC --group GROUP --transactional-id TRANSACTIONAL_ID';
 
 function filled(name: string): string {
-  return messageText(withNames(literal(COMMAND), { principal: `User:${name}`, topic: name, group: name, transactionalId: name }));
+  return messageText(fillPlaceholders(literal(COMMAND), { principal: `User:${name}`, topic: name, group: name, transactionalId: name }));
 }
 
 async function adviceIn(capture: Parameters<typeof findingsIn>[0]): Promise<string> {
@@ -58,8 +58,27 @@ test('any other name keeps its placeholder', (t) => {
   for (const name of [...HOSTILE, '']) t.is(filled(name), COMMAND, name);
 });
 
+const CONFIG_COMMAND = 'tool --topic-id TOPIC_ID --partition PARTITION --broker NODE_ID --delete-config KEY --add-config SETTING';
+const filledConfigCommand = (values: CommandValues) => messageText(fillPlaceholders(literal(CONFIG_COMMAND), values));
+
+test('ids, numbers and configs are filled in', (t) => {
+  const restoredConfig = { key: 'c.d', value: '-1' };
+  t.is(
+    filledConfigCommand({ topicId: 'a-B_1', partition: 0, nodeId: '0', deletedKeys: ['a', 'b'], restoredConfig }),
+    'tool --topic-id a-B_1 --partition 0 --broker 0 --delete-config a,b --add-config c.d=-1',
+  );
+});
+
+test('an id or a config that a shell would interpret keeps a placeholder', (t) => {
+  for (const text of HOSTILE.filter((each) => !each.startsWith('-'))) {
+    const restoredConfig = { key: text, value: '1' };
+    t.is(filledConfigCommand({ topicId: text, nodeId: text, deletedKeys: ['a', text], restoredConfig }), CONFIG_COMMAND, text);
+    t.regex(filledConfigCommand({ restoredConfig: { key: 'a', value: text } }), / --add-config a=OLD_VALUE$/, text);
+  }
+});
+
 test('a placeholder inside a value from the capture stays', (t) => {
-  t.is(messageText(withNames(message`it said ${typed('text', '--group GROUP')}`, { group: 'billing' })), 'it said "--group GROUP"');
+  t.is(messageText(fillPlaceholders(message`it said ${typed('text', '--group GROUP')}`, { group: 'billing' })), 'it said "--group GROUP"');
 });
 
 test('advice names the group, the topic and the user', async (t) => {

@@ -3,8 +3,8 @@ import { inMillis } from '../../../configs/synonyms.ts';
 import { isShortValue, valueMessage } from '../../../configs/wording.ts';
 import { canonical } from '../../../protocol/schema/config-verdicts.ts';
 import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
-import { filledCommand } from '../../../wording/filled-commands.ts';
-import { type Message, message, typed } from '../../../wording/message.ts';
+import { fillPlaceholders } from '../../../wording/filled-commands.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
 import type { StaticChange } from '../../inference/configs/static-changes.ts';
 import { brokerKeyOf } from '../../inference/configs/unseen-changes.ts';
 import * as say from '../../names/say.ts';
@@ -23,8 +23,10 @@ export function staticUndoMessage({ changes: [change], brokers }: StaticChange):
  * removed later, since it takes precedence over the files (`DynamicBrokerConfig`).
  */
 export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange): Message {
-  const override = filledCommand(KAFKA_COMMANDS.setBrokerDefault, 'SETTING', oldSetting(change));
-  const removal = filledCommand(KAFKA_COMMANDS.deleteBrokerDefault, 'KEY', say.configKey(brokerKeyOf(change)));
+  const key = brokerKeyOf(change);
+  const restoredConfig = { key, value: oldDynamicValue(change) };
+  const override = fillPlaceholders(literal(KAFKA_COMMANDS.setBrokerDefault), { restoredConfig });
+  const removal = fillPlaceholders(literal(KAFKA_COMMANDS.deleteBrokerDefault), { deletedKeys: [key] });
   return joinSentences(
     message`if this was a mistake, override it at once, since deleted records cannot be restored (${override})`,
     message`that sets the value on all brokers, so choose another one if any broker must keep records for longer`,
@@ -33,16 +35,11 @@ export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange)
   );
 }
 
-/** The argument of `--add-config`. Only numbers and Kafka's keywords are copied from the capture into a command. */
-function oldSetting(change: ConfigChange): Message {
-  const key = say.configKey(brokerKeyOf(change));
-  const oldValue = canonical(change.from.value ?? '');
-  if (!isShortValue(oldValue)) return message`${key}=OLD_VALUE`;
+/** Null unless it is a number or one of Kafka's keywords. */
+function oldDynamicValue({ key, from }: ConfigChange): string | null {
+  const value = canonical(from.value ?? '');
+  if (!isShortValue(value)) return null;
 
   // A time in hours or minutes, as in log.retention.hours, can be set dynamically only in milliseconds.
-  const text = inMillis({ key: change.key, value: oldValue, source: null }) ?? oldValue;
-  // The third argument is the text to show. Without it, the value would be shown in double quotes.
-  const value = typed('value', text, text);
-  // Outside of brackets, a comma separates configs.
-  return text.includes(',') ? message`'${key}=[${value}]'` : message`${key}=${value}`;
+  return inMillis({ key, value, source: null });
 }

@@ -1,7 +1,7 @@
 import { getOrCreate, onlyOne } from '../../../../base/collections.ts';
 import { ANONYMOUS } from '../../../../pipeline/kafka/exchange.ts';
 import { METADATA } from '../../../../protocol/schema/api-keys.ts';
-import { type CommandNames, withNames } from '../../../../wording/filled-commands.ts';
+import { type CommandValues, fillPlaceholders } from '../../../../wording/filled-commands.ts';
 import { type Message, message, messageText } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import { type MissingAcl, missingAcl } from '../../../inference/access/acl-decisions.ts';
@@ -48,7 +48,8 @@ export function grantAdvice(
   const grantee = principals.length > 0 ? principalsMessage(principals) : who;
   const grant = message`if ${grantee} should have this access, grant ${access}`;
   const usesIam = clients.some((client) => model.profiles.of(client)?.settings.get('sasl.mechanism')?.includes('AWS_MSK_IAM'));
-  if (!usesIam) return joinSentences(grant, impliesDescribeSentence, withNames(commandSentence(acls), { principal: onlyOne(principals) }));
+  if (!usesIam)
+    return joinSentences(grant, impliesDescribeSentence, fillPlaceholders(commandSentence(acls), { principal: onlyOne(principals) }));
 
   // In an IAM policy, no action includes another.
   const needsDescribeToo = impliesDescribeSentence !== null;
@@ -66,14 +67,14 @@ function neededAcls(model: Model, failures: ErrorSummary['failures']): NeededAcl
     const name = neededAclMessage(apiKey, acl);
     getOrCreate(aclsByName, messageText(name), () => ({
       name,
-      command: withNames(neededAclCommand(apiKey, acl), resourceNames(failure, acl)),
+      command: fillPlaceholders(neededAclCommand(apiKey, acl), resourceNames(failure, acl)),
     }));
   }
   return [...aclsByName.values()];
 }
 
 /** The command has a placeholder only for the type of its resource. */
-function resourceNames({ topic }: Failure, { name }: MissingAcl): CommandNames {
+function resourceNames({ topic }: Failure, { name }: MissingAcl): CommandValues {
   return { topic: topic ? topic.certainName : name, group: name, transactionalId: name };
 }
 
