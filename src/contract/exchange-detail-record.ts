@@ -12,7 +12,7 @@ export function exchangeDetailRecord(detail: ExchangeDetail): ExchangeDetailReco
     type: 'exchange-detail',
     number: detail.number,
     times: {
-      requestFirst: isoTime(requestFirst),
+      requestFirst: requestFirst && isoTime(requestFirst),
       requestLast: requestLast && isoTime(requestLast),
       responseFirst: responseFirst && isoTime(responseFirst),
       responseLast: responseLast && isoTime(responseLast),

@@ -62,7 +62,7 @@ export interface ExchangeDetailRecord extends ExchangeDurations, RoundTrip {
 
 /** The packets with the first and last byte of each frame, and the durations between them. Unknown values are null. */
 export interface ExchangeTiming extends ExchangeDurations {
-  readonly requestFirst: PacketPosition;
+  readonly requestFirst: PacketPosition | null;
   readonly requestLast: PacketPosition | null;
   readonly responseFirst: PacketPosition | null;
   readonly responseLast: PacketPosition | null;

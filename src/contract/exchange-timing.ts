@@ -26,16 +26,17 @@ export function serverDelayMillis({ exchange: { apiKey, request, response, waite
 }
 
 export function exchangeTiming({ exchange, response: decoded }: DecodedExchange): ExchangeTiming {
-  const { first, request, response } = exchange;
+  const { request, response } = exchange;
+  const requestFirst = request?.first ?? null;
   const requestLast = request?.last ?? null;
   const responseFirst = response?.first ?? null;
   const responseLast = response?.last ?? null;
   return {
-    requestFirst: first,
+    requestFirst,
     requestLast,
     responseFirst,
     responseLast,
-    requestMs: millisBetween(first, requestLast),
+    requestMs: millisBetween(requestFirst, requestLast),
     brokerMs: withoutQueueTime(millisBetween(requestLast, responseFirst), exchange.waited),
     responseMs: millisBetween(responseFirst, responseLast),
     latencyMs: millisBetween(requestLast, responseLast),

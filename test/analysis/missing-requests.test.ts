@@ -60,6 +60,11 @@ test('a response without its request is a partial record that claims nothing abo
   t.like(record?.requestFrame, { bytes: 0, lastPacket: null, packet: record?.responseFrame?.packet });
 });
 
+test('show has no time for a missing request', async (t) => {
+  const [record, detail] = await recordsOf(['show', '2', '-f', 'ndjson', scratchFile(t, 'a.pcap', lostRequest)]);
+  t.like(detail, { times: { requestFirst: null, requestLast: null, responseFirst: record?.responseFrame?.time } });
+});
+
 test('a response that fits several versions gets the last of them', async (t) => {
   const script = withoutRequest({ ...retention(1, WEEK), version: 1 });
   const [record] = await recordsOf([scratchFile(t, 'a.pcap', captureOf({ script }))]);
