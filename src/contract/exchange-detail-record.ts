@@ -12,7 +12,7 @@ export function exchangeDetailRecord(detail: ExchangeDetail): ExchangeDetailReco
     type: 'exchange-detail',
     number: detail.number,
     times: {
-      requestFirst: isoTime(requestFirst),
+      requestFirst: requestFirst && isoTime(requestFirst),
       requestLast: requestLast && isoTime(requestLast),
       responseFirst: responseFirst && isoTime(responseFirst),
       responseLast: responseLast && isoTime(responseLast),
@@ -48,7 +48,7 @@ function displayFilter({ exchange: { connection, correlationId }, captures }: Ex
 function frameFilter({ exchange, requestPackets, responsePackets }: ExchangeDetail): string {
   const { request, response } = exchange;
   const numbers = [
-    ...(requestPackets?.map(({ at }) => at.number) ?? endsOf(request.first, request.last)),
+    ...(requestPackets?.map(({ at }) => at.number) ?? endsOf(exchange.first, request?.last ?? null)),
     ...(responsePackets?.map(({ at }) => at.number) ?? (response === null ? [] : endsOf(response.first, response.last))),
   ];
   return packetsFilter(numbers);
