@@ -34,7 +34,8 @@ export function disputeIn(
   servers: ConfigServers,
   isPast: IsBeforeMoment,
 ): Dispute | null {
-  const isUnexplained: RunTest = (one, other) => !changesLead(one, other, changes, servers) && !changesLead(other, one, changes, servers);
+  const isUnexplained: RunTest = (one, other) =>
+    !isExplainedByChanges(one, other, changes, servers) && !isExplainedByChanges(other, one, changes, servers);
   const pastChanges = changes.filter(({ at }) => isPast(at));
   return disputeAmong(runs, isUnexplained, (run) => !isReplaced(run, pastChanges, servers));
 }
@@ -70,11 +71,11 @@ function someDifferingNeighbours(runs: readonly ServerRun[], test: RunTest): boo
 }
 
 /**
- * Whether one change may have ended the run `from`, and the same or a later one may have begun `to`. Take a change from A to B at 20 s. It
- * leads from a broker that reports A until 25 s to one that reports B. It doesn't if the first still reports A at 60 s, because a change
- * reaches all brokers in 10 s, or if the second already reported B at 5 s.
+ * Whether a change may have ended the run `from`, and the same or another one may have begun `to`. Take a change from A to B at 20 s. It
+ * explains that one broker reports A until 25 s, and another then reports B. It doesn't if the first still reports A at 60 s, because a
+ * change reaches all brokers in 10 s, or if the second already reported B at 5 s.
  */
-function changesLead(from: ServerRun, to: ServerRun, changes: readonly ConfigChange[], servers: ConfigServers): boolean {
+function isExplainedByChanges(from: ServerRun, to: ServerRun, changes: readonly ConfigChange[], servers: ConfigServers): boolean {
   if (persistsDuring(to, from, changes)) return false;
 
   // After an undo, `to` has responses before and after `from`, so its first one says nothing of the time of the change.
@@ -88,8 +89,8 @@ function changesLead(from: ServerRun, to: ServerRun, changes: readonly ConfigCha
 }
 
 /**
- * Whether a broker kept its value for the whole of another broker's run, and also reported it during that run. A change and its undo
- * explain only the responses before and after it.
+ * Whether a broker reported its value before another broker's run, again during it, and still 10 s after it began, with no change during
+ * that run. A change and its undo don't explain that: they explain only responses before and after the other run.
  */
 function persistsDuring(run: ServerRun, other: ServerRun, changes: readonly ConfigChange[]): boolean {
   const isDuringOther = (at: PacketPosition) => isAfter(at, other.first) && isAfter(other.last, at);

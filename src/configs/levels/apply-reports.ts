@@ -2,7 +2,7 @@
 //
 // 1. `ambiguityOf`: can the report be used at all?
 // 2. `matchOf`: if its broker isn't known to have applied all changes, does it show one of them, the state before them, or a new state?
-// 3. `oldStateVerdict`: why does the broker still show an old state? The report of a stale broker adds no change, and at most a doubt.
+// 3. `oldStateVerdict`: why does the broker still show an old state? It may lag, or be stuck; or the change was undone, or not applied.
 // 4. `comparisonOf`: is a new state a change of its own, or do the servers disagree?
 
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -61,7 +61,7 @@ function detectNewTopic(level: LevelHistory, report: LevelReport): void {
 
 /** An override that is first seen just after AlterConfigs left it out is that of a lagging broker. So that request was a change. */
 function addRecentReset(level: LevelHistory, at: PacketPosition): void {
-  const cause = level.unconfirmed;
+  const cause = level.unconfirmedRequest;
   if (cause === null || level.changes.length > 0 || !isAccepted(cause.write) || operationOf(cause) !== 'RESET') return;
   if (!(elapsed(cause.write.answeredAt, at) < PROPAGATION_MILLIS)) return;
 
@@ -168,7 +168,7 @@ function confirm(level: LevelHistory, index: number, report: LevelReport): void 
   }
   if (next !== undefined) return;
 
-  if (!report.isInferred && level.wasStated && change.from.isSet !== null && change.to.isSet !== null) change.isInferred = false;
+  if (!report.isInferred && level.wasDirectlyKnown && change.from.isSet !== null && change.to.isSet !== null) change.isInferred = false;
   level.current = { ...report, state: change.to };
 }
 
@@ -201,15 +201,15 @@ function noteLastRead(level: LevelHistory, report: LevelReport): void {
 }
 
 function noteAgreement(level: LevelHistory, { state, at, isInferred }: LevelReport): void {
-  level.isStated ||= !isInferred;
+  level.isDirectlyKnown ||= !isInferred;
 
   // A request without a response may still be on its way. That matters only if it has another result.
-  const mayBePending = elapsed(level.unconfirmed?.write.sentAt ?? null, at) < PROPAGATION_MILLIS;
+  const mayBePending = elapsed(level.unconfirmedRequest?.write.sentAt ?? null, at) < PROPAGATION_MILLIS;
   if (!mayBePending || (state.value !== null && level.unconfirmedCauseOf(state, at) !== null)) level.endDoubt(at);
 }
 
 function leaveUndecided(level: LevelHistory, report: LevelReport, since: PacketPosition): void {
-  level.undecided = report;
+  level.undecidedReport = report;
   level.beginDoubt(since);
 }
 

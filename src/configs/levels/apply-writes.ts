@@ -24,7 +24,7 @@ export function applyRequest(level: LevelHistory, cause: Cause): void {
 
 /** A request that may have changed this level: it got no response, or it named the key by an alias. */
 export function applyUnconfirmedRequest(level: LevelHistory, cause: Cause): void {
-  level.unconfirmed = cause;
+  level.unconfirmedRequest = cause;
   const result = afterEdit(level.resource, cause.edit, level.state);
   if (effectBetween(level.state, result) !== 'none') level.beginDoubt(level.current && cause.write.sentAt);
 }
@@ -59,8 +59,8 @@ export function applyOmission(level: LevelHistory, report: LevelReport, cause: C
   else return;
 
   level.current = report;
-  level.unconfirmed = cause;
-  level.isStated = true;
+  level.unconfirmedRequest = cause;
+  level.isDirectlyKnown = true;
   level.deletedAt = null;
 }
 
@@ -96,9 +96,9 @@ function stateAtOwnServer({ current, changes, servers, viewsByBroker, firstView 
 }
 
 /** Whether an edit repeats the request without a response, and no broker has shown another state in between. */
-function isRetry({ unconfirmed, undecided }: LevelHistory, { op, value }: ConfigEdit): boolean {
-  if (unconfirmed?.edit.op !== op || unconfirmed.edit.value !== value) return false;
-  return undecided === null || !isAfter(undecided.at, unconfirmed.write.sentAt);
+function isRetry({ unconfirmedRequest, undecidedReport }: LevelHistory, { op, value }: ConfigEdit): boolean {
+  if (unconfirmedRequest?.edit.op !== op || unconfirmedRequest.edit.value !== value) return false;
+  return undecidedReport === null || !isAfter(undecidedReport.at, unconfirmedRequest.write.sentAt);
 }
 
 /** Whether an edit repeats a placeholder, so that the value which a broker resolved it to still holds. */

@@ -25,7 +25,7 @@ export function comparisonOf(level: LevelHistory, report: LevelReport, view: Bro
     // A value without a source may be a broker's own, unless an override of this level should have taken precedence over it.
     if (report.state.isSet === null && !baseline.state.isSet) return { kind: 'not-comparable' };
     if (!level.servers.isOneCluster(baseline.server, report.server)) return { kind: 'changed-or-other-cluster' };
-    if (isKeptElsewhere(level, baseline.state, report)) return { kind: 'disputed' };
+    if (isKeptByOtherBroker(level, baseline.state, report)) return { kind: 'disputed' };
   }
 
   // A value without a source may be that of any level.
@@ -42,7 +42,7 @@ function hasOwnBaseline(level: LevelHistory, report: LevelReport, { lastReport, 
   if (!servers.isOneCluster(current.server, report.server)) return true;
 
   const wasStale = hasPropagated(changes.at(-1) as LevelChange, lastReport.at);
-  return wasStale && isKeptElsewhere(level, current.state, report);
+  return wasStale && isKeptByOtherBroker(level, current.state, report);
 }
 
 /** The current state, unless another cluster may have shown that, and a broker of the report's own cluster is up to date. */
@@ -58,7 +58,7 @@ function lastReportInCluster({ current, changes, viewsByBroker, servers }: Level
  * Whether another broker goes on reporting the old state after a report of a new one, and isn't seen to follow it promptly. False if a broker
  * returns from the new state to the old one: that is an undo, and the others may only not have been asked in between.
  */
-function isKeptElsewhere(level: LevelHistory, oldState: ConfigValue, report: LevelReport): boolean {
+function isKeptByOtherBroker(level: LevelHistory, oldState: ConfigValue, report: LevelReport): boolean {
   const { servers } = level;
   const withOtherState = new Set([servers.of(report.server).id]);
   const lagging = new Set<string>();

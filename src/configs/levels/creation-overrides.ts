@@ -1,6 +1,6 @@
 // Decides whether an override came with its topic. Redpanda and some hosted services give a new topic overrides that the request didn't
-// have. They are its first state, and nobody's change. A CreateTopics response lists them since version 5 (KIP-525). Otherwise the first
-// DescribeConfigs response shows them.
+// have. They are the first state of its level, and no client's change. A CreateTopics response lists them since version 5 (KIP-525).
+// Otherwise the first DescribeConfigs response shows them, and `timeline` notes that a request outside the capture would look the same.
 
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
@@ -47,6 +47,6 @@ export function applyOverrideOfCreation(level: LevelHistory, report: LevelReport
   level.forget();
   level.endDoubt(report.at);
   level.current = report;
-  level.isStated = true;
+  level.isDirectlyKnown = true;
   level.deletedAt = null;
 }

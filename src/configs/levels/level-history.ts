@@ -33,6 +33,7 @@ export class LevelHistory {
   readonly resource: Resource;
   readonly key: string;
   readonly servers: ConfigServers;
+  /** Includes the writes that turn out to have changed nothing. {@link finish} sets the `effect` of each. */
   readonly changes: LevelChange[] = [];
   readonly doubts: Doubt[] = [];
   readonly viewsByBroker = new Map<string, BrokerView>();
@@ -41,16 +42,16 @@ export class LevelHistory {
   /** The state now, and where it was last seen. */
   current: LevelReport | null = null;
   /** The last request that may have changed this level: it got no response, used an alias of the key, or left the key out. */
-  unconfirmed: Cause | null = null;
+  unconfirmedRequest: Cause | null = null;
   /** The last report that may be of a lagging broker, or show an unseen change. */
-  undecided: LevelReport | null = null;
+  undecidedReport: LevelReport | null = null;
   /** The other state that a broker has reported since the last change, while another broker kept the current one. */
   disputedState: ConfigValue | null = null;
   /** When the topic was deleted, as long as nothing is known of a new one. */
   deletedAt: PacketPosition | null = null;
   /** Whether a request or the resource's own description gave the current state, and the state before the last change. */
-  isStated = false;
-  wasStated = false;
+  isDirectlyKnown = false;
+  wasDirectlyKnown = false;
   readonly #allReports: () => readonly LevelReport[];
   /** The state before the first change. */
   #initial = UNKNOWN;
@@ -83,7 +84,7 @@ export class LevelHistory {
 
   /** The unconfirmed request, if it would have led to a state that was not yet seen at `notBefore`. */
   unconfirmedCauseOf(state: ConfigValue, notBefore: PacketPosition): Cause | null {
-    const cause = this.unconfirmed;
+    const cause = this.unconfirmedRequest;
     if (cause === null || elapsed(cause.write.answeredAt, notBefore) > MAX_LAG_MILLIS) return null;
 
     const result = { ...afterEdit(this.resource, cause.edit, this.state), source: null };
@@ -117,7 +118,7 @@ export class LevelHistory {
     const cause = knownCause ?? this.unconfirmedCauseOf(report.state, notBefore);
     const by = cause?.write ?? null;
     const isMatchedWithAcceptedRequest = knownCause === null && by?.errorCode === 0;
-    const hasInferredState = report.isInferred === true || !this.isStated;
+    const hasInferredState = report.isInferred === true || !this.isDirectlyKnown;
 
     const change: LevelChange = {
       resource: this.resource,
@@ -150,9 +151,9 @@ export class LevelHistory {
     this.endDoubt(change.at);
     this.deletedAt = null;
     this.disputedState = null;
-    this.unconfirmed = null;
-    this.wasStated = this.isStated;
-    this.isStated = !report.isInferred;
+    this.unconfirmedRequest = null;
+    this.wasDirectlyKnown = this.isDirectlyKnown;
+    this.isDirectlyKnown = !report.isInferred;
     return change;
   }
 

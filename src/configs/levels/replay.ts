@@ -218,7 +218,8 @@ class Replayer {
     if (!replacesAll(write) || !isApplied) return;
     const clear = ({ history }: KeyState, key: string) => {
       const cause = { write, edit: leftOut(key) };
-      const mayHaveBeenSet = history.unconfirmed !== null && afterEdit(this.#resource, history.unconfirmed.edit, UNKNOWN).isSet;
+      const mayHaveBeenSet =
+        history.unconfirmedRequest !== null && afterEdit(this.#resource, history.unconfirmedRequest.edit, UNKNOWN).isSet;
       if (mayHaveBeenSet) applyRequest(history, cause);
       else applyOmission(history, { state: UNSET, server, at }, isCreation(write) ? null : cause);
     };

@@ -51,11 +51,11 @@ function mayBeUnknownOldState({ state, at }: LevelReport, change: ConfigChange):
  * Whether a report and the undecided one before it can't both be of a lagging broker. Two brokers hardly lag that far behind at once, and
  * one that lags keeps its state.
  */
-function rulesOutLag({ undecided, servers }: LevelHistory, { state, server }: LevelReport, { notAfter }: ConfigChange): boolean {
-  if (undecided === null || !isAfter(undecided.at, notAfter)) return false;
+function rulesOutLag({ undecidedReport, servers }: LevelHistory, { state, server }: LevelReport, { notAfter }: ConfigChange): boolean {
+  if (undecidedReport === null || !isAfter(undecidedReport.at, notAfter)) return false;
 
-  const isSameBroker = servers.of(undecided.server).id === servers.of(server).id;
-  const isSameState = mayBeSameState(undecided.state, state);
+  const isSameBroker = servers.of(undecidedReport.server).id === servers.of(server).id;
+  const isSameState = mayBeSameState(undecidedReport.state, state);
   return isSameBroker ? !isSameState : isSameState;
 }
 
@@ -161,7 +161,14 @@ function isOnlyRequestedAtCreation({ op, key, to, madeBy, evidence }: ConfigChan
   return !isSameValue(madeBy?.createdConfigs?.get(key)?.value ?? null, to.value);
 }
 
-/** Why a broker reports a state that the latest change replaced. It is `lagging` while that change may still be on its way to it. */
+/**
+ * Why a broker reports a state that the latest change replaced.
+ *
+ * - `lagging`: the change may still be on its way to it. The report is ignored.
+ * - `not-applied`: the brokers have had their time, and none has shown the result of the request. A later response can revoke this.
+ * - `stuck-or-undone`: another response has shown the result. The level is in doubt from then on.
+ * - `undone`: a second change has restored the old state.
+ */
 type OldStateVerdict = 'lagging' | 'undone' | 'not-applied' | 'stuck-or-undone';
 
 export function oldStateVerdict(level: LevelHistory, { state, at, isInferred }: LevelReport, latest: LevelChange): OldStateVerdict {

@@ -6,7 +6,10 @@ import type { Server } from '../../request/server.ts';
 import type { ConfigEdit } from '../semantics/values.ts';
 import type { ConfigSet } from './config-set.ts';
 
-/** How long a broker may still report a value that has been replaced. */
+/**
+ * A change normally reaches all brokers within `PROPAGATION_MILLIS` (10 s), and a later response with the old value raises a doubt. Up to
+ * this limit, its broker may still just lag. After it, the response shows that the change was undone or not applied.
+ */
 export const MAX_LAG_MILLIS = 60_000;
 /** How far a record of the metadata log may be from its request: 5 s for the controller's clock, and a second for the delay. */
 export const MAX_RECORD_DISTANCE_MILLIS = 6000;
@@ -83,7 +86,7 @@ export interface ConfigWrite extends RequestInfo, AtCluster {
 }
 
 /**
- * The partitions and replicas that a CreateTopics request asked for, and those in its response (`given…`); null where a message doesn't
+ * The partitions and replicas that a CreateTopics request asked for, and those in its response (`reported…`); null where a message doesn't
  * say.
  */
 export interface TopicLayout {

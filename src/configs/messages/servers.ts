@@ -52,7 +52,7 @@ export class ConfigServers {
     return this.presumedClusterIdOf(server) ?? (this.#clusterIds.length === 0 ? '' : server.address);
   }
 
-  /** Whether a server is compared with no other: the capture has several clusters, and doesn't show which one it is in. */
+  /** Whether a server is compared with no other: its cluster is one of several and unknown, or shares its id with another. */
   hasUnknownCluster(server: Server): boolean {
     return this.clusterKeyOf(server) === server.address;
   }
