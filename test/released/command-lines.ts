@@ -20,6 +20,7 @@ export const RELEASES = [
   'c918b58',
   'c30ea0f',
   'b065c32',
+  'cd1d676',
 ];
 
 /** A line of NDJSON. */
@@ -55,7 +56,7 @@ const elsewhere: Readonly<Record<string, string>> = {
 };
 
 /** Folders of test/data whose files other tests use too. */
-const SHARED_FOLDERS = /^(answers|configs|consumers|findings|malformed|network|progress)\//;
+const SHARED_FOLDERS = /^(answers|configs|consumers|findings|malformed|network|progress|servers)\//;
 
 function pathOf(name: string): string {
   return elsewhere[name] ?? (SHARED_FOLDERS.test(name) ? `test/data/${name}` : `${RELEASED}/captures/${name}`);
