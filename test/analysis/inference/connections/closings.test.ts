@@ -59,6 +59,11 @@ test('a new connection that the server closes again is no recovery', async (t) =
   t.true(findings.some(({ title }) => title?.includes('already closed')));
 });
 
+test('closes during the login are one problem, whether the FIN or the next request comes first', async (t) => {
+  const findings = await findingsIn('test/data/answers/versions/two-interfaces-dup.pcapng.gz');
+  t.like(findings, { length: 1, 0: { code: 'closed-unanswered', severity: 'problem', count: 24 } });
+});
+
 test('a write that the server received before it closed an old connection may be a duplicate', async (t) => {
   const received = { client: '10.0.0.9:40001', ...olderThanCapture, closedBy: 'server' } as const;
   t.true((await verdictsOf([received, retry()])).some((verdict) => verdict.endsWith('records-duplicated')));
