@@ -39,3 +39,13 @@ for (const [pauseSeconds, batchesPerResponse, isLag] of [
     t.is((await codesOf({ pauseSeconds, batchesPerResponse })).includes('lag-growing'), isLag);
   });
 }
+
+test('a consumer that goes back as soon as it has reached the log end is behind by what it reads again', async (t) => {
+  const fetches = range(300).map((n) => {
+    const records = [batch(5, { offset: 100 }), batch(50 + n, { offset: 105 })];
+    return fetchExchange(n / 2, { 'orders-0': { fetchOffset: 100 } }, { 'orders-0': { highWatermark: 155 + n, records } });
+  });
+  const findings = await findingsIn([connectionOnPort('reader', 0, fetches)]);
+
+  t.like(findings, [{ code: 'consumer-stuck' }, { code: 'lag-growing', count: 354 }]);
+});
