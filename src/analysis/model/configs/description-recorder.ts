@@ -44,8 +44,15 @@ export class DescriptionRecorder {
       return;
     }
 
+    const contradicted = candidates.filter((description) => contradicts(result, description));
+    const outdated = outdatedDescription(resource, result, request, contradicted);
+    if (outdated !== undefined) {
+      this.#countRepetition(outdated, { ...request, answeredAt: outdated.last });
+      return;
+    }
+
     // The configs may have changed, so later results must not be merged into the descriptions so far.
-    if (candidates.some((description) => contradicts(result, description))) closeDescriptions(resource);
+    if (contradicted.length > 0) closeDescriptions(resource);
     this.#addDescription(resource, result, request);
   }
 
@@ -98,4 +105,20 @@ export class DescriptionRecorder {
       otherClients: null,
     });
   }
+}
+
+/**
+ * The earlier description that a delayed response repeats. If its request was sent before the server first reported other values, the
+ * server may have read the configs before they changed, so the response doesn't show that they were changed back.
+ */
+function outdatedDescription(
+  { descriptions }: ConfigResource,
+  result: DescribeResult,
+  { server, sentAt }: RequestInfo,
+  contradicted: readonly ResourceDescription[],
+): ResourceDescription | undefined {
+  const wasOvertaken = contradicted.length > 0 && contradicted.every(({ first }) => isBefore(sentAt, first));
+  if (!wasOvertaken) return undefined;
+
+  return descriptions.slice(-MAX_SEARCHED_ITEMS).findLast((earlier) => earlier.server === server && isSameResult(earlier, result));
 }
