@@ -5,7 +5,7 @@ import { elapsed } from '../../../request/instants.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Sentences } from '../../findings/rule.ts';
 import { isKeyMissing } from '../../inference/configs/missing-keys.ts';
-import { type ConfigOutcome, isLevelInDoubt, mayBeOfOldTopic, outcomesOf } from '../../inference/configs/outcomes.ts';
+import { type ConfigOutcome, isChangedAgain, isLevelInDoubt, mayBeOfOldTopic, outcomesOf } from '../../inference/configs/outcomes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { conflictSentence } from './config-changes.ts';
@@ -27,8 +27,8 @@ export function laterAuthors(changes: readonly ConfigChange[]) {
 }
 
 /** Whether a later change replaced the value. The creation of a new topic with the same name doesn't count. */
-function isReplaced({ next }: ConfigChange): boolean {
-  return next !== null && next.op !== 'CREATE';
+function isReplaced(change: ConfigChange): boolean {
+  return isChangedAgain(change) && change.next?.op !== 'CREATE';
 }
 
 /** `client "oncall" undid the change 12 s later`, for the first change that another one replaced. */
