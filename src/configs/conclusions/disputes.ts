@@ -73,7 +73,7 @@ function someDifferingNeighbours(runs: readonly ServerRun[], test: RunTest): boo
 /**
  * Whether a change may have ended the run `from`, and the same or another one may have begun `to`. Take a change from A to B at 20 s. It
  * explains that one broker reports A until 25 s, and another then reports B. It doesn't if the first still reports A at 60 s, because a
- * change reaches all brokers in 10 s, or if the second already reported B at 5 s.
+ * change normally reaches all brokers in 10 s, or if the second already reported B at 5 s.
  */
 function isExplainedByChanges(from: ServerRun, to: ServerRun, changes: readonly ConfigChange[], servers: ConfigServers): boolean {
   if (persistsDuring(to, from, changes)) return false;

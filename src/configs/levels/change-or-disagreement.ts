@@ -1,5 +1,5 @@
-// Decides whether different values at two servers are a change without a captured request, or only a disagreement. The rest follows from
-// that: a topic inherits such a change (conclusions/key-changes.ts), and what no change explains is a dispute (conclusions/disputes.ts).
+// Decides whether a state that no known change explains is a change without a captured request, or whether servers only disagree. The rest
+// follows: a topic inherits such a change (conclusions/key-changes.ts), and what no change explains is a dispute (conclusions/disputes.ts).
 
 import { elapsed } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';

@@ -164,7 +164,7 @@ function isOnlyRequestedAtCreation({ op, key, to, madeBy, evidence }: ConfigChan
 /**
  * Why a broker reports a state that the latest change replaced.
  *
- * - `lagging`: the change may still be on its way to it. The report is ignored.
+ * - `lagging`: the change may still be on its way to it. The level keeps its new state.
  * - `not-applied`: the brokers have had their time, and none has shown the result of the request. A later response can revoke this.
  * - `stuck-or-undone`: another response has shown the result. The level is in doubt from then on.
  * - `undone`: a second change has restored the old state.
