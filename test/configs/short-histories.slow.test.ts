@@ -52,6 +52,12 @@ for (const [text, secondsApart] of [
   });
 }
 
+// Such a response is read when its connection ends, and so after later ones.
+test.serial('a response without its request keeps its place among the others', async (t) => {
+  const histories = ['1A 1B 1A? 1C', '1A? 1B 1A 1B'].map(historyOf);
+  t.deepEqual(await brokenLawsIn(histories, scratchFile(t, 'history.pcap', '')), []);
+});
+
 test.serial('a broker that reports the old value during a purge disagrees', async (t) => {
   const capture = captureOfHistory(historyOf('1A 2A 2B 1A 2B 1A 2B 2A 1A'), 'override');
   const { codes } = await accountOf(scratchFile(t, 'history.pcap', capture));

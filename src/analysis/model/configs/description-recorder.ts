@@ -108,17 +108,17 @@ export class DescriptionRecorder {
 }
 
 /**
- * The earlier description that a delayed response repeats. If its request was sent before the server first reported other values, the
- * server may have read the configs before they changed, so the response doesn't show that they were changed back.
+ * The earlier description that a delayed response repeats. If the server first reported other values while this request was waiting, it
+ * may have read the configs before they changed, so the response doesn't show that they were changed back.
  */
 function outdatedDescription(
   { descriptions }: ConfigResource,
   result: DescribeResult,
-  { server, sentAt }: RequestInfo,
+  { server, sentAt, answeredAt }: RequestInfo,
   contradicted: readonly ResourceDescription[],
 ): ResourceDescription | undefined {
-  const wasOvertaken = contradicted.length > 0 && contradicted.every(({ first }) => isBefore(sentAt, first));
-  if (!wasOvertaken) return undefined;
+  const beganWhileWaiting = ({ first }: ResourceDescription) => isBefore(sentAt, first) && isBefore(first, answeredAt);
+  if (contradicted.length === 0 || !contradicted.every(beganWhileWaiting)) return undefined;
 
   return descriptions.slice(-MAX_SEARCHED_ITEMS).findLast((earlier) => earlier.server === server && isSameResult(earlier, result));
 }
