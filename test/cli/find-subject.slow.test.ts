@@ -9,7 +9,7 @@ import { runCli, withStreams } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 
 const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
-const GROUPS = 'test/data/released/captures/cluster/stuck-consumer.pcap.gz';
+const GROUPS = 'test/data/answers/brokers/stuck-consumer.pcap.gz';
 
 const described = (at: number, resource: string) => describeConfigs(at, resource, [{ key: 'retention.ms', value: '1' }]);
 const fileOf = (t: ExecutionContext, ...script: ScriptedExchange[]) => scratchFile(t, 'a.pcap', captureOf({ script }));

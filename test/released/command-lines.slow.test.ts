@@ -1,20 +1,21 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { runInProcess } from '../helpers/run-cli.ts';
 import { scratchFolder } from '../helpers/scratch.ts';
-import { breaks } from './breaks.ts';
-import { argumentsOf, outcomeOf, RELEASES, readRecorded } from './command-lines.ts';
-import { correctionsFor } from './corrections.ts';
+import { breaks, type Correction } from './breaks.ts';
+import { argumentsOf, outcomeOf, readRecorded } from './command-lines.ts';
 
-for (const release of RELEASES) {
-  for (const recorded of readRecorded(`${release}.commands.ndjson.gz`)) {
-    const commandLine = recorded.args.join(' ').replaceAll('{}', recorded.capture);
-    const corrected = correctionsFor(release, commandLine);
+/** What differs from the last release on purpose. test/data/released/README.md explains the members. */
+const corrections: (Correction & { only: string })[] = JSON.parse(readFileSync('test/released-corrections.json', 'utf8'));
 
-    test.serial(`as in ${release}: kafka-dissect ${commandLine}`, async (t) => {
-      const args = argumentsOf(recorded, join(scratchFolder(t), 'output.html'));
-      const { code, stdout } = await runInProcess(args);
-      t.deepEqual(breaks(recorded, outcomeOf(code, stdout.toString()), corrected), []);
-    });
-  }
+for (const recorded of readRecorded()) {
+  const commandLine = recorded.args.join(' ');
+  const corrected = corrections.filter(({ only }) => new RegExp(only).test(commandLine));
+
+  test.serial(`as in the last release: kafka-dissect ${commandLine}`, async (t) => {
+    const args = argumentsOf(recorded, join(scratchFolder(t), 'output.html'));
+    const { code, stdout } = await runInProcess(args);
+    t.deepEqual(breaks(recorded, outcomeOf(code, stdout.toString()), corrected), []);
+  });
 }

@@ -24,6 +24,8 @@ const WITHOUT_PROSE: Readonly<Record<string, Line>> = {
   capture: { version: undefined },
   summary: { version: undefined },
   step: { text: null },
+  failure: { text: null },
+  refusal: { hint: null },
   unseen: { explanation: null },
   profile: { text: null, lines: null, unusual: null },
 };
@@ -36,6 +38,6 @@ for (const [index, commandLine] of parseLines<CommandLine>(readFileSync(0, 'utf8
   const args = argumentsOf(commandLine, join(folder, `${index}.html`));
   const { status, stdout } = spawnSync(process.execPath, [script, ...args], { encoding: 'utf8', maxBuffer: 1 << 28 });
   const outcome = outcomeOf(status, stdout);
-  console.log(JSON.stringify({ ...commandLine, ...outcome, lines: outcome.lines?.map(withoutProse) ?? null }));
+  console.log(JSON.stringify({ args: commandLine.args, ...outcome, lines: outcome.lines?.map(withoutProse) ?? null }));
 }
 rmSync(folder, { recursive: true });

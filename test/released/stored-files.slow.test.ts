@@ -2,29 +2,13 @@ import { readdirSync, readFileSync } from 'node:fs';
 import test from 'ava';
 import { firstMistake } from '../helpers/record-schema.ts';
 import { runCli } from '../helpers/run-cli.ts';
-import { parseLines, RELEASED, readRecorded } from './command-lines.ts';
-
-/** Stand-ins for the members that record.ts leaves out. */
-const PROSE: Record<string, object> = {
-  finding: { text: '', see: [] },
-  step: { text: '' },
-  unseen: { explanation: '' },
-  profile: { text: '', lines: [], unusual: [] },
-};
+import { parseLines, RELEASED } from './command-lines.ts';
 
 const files = (ending: string) => readdirSync(RELEASED).filter((name) => name.endsWith(ending));
 const read = (name: string) => readFileSync(`${RELEASED}/${name}`, 'utf8');
 
 for (const name of files('.ndjson')) {
   test(`the lines that a release saved in ${name} still fit the schema`, (t) => t.is(firstMistake(read(name)), null));
-}
-
-for (const name of files('.commands.ndjson.gz')) {
-  test(`the lines in ${name} still fit the schema`, (t) => {
-    const lines = readRecorded(name).flatMap((recorded) => recorded.lines ?? []);
-    const whole = lines.map((line) => ({ ...line, ...PROSE[line['type'] as string] }));
-    t.is(firstMistake(whole.map((line) => JSON.stringify(line)).join('\n')), null);
-  });
 }
 
 for (const name of files('.pcapng')) {

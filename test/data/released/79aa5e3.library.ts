@@ -1,0 +1,44 @@
+// A program that follows docs/library.md of 1.5.0. It must go on compiling in strict mode, and printing the same.
+import { createReadStream, readFileSync } from 'node:fs';
+import { PassThrough } from 'node:stream';
+import { CaptureError, describe, diff, dissect, FilterError, records, summary, timeline, trace, traffic } from 'kafka-dissect';
+
+const capture = 'captures/incident-orders-retention.pcap.gz';
+const retention = { resource: 'topic:orders', key: 'retention.ms' };
+
+const filter = { ...retention, since: '2026-11-29T18:17:00Z' };
+for await (const { status, time, clientId, response, responseFrame } of dissect(capture, { filter })) {
+  if (status !== 'complete' || responseFrame?.trailingBytes) continue;
+  for (const { value } of response.results.flatMap(({ configs }) => configs ?? [])) console.log(time, clientId, value);
+}
+
+const tls = 'test/data/tls/tls1.2-franz';
+for await (const { apiName, status } of dissect([`${tls}.pcap`], { apis: ['Metadata', 'DescribeConfigs'], keyLogs: [`${tls}.keylog`], redact: 'key' })) {
+  console.log(apiName, status);
+}
+
+for await (const { topic, partition, offset } of records('captures/incident-max-message-bytes.pcap.gz', { showRecords: true })) {
+  console.log(topic, partition, offset);
+  break;
+}
+
+const warnings = new Set<string>();
+const upload = createReadStream(capture).pipe(new PassThrough());
+for (const row of await summary(upload, { signal: AbortSignal.timeout(600_000), onDiagnostic: ({ code }) => warnings.add(code) })) {
+  if (row.type === 'finding' && row.code === 'retention-cut') console.log(row.firstTime, typeof row.text, typeof row.advice);
+}
+console.log([...warnings]);
+
+for (const row of await timeline(readFileSync(capture), { filter: retention })) {
+  if (row.type === 'change') console.log(row.from.value, row.to.value, row.by.map(({ clientId }) => clientId).join());
+}
+
+const sides = { filter: retention, left: '@2026-11-29T18:14:30Z', right: '@2026-11-29T18:16:00Z' };
+for (const row of await diff({ name: 'incident', stream: createReadStream(capture) }, sides)) console.log(row.key, row.left?.value, row.right?.value);
+
+console.log((await describe(capture, { filter: { topic: 'orders' } })).some(({ type }) => type === 'partition'));
+console.log((await trace(capture, { filter: { clientId: 'kminion' } })).some(({ type }) => type === 'step'));
+console.log((await traffic(capture)).some(({ type }) => type === 'topic'));
+
+await summary('no-such-capture.pcap').catch((error) => console.log(error instanceof CaptureError && error.problem));
+await summary(capture, { filter: { since: 'no time' } }).catch((error) => console.log(error instanceof FilterError));
