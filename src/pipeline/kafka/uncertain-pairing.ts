@@ -17,14 +17,20 @@ export function candidatesFor(conversation: Conversation, correlationId: number)
   if (all.length < 2) return all.slice(0);
   const next = all.findIndex((request) => !conversation.pending.isOvertaken(request));
   if (next < 0) return all.slice(0, MAX_CANDIDATES);
-  if (!conversation.idsAmbiguous) return all.slice(Math.max(next, all.length - MAX_CANDIDATES));
+  if (!conversation.repeatedIds.areAmbiguous) return upToFirstDue(conversation, all.slice(Math.max(next, all.length - MAX_CANDIDATES)));
   const overtaken = all.slice(Math.max(0, next - MAX_CANDIDATES), next).filter((request) => !conversation.mayBeLost(request));
   return [...all.slice(next, next + MAX_CANDIDATES), ...overtaken];
 }
 
+/** A request whose response can't be lost is answered before the later ones. */
+function upToFirstDue(conversation: Conversation, requests: readonly PendingRequest[]): readonly PendingRequest[] {
+  const due = requests.findIndex((request) => !conversation.mayBeLost(request));
+  return due < 0 ? requests : requests.slice(0, due + 1);
+}
+
 /** The newest, since the responses to the earlier ones were lost. But if the client reuses ids while they are in flight, the oldest. */
 export function likeliestCandidate(conversation: Conversation, candidates: readonly PendingRequest[]): PendingRequest | null {
-  return candidates.at(conversation.idsAmbiguous ? 0 : -1) ?? null;
+  return candidates.at(conversation.repeatedIds.areAmbiguous ? 0 : -1) ?? null;
 }
 
 /** The candidates that remain once the content of the whole response is compared with them. It is paired only if exactly one remains. */
@@ -40,8 +46,13 @@ export function fittingCandidates(
   }
   const fits = candidates.map(fitOf);
   const best = [...PLAUSIBLE, ResponseMatch.malformed].find((fit) => fits.includes(fit));
-  const fitting = candidates.filter((_, i) => fits[i] === best);
-  return conversation.idsAmbiguous ? fitting : fitting.slice(-1);
+  const fitting = candidates.filter((request, i) => fits[i] === best && !mayBeLostWithItsRepeat(conversation, request));
+  return conversation.repeatedIds.areAmbiguous ? fitting : fitting.slice(-1);
+}
+
+/** Whether both the request's response and a later request with its id may be lost. A response with that id may then answer either. */
+function mayBeLostWithItsRepeat(conversation: Conversation, request: PendingRequest): boolean {
+  return conversation.repeatedIds.mayBeRepeatedInGap(request) && conversation.mayBeLost(request);
 }
 
 /** The SASL token that a frame answers: the oldest pending one, unless its reply may be lost and the frame has a pending request's id. */

@@ -6,6 +6,7 @@ import { HalfStream } from './half-stream.ts';
 import type { HeldSegment } from './held-segment.ts';
 import type { Lifetime } from './lifetime.ts';
 import { seqAdd, seqDiff, seqGe, seqGt, seqLe, seqLt, seqMin } from './seq.ts';
+import { noteEarlyAck } from './start-gap.ts';
 import { type CloseCause, type Direction, type GapCause, opposite, type PositionTest, type StreamSink } from './stream-sink.ts';
 
 /** After this many lower acknowledgments, the highest one is no longer trusted. Reordering alone produces fewer. */
@@ -234,6 +235,8 @@ export class Delivery {
   /** Delivers the bytes of a buffered segment from `half.next` up to `until`. */
   #deliverSegment(segment: HeldSegment, direction: Direction, until: number): void {
     const half = this.half(direction);
+    if (this.#lifetime.opener === null) noteEarlyAck(segment, half, this.half(opposite(direction)));
+
     const from = seqDiff(half.next, segment.seq);
     const captured = Math.min(segment.bytes.length, seqDiff(until, segment.seq));
     if (captured > from) this.#deliverPart(segment, direction, from, captured);

@@ -4,6 +4,7 @@ import { Connection } from './connection.ts';
 import type { DeliveryOwner } from './delivery.ts';
 import type { FlowKey } from './flow-table.ts';
 import { Lifetime } from './lifetime.ts';
+import type { Predecessor } from './predecessor.ts';
 import type { Direction, StreamSink } from './stream-sink.ts';
 
 export type SinkOpener = (entry: FlowEntry) => StreamSink;
@@ -31,6 +32,8 @@ export class FlowEntry implements DeliveryOwner {
   rival: FlowEntry | null = null;
   /** The packet that opened the rival. Reset to null when this connection sends new data, which shows that it is still alive. */
   displaced: { readonly at: PacketPosition; readonly isBySyn: boolean } | null = null;
+  /** The ended connection whose ports this one reuses. */
+  predecessor: Predecessor | null = null;
   /** This connection was found to carry the same bytes as its rival. */
   repeatsRival = false;
   /** The stream number that Wireshark gives the duplicate, if the handshake was recorded again after the connection's end. */

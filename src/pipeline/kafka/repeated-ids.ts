@@ -1,0 +1,36 @@
+import type { PendingRequest } from './pending.ts';
+
+/** Whether a client repeats its correlation ids. The protocol allows that, since a broker answers in order, but a loss then hides the pairs. */
+export class RepeatedIds {
+  /** A request was sent while another with its id was pending, though perhaps only because that one's response was lost. */
+  werePendingTogether = false;
+  /** Several requests with the same id awaited their responses at once. After a loss, their order no longer decides the pairing. */
+  areAmbiguous = false;
+  /** The last two requests had the same id, or the connection's first request is the only one so far. */
+  #mayBeConstant = false;
+  #lastId: number | null = null;
+  #lastOrdinal = -1;
+  /** The ordinal of the last request before the latest gap in the requests; -1 without one. */
+  #lastBeforeGap = -1;
+
+  noteRequest({ correlationId, ordinal }: PendingRequest, isFirstOfConnection: boolean): void {
+    this.#mayBeConstant = isFirstOfConnection || correlationId === this.#lastId;
+    this.#lastId = correlationId;
+    this.#lastOrdinal = ordinal;
+  }
+
+  /** A request has the id of a pending one. `isAfterGap`: response bytes were lost between the two. */
+  notePendingId(isAfterGap: boolean): void {
+    this.werePendingTogether = true;
+    this.areAmbiguous ||= !isAfterGap;
+  }
+
+  noteRequestGap(): void {
+    this.#lastBeforeGap = this.#lastOrdinal;
+  }
+
+  /** Whether a later request with the same id may be lost. */
+  mayBeRepeatedInGap({ ordinal }: PendingRequest): boolean {
+    return this.#mayBeConstant && ordinal <= this.#lastBeforeGap;
+  }
+}

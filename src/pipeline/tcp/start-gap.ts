@@ -1,0 +1,39 @@
+// Without a handshake, a direction begins at its first captured byte. The other side's acknowledgments can show that there were earlier
+// bytes. Those were either in flight when the capture began, or lost from it. TCP can't tell which, but the next stage can: if a request
+// lacks its response, these bytes held it.
+
+import type { HalfStream } from './half-stream.ts';
+import type { HeldSegment } from './held-segment.ts';
+import { seqDiff, seqGt, seqLt } from './seq.ts';
+import type { StartGap } from './stream-sink.ts';
+
+/** Limits the list in a capture that lacks the other direction. A real start gap has a few responses at most. */
+const MAX_EARLY_ACKS = 8;
+
+/** Call it for each delivered segment of a connection without a handshake. `half` sent the segment. */
+export function noteEarlyAck({ end, ack }: HeldSegment, half: HalfStream, other: HalfStream): void {
+  if (ack === null || !mayPrecedeStart(ack, other)) return;
+
+  const earlier = half.earlyAcks ?? [];
+  const last = earlier.at(-1);
+  if (last?.ack === ack) last.end = end;
+  else if (earlier.length < MAX_EARLY_ACKS) half.earlyAcks = [...earlier, { end, ack }];
+}
+
+function mayPrecedeStart(ack: number, half: HalfStream): boolean {
+  return !half.hasNextSeq || (half.isNearBeginning && seqLt(ack, half.first));
+}
+
+/** The bytes that `other` may have sent, before its first captured byte, in reply to the byte `seq` of `half`; null if there are none. */
+export function startGapAfter(seq: number, half: HalfStream, other: HalfStream): StartGap | null {
+  const ack = half.earlyAcks?.find(({ end }) => seqLt(seq, end))?.ack;
+  if (ack === undefined || !half.isNearBeginning || !other.isNearBeginning) return null;
+
+  // If the first captured packet of `other` doesn't acknowledge that byte, whatever preceded that packet is no reply to it.
+  if (half.ackSeen && !seqGt(half.lowestAck, seq)) return null;
+
+  const bytes = seqDiff(other.hasNextSeq ? other.first : other.acked, ack);
+  // One byte may be a FIN that wasn't captured.
+  if (bytes <= 1) return null;
+  return { bytes, unreportedBytes: other.hasNextSeq ? Math.max(0, seqDiff(other.base, ack)) : bytes };
+}

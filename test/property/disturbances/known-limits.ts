@@ -1,0 +1,117 @@
+// The histories that a streaming reader can't get right without waiting at every connection or knowing later packets, and what each of them may get wrong.
+// None may print a message that was not sent.
+
+import type { Violation } from './laws.ts';
+import { BROKER, CLIENT, type History, type ScenePacket, type Side } from './scenes.ts';
+
+interface KnownLimit {
+  readonly applies: (history: History) => boolean;
+  readonly excuses: readonly Violation[];
+}
+
+const REPORTED_LOSS: readonly Violation[] = [
+  'a whole message is not printed',
+  'a whole request and its whole response are not paired',
+  'a loss is reported, but every byte was captured',
+];
+const DENIED_RESPONSE = 'a request is said to have got no response, but the packets show one';
+/** Only a client that repeats its correlation id can get a wrong pair. */
+const WRONG_PAIR = 'a response is paired with another request';
+
+const KNOWN_LIMITS: Record<string, KnownLimit> = {
+  'a direction without a SYN begins with a later packet than its first': {
+    applies: ({ packets }) => hasPair(packets, (one, later) => precedes(later, one) && lacksHandshakeAt(packets, one)),
+    excuses: REPORTED_LOSS,
+  },
+  'a whole copy follows a truncated one': {
+    applies: ({ packets }) => hasPair(packets, (one, later) => one.captured !== undefined && overlaps(one, later)),
+    excuses: REPORTED_LOSS,
+  },
+  'a packet is over 4 seconds late': {
+    applies: ({ packets }) => packets.some(({ followsPause }) => followsPause) && hasPair(packets, (one, later) => precedes(later, one)),
+    excuses: REPORTED_LOSS,
+  },
+  'a message begins inside a segment, where it could be part of a value, and its partner is not whole': {
+    applies: ({ packets, isLossless }) => !isLossless && packets.some(({ name }) => /[+&]/.test(name)),
+    excuses: ['a whole message is not printed'],
+  },
+  'one direction is read before the first packet of the other, which it acknowledges': {
+    applies: isReadBeforeOtherDirection,
+    excuses: [...REPORTED_LOSS, DENIED_RESPONSE, WRONG_PAIR],
+  },
+  'the first response and the second request are lost, so that nothing has shown yet that the client repeats its id': {
+    applies: lacksFirstResponseAndSecondRequest,
+    excuses: [WRONG_PAIR],
+  },
+  'a packet is recorded after the end of its connection': {
+    applies: ({ packets }) => hasPair(packets, (one, later) => isEndOf(later, one) && packets.indexOf(later) > packets.indexOf(one)),
+    excuses: [...REPORTED_LOSS, DENIED_RESPONSE, 'a message is missing, but the result looks complete'],
+  },
+  'a handshake is recorded after a response, so that it looks like that of another connection': {
+    applies: ({ packets }) =>
+      hasPair(packets, (one, later) => one.side === BROKER && hasData(one) && isFirstHandshakeOf(packets, later, one)),
+    excuses: [...REPORTED_LOSS, DENIED_RESPONSE, 'a message is printed twice'],
+  },
+  'the ports are reused, and the capture lacks the SYN': {
+    applies: ({ packets }) => packets[0]?.connection === 0 && (packets.find(({ connection }) => connection === 1)?.name ?? 'SYN') !== 'SYN',
+    excuses: [...REPORTED_LOSS, DENIED_RESPONSE],
+  },
+};
+
+/** Whether two packets, in this order, pass the test. */
+function hasPair(packets: readonly ScenePacket[], test: (one: ScenePacket, later: ScenePacket) => boolean): boolean {
+  return packets.some((one, index) => packets.slice(index + 1).some((later) => test(one, later)));
+}
+
+const isSameStream = (one: ScenePacket, other: ScenePacket) => one.connection === other.connection && one.side === other.side;
+const precedes = (one: ScenePacket, other: ScenePacket) => isSameStream(one, other) && one.from < other.from;
+const overlaps = (one: ScenePacket, other: ScenePacket) => isSameStream(one, other) && one.from < other.to && other.from < one.to;
+
+/** Whether `end` ends the connection of `packet`, as its last packet or as a packet of the next connection. */
+function isEndOf(packet: ScenePacket, end: ScenePacket): boolean {
+  return end.connection > packet.connection || (end.connection === packet.connection && ['RST', 'FIN-ACK'].includes(end.name));
+}
+
+/** Whether the start of the packet's stream is unknown when it is recorded. A SYN-ACK gives the starts of both streams. */
+function lacksHandshakeAt(packets: readonly ScenePacket[], packet: ScenePacket): boolean {
+  const earlier = packets.slice(0, packets.indexOf(packet)).filter(({ connection }) => connection === packet.connection);
+  return !earlier.some(({ name }) => name === 'SYN-ACK' || (name === 'SYN' && packet.side === CLIENT));
+}
+
+const hasData = ({ from, to }: ScenePacket) => to > from;
+
+function isFirstHandshakeOf(packets: readonly ScenePacket[], packet: ScenePacket, { connection }: ScenePacket): boolean {
+  const handshake = packets.filter((each) => each.connection === connection && each.name.startsWith('SYN'));
+  const firstData = packets.findIndex((each) => each.connection === connection && hasData(each));
+  return packet === handshake[0] && packets.indexOf(packet) > firstData;
+}
+
+/** Two packets are enough to show that a capture is in order of time. The reader then doesn't wait for a direction that may be missing. */
+function isReadBeforeOtherDirection({ packets }: History): boolean {
+  return packets.some((late, index) => {
+    const earlier = packets.slice(0, index).filter(({ connection }) => connection === late.connection);
+    const isFirstData = hasData(late) && !earlier.some((each) => each.side === late.side && hasData(each) && each.from <= late.from);
+    const isAcknowledged = earlier.some((each) => each.side !== late.side && hasData(each) && each.ack > late.from);
+    return isFirstData && isAcknowledged && earlier.length >= 2 && lacksHandshakeAt(packets, late);
+  });
+}
+
+/** With ids that differ, the same packets are a pipelining client whose earlier response was in flight when the capture began. */
+function lacksFirstResponseAndSecondRequest({ packets, exchanges }: History): boolean {
+  const firstStartOf = (side: Side) => packets.find((each) => each.side === side && hasData(each) && each.captured === undefined)?.from;
+  const first = exchanges.findIndex(({ starts }) => starts[CLIENT] === firstStartOf(CLIENT));
+  const second = exchanges[first + 1];
+  if (first < 0 || second === undefined || packets.some(({ name }) => name.startsWith('SYN'))) return false;
+
+  const hasSecondRequest = packets.some(
+    ({ side, from, captured }) => side === CLIENT && from === second.starts[CLIENT] && captured === undefined,
+  );
+  return !hasSecondRequest && (firstStartOf(BROKER) ?? 0) >= second.starts[BROKER];
+}
+
+export function unexcused(history: History, violations: ReadonlySet<Violation>): Violation[] {
+  if (violations.size === 0) return [];
+
+  const excused = Object.values(KNOWN_LIMITS).flatMap(({ applies, excuses }) => (applies(history) ? excuses : []));
+  return [...violations].filter((violation) => !excused.includes(violation));
+}

@@ -1,0 +1,3 @@
+import { SCENES, testDisturbances } from './check.ts';
+
+testDisturbances(SCENES, 1);
