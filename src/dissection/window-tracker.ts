@@ -3,6 +3,9 @@ import { LATE_NANOS, LATE_PACKETS } from '../limits.ts';
 import type { Packet, PacketPosition, PacketTime } from '../pipeline/capture/packet.ts';
 import type { RequestedTimeRange, Totals } from './interfaces.ts';
 
+/** Looking for open requests takes a pass over all connections, so it is done only once in this many packets after the range. */
+const CHECK_INTERVAL_PACKETS = 1024;
+
 /** Follows the packets through the requested time range: counts what lies in it, and detects when the captures are past its end. */
 export class WindowTracker {
   readonly #range: RequestedTimeRange;
@@ -47,6 +50,11 @@ export class WindowTracker {
 
   get isPassed(): boolean {
     return this.#late >= LATE_PACKETS;
+  }
+
+  /** True at the packet with which the range {@link isPassed}, and then at intervals. They don't depend on how the input is chunked. */
+  get isCheckDue(): boolean {
+    return this.#late % CHECK_INTERVAL_PACKETS === LATE_PACKETS;
   }
 
   get totals(): Pick<Totals, 'packets' | 'bytes' | 'frames'> {
