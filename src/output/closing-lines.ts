@@ -25,6 +25,7 @@ export function summaryLines(summary: SummaryRecord, style: SummaryStyle = {}): 
     `  connections  ${connections.kafka} Kafka, ${connections.tls} TLS, ${connections.other} other`,
     `  frames       ${pluralizeRaw(frames.requests, 'request')}, ${pluralizeRaw(frames.responses, 'response')}`,
     ...(style.isTerminal && style.isAnalysis ? [] : [`  exchanges    ${exchangesText(summary, style)}`]),
+    ...(summary.duplicatesSkipped === undefined ? [] : [`  copies       ${summary.duplicatesSkipped} left out`]),
     ...(skipped === null ? [] : [`  skipped      ${skipped}`]),
     `  lost         ${lost.join(', ') || (skipped === null ? 'nothing' : 'nothing, apart from the skipped bytes')}`,
   ];

@@ -1,5 +1,14 @@
-/** The note on exchanges that were left out as duplicates. It is followed by the command with {@link SHOW_DUPLICATES}. */
-export const DUPLICATES_NOTE =
-  'Some requests were captured on both sides of a proxy or NAT, and the duplicates are left out. To see them, look for duplicateOf in the output of:';
+import { pluralize } from '../base/text/quantities.ts';
+import type { KafkaConnection } from '../pipeline/kafka/exchange.ts';
 
-export const SHOW_DUPLICATES = ['--api', 'all', '-f', 'ndjson'];
+/** The note on the exchanges that were left out as copies. It is followed by the command with {@link SHOW_COPIES}. */
+export function copiesNote(count: number): string {
+  return `The capture has ${pluralize(count, 'exchange')} twice, on both sides of a proxy or NAT, and the duplicates are left out. To see them:`;
+}
+
+export const SHOW_COPIES = ['--show-copies', '--api', 'all'];
+
+/** What marks a copy in text, as `duplicateOf` does in NDJSON; null for any other exchange. */
+export function copyText({ duplicateOf }: KafkaConnection): string | null {
+  return duplicateOf === undefined ? null : `copy of stream ${duplicateOf.stream}`;
+}

@@ -22,6 +22,7 @@ async function copiesIn(connections: readonly ScriptedConnection[], cookedVersio
   const copies: { client: string; correlationId: number }[] = [];
   for await (const { client, correlationId, duplicateOf } of dissect(captureOnHost(CAPTURING_HOST, connections, cookedVersion), {
     apis: 'all',
+    showCopies: true,
   })) {
     if (duplicateOf !== undefined) copies.push({ client, correlationId });
   }
@@ -194,7 +195,7 @@ for (const args of [
     const terminal = { columns: 100, rows: 50 };
     for (const errorTerminal of [Object.assign(new PassThrough(), terminal) as unknown as WriteStream, null]) {
       const stderr = String((await withStreams((streams) => execute([...args, path], { ...streams, terminal, errorTerminal }))).stderr);
-      t.is(stderr.match(/left out.*?-f ndjson/gs)?.length, 1, stderr);
+      t.is(stderr.match(/left out.*?--show-copies/gs)?.length, 1, stderr);
     }
   });
 }
@@ -204,14 +205,14 @@ const proxyCapture = () => captureOnHost(CAPTURING_HOST, nested([write('orders')
 test.serial('the command that shows the copies keeps --redact and --keylog, on stderr and in Markdown', async (t) => {
   const inputs = ['--keylog', 'captures/kafka4.1-java-tls1.3-client-certificate.keys', scratchFile(t, 'proxy.pcap', proxyCapture())];
   const { stdout, stderr } = await runCli(['summary', '-f', 'markdown', '--redact=secret', ...inputs]);
-  const command = 'kafka-dissect --api all -f ndjson --redact --keylog kafka4.1-java-tls1.3-client-certificate.keys proxy.pcap';
+  const command = 'kafka-dissect --show-copies --api all --redact --keylog kafka4.1-java-tls1.3-client-certificate.keys proxy.pcap';
   for (const text of [stdout, stderr]) t.true(text.includes(command), text);
   t.is((await runCli(['summary', '-q', ...inputs])).stderr, '');
-  t.notRegex((await runCli(['--api', 'all', ...inputs])).stderr, /left out/);
+  t.notRegex((await runCli(['--show-copies', '--api', 'all', ...inputs])).stderr, /left out/);
 });
 
 test.serial('the report leaves out copies, and says so', async (t) => {
   const { html, report } = await pageOf('--redact', scratchFile(t, 'proxy.pcap', proxyCapture()));
-  t.true(/left out[^<]*<code>kafka-dissect --api all -f ndjson --redact CAPTURE/.test(html));
+  t.true(/left out[^<]*<code>kafka-dissect --show-copies --api all --redact CAPTURE/.test(html));
   t.is(report.exchangeCount, 2);
 });

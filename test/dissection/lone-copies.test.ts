@@ -105,7 +105,7 @@ const CASES: Record<string, [capture: Uint8Array, exchanges: number, copies: num
 };
 
 async function exchangesIn(path: string): Promise<ExchangeRecord[]> {
-  const { stdout } = await runCli(['-q', '-f', 'ndjson', path]);
+  const { stdout } = await runCli(['-q', '-f', 'ndjson', '--show-copies', path]);
   return stdout
     .split('\n')
     .filter(Boolean)
@@ -119,8 +119,10 @@ for (const [name, [capture, exchanges, copies]] of Object.entries(CASES)) {
     const originals = all.filter(({ duplicateOf }) => duplicateOf === undefined);
     t.deepEqual([originals.length, all.length - originals.length], [exchanges, copies]);
 
-    const { stdout } = await runCli(['-q', '-f', 'line', path]);
-    t.is(stdout.trimEnd().split('\n').length, exchanges);
+    for (const format of ['line', 'ndjson']) {
+      const { stdout } = await runCli(['-q', '-f', format, path]);
+      t.is(stdout.trimEnd().split('\n').length, exchanges);
+    }
   });
 }
 

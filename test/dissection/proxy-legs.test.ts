@@ -46,11 +46,11 @@ function withLoss(leg: ScriptedConnection, index: number, side: 'request' | 'res
   return { ...leg, script: leg.script.toSpliced(index, 1, ...messages) };
 }
 
-/** The number of exchanges without `duplicateOf`, by client. */
+/** The number of exchanges that are not left out as copies, by client. */
 async function countedByClient(connections: readonly ScriptedConnection[]) {
   const counts: Record<string, number> = {};
-  for await (const { client, duplicateOf } of dissect(captureOf(...connections), { apis: 'all' })) {
-    if (duplicateOf === undefined) counts[client] = (counts[client] ?? 0) + 1;
+  for await (const { client } of dissect(captureOf(...connections), { apis: 'all' })) {
+    counts[client] = (counts[client] ?? 0) + 1;
   }
   return counts;
 }
@@ -192,8 +192,9 @@ const describeAlterDescribe = captureOf(
   ]),
 );
 
-test('proxy legs: NDJSON and flat rows have both legs, and mark the forwarded one', async (t) => {
-  const printed = async (...args: string[]) => (await spawnCli(['-q', ...args, '-'], { input: describeAlterDescribe })).stdout.trimEnd();
+test('proxy legs: with --show-copies, NDJSON and flat rows have both legs, and mark the forwarded one', async (t) => {
+  const printed = async (...args: string[]) =>
+    (await spawnCli(['-q', '--show-copies', ...args, '-'], { input: describeAlterDescribe })).stdout.trimEnd();
   const marks = (lines: string) => lines.split('\n').map((line) => JSON.parse(line).duplicateOf);
   t.deepEqual(marks(await printed()), [0, undefined, 0, undefined]);
   t.deepEqual(marks(await printed('--rows', 'config')), [0, null, 0, null]);

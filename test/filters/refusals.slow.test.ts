@@ -82,15 +82,12 @@ for (const file of sweep(recordings)) {
       const piped = await runCli(words);
       t.deepEqual(numbersIn(piped.stdout, /^\{"type":"exchange".*?"number":(\d+)/gm), numbers);
 
-      // The formats for people leave out the second copy of a connection that was captured twice.
-      const originals = selected.filter(({ duplicateOf }) => (duplicateOf ?? null) === null).map(({ number }) => number);
-      t.deepEqual(numbersIn((await runCli(['-f', 'line', ...words])).stdout, /^ *(\d+) /gm), originals);
-      for (const format of ['tree', 'configs'])
-        t.is(printedCount((await runCli(['-f', format, ...words])).stderr), originals.length, format);
+      t.deepEqual(numbersIn((await runCli(['-f', 'line', ...words])).stdout, /^ *(\d+) /gm), numbers);
+      for (const format of ['tree', 'configs']) t.is(printedCount((await runCli(['-f', format, ...words])).stderr), numbers.length, format);
 
       // With --hex, a terminal merges no exchanges.
       const screen = await runInProcess(['--no-color', '--hex', ...words], { columns: 200, rows: 24 });
-      t.deepEqual(numbersIn(screen.stdout.toString(), /^#(\d+) {2}/gm), originals);
+      t.deepEqual(numbersIn(screen.stdout.toString(), /^#(\d+) {2}/gm), numbers);
     }
   });
 }

@@ -78,8 +78,8 @@ for (const place of PLACES) {
     t.deepEqual(flows.sort(), [`reader ${RECORDS}`, `writer ${RECORDS}`]);
   });
 
-  test(`NDJSON has both legs of each exchange on a ${place}, and marks one as a duplicate${skipNote}`, async (t) => {
-    const { stdout } = await runCli(['--api', 'DescribeConfigs,IncrementalAlterConfigs', captureOf(place)]);
+  test(`--show-copies gives both legs of each exchange on a ${place}, and marks one as a duplicate${skipNote}`, async (t) => {
+    const { stdout } = await runCli(['--show-copies', '--api', 'DescribeConfigs,IncrementalAlterConfigs', captureOf(place)]);
     const count = (test: string) =>
       Number(execFileSync('jq', ['-s', `map(select(${test})) | length`], { input: stdout, encoding: 'utf8' }));
     t.is(count('.type == "exchange"'), 6);

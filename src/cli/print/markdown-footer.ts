@@ -1,14 +1,14 @@
 import type { Cells } from '../../output/tables/cells.ts';
 import type { TablePrinter } from '../../output/tables/table.ts';
-import { DUPLICATES_NOTE, SHOW_DUPLICATES } from '../../wording/duplicates.ts';
+import { copiesNote, SHOW_COPIES } from '../../wording/duplicates.ts';
 import { provenanceText } from '../../wording/provenance.ts';
 import type { Run } from '../run/run.ts';
 
 /** The last paragraphs of Markdown output, whose reader sees neither the command line nor stderr. */
-export function markdownFooter({ outcome: { records, hasSkippedDuplicates } }: Run, printer: TablePrinter, cells: Cells): string {
+export function markdownFooter({ outcome: { records, skippedCopies } }: Run, printer: TablePrinter, cells: Cells): string {
   const [first] = records;
   if (first === undefined) return '';
   const provenance = cells.plain(provenanceText({ ...first, files: records.flatMap(({ files }) => files) }));
-  const duplicates = hasSkippedDuplicates ? [cells.plain(DUPLICATES_NOTE), cells.exactCommand(SHOW_DUPLICATES)] : [];
+  const duplicates = skippedCopies > 0 ? [cells.plain(copiesNote(skippedCopies)), cells.exactCommand(SHOW_COPIES)] : [];
   return [...duplicates, provenance].map((cell) => printer.indented(cell)).join('');
 }

@@ -48,7 +48,6 @@ export async function printRecordRows(parsed: PrintArguments, run: Run, chosen: 
     ...chosen,
     filter: filter?.exchanges ?? null,
     namesTopics: true,
-    skipsDuplicates: lines !== null,
     exchanges: { exchange },
     diagnostics: events,
   });

@@ -8,7 +8,7 @@ import { summaryLines } from '../../output/closing-lines.ts';
 import { commandText } from '../../output/shell.ts';
 import { wrapCommand, wrapText } from '../../output/wrap.ts';
 import { droppedPacketsAdvice } from '../../wording/dropped-packets.ts';
-import { DUPLICATES_NOTE } from '../../wording/duplicates.ts';
+import { copiesNote } from '../../wording/duplicates.ts';
 import { withoutResponseCounts } from '../../wording/reasons.ts';
 import { oneWayAdvice, recordUnreadTexts, undecryptedLines } from '../../wording/unread.ts';
 import { ExitCode } from '../exit-code.ts';
@@ -45,7 +45,7 @@ export function closingText(outcome: Outcome, settings: ClosingSettings): string
   const conclusions = ending === 'failed' ? '' : conclusionsText(outcome, columns);
   if (detail === 'quiet') return outcome.passes.map(diagnosticsText).join('') + interruption + conclusions;
 
-  const duplicates = outcome.hasSkippedDuplicates ? duplicatesText(settings.duplicatesCommand, columns) : '';
+  const duplicates = outcome.skippedCopies > 0 ? duplicatesText(outcome.skippedCopies, settings.duplicatesCommand, columns) : '';
   const report = detail === 'brief' ? briefText(outcome, settings, columns) : fullText(outcome, settings);
   const advice = ending === 'finished' ? captureFilterAdvice(outcome, columns) + keyLogAdvice(outcome, settings) : '';
   return duplicates + report + dropsAdvice(outcome, columns) + advice + interruption + conclusions;
@@ -84,7 +84,7 @@ function briefText(outcome: Outcome, { ending }: ClosingSettings, columns: numbe
   const shown = outcome.passes.flatMap((pass) => [...pass.diagnostics].filter(([code]) => isShownInFull(code, pass)));
   const shownText = shown.map(([, text]) => text).join('');
   const reported = new Set([...outcome.reported, ...shown.map(([code]) => code)]);
-  if (outcome.hasSkippedDuplicates) reported.add('exchanges-translated');
+  if (outcome.skippedCopies > 0) reported.add('exchanges-translated');
   const isUnreported = (code: DiagnosticCode) => !reported.has(code) && diagnosticCodes[code].severity !== 'error';
 
   const losses = outcome.records.flatMap(({ unread }) => recordUnreadTexts(unread.filter(({ diagnostic }) => isUnreported(diagnostic))));
@@ -129,8 +129,8 @@ function briefTotals(record: SummaryRecord): string {
   return `${exchanges}${unusual.length === 0 ? '' : ` (${unusual.join(', ')})`} in ${pluralize(packets, 'packet')}`;
 }
 
-function duplicatesText(command: string, columns: number): string {
-  return noteText([...wrapped([DUPLICATES_NOTE], columns), ...wrapCommand(command, columns - 2).map(indented)]);
+function duplicatesText(count: number, command: string, columns: number): string {
+  return noteText([...wrapped([copiesNote(count)], columns), ...wrapCommand(command, columns - 2).map(indented)]);
 }
 
 function captureFilterAdvice({ passes, reported }: Outcome, columns: number): string {

@@ -1,3 +1,4 @@
+import { sumOf } from '../../base/collections.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { DiagnosticCode } from '../../diagnostics.ts';
 import type { DiagnosticLog } from '../../dissection/diagnostic-log.ts';
@@ -46,8 +47,9 @@ export class Outcome {
     return this.passes.map(({ record }) => record);
   }
 
-  get hasSkippedDuplicates(): boolean {
-    return this.records.some(({ duplicatesSkipped }) => duplicatesSkipped !== undefined);
+  /** The number of exchanges that were left out as the copies of a proxy or NAT. */
+  get skippedCopies(): number {
+    return sumOf(this.records, ({ duplicatesSkipped = 0 }) => duplicatesSkipped);
   }
 
   /** By precedence: a signal, an unreadable capture, the command's conclusion, `--strict`. Only the first failed pass counts. */

@@ -104,7 +104,7 @@ export const diagnosticDocs: Readonly<Record<DiagnosticCode, CodeDocs>> = {
   'exchanges-translated': {
     what: 'The capture has the same exchanges before and after NAT, or on both sides of a proxy.',
     routineWhen: 'It was taken with -i any on a Docker or Kubernetes host, in a pod with a sidecar, or on a load balancer.',
-    action: 'In NDJSON and CSV, leave out the lines with duplicateOf. All other output counts each exchange once.',
+    action: 'Nothing: each exchange counts once. To see the copies, add --show-copies.',
   },
   'connection-evicted': {
     what: 'More connections were open at once than are tracked, so some were skipped or evicted.',
