@@ -19,7 +19,7 @@ for (const { millis, ttl, isTranslated } of [
 ]) {
   test(`the same segment from another address, ${millis} ms later with TTL ${ttl}, is ${isTranslated ? 'a NAT copy' : 'another client'}`, async (t) => {
     const { exchanges, codes } = await readAll(pcapFile([...requestFrom('10.0.0.8', 0, 64), ...requestFrom('10.0.0.9', millis, ttl)]));
-    t.is(exchanges.length, 2);
+    t.is(exchanges.length, isTranslated ? 1 : 2);
     t.is(codes.includes('exchanges-translated'), isTranslated);
   });
 }
