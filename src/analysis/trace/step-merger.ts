@@ -1,7 +1,8 @@
 import { getOrCreate } from '../../base/collections.ts';
 import { elapsed } from '../../request/instants.ts';
+import { phraseText } from '../../wording/exchanges/description.ts';
 import { Interruptions, type InterruptionWatch, isDisruptive } from './interruptions.ts';
-import type { TraceEntry, TraceStep } from './step.ts';
+import { reportsState, type TraceEntry, type TraceStep } from './step.ts';
 import { addToStep, emptyStep } from './step-totals.ts';
 
 // Merges the entries of one client into steps. An entry is one exchange or connection event, and a step is one line of `trace`. Entries
@@ -43,7 +44,8 @@ interface OpenStep {
  *
  * - `pauseMillis`: the client paused much longer than usual.
  * - `changed`: the response differs from the previous one.
- * - `jump`: the offsets jumped, or the connection is new. The entry may still be merged as a round of a loop.
+ * - `jump`: the offsets jumped, the connection is new, or the response is that of a server which disagrees with the previous one. The
+ *   entry may still be merged as a round of a loop.
  * - Null: the caller knows no such reason.
  */
 export type BreakReason = { readonly pauseMillis: number } | 'changed' | 'jump' | null;
@@ -81,7 +83,7 @@ export class StepMerger {
   }
 
   #needsNewStep(entry: TraceEntry, openStep: OpenStep, reason: BreakReason, isInterrupted: boolean): boolean {
-    if (reason === 'changed') return true;
+    if (reason === 'changed' || hasOtherState(openStep.step, entry)) return true;
     if (isInterrupted) return !this.#isInLoop(entry, openStep);
     return isPause(reason);
   }
@@ -119,6 +121,14 @@ export class StepMerger {
     const earlierRounds = previous.phase === this.#phase ? previous.round : 1;
     return earlierRounds + 1;
   }
+}
+
+/** Whether a step has another response to the entry's request. That happens if the exchange that showed the change is not in that step. */
+function hasOtherState({ descriptions }: TraceStep, entry: TraceEntry): boolean {
+  if (!reportsState(entry)) return false;
+
+  const earlier = descriptions.get(entry.description.request.text);
+  return earlier !== undefined && phraseText(earlier.response) !== phraseText(entry.description.response);
 }
 
 function isPause(reason: BreakReason) {

@@ -86,7 +86,7 @@ function addDescription(step: TraceStep, description: ExchangePhrases): number {
   step.descriptions.set(request.text, description);
   if (previous === undefined) return DESCRIPTION_BYTES + phraseText(request).length + phraseText(response).length;
 
-  if (previous.response.text !== response.text) step.hasVaried = true;
+  if (phraseText(previous.response) !== phraseText(response)) step.hasVaried = true;
   return 0;
 }
 

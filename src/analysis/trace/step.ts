@@ -3,6 +3,7 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { ExchangePhrases } from '../../wording/exchanges/description.ts';
 import type { Transfer } from '../../wording/exchanges/transfer.ts';
 import type { Aborts } from './aborts.ts';
+import { stateApis } from './api-classes.ts';
 import type { StepTiming } from './step-timing.ts';
 
 // An entry is one exchange or connection event, and a step is one line of `trace`. A step absorbs a client's similar entries until another
@@ -135,6 +136,12 @@ export interface TraceStep {
 
 export function isSuccessfulTransfer({ transfer, description }: TraceEntry): boolean {
   return transfer !== null && description === null;
+}
+
+/** Whether the entry is a successful lookup whose response stays the same until the cluster's state changes. */
+export function reportsState(entry: TraceEntry): entry is TraceEntry & { description: ExchangePhrases } {
+  const { apiKey, description } = entry;
+  return apiKey !== null && description !== null && !description.isBad && stateApis.has(apiKey);
 }
 
 export function connectionEventEntry(

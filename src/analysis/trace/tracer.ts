@@ -4,7 +4,7 @@
 // is one exchange or event before merging, and a transfer is the records or offsets of a Produce, Fetch or commit.
 //
 // A "break reason" tells the merger why an entry should begin a new step: the client paused, the response differs from the previous one
-// (`changed`), or the offsets jumped or the connection is new (both `jump`).
+// (`changed`), or the offsets jumped, the connection is new or another server responds differently (all `jump`).
 //
 // For speed, the texts are plain strings instead of `Message`s. Every text from the capture must therefore go through `NameFormatter`
 // (`wording/exchanges/words.ts`), and a test over all APIs checks that `--redact` covers it.
@@ -23,14 +23,15 @@ import type { LifeCycle, Reconnect } from '../model/clients/life-cycle.ts';
 import type { Transaction } from '../model/producers/transactions/transaction.ts';
 import type { Scope } from '../scope/scope.ts';
 import { abortsOf } from './aborts.ts';
-import { BreakDetector } from './break-detector.ts';
+import { detectBreak } from './break-detector.ts';
 import { entryOf } from './classify.ts';
 import { ClientRegistry, type TracedClient } from './client-registry.ts';
 import { closeEntry } from './close-entry.ts';
 import { ConnectionHistory } from './connection-history.ts';
 import { connectEntry, reconnectEntry } from './connection-steps.ts';
+import { LookupStates } from './lookup-states.ts';
 import { TraceMemoryBudget } from './memory-budget.ts';
-import { mergeRules, type TraceEntry, type TraceStep } from './step.ts';
+import { mergeRules, reportsState, type TraceEntry, type TraceStep } from './step.ts';
 import type { BreakReason } from './step-merger.ts';
 import { TraceFilter } from './trace-filter.ts';
 import { unknownApiEntry } from './unknown-api.ts';
@@ -62,7 +63,7 @@ export class Tracer {
   readonly registry: ClientRegistry;
   readonly alerts: (ConnectionName & { alert: TlsAlert })[] = [];
   readonly #memory: TraceMemoryBudget;
-  readonly #breakDetector = new BreakDetector();
+  readonly #lookups = new LookupStates();
   readonly #describer: Describer;
   readonly #tracedConnections = new WeakMap<KafkaConnection, TracedConnection>();
   readonly #tracedReconnects = new WeakSet<Reconnect>();
@@ -104,10 +105,13 @@ export class Tracer {
     const overtakerId = traced.overtakerOf(exchange);
     if (overtakerId !== null) entry = asOutOfOrder(entry, exchange.correlationId, overtakerId);
 
-    // These two calls keep state for later exchanges, so they must also see the exchanges that the filter rejects.
-    const breakReason = this.#breakDetector.recordAndDetect(entry, client, traced, connection);
+    // These three calls keep state for later exchanges, so they must also see the exchanges that the filter rejects.
+    const lookup = reportsState(entry) ? this.#lookups.record(client.key, entry, entry.description) : null;
+    const breakReason = lookup?.breakReason ?? detectBreak(entry, client, traced, connection);
     traced.recordExchange(entry, exchange);
     if (selectedPart === null) return;
+
+    if (lookup !== null && lookup.variant > 0) entry = { ...entry, key: `${entry.key} variant ${lookup.variant}` };
 
     if (!traced.hasSelectedExchange) this.#traceConnect(client, connection, traced);
     traced.hasSelectedExchange = true;
