@@ -85,13 +85,13 @@ for (const columns of [60, 80, 120]) {
   );
 }
 
-test.serial('topics that are asked for one by one share a table, but only if they are many', async (t) => {
+test.serial('topics that are asked for one by one share a table, unless they are very few', async (t) => {
   t.deepEqual(from(2, await screenOf(t, inTurn(topics(25)))).slice(0, 3), [
     '#2 to #25 | 24 responses from 10.0.0.1:9092 until 22:13:44; asked by "tool"',
     'Overrides on 5 of 24 topics',
     'x | 3 | topic cluster.topic-01',
   ]);
-  t.is((await screenOf(t, inTurn(topics(10)))).match(/^ {4}topic cluster/gm)?.length, 10);
+  t.is((await screenOf(t, inTurn(topics(4)))).match(/^ {4}topic cluster/gm)?.length, 4);
   t.is((await screenOf(t, inTurn(topics(25)), ['-f', 'configs'])).match(/^ {4}topic cluster/gm)?.length, 25);
 });
 

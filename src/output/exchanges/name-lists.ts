@@ -2,7 +2,9 @@ import { nonBreaking } from '../../base/text/no-break.ts';
 import { countText } from '../../base/text/quantities.ts';
 import type { ExchangeView } from './view.ts';
 
-/** Lists of up to this many resources are printed in full. Longer ones are grouped and shortened. */
+/** From this many topics on, a row for each value is shorter than a table for each topic. */
+export const GROUPED_RESOURCES = 4;
+/** Lists of up to this many resources are printed in full. Longer ones are shortened. */
 export const MANY_RESOURCES = 20;
 /** The names that are printed of a list that is shortened. */
 const NAMED_RESOURCES = 6;

@@ -10,10 +10,10 @@ import { Kind } from '../../protocol/schema/plan.ts';
 import { shownResources } from '../shown-configs.ts';
 import { configCount } from '../tree/folded-configs.ts';
 import type { HiddenEntries } from '../tree/tree.ts';
+import { GROUPED_RESOURCES } from './name-lists.ts';
 
 // A config takes a line of a tree, and a resource about fifteen. Longer trees than these would bury what follows them.
 const MAX_CONFIGS = 120;
-const MAX_RESOURCES = 10;
 /** Enough for all configs of a topic. */
 const SHORT_CONFIGS = 40;
 /** A message of another API is long if it has more fields than this. Each takes a line. */
@@ -51,8 +51,11 @@ function furtherElements(message: Decoded | null, leftOut: ReadonlySet<number> |
 }
 
 function hasManyConfigsOrResources({ request, response, leftOut }: DecodedExchange): boolean {
-  if (response !== null && configCount(response, leftOut?.response) > MAX_CONFIGS) return true;
-  return request !== null && [...resourceEntries(request)].length > MAX_RESOURCES;
+  const resources = request === null ? 0 : [...resourceEntries(request)].length;
+  if (resources >= GROUPED_RESOURCES) return true;
+
+  const configs = response === null ? 0 : configCount(response, leftOut?.response);
+  return configs > (resources > 1 ? SHORT_CONFIGS : MAX_CONFIGS);
 }
 
 /** All but the first configs of one resource. That is the first with an error, or else the first. */

@@ -1,13 +1,13 @@
 import { MAX_MERGED_BYTES } from '../../limits.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { ExchangeSpan } from './exchange-span.ts';
-import { MANY_RESOURCES } from './name-lists.ts';
+import { GROUPED_RESOURCES, MANY_RESOURCES } from './name-lists.ts';
 import type { ResourceFacts } from './resource-lines.ts';
 import { TopicTable } from './topic-table.ts';
 import { type ExchangeView, INDENT, textLines } from './view.ts';
 
 /**
- * Consecutive exchanges that only describe topics, as when a tool asks for one topic or one batch at a time. If they have many topics
+ * Consecutive exchanges that only describe topics, as when a tool asks for one topic or one batch at a time. If they have several topics
  * together, they share one table.
  */
 export class TopicRun {
@@ -33,7 +33,7 @@ export class TopicRun {
     this.#span.add(decoded);
     for (const topic of topics) this.#table.add(topic);
     if (this.#span.count === 1) this.#separate = linesOnItsOwn();
-    else if (Math.max(this.#table.topicCount, this.#span.count) >= MANY_RESOURCES) this.#separate = null;
+    else if (this.#table.topicCount >= GROUPED_RESOURCES || this.#span.count >= MANY_RESOURCES) this.#separate = null;
     else this.#separate?.push('', ...linesOnItsOwn());
   }
 
