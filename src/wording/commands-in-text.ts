@@ -22,12 +22,14 @@ const COMMAND = commandTemplates()
   .sort((one, other) => other.length - one.length)
   .map((words) => words.join(' '))
   .join('|');
+/** Between the commands of one step. */
+const SEPARATOR = '; ';
 const COMMAND_WITH_PUNCTUATION = new RegExp(
-  `(?<!\\w)(?<opening>\\()?(?<command>${COMMAND})(?![\\w-])(?<closing>\\))?(?<mark> ?[.,:;](?!\\S))?`,
+  `(?<!\\w)(?<opening>\\()?(?<command>(?:${COMMAND})(?:${SEPARATOR}(?:${COMMAND}))*)(?![\\w-])(?<closing>\\))?(?<mark> ?[.,:;](?!\\S))?`,
   'g',
 );
 
-/** A command and the punctuation around it, as offsets in the outline. */
+/** A command, or a series of them, and the punctuation around it, as offsets in the outline. */
 interface FoundCommand {
   readonly start: number;
   readonly commandStart: number;
@@ -59,7 +61,12 @@ export function passagesOf(advice: Message): Passage<Message>[] {
   let at = 0;
   for (const { start, commandStart, commandEnd, end, isInParentheses } of commandsIn(outline)) {
     addWords(at, start, isInParentheses ? ':' : '');
-    passages.push({ text: slice(advice, commandStart, commandEnd), isCommand: true });
+
+    let from = commandStart;
+    for (const { length } of outline.slice(commandStart, commandEnd).split(SEPARATOR)) {
+      passages.push({ text: slice(advice, from, from + length), isCommand: true });
+      from += length + SEPARATOR.length;
+    }
     at = end;
   }
   addWords(at, outline.length);

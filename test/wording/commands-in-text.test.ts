@@ -37,9 +37,14 @@ test("each of Kafka's commands is found whole, even if it begins with another on
 });
 
 test('a quoted list is part of its command', (t) => {
-  const restoredConfig = { key: 'log.cleanup.policy', value: 'compact,delete' };
-  const advice = message`Undo it (${fillPlaceholders(literal(KAFKA_COMMANDS.setBrokerDefault), { restoredConfig })}).`;
+  const settings = [{ key: 'log.cleanup.policy', value: 'compact,delete' }];
+  const advice = message`Undo it (${fillPlaceholders(literal(KAFKA_COMMANDS.setBrokerDefault), { settings })}).`;
   t.regex(shown(advice), /^Undo it:\|\[kafka-configs .* --add-config 'log\.cleanup\.policy=\[compact,delete\]'\]$/);
+});
+
+test('each command of a series gets a passage of its own', (t) => {
+  const { listGroups, describeTopics } = KAFKA_COMMANDS;
+  t.is(shown(literal(`List them (${listGroups}; ${describeTopics}). Wait.`)), `List them:|[${listGroups}]|[${describeTopics}]|Wait.`);
 });
 
 test('a name from the capture that looks like a command is not set apart as one', (t) => {

@@ -1,12 +1,13 @@
 import type { ConfigChange } from '../../configs/levels/change.ts';
+import { isUnnamedBroker } from '../../configs/semantics/values.ts';
 import { isBefore, type Span } from '../../request/instants.ts';
 import type { Scope } from './scope.ts';
 
 /** The changes of the configs that the filter selects, if it also selects an exchange that made or shows the change. */
 export function chosenChanges(scope: Scope): ConfigChange[] {
-  return scope.model.configs
-    .changes()
-    .filter((change) => scope.selectsConfig(change) && (selectsSource(scope, change) || selectsOldAndNewValue(scope, change)));
+  // A broker without a node id is no resource that a row could name. The changes of its topics name its address.
+  const changes = scope.model.configs.changes().filter(({ resource }) => !isUnnamedBroker(resource));
+  return changes.filter((change) => scope.selectsConfig(change) && (selectsSource(scope, change) || selectsOldAndNewValue(scope, change)));
 }
 
 /** The source of a change is the request that made it or, if that wasn't captured, another message that reveals it. */

@@ -139,14 +139,17 @@ function applyComparison(level: LevelHistory, report: LevelReport, view: BrokerV
       level.beginDoubt(report.at);
       break;
     case 'changed':
-      addDescribedChange(level, comparison.baseline, { ...report, isInferred: comparison.isInferred });
+      addDescribedChange(level, comparison.baseline, { ...report, isInferred: comparison.isInferred }, view);
   }
   return level.changes.length;
 }
 
-function addDescribedChange(level: LevelHistory, baseline: LevelReport, report: LevelReport): void {
+function addDescribedChange(level: LevelHistory, baseline: LevelReport, report: LevelReport, view: BrokerView): void {
   const { current } = level;
   const change = level.addChange(baseline.state, baseline.at, report, 'described', null);
+
+  const isFirstResponse = view.lastReport === null && level.viewsByBroker.size > 0 && !baseline.isOfController;
+  if (isFirstResponse && change.madeBy === null) change.mayBeStaleValue = true;
 
   // Another broker may have shown the old state later than this one did.
   if (current && mayBeSameState(current.state, baseline.state) && isAfter(current.at, baseline.at)) change.oldStateAt = current.at;
@@ -161,6 +164,8 @@ function confirm(level: LevelHistory, index: number, report: LevelReport): void 
     change.contradictedAt = null;
     change.contradiction = null;
   }
+
+  if (change.mayBeStaleValue && level.servers.of(report.server).id !== level.servers.of(change.server).id) change.mayBeStaleValue = false;
 
   if (isFirst || change.to.value === null || isPlaceholder(change.to.value)) {
     change.to = merged(report.state, change.to);

@@ -18,6 +18,8 @@ export const MAX_SEARCHED_ITEMS = 64;
 
 /** All that the capture says about the configs of one resource. */
 export interface ConfigResource extends Resource {
+  /** See `isUnnamedBroker`. */
+  readonly lacksNodeId?: boolean;
   descriptions: ResourceDescription[];
   /** New results are never merged into the descriptions before this index, because something changed after them. */
   firstMergeableIndex: number;

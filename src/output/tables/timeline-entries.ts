@@ -91,23 +91,37 @@ export function outcomeOf(row: EntryRow): Outcome {
   return row.type === 'history' && isReload(changeOf(row)) ? 'reload' : 'none';
 }
 
-/** For each written config, the changes that followed from it. A change with a caveat of its own is left out, so that it gets a line. */
+/** For each changed default, the changes that followed from it. A change with a caveat of its own is left out, so that it gets a line. */
 function inheritorsOf(rows: readonly HistoryRow[]): Map<HistoryRow, HistoryRow[]> {
-  const editId = (request: PacketRef, { resourceType, resourceName, key }: Pick<HistoryRow, 'resourceType' | 'resourceName' | 'key'>) =>
-    JSON.stringify([packetId(request), resourceType, resourceName, key]);
   const changes = rows.filter((row) => outcomeOf(row) === 'change');
-  const written = new Map(changes.flatMap((row) => row.by.map((cause) => [editId(cause, row), row] as const)));
+  const changesById = new Map(changes.flatMap((row) => ownIdsOf(row).map((id) => [id, row] as const)));
 
   const inheritors = new Map<HistoryRow, HistoryRow[]>();
   for (const row of rows) {
-    if (!isInherited(row) || isUnconfirmed(row)) continue;
+    if (row.by.length > 0 || isUnconfirmed(row)) continue;
 
-    for (const cause of row.inherited) {
-      const source = written.get(editId(cause, cause));
+    for (const id of sourceIdsOf(row)) {
+      const source = changesById.get(id);
       if (source !== undefined && showsValuesOf(source, row)) getOrCreate(inheritors, source, () => []).push(row);
     }
   }
   return inheritors;
+}
+
+/** `origin` is the packet of the request, or else the time at which the change was seen. */
+function changeId(origin: string | null, config: Pick<HistoryRow, 'resourceType' | 'resourceName' | 'key'>): string {
+  return JSON.stringify([origin, config.resourceType, config.resourceName, config.key]);
+}
+
+function ownIdsOf(row: HistoryRow): string[] {
+  if (row.by.length === 0) return [changeId(row.notAfter, row)];
+  return row.by.map((cause) => changeId(packetId(cause), row));
+}
+
+/** The ids of the changes that a row inherits. */
+function sourceIdsOf({ inherited, inheritedFrom }: HistoryRow): string[] {
+  if (inheritedFrom !== undefined) return [changeId(inheritedFrom.notAfter, inheritedFrom)];
+  return inherited.map((cause) => changeId(packetId(cause), cause));
 }
 
 /** Whether counting an inheritor hides nothing: the written config has its new value, and an old value if the inheritor has one. */

@@ -62,18 +62,18 @@ const CONFIG_COMMAND = 'tool --topic-id TOPIC_ID --partition PARTITION --broker 
 const filledConfigCommand = (values: CommandValues) => messageText(fillPlaceholders(literal(CONFIG_COMMAND), values));
 
 test('ids, numbers and configs are filled in', (t) => {
-  const restoredConfig = { key: 'c.d', value: '-1' };
+  const settings = [{ key: 'c.d', value: '-1' }];
   t.is(
-    filledConfigCommand({ topicId: 'a-B_1', partition: 0, nodeId: '0', deletedKeys: ['a', 'b'], restoredConfig }),
+    filledConfigCommand({ topicId: 'a-B_1', partition: 0, nodeId: '0', deletedKeys: ['a', 'b'], settings }),
     'tool --topic-id a-B_1 --partition 0 --broker 0 --delete-config a,b --add-config c.d=-1',
   );
 });
 
 test('an id or a config that a shell would interpret keeps a placeholder', (t) => {
   for (const text of HOSTILE.filter((each) => !each.startsWith('-'))) {
-    const restoredConfig = { key: text, value: '1' };
-    t.is(filledConfigCommand({ topicId: text, nodeId: text, deletedKeys: ['a', text], restoredConfig }), CONFIG_COMMAND, text);
-    t.regex(filledConfigCommand({ restoredConfig: { key: 'a', value: text } }), / --add-config a=OLD_VALUE$/, text);
+    const settings = [{ key: text, value: '1' }];
+    t.is(filledConfigCommand({ topicId: text, nodeId: text, deletedKeys: ['a', text], settings }), CONFIG_COMMAND, text);
+    t.regex(filledConfigCommand({ settings: [{ key: 'a', value: text }] }), / --add-config a=OLD_VALUE$/, text);
   }
 });
 

@@ -1,5 +1,5 @@
 import { isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/levels/change.ts';
+import { type ConfigChange, followsDefault } from '../../../configs/levels/change.ts';
 import { isClusterDefault } from '../../../configs/semantics/values.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
@@ -47,9 +47,8 @@ export function overridesOf(change: ConfigChange, model: Model): NonEmpty<Overri
 function isLastingBrokerWrite(change: ConfigChange): boolean {
   if (change.resource.type !== BROKER || change.isSecret || change.isUndo) return false;
 
-  const isInheritedFromDefault = change.writesToDefault.length > 0;
   const wasChangedAgain = change.next !== null;
-  if (isInheritedFromDefault || wasChangedAgain || change.effect === 'not-applied') return false;
+  if (followsDefault(change) || wasChangedAgain || change.effect === 'not-applied') return false;
 
   const setsValue = Boolean(change.to.isSet && change.to.value);
   return setsValue || change.op === 'DELETE';

@@ -35,13 +35,14 @@ export interface AdminEvent {
   label?(): Message;
 }
 
-type Inheritors = Map<ConfigEdit, ConfigChange[]>;
+/** By the edit of a default, or by its change if the request was not captured. */
+type Inheritors = Map<ConfigEdit | ConfigChange, ConfigChange[]>;
 
 /** The changes of configs, and the writes that only repeated a value. `drawnChanges` are those that the config lanes show. */
 export function configEvents({ scope, model }: ReportContext, drawnChanges: ReadonlySet<ConfigChange>): AdminEvent[] {
   const allChanges = chosenChanges(scope);
   const shownChanges = allChanges.filter(isShownSeparately);
-  const inheritors = inheritorsByEdit(allChanges);
+  const inheritors = inheritorsByCause(allChanges);
   // The effect `none` means that the config already had the value, and `not-applied` that brokers kept reporting the old value.
   const realChanges = shownChanges.filter(({ effect }) => effect !== 'none');
   const harmfulChanges = new Set(realChanges.filter((change) => change.effect === 'not-applied' || isHarmful(change, model)));
@@ -72,20 +73,21 @@ function eventIdentity(change: ConfigChange, doesHarm: boolean): unknown {
   return [at.capture, at.number, resource.type, key, from.value, to.value, doesHarm];
 }
 
-/** The changes that only followed from an edit of a default. */
-function inheritorsByEdit(changes: readonly ConfigChange[]): Inheritors {
+/** The changes that only followed from a change of a default. */
+function inheritorsByCause(changes: readonly ConfigChange[]): Inheritors {
   const inheritors: Inheritors = new Map();
   for (const change of changes) {
     if (change.madeBy !== null) continue;
 
-    for (const { edit } of change.writesToDefault) getOrCreate(inheritors, edit, () => []).push(change);
+    const cause = change.writesToDefault[0]?.edit ?? change.inheritedFrom;
+    if (cause !== null) getOrCreate(inheritors, cause, () => []).push(change);
   }
   return inheritors;
 }
 
-function changeText(changes: Changes, inheritorsOfEdits: Inheritors): Message {
+function changeText(changes: Changes, inheritorsOfCauses: Inheritors): Message {
   const text = message`${actionMessage(changes[0], configsMessage(changes))}${effectSuffix(changes)}`;
-  const inheritors = changes.flatMap(({ edit }) => (edit && inheritorsOfEdits.get(edit)) ?? []);
+  const inheritors = changes.flatMap((change) => inheritorsOfCauses.get(change.edit ?? change) ?? []);
   if (inheritors.length === 0) return text;
 
   return message`${text}; ${inheritorsMessage(inheritors, (resource) => resourcesMessage([{ resource }]))}`;

@@ -1,5 +1,6 @@
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
-import { type ConfigChange, mayHaveEffect } from '../../../configs/levels/change.ts';
+import { type ConfigChange, followsDefault, mayHaveEffect } from '../../../configs/levels/change.ts';
+import { isUnnamedBroker } from '../../../configs/semantics/values.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { literal } from '../../../wording/message.ts';
 import type { Lane } from '../../../wording/report.ts';
@@ -52,7 +53,8 @@ export function configLanes(context: ReportContext, findings: readonly RenderedF
 
 /** The ids of the notices that only report config changes which the lanes show. A problem keeps its title in the timeline. */
 export function findingsInLanes(found: readonly RenderedFinding[], drawnChanges: ReadonlySet<ConfigChange>): string[] {
-  const isInLanes = ({ configChanges = [] }: Finding) => configChanges.length > 0 && configChanges.every((each) => drawnChanges.has(each));
+  const isDrawn = (change: ConfigChange) => drawnChanges.has(change) || drawnChanges.has(change.inheritedFrom ?? change);
+  const isInLanes = ({ configChanges = [] }: Finding) => configChanges.length > 0 && configChanges.every(isDrawn);
   return found.filter(({ row, linked }) => row.severity === 'notice' && isInLanes(linked.finding)).flatMap(({ row }) => row.id ?? []);
 }
 
@@ -67,9 +69,11 @@ function harmfulChanges({ model }: ReportContext, findings: readonly RenderedFin
  * Whether a change is shown by itself. A topic's creation is shown as an admin operation instead, and a change of a default is shown once,
  * not for each resource that inherits it.
  */
-export function isShownSeparately({ op, madeBy, writesToDefault }: ConfigChange): boolean {
-  const onlyFollowsDefault = madeBy === null && writesToDefault.length > 0;
-  return op !== 'CREATE' && !onlyFollowsDefault;
+export function isShownSeparately(change: ConfigChange): boolean {
+  const { op, inheritedFrom } = change;
+  // The own value of a broker without a node id is shown only through its topics.
+  if (inheritedFrom?.madeBy === null && isUnnamedBroker(inheritedFrom.resource)) return true;
+  return op !== 'CREATE' && !followsDefault(change);
 }
 
 /** The histories in which at least one change matches the filter and is worth showing. */

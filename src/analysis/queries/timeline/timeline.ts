@@ -1,6 +1,7 @@
 import { possibleWriteOf } from '../../../configs/conclusions/causes.ts';
 import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { timeOf, topicEventsOf } from '../../../configs/messages/updates.ts';
+import { isUnnamedBroker } from '../../../configs/semantics/values.ts';
 import type { HistoryRow, TimelineRow } from '../../../contract/rows.ts';
 import { isoTime } from '../../../contract/time.ts';
 import type { TopicEventRow } from '../../../contract/topic-event-row.ts';
@@ -107,6 +108,11 @@ function possibleWriteFields(change: ConfigChange, { configs }: Model, { packets
   return { possiblyBy: { ...packets.ref(sentAt), clientId: client.id, client: endpoint, principal, server: server.address } };
 }
 
+function unseenDefaultFields({ inheritedFrom: source }: ConfigChange): Pick<HistoryRow, 'inheritedFrom'> {
+  if (source === null || source.madeBy !== null || isUnnamedBroker(source.resource)) return {};
+  return { inheritedFrom: { ...resourceRowFields(source.resource), key: source.key, notAfter: isoTime(source.notAfter) } };
+}
+
 function historyRow(change: ConfigChange, model: Model, options: ConfigOptions): HistoryRow {
   const { edit, isSecret, conflictingRead } = change;
   const isHidden = isSecret && !options.showSecrets;
@@ -136,6 +142,7 @@ function historyRow(change: ConfigChange, model: Model, options: ConfigOptions):
     effect: change.effect,
     ...(conflictingRead && { conflictingRead: { ...valueFields(conflictingRead.state), time: isoTime(conflictingRead.at) } }),
     ...possibleWriteFields(change, model, options),
+    ...unseenDefaultFields(change),
     ...(isOfNewTopic && { isOfNewTopic }),
     ...deletionRowFields(change.madeBy, model, options),
     ...authorOf(causes),

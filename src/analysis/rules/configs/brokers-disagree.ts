@@ -2,13 +2,14 @@
 
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import { DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
-import { spanOf } from '../../../request/instants.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { type Finding, type Rule, resourceFields } from '../../findings/rule.ts';
 import type { BrokerRun } from '../../inference/configs/disagreements/broker-runs.ts';
 import { type Disagreement, disagreementsOn } from '../../inference/configs/disagreements/disagreements.ts';
+import type { MissedWrite } from '../../inference/configs/disagreements/missed-writes.ts';
+import { mayDeleteRecords } from '../../inference/configs/repairs.ts';
 import * as say from '../../names/say.ts';
-import { mayDeleteRecords } from '../../wording/configs/config-advice.ts';
 import { valueWithSourceMessage } from '../../wording/configs/config-at-incident.ts';
 import { resourcesInShort } from '../../wording/configs/config-names.ts';
 import { joinSentences } from '../../wording/sentences.ts';
@@ -41,7 +42,7 @@ export const brokersDisagree: Rule = {
 
 /** One finding for topics with the same disagreement. The first topic serves as the example. */
 function findingOf(disagreements: NonEmpty<Disagreement>): Finding {
-  const [{ resource, topic, key, sides }] = disagreements;
+  const [{ resource, topic, key, sides, missedWrite }] = disagreements;
   const topics = disagreements.map((each) => each.topic);
   const changedBrokers = sides.filter(({ isLastValue }) => !isLastValue).map(({ broker }) => broker);
 
@@ -54,6 +55,7 @@ function findingOf(disagreements: NonEmpty<Disagreement>): Finding {
     text: [
       message`brokers disagree on ${say.configKey(key)} of ${say.topics(topics)}`,
       message`${forExampleTopic}${reportOf(sides[0])}, and ${reportOf(sides[1])}`,
+      missedWrite && missedWriteSentences(sides[0], missedWrite),
       changedBrokers.length > 0 && message`${say.brokers(changedBrokers)} later reported another value`,
     ],
     action: adviceFor(disagreements[0]),
@@ -65,7 +67,16 @@ function findingOf(disagreements: NonEmpty<Disagreement>): Finding {
   };
 }
 
-function adviceFor({ key, sides }: Disagreement): Message {
+function missedWriteSentences({ broker, last }: BrokerRun, { change, mayBeUndone }: MissedWrite): Message {
+  return joinSentences(
+    message`${say.broker(broker)} had the old value ${say.duration(elapsed(change.at, last))} after a request had changed it`,
+    mayBeUndone && message`no other broker was asked again, so a request outside the capture may have undone that change`,
+  );
+}
+
+function adviceFor({ key, sides, missedWrite }: Disagreement): Message {
+  if (missedWrite !== null) return message`check whether ${say.broker(sides[0].broker)} still receives metadata from the controller`;
+
   const hasTopicOverride = sides.some(({ entry }) => entry.source === DYNAMIC_TOPIC_CONFIG);
   const advice = hasTopicOverride
     ? message`check whether ${say.brokers(sides.map(({ broker }) => broker))} both still receive metadata from the controller`

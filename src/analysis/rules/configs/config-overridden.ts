@@ -10,10 +10,10 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import { alterations } from '../../inference/configs/alterations.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
 import { type Override, overridesOf } from '../../inference/configs/overrides.ts';
+import { mayDeleteRecords } from '../../inference/configs/repairs.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { changeFinding } from '../../wording/configs/change-finding.ts';
-import { mayDeleteRecords } from '../../wording/configs/config-advice.ts';
 import { authorMessage, overriddenSentence, unconfirmedSentence } from '../../wording/configs/config-changes.ts';
 import { configsMessage, resourcesInShort } from '../../wording/configs/config-names.ts';
 

@@ -1,6 +1,8 @@
 import { unique } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/levels/change.ts';
 import type { ConfigWrite } from '../../../configs/messages/facts.ts';
+import { isUnnamedBroker } from '../../../configs/semantics/values.ts';
+import type { Resource } from '../../../protocol/decode/resources.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { entitiesOfConfigs, namedResource, type PlacedResource } from '../../entities/resources.ts';
@@ -16,6 +18,8 @@ interface Mentioned {
   readonly resources?: readonly PlacedResource[];
   readonly keys?: readonly string[];
   readonly clients?: readonly Client[];
+  /** The resource that the output row names, instead of that of the first change. */
+  readonly mainResource?: Resource | undefined;
 }
 
 /** The fields of a finding about config changes, except for its title, text and harm. The output row names the first change. */
@@ -28,7 +32,7 @@ export function changeFinding(model: Model, events: readonly ConfigEvent[], ment
   const resources: PlacedResource[] = [...events, ...(mentioned.resources ?? [])];
   const entities = entitiesOfConfigs(model, resources);
   // Topics are already listed in `entities.topics`.
-  const otherResources = resources.filter(({ resource }) => resource.type !== TOPIC);
+  const otherResources = resources.filter(({ resource }) => resource.type !== TOPIC && !isUnnamedBroker(resource));
   const authors = events.flatMap((event) => event.madeBy?.client ?? []);
   // Each request counts once, and so does each change whose request was not captured.
   const count = unique(events, (event) => event.madeBy ?? event).length;
@@ -36,8 +40,8 @@ export function changeFinding(model: Model, events: readonly ConfigEvent[], ment
   const isOneResource = events.every((event) => event.resource.name === first.resource.name);
   const evidence: Evidence = {
     view: 'timeline',
-    resource: isOneResource ? firstResource : undefined,
-    configKey: keys.length === 1 ? keys[0] : undefined,
+    resource: isOneResource && !isUnnamedBroker(first.resource) ? firstResource : undefined,
+    configKey: keys.length === 1 && !isUnnamedBroker(first.resource) ? keys[0] : undefined,
   };
 
   return {
@@ -51,11 +55,16 @@ export function changeFinding(model: Model, events: readonly ConfigEvent[], ment
     first: at,
     last: events.at(-1)?.at ?? at,
     ...(madeBy === null ? { server } : senderFields(madeBy)),
-    ...resourceFields(firstResource),
+    ...rowFieldsOf(mentioned.mainResource ?? first.resource),
     unresolved: PAST_EVENT,
     subjects: entities.topics,
     evidence,
   } satisfies Partial<Finding>;
+}
+
+/** The row's `server` identifies a broker whose node id is unknown. */
+function rowFieldsOf(resource: Resource): Pick<Finding, 'resourceTypeName' | 'resourceName'> {
+  return isUnnamedBroker(resource) ? { resourceTypeName: 'BROKER' } : resourceFields(namedResource(resource));
 }
 
 /** Like {@link changeFinding}, for whole requests. `keys` are the configs that the finding is about. */

@@ -24,8 +24,8 @@ export function staticUndoMessage({ changes: [change], brokers }: StaticChange):
  */
 export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange): Message {
   const key = brokerKeyOf(change);
-  const restoredConfig = { key, value: oldDynamicValue(change) };
-  const override = fillPlaceholders(literal(KAFKA_COMMANDS.setBrokerDefault), { restoredConfig });
+  const settings = [{ key, value: oldDynamicValue(change) }];
+  const override = fillPlaceholders(literal(KAFKA_COMMANDS.setBrokerDefault), { settings });
   const removal = fillPlaceholders(literal(KAFKA_COMMANDS.deleteBrokerDefault), { deletedKeys: [key] });
   return joinSentences(
     message`if this was a mistake, override it at once, since deleted records cannot be restored (${override})`,

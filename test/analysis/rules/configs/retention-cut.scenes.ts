@@ -140,7 +140,7 @@ export const scenes: readonly Scene[] = [
       atOtherBroker(retention(1.5, week, OWN), retention(2, hour, OWN), retention(31, hour, OWN)),
     ],
     expected:
-      /^problem:.* not seen cut retention.ms of topic "orders" from 604800000 \(7 days\) to 3600000 \(1 hour\).* value: 3600000 \(1 hour\)/,
+      /^problem:.* not seen cut retention.ms of topic "orders" from 604800000 \(7 days\) to 3600000 \(1 hour\).* still 3600000 \(1 hour\) on broker 2/,
     also: ['brokers-disagree'],
     nearMiss: [
       ops(nodes, retention(1, week, OWN), retention(30, week, OWN)),

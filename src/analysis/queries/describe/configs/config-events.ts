@@ -3,7 +3,7 @@
 
 import { groupBy, groupByFields, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { visibleText } from '../../../../base/text/config-values.ts';
-import type { ConfigChange } from '../../../../configs/levels/change.ts';
+import { type ConfigChange, followsDefault } from '../../../../configs/levels/change.ts';
 import type { ConfigWrite } from '../../../../configs/messages/facts.ts';
 import { isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
 import { actionMessage, effectMessage, readBackMessage, settingMessage, valuesMessage } from '../../../../configs/wording/changes.ts';
@@ -67,14 +67,14 @@ function weightOfChange({ effect, madeBy }: ConfigChange): number {
 
 function changeSentences(model: Model, changes: NonEmpty<ConfigChange>, actor: Actor): Sentences {
   const [change] = changes;
-  const { madeBy, op, effect, writesToDefault } = change;
+  const { madeBy, op, effect } = change;
   const config = configsMessage(changes);
   const configCount = groupByFields(changes, ({ resource, key }) => [resource.name, key]).length;
   const times = repeatsText(changes.length, configCount);
   const conflict = conflictSentence(change, 'the change', say.configKey(change.key));
 
   if (madeBy === null) {
-    const reason = writesToDefault.length > 0 ? ', because it is inherited' : '';
+    const reason = followsDefault(change) ? ', because it is inherited' : '';
     return [message`${config} changed${valuesMessage(change)}${reason}${times}`, conflict];
   }
 

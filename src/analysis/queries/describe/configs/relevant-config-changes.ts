@@ -3,6 +3,7 @@
 import type { ConfigChange } from '../../../../configs/levels/change.ts';
 import type { ConfigWrite } from '../../../../configs/messages/facts.ts';
 import { isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
+import { isUnnamedBroker } from '../../../../configs/semantics/values.ts';
 import type { Resource } from '../../../../protocol/decode/resources.ts';
 import { configKey, topicKeyOf } from '../../../../protocol/schema/config-keys.ts';
 import { BROKER, BROKER_LOGGER, GROUP, TOPIC } from '../../../../protocol/schema/enums.ts';
@@ -54,7 +55,7 @@ const candidateChanges = indexedLookup(listedChanges, (change, facts) => indexKe
 const candidateWrites = indexedLookup(otherWrites, (write, facts) => indexKeysOf(facts, targetOfWrite(write)));
 
 function listedChanges({ model, scope }: ScopeFacts): ConfigChange[] {
-  return model.configs.changes().filter(({ at, op }) => op !== 'CREATE' && scope.isInWindow(at));
+  return model.configs.changes().filter(({ resource, at, op }) => op !== 'CREATE' && !isUnnamedBroker(resource) && scope.isInWindow(at));
 }
 
 function otherWrites({ model: { configs }, scope }: ScopeFacts): ConfigWrite[] {

@@ -9,10 +9,10 @@ import { literal, type Message, message, messageText } from '../../../../wording
 import { clusterIdOf } from '../../../entities/brokers/brokers.ts';
 import { evidenceOfRequests } from '../../../findings/evidence.ts';
 import { type Finding, PAST_EVENT, type Rule } from '../../../findings/rule.ts';
+import { mayDeleteRecords } from '../../../inference/configs/repairs.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { writeFinding } from '../../../wording/configs/change-finding.ts';
-import { mayDeleteRecords } from '../../../wording/configs/config-advice.ts';
 import { resourcesInShort, resourcesMessage } from '../../../wording/configs/config-names.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { controllerDefaultFindings } from './controller-defaults.ts';

@@ -35,7 +35,7 @@ export function changeOutcome(model: Model, cause: SuspectChange, summary: Error
   const laterHistory = historySentences(model, cause, fix);
 
   const fixAuthors = fix?.request ? [fix.request.client] : [];
-  const configAuthors = isConfigChange(cause.change) ? laterAuthors([cause.change]) : [];
+  const configAuthors = isConfigChange(cause.change) ? laterAuthors(model, [cause.change]) : [];
   const facts = { clients: [...fixAuthors, ...configAuthors], isUndone: isUndone(model, cause, summary.failures) };
 
   if (endOfFailures) return { sentence: endOfFailures, furtherSentences: laterHistory, ...facts };
