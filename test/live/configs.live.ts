@@ -7,7 +7,7 @@ import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { faultsOf, isOmission } from '../configs/simulation/checker.ts';
 import { EMPTY_CLUSTER, type Read, type State, stateAfter, type Write } from '../configs/simulation/cluster.ts';
-import { BROKERS, brokersOf, isTopic, keysOf, RESOURCES } from '../configs/simulation/keys.ts';
+import { BROKERS, type BrokerId, brokersOf, FILES, isTopic, keysOf, RESOURCES } from '../configs/simulation/keys.ts';
 import { type Output, outputOf } from '../configs/simulation/output.ts';
 import { requestText, type Step, seedsFromEnvironment, seriesOf } from '../configs/simulation/series.ts';
 import { Truth } from '../configs/simulation/truth.ts';
@@ -19,9 +19,9 @@ import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
 import { configTwins, timedPackets } from './config-twins.ts';
 import { whyNotLive } from './proof.ts';
 import { stopAll, until } from './running.ts';
+import { type Ports, send, startBrokers } from './small-cluster.ts';
 import { startTcpdump } from './tcpdump.ts';
 import { writeTwin } from './twins.ts';
-import { type Ports, send, startTwoBrokers } from './two-brokers.ts';
 
 // Sends random series of config reads and writes to two real brokers. Every response, and the cluster's state after every step, must be
 // what the simulation predicts. What kafka-dissect says about the capture must then agree with those states.
@@ -37,12 +37,12 @@ schemas.add(messages);
 
 const why = whyNotLive();
 const live = why === null ? test.serial : test.skip;
-let ports: Ports;
+let ports: Ports<BrokerId>;
 
 test.before(async (t) => {
   if (why !== null) return;
   t.timeout(10 * 60_000);
-  ports = await startTwoBrokers('4.3.0');
+  ports = await startBrokers('4.3.0', FILES);
 });
 test.after.always(stopAll);
 

@@ -8,8 +8,8 @@ import { runKafkaTool } from './kafka-tools.ts';
 import { javaScriptClients } from './libraries.ts';
 import { whyNotLive } from './proof.ts';
 import { Running, stopAll, until } from './running.ts';
+import { send } from './small-cluster.ts';
 import { startTcpdump } from './tcpdump.ts';
-import { send } from './two-brokers.ts';
 
 // Takes both replicas of some partitions down, one after the other, and starts them in the order that the finding advises.
 

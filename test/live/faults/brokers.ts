@@ -8,7 +8,7 @@ import { Schemas } from '../../../src/protocol/schema/schemas.ts';
 import { planOf } from '../../helpers/messages.ts';
 import { freePorts } from '../broker.ts';
 import { BROKERS, Cluster, hostOf } from '../cluster/cluster.ts';
-import { send } from '../two-brokers.ts';
+import { send } from '../small-cluster.ts';
 import { eventually } from './eventually.ts';
 import { Relay } from './relay.ts';
 import { nameOf, type PartitionState, type View } from './truth.ts';

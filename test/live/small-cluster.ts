@@ -3,21 +3,25 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { BROKERS, type BrokerId, FILES } from '../configs/simulation/keys.ts';
 import { frame, type ScriptedExchange } from '../helpers/lab.ts';
 import { freePorts, HOST, listening, SMALL_JAVA } from './broker.ts';
 import { kafkaLibraries } from './libraries.ts';
 import { Running } from './running.ts';
 
 /** Each broker has a listener that is captured and one that is not. */
-export type Ports = Readonly<Record<'captured' | 'hidden', Readonly<Record<BrokerId, number>>>>;
+export type Ports<BrokerId extends number> = Readonly<Record<'captured' | 'hidden', Readonly<Record<BrokerId, number>>>>;
 
-/** Starts the cluster that test/configs/simulation simulates. Broker 1 is also the controller. */
-export async function startTwoBrokers(release: string): Promise<Ports> {
+/** Starts a broker for each of the `files`, which have its static configs by node id. Broker 1 is also the controller. */
+export async function startBrokers<BrokerId extends number>(
+  release: string,
+  files: Readonly<Record<BrokerId, Readonly<Record<string, string>>>>,
+): Promise<Ports<BrokerId>> {
   const folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-live-'));
   process.on('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
-  const [controller, captured1, captured2, hidden1, hidden2] = (await freePorts(5)) as [number, number, number, number, number];
-  const ports = { captured: { 1: captured1, 2: captured2 }, hidden: { 1: hidden1, 2: hidden2 } };
+  const brokers = Object.keys(files).map(Number) as BrokerId[];
+  const [controller, ...free] = await freePorts(1 + 2 * brokers.length);
+  const takePorts = () => Object.fromEntries(brokers.map((broker) => [broker, free.pop()])) as Record<BrokerId, number>;
+  const ports = { captured: takePorts(), hidden: takePorts() };
   const java = (...args: string[]) => new Running('java', [...SMALL_JAVA, '-cp', kafkaLibraries(release), ...args]).keepStdout();
   const start = async (broker: BrokerId) => {
     const listeners = `CAPTURED://${HOST}:${ports.captured[broker]},HIDDEN://${HOST}:${ports.hidden[broker]}`;
@@ -32,7 +36,7 @@ export async function startTwoBrokers(release: string): Promise<Ports> {
       'broker.session.timeout.ms': 120_000,
       'log.dirs': join(folder, `data-${broker}`),
       'log.cleaner.dedupe.buffer.size': 4 << 20,
-      ...FILES[broker],
+      ...files[broker],
     };
     const file = join(folder, `${broker}.properties`);
     const lines = Object.entries(settings).map(([key, value]) => `${key}=${value}\n`);
@@ -42,7 +46,7 @@ export async function startTwoBrokers(release: string): Promise<Ports> {
     await java('kafka.tools.StorageTool', 'format', '-t', 'MkU3OEVBNTcwNTJENDM2Qg', '-c', file, ...features).succeeded();
     await listening(java('kafka.Kafka', file), ports.hidden[broker]);
   };
-  await Promise.all(BROKERS.map(start));
+  await Promise.all(brokers.map(start));
   return ports;
 }
 
