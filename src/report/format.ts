@@ -2,7 +2,8 @@ import { unwrapped } from '../base/text/no-break.ts';
 import { countText } from '../base/text/quantities.ts';
 import type { Report } from '../output/report/report.ts';
 import { commandText } from '../output/shell.ts';
-import type { TimeSpan } from '../wording/report.ts';
+import { changeTimeText } from '../wording/change-time.ts';
+import type { FindingSpan } from '../wording/report.ts';
 
 const NAMED_FILES = 3;
 /** `18:14`, `14:47.120` or `47.120`. A plain number is no time, or else a search for a port or a count would match unrelated rows. */
@@ -31,9 +32,9 @@ export function clock(time: number | string | null, decimals = 0): string {
 }
 
 /** `18:14:47 to 18:14:59` */
-export function spanText({ start, end }: TimeSpan): string {
+export function spanText({ start, end, notBefore }: FindingSpan): string {
   const until = day(start) === day(end) ? clock(end) : `${day(end)} ${clock(end)}`;
-  return until === clock(start) ? until : `${clock(start)} to ${until}`;
+  return changeTimeText({ notBefore: notBefore === undefined ? null : clock(notBefore), first: clock(start), last: until });
 }
 
 /** A command line that reads the report's input. Null if there are no `words`, or the report has no input arguments. */

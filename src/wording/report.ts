@@ -102,6 +102,11 @@ export interface Claim {
   readonly at: PacketId | null;
 }
 
+export interface FindingSpan extends TimeSpan {
+  /** Present if `start` is only when a config change was first seen. */
+  readonly notBefore?: number;
+}
+
 export interface ReportFinding
   extends Pick<Claim, 'at'>,
     Pick<LabelledFindingRow, 'code' | 'severity' | 'see' | 'routine' | 'isPossibleProblem' | 'isOngoing' | 'isOnlySymptomOngoing'> {
@@ -116,7 +121,7 @@ export interface ReportFinding
   readonly title: string;
   readonly id: string;
   readonly causedBy: string | null;
-  readonly span: TimeSpan | null;
+  readonly span: FindingSpan | null;
   readonly subjects: readonly SubjectKey[];
   readonly lines: readonly FindingLine<LinkedText>[];
 }
@@ -128,6 +133,8 @@ export interface ReportFailure extends Claim {
 /** A config change, or another admin operation. */
 export interface Mark extends Claim {
   readonly time: number | null;
+  /** Present if `time` is only when the change was first seen. */
+  readonly notBefore?: number | null;
   /** Who sent the request; null if the request isn't in the capture. */
   readonly by: LinkedText | null;
   /** A short text for the timeline. For a config change it begins with the key. */

@@ -2,6 +2,7 @@ import test from 'ava';
 import { scratchFile } from '../helpers/scratch.ts';
 import { brokenLawsIn } from './simulation/history-laws.ts';
 import { historiesOf } from './simulation/short-history.ts';
+import { brokenViewLawsIn } from './simulation/view-laws.ts';
 
 // Brokers have 10 seconds to apply a change, and may lag for up to 60. The three intervals lie below, between and above these.
 for (const [length, secondsApart] of [
@@ -23,3 +24,7 @@ for (const kind of ['recreation', 'read without request'] as const) {
     t.deepEqual(await brokenLawsIn(histories, scratchFile(t, 'history.pcap', '')), []);
   });
 }
+
+test.serial('in every history of four responses, trace, describe, summary and the report agree with them', async (t) => {
+  t.deepEqual(await brokenViewLawsIn(historiesOf(4, []), scratchFile(t, 'history.pcap', '')), []);
+});

@@ -1,12 +1,19 @@
 import test from 'ava';
 import { scratchFile } from '../helpers/scratch.ts';
+import { sweep } from '../helpers/sweep.ts';
 import { accountOf, brokenLawsIn } from './simulation/history-laws.ts';
 import { captureOfHistory, historiesOf, historyOf } from './simulation/short-history.ts';
+import { brokenViewLawsIn } from './simulation/view-laws.ts';
 
 test.serial('every history of two or three events keeps the laws', async (t) => {
   const histories = [2, 3].flatMap((length) => [...historiesOf(length, ['write', 'recreation', 'read without request'])]);
   t.is(histories.length, 372);
   t.deepEqual(await brokenLawsIn(histories, scratchFile(t, 'history.pcap', '')), []);
+});
+
+test.serial('in every history of two or three events, trace, describe, summary and the report agree with the responses', async (t) => {
+  const histories = [2, 3].flatMap((length) => [...historiesOf(length, ['write', 'recreation', 'read without request'])]);
+  t.deepEqual(await brokenViewLawsIn(sweep(histories), scratchFile(t, 'history.pcap', '')), []);
 });
 
 /** Longer histories, with their changes and whether the brokers' values are disputed. */

@@ -6,6 +6,7 @@ import { isStaticChange, ownSource } from '../../configs/semantics/values.ts';
 import { conflictMessage, editMessage, effectMessage, MAY_STILL_APPLY, readBackMessage } from '../../configs/wording/changes.ts';
 import type { CauseMembers, HistoryRow, HistoryValue, PacketRef } from '../../contract/rows.ts';
 import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
+import { periodText } from '../../wording/change-time.ts';
 import { NO_OVERRIDE, sourceText } from '../../wording/config-source.ts';
 import { literal, messageText } from '../../wording/message.ts';
 import { resourceText } from '../../wording/resources.ts';
@@ -59,7 +60,7 @@ export function caveatTexts(row: HistoryRow, cells: Cells): string[] {
 
 /** What is known of a change whose request is not in the capture. */
 export function unrequestedText(row: HistoryRow, cells: Cells): string {
-  const between = `between ${cells.times.clock(row.notBefore)} and ${cells.times.clock(row.notAfter)}`;
+  const between = periodText(cells.times.clock(row.notBefore), cells.times.clock(row.notAfter));
   if (isStaticChange(row)) return `changed ${between}; such a value changes with the broker's file and a restart`;
 
   if (row.possiblyBy) {

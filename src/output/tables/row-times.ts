@@ -1,4 +1,5 @@
 import { parseIsoTime } from '../../contract/time.ts';
+import { changeTimeText } from '../../wording/change-time.ts';
 import { type TimeStyle, timeText } from '../time.ts';
 
 const YEAR_LENGTH = '2026-'.length;
@@ -37,9 +38,10 @@ export class RowTimes {
     return text.slice(this.#hasDays ? YEAR_LENGTH : DAY_LENGTH + 1, SECONDS_LENGTH).replace('T', ' ');
   }
 
-  /** `10:22:07 to 10:22:21`. A single time if both are shown alike or one is unknown; empty if both are unknown. */
-  clockRange({ firstTime, lastTime }: IsoTimeSpan): string {
-    return [...new Set([firstTime, lastTime].flatMap((time) => (time === null ? [] : this.clock(time))))].join(' to ');
+  /** `10:22:07 to 10:22:21`. A single time if both are shown alike or one is unknown; empty if both are unknown. See {@link changeTimeText}. */
+  clockRange({ notBefore, firstTime, lastTime }: IsoTimeSpan & { readonly notBefore?: string | null }): string {
+    const [first, last] = [firstTime, lastTime].flatMap((time) => (time === null ? [] : this.clock(time)));
+    return first === undefined ? '' : changeTimeText({ notBefore: notBefore && this.clock(notBefore), first, last });
   }
 
   get isPart(): boolean {

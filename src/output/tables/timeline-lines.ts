@@ -11,6 +11,7 @@ import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { AlterationRow, HistoryRow } from '../../contract/rows.ts';
 import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
+import { periodText } from '../../wording/change-time.ts';
 import { literal, messageText } from '../../wording/message.ts';
 import { resourceText, resourceTypeName } from '../../wording/resources.ts';
 import { accessText } from './access-words.ts';
@@ -236,7 +237,7 @@ function missingRequestText(rows: NonEmpty<EntryRow>, cells: Cells): string {
 
   const [notBefore = null] = rows.flatMap((row) => ('notBefore' in row ? (row.notBefore ?? []) : [])).sort();
   if (first.type === 'history') return unrequestedText({ ...first, notBefore }, cells);
-  return `changed by a request that is not in the capture, between ${cells.times.clock(notBefore)} and ${cells.times.clock(first.notAfter)}`;
+  return `changed by a request that is not in the capture, ${periodText(cells.times.clock(notBefore), cells.times.clock(first.notAfter))}`;
 }
 
 function verbOf({ by: [cause], to }: HistoryRow): string {

@@ -1,3 +1,4 @@
+import { changeTimeText } from '../../wording/change-time.ts';
 import { isSelected, useReport } from '../context.ts';
 import { clock } from '../format.ts';
 import { EvidenceLink, Linked, SelectedTime } from './controls.tsx';
@@ -25,7 +26,7 @@ export function Changes() {
           <tbody>
             {marks.map((mark) => (
               <tr key={mark}>
-                <td>{clock(mark.time, 3)}</td>
+                <td>{changeTimeText({ notBefore: mark.notBefore ? clock(mark.notBefore, 3) : null, first: clock(mark.time, 3) })}</td>
                 <td>{mark.by === null ? <span class="soft">not in the capture</span> : <Linked text={mark.by} />}</td>
                 <td>
                   <Linked text={mark.text} />

@@ -11,6 +11,8 @@ import { punctuated, table } from '../shared/tables/table.ts';
 export interface PageEvent {
   readonly first: PacketPosition;
   readonly last: PacketPosition;
+  /** Set if `first` is only when the event was first seen. */
+  readonly notBefore?: PacketPosition | null;
   /** A list that is too long keeps the events with the greatest weight. */
   readonly weight: number;
   readonly tone?: SectionRow['tone'];
@@ -26,7 +28,7 @@ export function eventSection(facts: ScopeFacts, title: string, events: PageEvent
     title,
     inOrder(events),
     [
-      { heading: '', of: ({ first, last }) => facts.timeText(first, last) },
+      { heading: '', of: ({ first, last, notBefore }) => facts.timeText(first, last, notBefore) },
       { heading: '', of: (event) => say.joined(' ', ...punctuated(event.text())) },
     ],
     {

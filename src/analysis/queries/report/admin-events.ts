@@ -1,5 +1,5 @@
 import { getOrCreate, groupByFields } from '../../../base/collections.ts';
-import type { ConfigChange } from '../../../configs/levels/change.ts';
+import { type ConfigChange, notBeforeOf } from '../../../configs/levels/change.ts';
 import type { ConfigEdit } from '../../../configs/semantics/values.ts';
 import { actionMessage, isIgnored, valuesMessage } from '../../../configs/wording/changes.ts';
 import { inheritorsMessage } from '../../../configs/wording/inheritors.ts';
@@ -25,6 +25,8 @@ import type { ReportContext } from './context.ts';
 /** An event that may become a mark on the report's timeline. Its texts are built only if it does. */
 export interface AdminEvent {
   readonly at: PacketPosition;
+  /** Set if `at` is only when the event was first seen. */
+  readonly notBefore?: PacketPosition | null;
   /** The request that caused the event; null if it is not in the capture. */
   readonly request: RequestInfo | null;
   readonly isHarmful: boolean;
@@ -50,6 +52,7 @@ export function configEvents({ scope, model }: ReportContext, drawnChanges: Read
 
   const eventOf = (changes: Changes, describe: (changes: Changes) => Message): AdminEvent => ({
     at: changes[0].at,
+    notBefore: notBeforeOf(changes, changes[0].at),
     request: changes[0].madeBy,
     isHarmful: harmfulChanges.has(changes[0]),
     isInLane: changes.every((change) => drawnChanges.has(change)),
@@ -126,6 +129,7 @@ export function partitionIncreaseEvents({ scope, model }: ReportContext): AdminE
   const matchingIncreases = unrequestedIncreases(model).filter(({ to }) => scope.selectsPacket(to.request.sentAt));
   return groupIncreasesByCounts(matchingIncreases).map((increases) => ({
     at: increases[0].to.request.answeredAt,
+    notBefore: increases[0].from.request.answeredAt,
     request: null,
     isHarmful: false,
     text: () => increaseMessage(increases),

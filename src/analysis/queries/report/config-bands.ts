@@ -1,7 +1,7 @@
 // A config's lane in the report's timeline has a band, which is a coloured period, for each value that the config had.
 
 import { configQuantity } from '../../../base/text/config-values.ts';
-import type { ConfigChange } from '../../../configs/levels/change.ts';
+import { type ConfigChange, notBeforeOf } from '../../../configs/levels/change.ts';
 import { isAccepted, isCreation } from '../../../configs/messages/writes.ts';
 import type { ConfigValue } from '../../../configs/semantics/values.ts';
 import { valueMessage } from '../../../configs/wording/changes.ts';
@@ -19,6 +19,7 @@ import type { ReportContext } from './context.ts';
 export const MAX_CHANGES_PER_LANE = 400;
 
 type BandLook = Pick<Band, 'text' | 'briefText' | 'tone'>;
+type BandStart = Omit<Band, 'end'>;
 
 /** A band for the original value, and one for each change. Each lasts until the next one starts. */
 export function bandsOf(context: ReportContext, history: Changes, harmful: ReadonlySet<ConfigChange>): Band[] {
@@ -30,11 +31,12 @@ export function bandsOf(context: ReportContext, history: Changes, harmful: Reado
   const startOf = (change: ConfigChange) => startMillisOf(change) ?? span.start;
 
   const originalLook = lookOf(context, config, firstChange.from, 'original');
-  const bandStarts = [{ ...originalLook, start: creationMillis(context, firstChange) ?? span.start }];
+  const bandStarts: BandStart[] = [{ ...originalLook, start: creationMillis(context, firstChange) ?? span.start }];
   for (const change of history.slice(0, MAX_CHANGES_PER_LANE)) {
     const tone = isBackToOriginal(change.to, firstChange.from) ? 'original' : 'changed';
     const look = lookOf(context, config, change.to, harmful.has(change) ? 'harmful' : tone);
     const isUnconfirmed = change.conflictingRead !== undefined;
+    bandStarts.push(...uncertainBands(change, bandStarts.at(-1), look));
     if (isUnconfirmed) bandStarts.push({ text: `not confirmed: ${look.text}`, tone: 'unknown', start: startOf(change) });
     else bandStarts.push({ ...look, start: startOf(change) });
   }
@@ -44,6 +46,16 @@ export function bandsOf(context: ReportContext, history: Changes, harmful: Reado
     bandStarts.push({ text: `${history.length - MAX_CHANGES_PER_LANE} more changes`, tone: 'unknown', start: startOf(firstOmitted) });
 
   return bandStarts.map((band, index) => ({ ...band, end: bandStarts[index + 1]?.start ?? span.end }));
+}
+
+/** The period in which a change without a captured request happened, so that either value may have applied. Empty for any other change. */
+function uncertainBands(change: ConfigChange, previous: BandStart | undefined, next: BandLook): BandStart[] {
+  const notBefore = change.writesToDefault.length === 0 ? notBeforeOf([change], change.at) : null;
+  const start = notBefore && millisOf(notBefore);
+  if (start === null || previous === undefined) return [];
+
+  const text = `${previous.briefText ?? previous.text} or ${next.briefText ?? next.text}`;
+  return [{ text, tone: 'unknown', start: Math.max(start, previous.start) }];
 }
 
 /** When a change took effect. A change that the resource inherited took effect with the last write to the default. */

@@ -1,5 +1,6 @@
 import { hostOf } from '../../../base/text/endpoint.ts';
 import { commandLabel } from '../../../base/text/filter-words.ts';
+import { notBeforeOf } from '../../../configs/levels/change.ts';
 import { type FindingCode, isCaveat } from '../../../contract/findings.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
@@ -60,10 +61,12 @@ function evidencePacket({ proof, first }: Finding): ReportFinding['at'] {
   return null;
 }
 
-function timeSpanOf({ first, last }: Finding): ReportFinding['span'] {
+function timeSpanOf({ first, last, configChanges = [] }: Finding): ReportFinding['span'] {
   const start = validMillis(first);
   if (start === null) return null;
-  return { start, end: Math.max(start, validMillis(last) ?? start) };
+
+  const notBefore = validMillis(notBeforeOf(configChanges, first));
+  return { start, end: Math.max(start, validMillis(last) ?? start), ...(notBefore !== null && { notBefore }) };
 }
 
 function validMillis(time: Finding['last']): number | null {

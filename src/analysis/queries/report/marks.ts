@@ -37,6 +37,7 @@ function markOf(context: ReportContext, event: AdminEvent): Mark {
     isHarmful: event.isHarmful,
     isInLane: event.isInLane ?? false,
     time: millisOf(event.at),
+    ...(event.notBefore && { notBefore: millisOf(event.notBefore) }),
     by: event.request && senderName(context, event.request),
     label: context.text(event.label?.() ?? text),
     text: context.linked(text),

@@ -3,6 +3,7 @@ import { type Instant, isoTime } from '../../../contract/time.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { FETCH, PRODUCE, SHARE_FETCH } from '../../../protocol/schema/api-keys.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
+import { changeTimeText } from '../../../wording/change-time.ts';
 import { literal, type Message } from '../../../wording/message.ts';
 import type { Broker } from '../../entities/brokers/brokers.ts';
 import { type CapturedConnection, tcpConnections } from '../../entities/connections/connections.ts';
@@ -242,9 +243,9 @@ export class ScopeFacts {
     return this.model.network.byStream.get(stream)?.client ?? null;
   }
 
-  /** `15:24:18`, `15:24:18 to 15:24:42` */
-  timeText(first: Instant | null, last = first): Message {
-    const times = [first, last].map((at) => this.style.clock(at && isoTime(at)));
-    return literal([...new Set(times)].join(' to '));
+  /** `15:24:18`, `15:24:18 to 15:24:42`. With `notBefore`, see {@link changeTimeText}. */
+  timeText(first: Instant | null, last = first, notBefore: Instant | null = null): Message {
+    const clock = (at: Instant | null) => this.style.clock(at && isoTime(at));
+    return literal(changeTimeText({ notBefore: notBefore && clock(notBefore), first: clock(first), last: clock(last) }));
   }
 }

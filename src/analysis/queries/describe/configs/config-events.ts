@@ -3,7 +3,7 @@
 
 import { groupBy, groupByFields, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { visibleText } from '../../../../base/text/config-values.ts';
-import { type ConfigChange, followsDefault } from '../../../../configs/levels/change.ts';
+import { type ConfigChange, followsDefault, notBeforeOf } from '../../../../configs/levels/change.ts';
 import type { ConfigWrite } from '../../../../configs/messages/facts.ts';
 import { isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
 import { actionMessage, effectMessage, readBackMessage, settingMessage, valuesMessage } from '../../../../configs/wording/changes.ts';
@@ -39,11 +39,16 @@ export function configChangeEvents({ model }: ScopeFacts, changes: readonly Conf
     change.effect === 'none' && changedKeysByWrite.get(change.madeBy),
   ];
 
-  return groupByFields(changes, identityOf).map((equalChanges) => ({
-    ...spanOf(equalChanges.map(({ at }) => at)),
-    weight: weightOfChange(equalChanges[0]),
-    text: () => changeSentences(model, equalChanges, actor),
-  }));
+  return groupByFields(changes, identityOf).map((equalChanges) => {
+    const { first, last } = spanOf(equalChanges.map(({ at }) => at));
+    return {
+      first,
+      last,
+      notBefore: notBeforeOf(equalChanges, first),
+      weight: weightOfChange(equalChanges[0]),
+      text: () => changeSentences(model, equalChanges, actor),
+    };
+  });
 }
 
 /** Changes that agree in these fields share an event. */
