@@ -32,12 +32,14 @@ const TEXTS: readonly (readonly [pattern: RegExp, what: string])[] = [
     /^0+ +(?:d4 c3 b2 a1|4d 3c b2 a1|a1 b2 c3 d4|a1 b2 3c 4d|0a 0d 0d 0a|c3d4 a1b2|3c4d a1b2|0d0a 0a0d)/,
     'a capture printed by hexdump or od, which leave out lines that repeat; send the file itself, or its base64 encoding',
   ],
+  // tcpdump and tshark print a dump below each packet's line, so the dumps come before the patterns for those lines.
+  [/\b0x0000:?(?:\s+[\da-f]{4}){8}/, `what tcpdump printed, with the packets in hex; ${WITH_DECODE}, and ${WITH_W}`],
+  [/^0{3,8}:?\s+(?:[0-9a-f]{2}\s+){8}/im, `a hex dump; text2pcap IN OUT converts packets to a capture, and ${WITH_DECODE}`],
   [
     /^(?:\d\d:\d\d:\d\d\.\d{6}|\d{10}\.\d{6}|\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6}|IP6? \S+ > \S+:) /m,
     `what tcpdump printed, without the packets; ${WITH_W}`,
   ],
   [/^"?No\."?[, ]\s*"?Time|^ *\d+\s+\d+\.\d+\s+\S+\s+(?:→|->)\s|^Frame 1: /m, `a list of packets, without the packets; ${WITH_W}`],
-  [/^0{3,8}:?\s+(?:[0-9a-f]{2}\s+){8}/im, `a hex dump; text2pcap IN OUT converts packets to a capture, and ${WITH_DECODE}`],
 ];
 
 /** Returns a message that says what kind of text this is, with advice. Null if the bytes are not text. */

@@ -13,6 +13,7 @@ const pcapng = Buffer.from(concat(writer.section(), writer.interface(), writer.e
 const redirected = (bytes: Buffer, mark = '') => Buffer.from(mark + bytes.toString().replaceAll(/\r\n|\r|\n/g, '\r\n'));
 
 const PRINTED = '17:19:24.099652 IP 127.0.0.1.50012 > 127.0.0.1.29041: Flags [S], seq 2512747774, win 65495, length 0\n';
+const HEX_ROW = '\t0x0000:  4500 003c 0001 4000 4006 3cb9 7f00 0001';
 
 /** Each begins as the program named writes it. */
 const foreign: readonly (readonly [what: string, bytes: Uint8Array, says: RegExp])[] = [
@@ -52,6 +53,15 @@ const foreign: readonly (readonly [what: string, bytes: Uint8Array, says: RegExp
   ['ERF', hex(`000000809c5e0c6b020400140000000400000000000000819c5e0c6b0204001400000004aabbccdd`), /^this is an ERF capture/],
   ['tcpdump without -w', text(PRINTED), /^this is what tcpdump printed, without the packets; .* -w FILE$/],
   ['tcpdump without -w, behind its messages', text('listening on eth0, link-type EN10MB (Ethernet)', PRINTED), /what tcpdump printed/],
+  ['tcpdump -X', text(PRINTED, `${HEX_ROW}  E..<.a@.@......d`), /^this is what tcpdump printed, with the packets in hex; .* decode FILE/],
+  ['tcpdump -x in PowerShell', wide(PRINTED + HEX_ROW), /with the packets in hex/],
+  ['tcpdump -x, quoted in a bug report', text('We saw this:', `> ${PRINTED}> ${HEX_ROW}`), /with the packets in hex/],
+  ['tcpdump -A', text(PRINTED, 'E..<.a@.@......d'), /without the packets/],
+  [
+    'tshark -P -x',
+    text('    1   0.000000 127.0.0.1 → 127.0.0.1 TCP 74', '', '0000  00 00 00 00 00 00 00 00 00 00 00 00 08 00 45 00   ..............E.'),
+    /^this is a hex dump; .* decode FILE/,
+  ],
   ['tcpdump without -w in PowerShell', wide(PRINTED), /what tcpdump printed/],
   [
     'tshark without -w',
