@@ -48,7 +48,8 @@ export function readCertificate(body: Buffer, isTls13: boolean): CertificateFact
 
 function parseCertificate(der: Buffer): CertificateFacts | null {
   try {
-    const { subject, validTo, subjectAltName = '' } = new X509Certificate(der);
+    // Node gives no subject for a certificate that is named only by its alternative names (RFC 5280, section 4.1.2.6).
+    const { subject = '', validTo, subjectAltName = '' } = new X509Certificate(der);
     // Node escapes the commas within a name.
     const altNames = subjectAltName.split(', ').flatMap((name) => /^(?:DNS|IP Address):(.*)/s.exec(name)?.[1] ?? []);
     return { subject: subject.split('\n').join(', '), notAfter: new Date(validTo).toISOString(), ...(altNames.length > 0 && { altNames }) };

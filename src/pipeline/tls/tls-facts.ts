@@ -39,7 +39,7 @@ export function isUndecryptedReason(reason: TlsReason | null): reason is Undecry
 
 /** A certificate that a server or client showed. Its texts come from the wire: escape them before printing. */
 export interface CertificateFacts {
-  /** `CN=broker-1.example.com, O=Example` */
+  /** `CN=broker-1.example.com, O=Example`. It is empty if the certificate has only alternative names. */
   readonly subject: string;
   /** UTC. @format date-time */
   readonly notAfter: string;

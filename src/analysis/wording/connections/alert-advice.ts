@@ -46,17 +46,15 @@ export function diagnoseAlert(model: Model, handshakes: AlertedHandshakes): Diag
   if (claimsExpiry) return { action: generalAdvice(alert) };
 
   if (owner === 'server') return diagnoseNames(model, handshakes, certificate);
-  return {
-    certificateSentence: message`the client sent a certificate for ${say.quoted(certificate.subject)}`,
-    action: trustAdvice('client'),
-  };
+
+  const name = certificate.subject === '' ? namesOf(certificate) : say.quoted(certificate.subject);
+  return { certificateSentence: message`the client sent a certificate for ${name}`, action: trustAdvice('client') };
 }
 
 function diagnoseNames(model: Model, handshakes: AlertedHandshakes, certificate: CertificateFacts): Diagnosis {
   const { serverName, server } = handshakes;
-  const names = certificate.altNames ? say.list(certificate.altNames.map(say.serverName), MAX_NAMES) : say.quoted(certificate.subject);
   const target = say.serverName(serverName ?? server.host);
-  const certificateSentence = message`the client connected to ${target}, and the certificate is for ${names}`;
+  const certificateSentence = message`the client connected to ${target}, and the certificate is for ${namesOf(certificate)}`;
 
   switch (nameCoverage(model, certificate, handshakes)) {
     case 'missing':
@@ -76,6 +74,12 @@ function diagnoseNames(model: Model, handshakes: AlertedHandshakes, certificate:
         ),
       };
   }
+}
+
+/** The alternative names, or else the subject. */
+function namesOf({ subject, altNames }: CertificateFacts): Message {
+  if (altNames !== undefined) return say.list(altNames.map(say.serverName), MAX_NAMES);
+  return subject === '' ? message`an empty subject` : say.quoted(subject);
 }
 
 function trustAdvice(owner: TlsAlert['from']): Message {

@@ -110,6 +110,21 @@ for (const [about, serverName, certificate, advice] of refusals)
     t.regex(messageText(diagnoseAlert(model, { ...handshakes, certificate }).action), advice);
   });
 
+test('a refused client certificate with an empty subject is named by its alternative names', async (t) => {
+  const certificateUnknown = { ...alert('client', 46), at: 2 };
+  const { model } = await modelOf([closedAfter(...tlsTo('b1.example', 1, true).script, certificateUnknown)]);
+  const [handshakes] = alertedHandshakes(model);
+  if (handshakes === undefined) return t.fail('no alert was read');
+
+  const clientCertificate = { ...valid, subject: '', altNames: ['billing.example'] };
+  const { certificateSentence } = diagnoseAlert(model, {
+    ...handshakes,
+    alert: { ...handshakes.alert, from: 'server' },
+    clientCertificate,
+  });
+  t.regex(certificateSentence ? messageText(certificateSentence) : '', /certificate for billing\.example$/);
+});
+
 test('a certificate covers an IPv6 address in any notation', (t) => {
   t.true(covers('FD00:0:0:0:0:0:0:1', 'fd00::1'));
   t.false(covers('FD00:0:0:0:0:0:0:1', 'fd00::2'));
