@@ -1,4 +1,4 @@
-import { canDecrypt } from '../base/platform/ciphers.ts';
+import { canDecrypt } from '../base/platform/can-decrypt.ts';
 import { yieldToEventLoop } from '../base/platform/node.ts';
 import { type CaptureInput, isFile } from '../base/platform/open-source.ts';
 import type { DiagnosticSink } from '../diagnostics.ts';

@@ -1,6 +1,6 @@
 import type { View } from './view.ts';
 
-type Choice = Exclude<keyof View, 'page' | 'section' | 'at' | 'open'>;
+type Choice = Exclude<keyof View, 'capture' | 'page' | 'section' | 'at' | 'open'>;
 
 /** The ids of the elements that show the choices in a view, or in a change to it. The most specific choice comes first. */
 export function chosenElementIds(view: Partial<View>): string[] {

@@ -10,6 +10,8 @@ import type { View } from './view.ts';
 /** Actions that are available only when the report runs in a browser. */
 export interface Browser {
   setView(change: Partial<View> | ((current: View) => Partial<View>)): void;
+  /** Like `setView`, but Back returns to the view before it, as after a link. */
+  navigate(change: Partial<View>): void;
   read(files: readonly File[]): void;
   message(exchange: ListedExchange, side: MessageSide): Promise<MessageView>;
 }
@@ -23,6 +25,8 @@ export interface ReportState {
   readonly pages: ReadonlyMap<SubjectKey, readonly SubjectPage[]>;
   /** The ids of the open findings. */
   readonly openIds: ReadonlySet<string>;
+  /** The ids of the lists that the reader has unfolded. `useUnfolded` changes it. */
+  readonly unfoldedIds: Set<string>;
   readonly axis: TimeAxis;
   readonly selection: TimeSpan | null;
   /** The part of `axis` that the timeline shows: the selection, or all of it. */

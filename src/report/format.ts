@@ -5,8 +5,6 @@ import { commandText } from '../output/shell.ts';
 import type { TimeSpan } from '../wording/report.ts';
 
 const NAMED_FILES = 3;
-/** `18:14`, `14:47.120` or `47.120`. A plain number is no time, or else a search for a port or a count would match unrelated rows. */
-const TIME_WORD = /^(\d{0,2}:|\d\d\.\d{3})/;
 const fraction = new Intl.NumberFormat('en', { maximumSignificantDigits: 2 });
 
 export function titleOf({ files }: Report): string {
@@ -39,13 +37,4 @@ export function spanText({ start, end }: TimeSpan): string {
 /** A command line that reads the report's input. Null if there are no `words`, or the report has no input arguments. */
 export function commandOf({ inputArguments }: Report, words: readonly string[]): string | null {
   return inputArguments === null || words.length === 0 ? null : unwrapped(commandText(['kafka-dissect', ...words, ...inputArguments]));
-}
-
-/** Tests whether a text has all the words of a search. A word that looks like a time may be in `clockTime` instead. */
-export function matcher(search: string): (text: string, clockTime?: string) => boolean {
-  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-  return (text, clockTime = '') => {
-    const lowerCase = text.toLowerCase();
-    return words.every((word) => lowerCase.includes(word) || (clockTime.includes(word) && TIME_WORD.test(word)));
-  };
 }

@@ -15,13 +15,12 @@ import { Dissector } from './dissector.ts';
 import { titleOf } from './format.ts';
 import { unpacked } from './unpacked.ts';
 import { useView } from './use-view.ts';
-import { parseView } from './view.ts';
+import type { View } from './view.ts';
 import { FileButton } from './views/controls.tsx';
 import { ReportView } from './views/report-view.tsx';
 
 function App({ embedded }: { readonly embedded: ReportData | null }) {
   const [data, setData] = useState(embedded);
-  const [view, setView] = useView();
   const [progress, setProgress] = useState<number | null>(null);
   const [status, setStatus] = useState('');
   const dissector = useMemo(() => new Dissector(setProgress), []);
@@ -32,7 +31,6 @@ function App({ embedded }: { readonly embedded: ReportData | null }) {
     setStatus(`Reading ${files.map(({ name }) => name).join(', ')} …`);
     try {
       setData(await dissector.ask({ kind: 'read', files }));
-      if (data !== null) setView(parseView(''));
       setStatus('');
     } catch (error) {
       setStatus((error as Error).message);
@@ -46,17 +44,12 @@ function App({ embedded }: { readonly embedded: ReportData | null }) {
       event.preventDefault();
       void read([...(event.dataTransfer?.files ?? [])]);
     };
-    if (data === null || progress !== null) return;
-    document.title = [view.page, titleOf(data.report), 'kafka-dissect'].filter(Boolean).join(' – ');
-    document.documentElement.dataset['ready'] = titleOf(data.report);
   });
-
-  const message = useMemo(() => data && messageReader(data, dissector), [data, dissector]);
 
   function content() {
     if (progress !== null) return <progress value={progress} aria-label="Reading the captures" />;
-    if (data && message) return <ReportView report={data.report} view={view} browser={{ setView, read, message }} />;
-    return <Welcome onChoose={read} />;
+    if (data === null) return <Welcome onChoose={read} />;
+    return <ShownReport data={data} capture={data === embedded ? '' : captureKey(data.report)} dissector={dissector} read={read} />;
   }
 
   return (
@@ -65,6 +58,31 @@ function App({ embedded }: { readonly embedded: ReportData | null }) {
       {content()}
     </>
   );
+}
+
+interface ShownReportProps extends Pick<Browser, 'read'> {
+  readonly data: ReportData;
+  readonly capture: View['capture'];
+  readonly dissector: Dissector;
+}
+
+/** It is removed while captures are read, so each report begins with a state of its own. */
+function ShownReport({ data, capture, dissector, read }: ShownReportProps) {
+  const { report } = data;
+  const { view, setView, navigate } = useView(report, capture);
+  const message = useMemo(() => messageReader(data, dissector), [data, dissector]);
+
+  useEffect(() => {
+    document.title = [view.page, titleOf(report), 'kafka-dissect'].filter(Boolean).join(' – ');
+    document.documentElement.dataset['ready'] = titleOf(report);
+  });
+
+  return <ReportView report={report} view={view} browser={{ setView, navigate, read, message }} />;
+}
+
+/** It is the same if the same captures are dropped again, under any names. */
+function captureKey({ edges: [start = 0], record: { packets, bytes } }: Report): View['capture'] {
+  return [start, packets, bytes].map((number) => Math.round(number).toString(36)).join('-');
 }
 
 function Welcome({ onChoose }: { readonly onChoose: Browser['read'] }) {

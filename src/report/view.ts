@@ -8,6 +8,8 @@ type IsolatedSeries = { readonly [Kind in Chart['kind']]: string };
  * there.
  */
 export interface View extends IsolatedSeries {
+  /** Identifies the dropped captures that this view is of. Empty for the report that is in the file. */
+  readonly capture: string;
   /** The subject whose page is shown in place of the report, and the search in the list of names. */
   readonly page: string;
   readonly names: string;
@@ -43,6 +45,7 @@ export interface View extends IsolatedSeries {
 }
 
 const blank: View = {
+  capture: '',
   page: '',
   names: '',
   finding: '',
@@ -74,12 +77,22 @@ const blank: View = {
   at: '',
 };
 
-/** A fragment without `=` is the id of an exchange. */
-export function parseView(fragment: string): View {
-  const text = fragment.slice(1);
-  return text.includes('=') ? { ...blank, ...Object.fromEntries(new URLSearchParams(text)) } : { ...blank, exchange: text };
+const EXCHANGE_ID = /^x[\da-f]+$/;
+
+/** The view in which a report opens. */
+export function blankView(capture: string): View {
+  return { ...blank, capture };
 }
 
+/** A fragment without `=` is the id of an exchange, or that of a section, as in the links that work without scripts. */
+export function parseView(fragment: string): View {
+  const text = fragment.slice(1);
+  if (text.includes('=')) return { ...blank, ...Object.fromEntries(new URLSearchParams(text)) };
+  return EXCHANGE_ID.test(text) ? { ...blank, exchange: text } : { ...blank, section: text };
+}
+
+/** The fragment is never empty, since a browser scrolls to the top after a link to `#` (HTML Standard, "Scrolling to a fragment"). */
 export function fragmentOf(view: View): string {
-  return `#${new URLSearchParams(Object.entries(view).filter(([, value]) => value !== ''))}`;
+  const choices = new URLSearchParams(Object.entries(view).filter(([, value]) => value !== ''));
+  return `#${choices.toString() || 'page='}`;
 }

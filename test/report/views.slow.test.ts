@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import type { Browser, Locator, Page } from 'playwright-core';
 import type { Report } from '../../src/output/report/report.ts';
+import { DECRYPT_WITH_COMMAND, undecryptedRemedy } from '../../src/wording/tls.ts';
 import { tarArchive, zipArchive } from '../helpers/archives.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { connectionOnPort, range } from '../helpers/group-lab.ts';
@@ -77,6 +78,16 @@ async function rowsOf(words: readonly string[]): Promise<unknown[]> {
     .map((line) => JSON.parse(line));
 }
 
+/** The command asks for a key log, while the browser refers to the command. */
+function withBrowserRemedy(report: Report): Report {
+  const remedy = undecryptedRemedy(report.record.unread);
+  if (remedy === '') return report;
+
+  const capitalized = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
+  const json = JSON.stringify(report).replaceAll(remedy, DECRYPT_WITH_COMMAND);
+  return JSON.parse(json.replaceAll(capitalized(remedy), capitalized(DECRYPT_WITH_COMMAND))) as Report;
+}
+
 inBrowser(`a dropped capture gives the report that the command gives, of every capture${why}`, async (t) => {
   t.timeout(300_000);
   const { page } = await openPage(browser, emptyPath);
@@ -86,7 +97,7 @@ inBrowser(`a dropped capture gives the report that the command gives, of every c
     const call = `dissectInPage(${JSON.stringify(path)}, ${JSON.stringify(readFileSync(path).toString('base64'))})`;
     const report = (await page.evaluate(call)) as Report;
     // Only the command calculates checksums.
-    sameValue(t, report, { ...(await pageOf(path)).report, checksums: [] }, name);
+    sameValue(t, report, { ...withBrowserRemedy((await pageOf(path)).report), checksums: [] }, name);
   }
 });
 

@@ -1,5 +1,2 @@
 /** The Node crypto functions for TLS decryption. A separate module, since few captures come with secrets. */
 export { createCipheriv, createDecipheriv, createHmac, createSecretKey, type KeyObject, X509Certificate } from 'node:crypto';
-
-/** False in the browser build, which lists encrypted connections but doesn't decrypt them. */
-export const canDecrypt: boolean = true;

@@ -4,8 +4,10 @@ import { withoutFolders } from '../../contract/capture-name.ts';
 import type { CaptureFile } from '../../contract/provenance.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { ReportSteps } from '../../contract/step-row.ts';
+import { undecryptedConnections } from '../../contract/unread.ts';
 import type { MessageSide } from '../../protocol/schema/schemas.ts';
 import type { LinkedText, ReportAnalysis, SubjectKey } from '../../wording/report.ts';
+import { unreadTexts } from '../../wording/unread.ts';
 import { safeText } from '../safe-text.ts';
 import { RowTimes } from '../tables/row-times.ts';
 import { bodySection } from './body-sections.ts';
@@ -57,6 +59,7 @@ export function reportData(
   const files = withShortNames(record.files);
   const report = {
     ...withSafeStrings({ ...run, ...shown, record: { ...record, files }, files: files.map(({ name }) => name) }),
+    unreadNotes: unreadNotes(record, analysis).map(safeText),
     // The contents are large, and are made safe when they are opened.
     pages: pages.map(({ content, ...page }) => ({ ...withSafeStrings(page), content })),
     body: withSafeStrings(body.map(bodySection)),
@@ -70,6 +73,11 @@ export function reportData(
     subjectLists: Array.from(subjectLists.keys(), (list) => (JSON.parse(list) as string[]).map(named) as SubjectKey[]),
   };
   return { report, bytes: Buffer.concat(parts) };
+}
+
+function unreadNotes({ unread }: SummaryRecord, { findings }: ReportAnalysis): string[] {
+  const inFinding = findings.some(({ isAboutKeys }) => isAboutKeys) ? undecryptedConnections(unread) : [];
+  return unreadTexts(unread.filter((each) => !inFinding.includes(each)));
 }
 
 /** Removes the parts of a report that still hold unredacted data: the arguments of suggested commands, and the topic ids. */

@@ -28,6 +28,8 @@ export interface Report extends ReportAnalysis, ReportSteps {
   readonly isFiltered: boolean;
   /** Reasons why the report doesn't cover the whole input. */
   readonly caveats: readonly string[];
+  /** What could not be read, unless a finding says it. The advice depends on whether the command or the browser read the captures. */
+  readonly unreadNotes: readonly string[];
   readonly record: SummaryRecord;
   /** In order of time. */
   readonly exchanges: readonly ListedExchange[];

@@ -4,7 +4,7 @@ import { BLOCK_TITLES, type BlockLine } from '../../output/tables/block-lines.ts
 import { isBlank } from '../../wording/description.ts';
 import { type LinkedText, unlinked } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
-import { matcher } from '../format.ts';
+import { matcher } from '../search.ts';
 import { Linked } from './controls.tsx';
 import { PageSection } from './subject.tsx';
 import { DrawLink } from './subject-links.tsx';

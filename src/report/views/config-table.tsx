@@ -1,7 +1,7 @@
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import type { ConfigTable } from '../../output/report/config-tables.ts';
 import { useReport } from '../context.ts';
-import { matcher } from '../format.ts';
+import { matcher } from '../search.ts';
 import { Checkbox, Search } from './controls.tsx';
 
 /** A response may describe thousands of topics, and a browser takes seconds to lay out so many rows. */

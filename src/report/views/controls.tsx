@@ -1,5 +1,4 @@
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
 import { groupBy, type NonEmpty } from '../../base/collections.ts';
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import type { Claim, LinkedText, Series, SubjectKey, SubjectPage, TimeSpan } from '../../wording/report.ts';
@@ -7,6 +6,7 @@ import { packetKey } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
 import { spanText } from '../format.ts';
 import { fragmentOf, type View } from '../view.ts';
+import { useUnfolded } from './use-unfolded.ts';
 
 const SHOWN_LINKS = 12;
 const MIN_FOLDED_CLIENTS = 3;
@@ -70,7 +70,7 @@ export function PageLink({ subject, children }: { readonly subject: SubjectKey; 
 }
 
 /** Links to those of the subjects that have a page. */
-export function PageLinks({ subjects }: { readonly subjects: readonly SubjectKey[] }) {
+export function PageLinks({ id, subjects }: Pick<PageListProps, 'id'> & { readonly subjects: readonly SubjectKey[] }) {
   const { pages } = useReport();
   const own = new Set(subjects.flatMap((subject) => pages.get(subject) ?? []));
   const link = ({ subjects: [subject] }: SubjectPage) => (
@@ -78,10 +78,12 @@ export function PageLinks({ subjects }: { readonly subjects: readonly SubjectKey
       <PageLink subject={subject}>{subject}</PageLink>
     </bdi>
   );
-  return <PageList pages={[...own]} most={SHOWN_LINKS} link={link} />;
+  return <PageList id={id} pages={[...own]} most={SHOWN_LINKS} link={link} />;
 }
 
 interface PageListProps {
+  /** Distinguishes the list from the others in the report. */
+  readonly id: string;
   /** The most important first. */
   readonly pages: readonly SubjectPage[];
   /** Further entries are behind a button. */
@@ -94,7 +96,7 @@ interface PageListProps {
 export const byName = (one: SubjectPage, other: SubjectPage) => nameOrder.compare(one.name, other.name);
 
 /** Names that lead to pages. The clients of a service share an entry, which opens to them. */
-export function PageList({ pages, most, link, remarkOf }: PageListProps) {
+export function PageList({ id, pages, most, link, remarkOf }: PageListProps) {
   const services = groupBy(pages, (page) => (page.service ? `${page.service} ${remarkOf?.(page) ?? ''}` : page));
   const entries = [...services.values()].flatMap((same) =>
     same.length < MIN_FOLDED_CLIENTS ? same.map((page) => [page]) : [same],
@@ -114,20 +116,20 @@ export function PageList({ pages, most, link, remarkOf }: PageListProps) {
         <bdi>{first.service}</bdi> ({pluralize(same.length, 'client id')}){remark}
       </>
     );
-    return <Expandable key={first} label={label} content={() => same.toSorted(byName).map(link)} />;
+    return <Expandable key={first} id={`${id} ${first.subjects[0]}`} label={label} content={() => same.toSorted(byName).map(link)} />;
   };
   const others = entries.slice(most).sort(([one], [other]) => byName(one, other));
   return (
     <>
       {entries.slice(0, most).map(entry)}
-      {others.length > 0 && <Expandable label={`and ${countText(others.flat().length)} more`} content={() => others.map(entry)} />}
+      {others.length > 0 && <Expandable id={id} label={`and ${countText(others.flat().length)} more`} content={() => others.map(entry)} />}
     </>
   );
 }
 
 /** A button with names that it shows below itself. They are rendered only then, since there may be thousands. */
-function Expandable({ label, content }: { readonly label: ComponentChildren; content(): ComponentChildren }) {
-  const [isOpen, setOpen] = useState(false);
+function Expandable({ id, label, content }: { readonly id: string; readonly label: ComponentChildren; content(): ComponentChildren }) {
+  const [isOpen, setOpen] = useUnfolded(id);
   if (useReport().browser === null) return <span>{label}</span>;
   return (
     <>
@@ -161,7 +163,7 @@ export function SelectedTime({ time, action }: { readonly time?: TimeSpan; reado
   const { selection, browser } = useReport();
   if (selection === null) return null;
   return (
-    <button type="button" class="chip" title="Show the whole capture" onClick={() => browser?.setView({ time: '' })}>
+    <button type="button" class="chip" title="Show the whole capture" onClick={() => browser?.navigate({ time: '' })}>
       {spanText(time ?? selection)} {action ? <strong>{action}</strong> : <span aria-hidden="true">×</span>}
     </button>
   );

@@ -1,7 +1,7 @@
 import { groupBy } from '../../base/collections.ts';
 import type { ClientTraits, SubjectPage } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
-import { matcher } from '../format.ts';
+import { matcher } from '../search.ts';
 import { kindOf } from '../subjects.ts';
 import { byName, Name, PageList, Search } from './controls.tsx';
 
@@ -40,7 +40,7 @@ export function Directory() {
                 <dt>{heading}</dt>
                 <dd>
                   <PageList
-                    key={view.names}
+                    id={`names ${kind} ${view.names}`}
                     pages={kind === 'broker' ? pages.toSorted(byName) : pages}
                     most={SHOWN_NAMES}
                     link={link}

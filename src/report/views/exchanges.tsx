@@ -1,10 +1,11 @@
 import { useMemo } from 'preact/hooks';
 import { countText, millisText, pluralize } from '../../base/text/quantities.ts';
-import type { ListedExchange, Report } from '../../output/report/report.ts';
+import type { ListedExchange } from '../../output/report/report.ts';
 import type { SubjectPage } from '../../wording/report.ts';
-import { axisMillis, isSelected, useReport } from '../context.ts';
+import { useReport } from '../context.ts';
 import { defaultExchange } from '../default-selection.ts';
-import { clock, matcher } from '../format.ts';
+import { bestMatch, clientIdText, exchangeFilter } from '../exchange-filter.ts';
+import { clock } from '../format.ts';
 import { exchangesOf, kindOf, serverName, useChosenSubject } from '../subjects.ts';
 import { Checkbox, Search, SelectedTime } from './controls.tsx';
 import { ExchangeDetail } from './exchange-detail.tsx';
@@ -42,6 +43,7 @@ export function Exchanges() {
       {page && <SubjectNote page={page} />}
       <ExchangeList listed={listed} chosen={chosen} />
       <section id="exchange" tabIndex={-1} aria-label="The chosen exchange">
+        {chosen && !listed.includes(chosen) && <p class="notable screen-only">The filters of the list above leave this exchange out.</p>}
         {chosen ? (
           <ExchangeDetail exchange={chosen} />
         ) : (
@@ -54,33 +56,27 @@ export function Exchanges() {
 
 /** The exchanges that match the chosen subject, the selected time and the controls above the list. */
 function useListedExchanges(): ListedExchange[] {
-  const { report, view, selection } = useReport();
-  const { search, failed, slowest } = view;
+  const { report, view } = useReport();
+  const { search, failed, slowest, time } = view;
   const page = useChosenSubject();
   const subjectExchanges = useMemo(() => (page ? exchangesOf(page, report) : report.exchanges), [page, report]);
 
   return useMemo(() => {
-    const matchesSearch = matcher(search);
-    const matchingExchanges = subjectExchanges.filter((exchange) => {
-      if (failed && !exchange.isBad) return false;
-
-      const millis = axisMillis(exchange.time, report.clockShiftsMs[exchange.first[0]]);
-      return isSelected(millis, selection) && matchesSearch(searchedText(exchange, report), clock(exchange.time, 6));
-    });
-
+    const matchingExchanges = subjectExchanges.filter(exchangeFilter(report, { search, failed, time }));
     if (slowest) matchingExchanges.sort((one, other) => (other.latencyMs ?? -1) - (one.latencyMs ?? -1));
     return matchingExchanges;
-  }, [report, subjectExchanges, search, failed, slowest, selection]);
+  }, [report, subjectExchanges, search, failed, slowest, time]);
 }
 
-/** The exchange that the reader chose. Until then it is the report's default one or, in a filtered or sorted list, the first. */
+/** The exchange that the reader chose. Until then it is the report's default one or, in a filtered or sorted list, the best match. */
 function useChosenExchange(listed: readonly ListedExchange[]): ListedExchange | undefined {
   const { report, view } = useReport();
   const defaultChoice = useMemo(() => defaultExchange(report), [report]);
   if (view.exchange !== '') return report.exchanges.find(({ id }) => id === view.exchange);
+  if (view.slowest) return listed[0];
 
-  const isOriginalList = listed.length === report.exchanges.length && !view.slowest;
-  return isOriginalList && defaultChoice ? defaultChoice : listed[0];
+  const isWholeList = listed.length === report.exchanges.length;
+  return isWholeList && defaultChoice ? defaultChoice : bestMatch(listed, view.search);
 }
 
 function ExchangeList({ listed, chosen }: { readonly listed: readonly ListedExchange[]; readonly chosen: ListedExchange | undefined }) {
@@ -88,7 +84,10 @@ function ExchangeList({ listed, chosen }: { readonly listed: readonly ListedExch
   const isNarrow = useMedia('(max-width: 800px)');
   if (listed.length === 0) return <p class="empty">No exchange in this report matches.</p>;
 
-  const choose = (index: number) => browser?.setView({ exchange: listed[index]?.id ?? '' });
+  const idAt = (index: number) => listed[index]?.id ?? '';
+  // A click opens an exchange as a link does. The arrow keys keep the tab, so that a reader can compare several requests.
+  const choose = (index: number) => browser?.navigate({ exchange: idAt(index), side: '' });
+  const moveTo = (index: number) => browser?.setView({ exchange: idAt(index) });
 
   function row(index: number, id: string) {
     const exchange = listed[index] as ListedExchange;
@@ -127,7 +126,7 @@ function ExchangeList({ listed, chosen }: { readonly listed: readonly ListedExch
         rowPixels={isNarrow ? 62 : 26}
         active={chosen ? listed.indexOf(chosen) : -1}
         row={row}
-        onMove={choose}
+        onMove={moveTo}
       />
     </>
   );
@@ -144,15 +143,4 @@ function SubjectNote({ page }: { readonly page: SubjectPage }) {
       {isInOtherClusters && <p class="soft">The list includes the {kind}s of other clusters that have this name.</p>}
     </>
   );
-}
-
-function clientIdText({ clientId, request }: ListedExchange): string {
-  return clientId ?? (request === null ? '(unknown)' : '(null)');
-}
-
-function searchedText(exchange: ListedExchange, { frames, keyLists }: Report): string {
-  const { id, api, principal, client, server, version, subject, result, first, last, request, response } = exchange;
-  const keys = [request, response].map((frame) => keyLists[frames[frame ?? -1]?.keys ?? -1]);
-  const packets = `packet:${first[1]} packet:${last?.[1] ?? ''}`;
-  return [id, api, clientIdText(exchange), principal, client, server, `v${version}`, subject, result, packets, ...keys].join(' ');
 }

@@ -1,8 +1,8 @@
 import { useMemo } from 'preact/hooks';
 import { groupBy } from '../../base/collections.ts';
-import { pluralize } from '../../base/text/quantities.ts';
-import type { ReportStep, StepRow } from '../../contract/step-row.ts';
-import { brokersText, clientKey, clientNames, spanText, withoutSetup } from '../../wording/steps.ts';
+import type { ReportStep } from '../../contract/step-row.ts';
+import { brokersText, spanText, withoutSetup } from '../../wording/steps.ts';
+import { clientMenu } from '../client-menu.ts';
 import { axisMillis, useReport } from '../context.ts';
 import { defaultClient } from '../default-selection.ts';
 import { clock } from '../format.ts';
@@ -11,10 +11,10 @@ import { Checkbox, ExchangeLink, PageLinks, SelectedTime } from './controls.tsx'
 
 const STYLES = { error: 'bad', change: 'change', routine: '', connection: 'soft', setup: 'soft' };
 
-/** The trace of one client in the selected time. The menu lists clients with errors first, then those with changes. */
+/** The trace of one client in the selected time. */
 export function Steps() {
   const { report, view, selection, browser } = useReport();
-  const clients = useMemo(() => clientsOf(report.steps), [report]);
+  const clients = useMemo(() => clientMenu(report), [report]);
   const exchanges = useMemo(() => groupBy(report.exchanges, ({ time, client, api }) => `${time} ${client} ${api}`), [report]);
   const defaultKey = useMemo(() => defaultClient(report), [report]);
   const subject = useChosenSubject();
@@ -31,7 +31,11 @@ export function Steps() {
     <section id="steps">
       <div class="bar">
         <h2>Trace</h2>
-        <select aria-label="Client" value={chosen.name} onChange={({ currentTarget }) => browser?.setView({ client: currentTarget.value })}>
+        <select
+          aria-label="Client"
+          value={chosen.name}
+          onChange={({ currentTarget }) => browser?.navigate({ client: currentTarget.value })}
+        >
           {clients.map(({ name, label }) => (
             <option key={name} value={name}>
               {label}
@@ -40,7 +44,7 @@ export function Steps() {
         </select>
         <SelectedTime />
         <Checkbox name="setup" label="with setup" />
-        <PageLinks subjects={[`client ${chosen.steps[0].clientId}`]} />
+        <PageLinks id="trace" subjects={[`client ${chosen.steps[0].clientId}`]} />
       </div>
       {report.stepsNote && <p class="soft">{report.stepsNote}</p>}
       <section class="scrolled" tabIndex={0} aria-label="Steps">
@@ -74,21 +78,4 @@ export function Steps() {
       </section>
     </section>
   );
-}
-
-function clientsOf(all: readonly StepRow[]) {
-  const names = clientNames(all);
-  const clients = Array.from(groupBy(all, clientKey), ([key, steps]) => {
-    const count = (kind: StepRow['kind']) => steps.reduce((sum, step) => sum + (step.kind === kind ? step.count : 0), 0);
-    const name = names.get(key) ?? key;
-    const errors = count('error');
-    const changes = count('change');
-    return { key, name, label: `${name} (${noteOf(errors, changes)})`, steps, errors, changes };
-  });
-  return clients.sort((one, other) => other.errors - one.errors || other.changes - one.changes);
-}
-
-function noteOf(errors: number, changes: number): string {
-  if (errors > 0) return pluralize(errors, 'error');
-  return changes > 0 ? pluralize(changes, 'change') : 'routine';
 }

@@ -45,7 +45,7 @@ export function ChosenSubject() {
   const page = useChosenSubject();
   if (page === undefined) return null;
   return (
-    <button type="button" class="chip" title="Show all subjects" onClick={() => browser?.setView({ subject: '' })}>
+    <button type="button" class="chip" title="Show all subjects" onClick={() => browser?.navigate({ subject: '' })}>
       <bdi>{page.subjects[0]}</bdi> <span aria-hidden="true">×</span>
     </button>
   );

@@ -3,7 +3,7 @@ import { countText } from '../../base/text/quantities.ts';
 import { contentOf } from '../../output/report/report.ts';
 import type { SubjectPage } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
-import { matcher } from '../format.ts';
+import { matcher } from '../search.ts';
 import { kindOf, useChosenSubject } from '../subjects.ts';
 import { ChartTrack } from './chart-track.tsx';
 import { PageLink, Search, SectionLink } from './controls.tsx';

@@ -108,7 +108,7 @@ function Content({ page, content }: { readonly page: SubjectPage; readonly conte
         <section>
           <h2>Related pages</h2>
           <p class="facts">
-            <PageLinks subjects={related} />
+            <PageLinks id={`related ${page.subjects[0]}`} subjects={related} />
           </p>
         </section>
       )}

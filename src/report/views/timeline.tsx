@@ -53,7 +53,7 @@ export function Timeline() {
 
   function release(event: TargetedPointerEvent<HTMLElement>): void {
     const at = locate(event);
-    if (anchor && at) browser?.setView({ time: Math.abs(at.x - anchor.x) < DRAG_PIXELS ? '' : axis.format(between(anchor, at)) });
+    if (anchor && at) browser?.navigate({ time: Math.abs(at.x - anchor.x) < DRAG_PIXELS ? '' : axis.format(between(anchor, at)) });
     leave();
   }
 
@@ -63,7 +63,7 @@ export function Timeline() {
   }
 
   return (
-    <section id="timeline" aria-label="Charts" onKeyDown={({ key }) => key === 'Escape' && browser?.setView({ time: '' })}>
+    <section id="timeline" aria-label="Charts" onKeyDown={({ key }) => key === 'Escape' && browser?.navigate({ time: '' })}>
       <div class="axis">
         <Ruler pointed={pointed} />
       </div>

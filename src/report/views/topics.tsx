@@ -1,9 +1,11 @@
 import { bytesText, countText } from '../../base/text/quantities.ts';
 import { BLOCK_TITLES } from '../../output/tables/block-lines.ts';
 import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
+import { LAG_AT_COMMITS, LOG_END } from '../../wording/lag.ts';
 import type { Series, TimeSpan, TopicTraffic } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
-import { amount, matcher } from '../format.ts';
+import { amount } from '../format.ts';
+import { matcher } from '../search.ts';
 import type { TimeAxis } from '../time-axis.ts';
 import { Blocks } from './blocks.tsx';
 import { Checkbox, Linked, Name, Search, SelectedTime } from './controls.tsx';
@@ -21,7 +23,7 @@ const columns = [
   { id: 'groups', title: 'Groups', isNumber: false, compare: byName(({ consumers }) => consumers[0]?.name) },
   {
     id: 'lag',
-    title: 'Lag',
+    title: 'Lag at the end',
     isNumber: true,
     compare: largestFirst(({ consumers }) => Math.max(-1, ...consumers.map(({ lag }) => lag ?? -1))),
   },
@@ -32,6 +34,7 @@ export function Topics() {
   const { report, view, selection, browser } = useReport();
   const section = report.body.find(({ kind }) => kind === 'topics');
   const hasRates = report.topics.length > 0;
+  const hasLag = report.topics.some(({ consumers }) => consumers.some(({ lag }) => lag.length > 0));
   const showsRates = hasRates && (view.rates !== '' || selection !== null);
   return (
     <section id="topics">
@@ -47,6 +50,7 @@ export function Topics() {
         {browser && hasRates && selection === null && <Checkbox name="rates" label="as a table of rates" />}
       </div>
       {section && !showsRates ? <Blocks section={section} search={view.topics} /> : <Rates />}
+      {section && !showsRates && hasLag && <p class="soft">{LAG_AT_COMMITS}, without the records written since.</p>}
     </section>
   );
 }
@@ -86,7 +90,9 @@ function Rates() {
         {rows.length === 0 && <p class="empty">No topic in this report matches.</p>}
       </section>
       <p class="soft">
-        Rates are averages, and lag is in records at the end of the selected time. A dash means that the capture doesn't show it.
+        Rates are averages. The lag is the {LOG_END} minus the committed offset at the end of the selected time. It includes the records
+        written since the last commit, so it can be higher than a lag that is measured at the commits. A dash means that the capture doesn't
+        show the figure.
         {report.topics.some(({ isUnnamed }) => isUnnamed) &&
           ` Topics that the capture never names are shown by their ids: ${KAFKA_COMMANDS.describeTopics} lists both.`}
       </p>

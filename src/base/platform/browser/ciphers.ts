@@ -1,7 +1,5 @@
 // In the browser, encrypted connections are listed but not decrypted. `kafka-dissect report --keylog` writes a report with them decrypted.
 
-export const canDecrypt: boolean = false;
-
 function refuse(): never {
   throw new Error('the browser build decrypts nothing');
 }

@@ -1,0 +1,2 @@
+/** The browser lists encrypted connections, but doesn't decrypt them. */
+export const canDecrypt: boolean = false;

@@ -1,0 +1,60 @@
+import type { ListedExchange, Report } from '../output/report/report.ts';
+import { axisMillis, isSelected } from './context.ts';
+import { clock } from './format.ts';
+import { searchWords } from './search.ts';
+import { TimeAxis } from './time-axis.ts';
+import type { View } from './view.ts';
+
+/** `18:14`, `14:47.120` or `47.120`. A plain number is no time, or else a search for a port or a count would match unrelated rows. */
+const TIME_WORD = /^(\d{0,2}:|\d\d\.\d{3})/;
+
+export const FILTER_CHOICES = ['search', 'failed', 'time'] as const;
+
+type FilterChoices = Pick<View, (typeof FILTER_CHOICES)[number]>;
+
+/** Tests whether an exchange passes the search, the option "failed only" and the selected time. */
+export function exchangeFilter(report: Report, { search, failed, time }: FilterChoices): (exchange: ListedExchange) => boolean {
+  const selection = new TimeAxis(report.edges).parse(time);
+  const words = searchWords(search).map((word) => ({ word, isInFrame: frameTest(report, word) }));
+
+  return (exchange) => {
+    if (failed && !exchange.isBad) return false;
+    if (!isSelected(axisMillis(exchange.time, report.clockShiftsMs[exchange.first[0]]), selection)) return false;
+
+    const isInRow = rowTest(exchange);
+    return words.every(({ word, isInFrame }) => isInRow(word) || isInFrame(exchange.request) || isInFrame(exchange.response));
+  };
+}
+
+/** The first exchange whose row has all the words, or else the first. A request for a topic matters more than a list of all topics. */
+export function bestMatch(exchanges: readonly ListedExchange[], search: string): ListedExchange | undefined {
+  const words = searchWords(search);
+  return exchanges.find((exchange) => words.every(rowTest(exchange))) ?? exchanges[0];
+}
+
+export function clientIdText({ clientId, request }: ListedExchange): string {
+  return clientId ?? (request === null ? '(unknown)' : '(null)');
+}
+
+/** Tests whether an exchange's row, or the facts above its messages, have a word. */
+function rowTest(exchange: ListedExchange): (word: string) => boolean {
+  const { id, api, principal, client, server, version, subject, result, time, first, last } = exchange;
+  const packets = `packet:${first[1]} packet:${last?.[1] ?? ''}`;
+  const text = [id, api, clientIdText(exchange), principal, client, server, `v${version}`, subject, result, packets]
+    .join(' ')
+    .toLowerCase();
+  return (word) => text.includes(word) || (TIME_WORD.test(word) && clock(time, 6).includes(word));
+}
+
+/** Tests whether a word is among the config keys, topics and groups of the frame with an index. */
+function frameTest({ frames, keyLists, subjectLists }: Report, word: string): (index: number | null) => boolean {
+  // A list may have thousands of names and belong to thousands of frames, so each is searched once.
+  const hasWord = (text: string) => text.toLowerCase().includes(word);
+  const isInKeyList = keyLists.map(hasWord);
+  const isInSubjectList = subjectLists.map((list) => list.some(hasWord));
+
+  return (index) => {
+    const frame = frames[index ?? -1];
+    return frame !== undefined && Boolean(isInKeyList[frame.keys ?? -1] || isInSubjectList[frame.subjectList]);
+  };
+}
