@@ -299,7 +299,7 @@ inBrowser(`the list of topics and the table of rates say how each measures the l
   t.regex(await textOf(page, '#topics'), /lag 0.*measured at its commits/s);
   await page.getByLabel('as a table of rates').check();
   t.deepEqual((await textsOf(page, '#topics td.lag')).sort(), ['1', '4']);
-  t.regex(await textOf(page, '#topics'), /Lag at the end.*written since the last commit/is);
+  t.regex(await textOf(page, '#topics'), /Lag at end.*written since the last commit/is);
 });
 
 for (const [what, first, ...others] of [

@@ -33,7 +33,10 @@ const TEXTS: readonly (readonly [pattern: RegExp, what: string])[] = [
     'a capture printed by hexdump or od, which leave out lines that repeat; send the file itself, or its base64 encoding',
   ],
   // tcpdump and tshark print a dump below each packet's line, so the dumps come before the patterns for those lines.
-  [/\b0x0000:?(?:\s+[\da-f]{4}){8}/, `what tcpdump printed, with the packets in hex; ${WITH_DECODE}, and ${WITH_W}`],
+  [
+    /\b0x0000:?(?:\s+[\da-f]{4}){8}/,
+    'what tcpdump printed, with the packets in hex; kafka-dissect decode FILE prints the Kafka frames in them',
+  ],
   [/^0{3,8}:?\s+(?:[0-9a-f]{2}\s+){8}/im, `a hex dump; text2pcap IN OUT converts packets to a capture, and ${WITH_DECODE}`],
   [
     /^(?:\d\d:\d\d:\d\d\.\d{6}|\d{10}\.\d{6}|\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{6}|IP6? \S+ > \S+:) /m,

@@ -23,7 +23,7 @@ const columns = [
   { id: 'groups', title: 'Groups', isNumber: false, compare: byName(({ consumers }) => consumers[0]?.name) },
   {
     id: 'lag',
-    title: 'Lag at the end',
+    title: 'Lag at end',
     isNumber: true,
     compare: largestFirst(({ consumers }) => Math.max(-1, ...consumers.map(({ lag }) => lag ?? -1))),
   },
