@@ -1,9 +1,10 @@
 import test from 'ava';
 import { Chalk } from 'chalk';
 import { MAX_SHEET_COLUMNS } from '../../src/limits.ts';
-import { csvLines } from '../../src/output/csv.ts';
+import { csvLine, csvLines } from '../../src/output/csv.ts';
 import { MarkdownPrinter } from '../../src/output/tables/markdown.ts';
 import { createTheme } from '../../src/output/theme.ts';
+import { fc } from '../helpers/seeded.ts';
 
 const csvText = (rows: readonly object[]) => [...csvLines(() => rows)].join('');
 const theme = createTheme(new Chalk({ level: 0 }));
@@ -60,6 +61,33 @@ for (const [value, csv, markdown] of cells) {
     t.is(printer.print(table), `## x\n\n| value |\n| --- |\n| ${markdown} |\n`);
   });
 }
+
+for (const [value, csv] of [
+  ['app;=SUM(1);', "app;'=SUM(1);"],
+  ['=1;+2;-3;@4', "'=1;'+2;'-3;'@4"],
+  ['a;"=1"', '"a;\'""=1"""'],
+  ['a;b;', 'a;b;'],
+  ['a=1;b=-2', 'a=1;b=-2'],
+] as const) {
+  test(`${JSON.stringify(value)} is text in a spreadsheet that splits at semicolons`, (t) => {
+    t.is(csvLine([value]), `${csv}\r\n`);
+  });
+}
+
+test('no text gives a formula after a semicolon, and only apostrophes are added', (t) => {
+  const texts = fc.string({ unit: fc.constantFrom(...';=+-@", a1') });
+  fc.assert(
+    fc.property(texts, (text) => {
+      const line = csvLine(['x', text]);
+      for (const cell of line.split(';')) t.notRegex(cell, /^"*[=+\-@]/);
+      t.is(line.replaceAll(/['"]/g, ''), `x,${text.replaceAll('"', '')}\r\n`);
+    }),
+  );
+});
+
+test('every formula of a long cell is escaped', (t) => {
+  t.true(csvLine(['a;='.repeat(100_000)]) === `${"a;'=".repeat(100_000)}\r\n`);
+});
 
 test('Markdown keeps paragraphs and commands from becoming markup', (t) => {
   t.deepEqual(
