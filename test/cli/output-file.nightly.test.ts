@@ -54,11 +54,36 @@ for (const [line, code, message] of failures) {
 linuxTest('a file is replaced through its link, and keeps its mode', async (t) => {
   const { run, path } = evidence(t);
   symlinkSync('old', path('latest'));
-  chmodSync(path('old'), 0o660);
+  for (const name of ['old', 'a.pcap']) chmodSync(path(name), 0o660);
   for (const _ of ['text', 'page']) t.is((await run('report -o @latest @a.pcap')).code, 0);
   t.true(lstatSync(path('latest')).isSymbolicLink() && readFileSync(path('old')).includes('<title>'));
   t.is(statSync(path('old')).mode & 0o777, 0o660);
 });
+
+/** Each line writes the file `new`, with a umask of 022. The inputs begin with mode 644. */
+const modes = [
+  ['kafka_dissect -w new a.pcap', 0o644],
+  ['umask 077; kafka_dissect -w new a.pcap', 0o600],
+  ['chmod 600 a.pcap; kafka_dissect -w new a.pcap', 0o600],
+  ['chmod 640 a.pcap; kafka_dissect report -o new a.pcap', 0o640],
+  ['chmod 400 a.pcap; kafka_dissect --redact -w new a.pcap', 0o600],
+  ['chmod 600 b.gz; kafka_dissect -w new a.pcap b.gz', 0o600],
+  ['chmod 600 keys; kafka_dissect report --keylog keys -o new a.pcap', 0o600],
+  ['chmod 600 a.pcap; kafka_dissect -w new soft', 0o600],
+  ['chmod 600 a.pcap; touch new; kafka_dissect -w new a.pcap', 0o600],
+  ['touch new; chmod 600 new; kafka_dissect -w new a.pcap', 0o600],
+  ['chmod 640 a.pcap; kafka_dissect report -o new < a.pcap', 0o640],
+  ['cat a.pcap | kafka_dissect report -o new', 0o600],
+  ['kafka_dissect report --empty -o new', 0o644],
+] as const;
+for (const [line, mode] of modes) {
+  linuxTest(`${line} gives mode ${mode.toString(8)}`, async (t) => {
+    const { run, path } = evidence(t);
+    const { code, stderr } = await run(`umask 022; chmod 644 a.pcap b.gz keys; ${line}`);
+    t.is(code, 0, stderr);
+    t.is(statSync(path('new')).mode & 0o777, mode);
+  });
+}
 
 linuxTest('- and pipes are written directly', async (t) => {
   const { run, path } = evidence(t);
