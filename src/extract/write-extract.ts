@@ -7,13 +7,16 @@
 
 import { ignoreDiagnostics } from '../diagnostics.ts';
 import { MAX_FRAGMENT_BYTES } from '../limits.ts';
-import { extractComment } from '../pipeline/capture/extract-note.ts';
+import { type ExtractNote, extractComment } from '../pipeline/capture/extract-note.ts';
 import { openCaptures } from '../pipeline/capture/open-captures.ts';
 import { isSamePacket, type Packet, type PacketPosition, Step } from '../pipeline/capture/packet.ts';
 import { PacketDecoder } from '../pipeline/net/packet-decoder.ts';
 import type { Segment } from '../pipeline/net/segment.ts';
 import type { ExtractedPackets } from './extracted-packets.ts';
 import type { PcapngWriter } from './pcapng-writer.ts';
+
+/** A pcapng option holds at most 65,535 bytes (draft-ietf-opsawg-pcapng, section 3.5), and a part takes at most 60 bytes of a comment. */
+const PARTS_PER_COMMENT = 1000;
 
 /** Reads the captures again, and writes the selected packets unchanged and in time order. Returns how many it wrote. */
 export async function writeExtract(
@@ -24,15 +27,15 @@ export async function writeExtract(
 ): Promise<number> {
   const fragments = new FragmentBuffer();
   let count = 0;
-  const write = (packet: Packet, comment: string | null) => {
-    writer.packet(packet, comment === null ? [] : [comment]);
+  const write = (packet: Packet, note: ExtractNote | null) => {
+    writer.packet(packet, note === null ? [] : commentsOf(note));
     count++;
   };
   const segment = (found: Segment) => {
     const taken = chosen.select(found);
     if (taken === null) return;
     for (const packet of fragments.take(found.fragments, found.packet)) write(packet, null);
-    write(found.packet, taken.note && extractComment(taken.note));
+    write(found.packet, taken.note);
   };
   const packets = new PacketDecoder({ segment }, ignoreDiagnostics);
   const reader = await openCaptures(captures, ignoreDiagnostics);
@@ -46,6 +49,13 @@ export async function writeExtract(
   } finally {
     await reader.close();
   }
+}
+
+function commentsOf(note: ExtractNote): string[] {
+  const comments: string[] = [];
+  for (let first = 0; first < note.parts.length; first += PARTS_PER_COMMENT)
+    comments.push(extractComment({ ...note, parts: note.parts.slice(first, first + PARTS_PER_COMMENT) }));
+  return comments;
 }
 
 /** Copies of packets with IP fragments. Whether they are needed is only known when their datagram is complete. */

@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { exchangeRecord } from '../../src/contract/exchange-record.ts';
@@ -11,7 +11,9 @@ import { MAX_FRAME_BYTES } from '../../src/limits.ts';
 import { openCaptures } from '../../src/pipeline/capture/open-captures.ts';
 import { Step } from '../../src/pipeline/capture/packet.ts';
 import type { Exchange } from '../../src/pipeline/kafka/exchange.ts';
-import { ethernet, ipv4, pcapFile, tcpConversation } from '../helpers/packets.ts';
+import { frame } from '../helpers/lab.ts';
+import { longCapture } from '../helpers/long-capture.ts';
+import { ethernet, Flag, ipv4, pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { redirectedCapture, sampleMessages } from '../helpers/sample-capture.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { fc } from '../helpers/seeded.ts';
@@ -146,6 +148,28 @@ test('all fragments of a packet are taken', async (t) => {
   );
   t.deepEqual(told(extract), told({ ...whole, exchanges: chosen }));
 });
+
+test('a packet with thousands of separate chosen frames is written once, with comments that list them all', async (t) => {
+  const path = scratchFile(t, 'crowded.pcapng', crowdedCapture());
+  const chosen = (await dissected(path)).exchanges.filter((_, index) => index % 2 === 0);
+  const { file } = await extracted(
+    t,
+    path,
+    chosen.map(({ exchange }) => exchange),
+  );
+  t.is(chosen.length, CROWDED_REQUESTS / 2);
+  t.is(readFileSync(file, 'latin1').match(/before payload bytes/g)?.length, chosen.length);
+});
+
+const CROWDED_REQUESTS = 3600;
+
+/** One packet with DescribeConfigs requests of 18 bytes each. */
+function crowdedCapture(): Buffer {
+  const requests = Array.from({ length: CROWDED_REQUESTS }, (_, id) =>
+    frame(32, 0, 'request', { correlationId: id, clientId: '' }, { resources: [] }),
+  );
+  return longCapture((capture) => capture.link().open().packet(0, Flag.ack, Buffer.concat(requests)));
+}
 
 const header = { from: 'client' as const, bytes: Buffer.from('PROXY TCP4 203.0.113.24 192.0.2.2 51544 9092\r\n') };
 const connections = {
