@@ -63,7 +63,7 @@ const LAYERS = {
   'dissection/': [...RECORDS, 'pipeline/', 'request/timings.ts'],
   'extract/': [...CONTRACT, 'pipeline/capture/', 'pipeline/net/'],
   'filters/': [...DECODING, ...EXCHANGE, 'dissection/interfaces.ts', 'contract/exchange-timing.ts', 'configs/semantics/synonyms.ts'],
-  'redact/': [...DECODING, ...EXCHANGE, PLATFORM, 'contract/value-kind.ts', 'wording/message.ts'],
+  'redact/': [...DECODING, 'protocol/encode/wire-writer.ts', ...EXCHANGE, PLATFORM, 'contract/value-kind.ts', 'wording/message.ts'],
   'output/': [...RECORDS, 'request/', 'configs/', 'wording/exchanges/', 'protocol/encode/', 'paste/pasted-frame.ts'],
   'analysis/model/': [...MODEL, ...NO_FIELDS],
   'analysis/entities/': [...MODEL, ...NO_FIELDS],

@@ -5,6 +5,7 @@ import { doubtfulFields, mayBeMisread } from '../protocol/decode/doubtful-fields
 import type { MessageContext } from '../protocol/decode/message-context.ts';
 import { maskQuotedNumbers, withMaskedFields } from '../protocol/decode/secret-masking.ts';
 import { isUnknownTag, nextAt, nodeAt } from '../protocol/decode/walk.ts';
+import { WireWriter } from '../protocol/encode/wire-writer.ts';
 import { FETCH_SNAPSHOT } from '../protocol/schema/api-keys.ts';
 import { Kind } from '../protocol/schema/plan.ts';
 import { type ParentEntry, pseudonymAt } from './frame-pseudonyms.ts';
@@ -76,22 +77,31 @@ function isOpaque(decoded: Decoded, index: number): boolean {
   return kind === Kind.bytes || kind === Kind.records || isUnknownTag(decoded, index);
 }
 
-/** `bytes` replace `[start, end)` of the old frame. */
-interface Edit {
-  readonly start: number;
+/** A tagged field in the schema that is being rewritten. Its size prefix (KIP-482) is written when its new content is known. */
+interface OpenTag {
+  /** The writer of the enclosing frame or tagged field. */
+  readonly outer: WireWriter;
+  /** Offsets in the old frame. */
+  readonly sizeStart: number;
+  readonly contentStart: number;
   readonly end: number;
-  bytes: Uint8Array;
 }
 
-/** Collects edits in wire order, and builds the new frame from them. */
+/**
+ * Writes the new frame from start to end, so the methods must be called in wire order. It keeps nothing for a field, since a frame may have
+ * millions. Bytes outside the decoded fields, such as the Envelope around them, become zeros.
+ */
 class FrameRewriter {
   readonly #decoded: Decoded;
-  readonly #edits: Edit[] = [];
-  /** For each tagged field in the schema: the index of the edit that rewrites its size, and its end offset in the old frame. */
-  readonly #tags: { readonly edit: number; readonly end: number }[] = [];
+  readonly #openTags: OpenTag[] = [];
+  #writer = new WireWriter();
+  /** The offset up to which the old frame has been copied or replaced. */
+  #at: number;
 
   constructor(decoded: Decoded) {
     this.#decoded = decoded;
+    this.#at = this.#word(0, Word.start);
+    this.#writer.bytes(new Uint8Array(this.#at));
   }
 
   string(index: number, pseudonym: (index: number) => string | null): void {
@@ -103,9 +113,11 @@ class FrameRewriter {
   /** Replaces the content and length prefix of a non-null string or bytes field. */
   bytes(index: number, bytes: Uint8Array): void {
     const { compact, kind } = nodeAt(this.#decoded, index);
-    const shifts = kind === Kind.string ? [8, 0] : [24, 16, 8, 0];
-    const prefix = compact ? varint(bytes.length + 1) : shifts.map((shift) => bytes.length >> shift);
-    this.#replace(this.#word(index, Word.start), this.#word(index, Word.end), Buffer.concat([Uint8Array.from(prefix), bytes]));
+    this.#omit(this.#word(index, Word.start), this.#word(index, Word.end));
+    if (compact) this.#writer.varint(bytes.length + 1);
+    else if (kind === Kind.string) this.#writer.int16(bytes.length);
+    else this.#writer.int32(bytes.length);
+    this.#writer.bytes(bytes);
   }
 
   records(index: number, pseudonyms: Pseudonyms): void {
@@ -129,30 +141,20 @@ class FrameRewriter {
     if (content >= 0 && content < end) this.#replace(content, end, new Uint8Array(end - content));
   }
 
-  /** A tagged field has a size prefix (KIP-482), which must change when the strings in it do. */
   tag(index: number): void {
     const { start, end } = this.#tagSize(index);
-    this.#tags.push({ edit: this.#edits.length, end: this.#word(index, Word.end) });
-    this.#replace(start, end, this.#old(start, end));
-  }
-
-  /** Inner fields come first, because a size may itself grow by a byte and change the size of the enclosing field. */
-  #resizeTags(): void {
-    for (const { edit, end } of this.#tags.toReversed()) {
-      let growth = 0;
-      for (let at = edit + 1, inner = this.#edits[at]; inner !== undefined && inner.start < end; inner = this.#edits[++at]) {
-        growth += inner.bytes.length - (inner.end - inner.start);
-      }
-      const size = this.#edits[edit] as Edit;
-      if (growth !== 0) size.bytes = Uint8Array.from(varint(end - size.end + growth));
-    }
+    this.#omit(start, end);
+    this.#openTags.push({ outer: this.#writer, sizeStart: start, contentStart: end, end: this.#word(index, Word.end) });
+    this.#writer = new WireWriter();
   }
 
   finish(): Decoded {
-    this.#resizeTags();
     const { plan, error, length, tapeLength } = this.#decoded;
     const start = this.#word(0, Word.start);
-    const bytes = this.#editedBytes(start, this.#word(0, Word.end));
+    const end = this.#word(0, Word.end);
+    this.#replace(end, length, new Uint8Array(length - end));
+
+    const bytes = Buffer.from(this.#writer.take().buffer);
     const growth = bytes.length - length;
     // A damaged size prefix may be too large to grow.
     if (plan.frame !== null && tapeLength > SIZE_ENTRY) bytes.writeInt32BE(Math.min(this.#word(SIZE_ENTRY, Word.aux) + growth, MAX_INT32));
@@ -167,18 +169,6 @@ class FrameRewriter {
     };
   }
 
-  /** Applies the edits to the decoded fields in `[start, end)`. The rest, such as the Envelope around them, becomes zeros. */
-  #editedBytes(start: number, end: number): Buffer {
-    const parts: Uint8Array[] = [new Uint8Array(start)];
-    let at = start;
-    for (const edit of this.#edits) {
-      parts.push(this.#old(at, edit.start), edit.bytes);
-      at = edit.end;
-    }
-    parts.push(this.#old(at, end), new Uint8Array(this.#decoded.length - end));
-    return Buffer.concat(parts);
-  }
-
   /** The span of a tagged field's size, which lies between its tag and its content. */
   #tagSize(index: number): { start: number; end: number } {
     const { bytes, origin } = this.#decoded;
@@ -188,7 +178,29 @@ class FrameRewriter {
   }
 
   #replace(start: number, end: number, bytes: Uint8Array): void {
-    this.#edits.push({ start, end, bytes });
+    this.#omit(start, end);
+    this.#writer.bytes(bytes);
+  }
+
+  /** Copies the old frame up to `start`, and continues at `end`. */
+  #omit(start: number, end: number): void {
+    for (let tag = this.#openTags.at(-1); tag !== undefined && tag.end <= start; tag = this.#openTags.at(-1)) this.#closeTag(tag);
+
+    this.#writer.bytes(this.#old(this.#at, start));
+    this.#at = end;
+  }
+
+  #closeTag({ outer, sizeStart, contentStart, end }: OpenTag): void {
+    this.#writer.bytes(this.#old(this.#at, end));
+    const content = this.#writer.take();
+
+    if (content.length === end - contentStart) outer.bytes(this.#old(sizeStart, contentStart));
+    else outer.varint(content.length);
+    outer.bytes(content);
+
+    this.#openTags.pop();
+    this.#writer = outer;
+    this.#at = end;
   }
 
   #old(start: number, end: number): Uint8Array {
@@ -199,11 +211,4 @@ class FrameRewriter {
   #word(index: number, word: number): number {
     return this.#decoded.tape[index + word] as number;
   }
-}
-
-function varint(value: number): number[] {
-  const bytes: number[] = [];
-  let rest = value;
-  for (; rest > 0x7f; rest >>>= 7) bytes.push((rest & 0x7f) | 0x80);
-  return [...bytes, rest];
 }

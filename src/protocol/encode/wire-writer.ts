@@ -45,7 +45,7 @@ export class WireWriter {
 
   /** A copy of all bytes written so far. */
   take(): Uint8Array {
-    return Uint8Array.from(this.data.subarray(0, this.length));
+    return new Uint8Array(this.data.subarray(0, this.length));
   }
 
   private byte(value: number): void {
