@@ -9,6 +9,11 @@ const count = (value: number) => value.toLocaleString('en-US');
 const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] = [
   [mebibytes(limits.MAX_FRAME_BYTES), 'Size of a request or response', 'It is reported, but not decoded. `--max-frame` raises the limit.'],
   [
+    `${count(limits.MAX_FRAME_ELEMENTS)}, or one for every ${limits.MIN_BYTES_PER_ELEMENT} bytes above 100 MiB`,
+    'Elements of all arrays in one frame',
+    'The frame is decoded up to the count of the array that exceeds it. Metadata reaches it at 600,000 partitions with three replicas.',
+  ],
+  [
     `one for every ${limits.MIN_BYTES_PER_FIELD} bytes, and at least ${count(limits.MAX_TAPE_ENTRIES)}`,
     'Fields in one frame',
     'The rest of the frame is not decoded. Described configs and Metadata stay below this.',
@@ -17,6 +22,11 @@ const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] 
     count(limits.MAX_TAPE_ENTRIES),
     'Fields in one array, without those of nested arrays',
     'The frame is decoded up to the count of that array.',
+  ],
+  [
+    count(limits.MAX_RECORD_OBJECTS),
+    "Records and their headers in one exchange of the library's `dissect()`",
+    'Further ones are left out, with `recordsError`. `records()` and the command have no such limit.',
   ],
   [count(limits.MAX_UNKNOWN_TAGS), 'Unknown tagged fields in one frame', 'The rest of the frame is not decoded.'],
   [

@@ -162,7 +162,7 @@ const dissectCases: LimitCases = {
     /^not-kafka/,
   ],
   MAX_TAPE_ENTRIES: [
-    (limit) => wideCapture(describeConfigs(0, 'topic:a', [], { keys: new Array<string>(limit).fill('') })),
+    (limit) => wideCapture(describeConfigs(0, 'topic:a', [], { keys: new Array<string>(limit - 1).fill('') })),
     /more than \d+ fields/,
   ],
   MAX_UNKNOWN_TAGS: [

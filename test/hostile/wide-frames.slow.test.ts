@@ -27,7 +27,7 @@ test.serial('Metadata for 400,000 partitions with one replica is decoded whole',
 });
 
 test.serial('a frame with too many fields is reported by that limit, and not as malformed', async (t) => {
-  const keys = new Array<string>(MAX_TAPE_ENTRIES).fill('');
+  const keys = new Array<string>(MAX_TAPE_ENTRIES - 1).fill('');
   const capture = wideCapture(describeConfigs(0, 'topic:a', [], { keys }), describeConfigs(0, 'topic:b', []));
 
   const { exchanges, codes } = await readAll(capture);
