@@ -7,7 +7,7 @@
 // - Reading a tape: `walk.ts` (navigation), `content.ts` (field values), `values.ts` (JSON), `views.ts` (typed objects), `outline.ts`
 //   (Produce and Fetch).
 // - Finding things in a message: `mentions.ts`, `resources.ts`, `configs.ts`, `first-error.ts`, `forwarded.ts` (Envelope), `sasl.ts`.
-// - Secrets that must not be shown: `secrets.ts`, `secret-*.ts`, `doubtful-fields.ts` and `error-message-parts.ts`.
+// - Secrets that must not be shown: `secrets.ts`, `secret-*.ts`, `inline-secrets.ts`, `doubtful-fields.ts` and `error-message-parts.ts`.
 // - Fields that need context: `message-context.ts`, `topic-names.ts`, and `records/` for record batches.
 
 import type { MessagePlan } from '../schema/plan.ts';
@@ -46,7 +46,7 @@ export interface DecodeError {
   /**
    * - `truncated`: bytes of the frame are missing, because of a gap, the snapshot length or the end of the capture.
    * - `malformed`: the bytes violate the schema.
-   * - `too-large`: the frame exceeds one of our own limits (`MAX_TAPE_ENTRIES`, `MIN_BYTES_PER_FIELD`, `MAX_UNKNOWN_TAGS`).
+   * - `too-large`: the frame exceeds one of our own limits (`MAX_FRAME_ELEMENTS`, `MAX_TAPE_ENTRIES`, `MAX_UNKNOWN_TAGS`).
    */
   readonly code: 'truncated' | 'malformed' | 'too-large';
   readonly message: string;
@@ -97,6 +97,15 @@ export interface Decoded {
   outline: object | null;
   /** Set if this is the masked copy of a message in which a secret, or with `--redact` a name, may have been misread as other fields. */
   readonly masking?: Masking;
+  /** Set if this is a copy in which secrets inside config keys and values were overwritten. */
+  readonly inlineSecrets?: InlineSecrets;
+}
+
+export interface InlineSecrets {
+  /** The message with those secrets, which must never be printed. */
+  readonly original: Decoded;
+  /** For each tape entry that has a secret, the offset in its content from which it was overwritten. */
+  readonly starts: ReadonlyMap<number, number>;
 }
 
 export interface Masking {

@@ -1,7 +1,9 @@
 import { DESCRIBE_CONFIGS } from '../schema/api-keys.ts';
+import { BROKER } from '../schema/enums.ts';
 import type { MessagePlan, PlanNode } from '../schema/plan.ts';
 import { FrameDecoder } from './decode-frame.ts';
 import { type Decoded, ENTRY_WORDS, Word } from './decoded.ts';
+import { inlineSecretsIn } from './inline-secrets.ts';
 import { Interpreter } from './interpreter.ts';
 import { secretEntries } from './secrets.ts';
 import { entryOf, partialViewOf } from './views.ts';
@@ -30,7 +32,8 @@ class DeferringInterpreter extends Interpreter {
     const end = super.array(node, start);
     if (node.jsonName !== 'configs' || this.error !== null) return end;
     const list = { ...this.#frame, tape: this.tape.subarray(index), tapeLength: this.tapeLength - index };
-    if (secretEntries(list, false) !== null) return end;
+    // The list doesn't have its resource's type, and the rules for brokers are the strictest.
+    if (secretEntries(list, false) !== null || inlineSecretsIn(list, BROKER).size > 0) return end;
     this.tapeLength = index + ENTRY_WORDS;
     this.tape[index + Word.next] = this.tapeLength;
     return end;

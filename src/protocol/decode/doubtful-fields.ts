@@ -6,7 +6,7 @@ import { isNonSecretBrokerConfig, isNonSecretOtherConfig, listenerConfig } from 
 import { configKeys } from '../schema/config-keys.ts';
 import { configKeyNode, Kind } from '../schema/plan.ts';
 import { clientIdMayBeSecret } from '../schema/secret-client-ids.ts';
-import { showsSignOfSecret } from '../schema/secret-keys.ts';
+import { showsSignOfSecret } from '../schema/secret-signs.ts';
 import { contentBuffer, contentBytes, numberAt, textAt } from './content.ts';
 import { type Decoded, ENTRY_WORDS } from './decoded.ts';
 import { isMalformed } from './malformed.ts';

@@ -9,7 +9,7 @@ import { bodyEntry, memberEntry, nextAt, nodeAt } from './walk.ts';
 export interface SecretField {
   /** `resources[0].configs[2].value` */
   readonly path: string;
-  /** The config key, if the field is a config value; otherwise null. */
+  /** The config key, if that makes the field a secret; otherwise null. */
   readonly key: string | null;
 }
 
@@ -26,9 +26,12 @@ export function secretFields(decoded: Decoded): SecretField[] {
  */
 export function forEachSecretField(decoded: Decoded, onField: (field: SecretField) => void): void {
   const secrets = secretEntries(decoded, false);
-  if (secrets === null) return;
+  const inline = decoded.inlineSecrets?.starts;
+  if (secrets === null && inline === undefined) return;
 
-  forEachWithPath(decoded, secrets, (index, path, parent) => {
+  const isWanted = (index: number) => Boolean(secrets?.has(index) || inline?.has(index));
+  forEachWithPath(decoded, isWanted, (index, path, parent) => {
+    if (!secrets?.has(index)) return onField({ path, key: null });
     if (contentBytes(decoded, index) === 0) return;
     // For other secrets, such as a SCRAM credential, the sibling field `name` is a user name and not a config key.
     const isConfig = nodeAt(decoded, index).jsonName === 'value';
@@ -41,9 +44,9 @@ export function forEachSecretField(decoded: Decoded, onField: (field: SecretFiel
 type Visitor = (index: number, path: string, parent: number) => void;
 
 /** Walks the body of a message, and calls `onEntry` for the wanted entries. */
-function forEachWithPath(decoded: Decoded, wanted: ReadonlySet<number>, onEntry: Visitor): void {
+function forEachWithPath(decoded: Decoded, isWanted: (index: number) => boolean, onEntry: Visitor): void {
   const visit: Visitor = (index, path, parent) => {
-    if (wanted.has(index)) return onEntry(index, path, parent);
+    if (isWanted(index)) return onEntry(index, path, parent);
     const isArray = nodeAt(decoded, index).kind === Kind.array;
     const until = Math.min(nextAt(decoded, index), decoded.tapeLength);
     let ordinal = 0;

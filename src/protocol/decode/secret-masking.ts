@@ -4,6 +4,7 @@
 import { Kind, type MessagePlan } from '../schema/plan.ts';
 import { copyOf, type Decoded, type DecodeError, Word } from './decoded.ts';
 import { doubtfulFields, mayBeMisread } from './doubtful-fields.ts';
+import { withoutInlineSecrets } from './inline-secrets.ts';
 import { configApis, frameShowsSignOfSecret, mayBeSecret, mayHoldSecrets, secretEntries } from './secrets.ts';
 import { tagContent } from './unknown-tags.ts';
 import { auxAt, nodeAt } from './walk.ts';
@@ -19,8 +20,16 @@ export function maskQuotedNumbers(errorText: string): string {
   return errorText.replaceAll(QUOTED_NUMBER, '$1 **');
 }
 
-/** The message itself, or a masked copy if it may be misread and may hold a secret. With `showSecrets`, only SASL tokens count. */
+/**
+ * The message itself, or a masked copy if a secret would be read as something else: because the message may be misread, or because the
+ * secret is inside a config key or value (`inline-secrets.ts`). With `showSecrets`, only SASL tokens count.
+ */
 export function withoutMisreadSecrets(message: Decoded, showSecrets: boolean): Decoded {
+  const masked = withoutDoubtfulFields(message, showSecrets);
+  return showSecrets ? masked : withoutInlineSecrets(masked);
+}
+
+function withoutDoubtfulFields(message: Decoded, showSecrets: boolean): Decoded {
   if (!mayBeMisread(message) || !needsMasking(message, showSecrets)) return message;
 
   // Records, and fields that are always secret, are skipped: the output hides them anyway, and reading logins and Envelopes needs their bytes.

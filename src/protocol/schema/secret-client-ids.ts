@@ -1,6 +1,6 @@
-import { apiKeysOf, EXPIRE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, SASL_AUTHENTICATE } from './api-keys.ts';
+import { EXPIRE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, SASL_AUTHENTICATE } from './api-keys.ts';
 import { findToken } from './sasl-tokens.ts';
-import { showsSignOfSecret } from './secret-keys.ts';
+import { secretRequestApis, showsSignOfSecret } from './secret-signs.ts';
 
 /** For the APIs whose request body begins with a secret, the least size of that body: an empty token, or an HMAC and a duration. */
 const MIN_BODY_BYTES: ReadonlyMap<number, number> = new Map([
@@ -9,10 +9,6 @@ const MIN_BODY_BYTES: ReadonlyMap<number, number> = new Map([
   [EXPIRE_DELEGATION_TOKEN, 28],
 ]);
 
-const secretRequestApis = apiKeysOf(
-  ...['CreateTopics', 'AlterConfigs', 'IncrementalAlterConfigs', 'AlterUserScramCredentials', 'Envelope'],
-  ...['SaslAuthenticate', 'RenewDelegationToken', 'ExpireDelegationToken'],
-);
 /** Fewer bytes after a zero byte are too few for a secret and its length. An id that is merely padded with zeros has none. */
 const MIN_INCLUDED_BYTES = 4;
 

@@ -1,6 +1,5 @@
 import { isNonSecretBrokerConfig } from './broker-configs.ts';
 import { BROKER, codeName, configTypes } from './enums.ts';
-import { findToken } from './sasl-tokens.ts';
 
 /**
  * Config keys whose values are secret: Kafka's configs of type PASSWORD, with or without a listener prefix, and the suffixes that other
@@ -17,9 +16,6 @@ const SECRET_KEYS: readonly RegExp[] = [
 /** The last three letters of the keys above. `certificates` is tested separately, because it ends like every `.bytes` key. */
 const ENDINGS = new Set(['ord', 'swd', 'ase', 'ret', 'ets', 'ken', 'ial', 'als', 'key', 'fig', 'ain', 'nfo'].map(endingOf));
 const CERTIFICATES = endingOf('ate');
-
-/** Enough for the longest suffix that marks a key as secret. */
-const KEY_SUFFIX_BYTES = 32;
 
 function endingOf(letters: string): number {
   return endingAt(Buffer.from(letters), letters.length);
@@ -43,19 +39,6 @@ export function mayHoldSecret(configType: number): boolean {
 /** Whether a config key is named like a secret. */
 export function isSecretKey(key: string): boolean {
   return SECRET_KEYS.some((pattern) => pattern.test(key));
-}
-
-/** Whether bytes of unknown meaning contain a SASL token or, without `showSecrets`, the key of a secret config. */
-export function showsSignOfSecret(bytes: Uint8Array, showSecrets: boolean): boolean {
-  return findToken(bytes) >= 0 || (!showSecrets && containsSecretKey(bytes));
-}
-
-/** Whether any text among these bytes ends like the key of a secret. */
-function containsSecretKey({ buffer, byteOffset, length }: Uint8Array): boolean {
-  const bytes = Buffer.from(buffer, byteOffset, length);
-  for (let end = 1; end <= bytes.length; end++)
-    if (mayBeSecretKey(bytes, end) && isSecretKey(bytes.toString('latin1', Math.max(0, end - KEY_SUFFIX_BYTES), end))) return true;
-  return false;
 }
 
 /**

@@ -2,6 +2,7 @@ import { TOPIC } from '../../schema/enums.ts';
 import { Kind } from '../../schema/plan.ts';
 import { textAt, uuidAt } from '../content.ts';
 import { type Decoded, ENTRY_WORDS } from '../decoded.ts';
+import { inlineSecretsIn, maskedTextAt } from '../inline-secrets.ts';
 import type { MessageContext } from '../message-context.ts';
 import type { Resource } from '../resources.ts';
 import { auxAt, bodyEntry, memberEntry, nodeAt } from '../walk.ts';
@@ -19,7 +20,7 @@ export interface LoggedConfig extends Resource {
   readonly timestamp: bigint;
 }
 
-/** The config changes in a message's records of the metadata log, in log order. */
+/** The config changes in a message's records of the metadata log, in log order. Inline secrets are masked. */
 export function* loggedConfigs(message: Decoded, context: MessageContext): Generator<LoggedConfig> {
   if (!message.plan.hasContext) return;
   for (let index = 0; index < message.tapeLength; index += ENTRY_WORDS) {
@@ -39,8 +40,9 @@ function* configsIn(message: Decoded, index: number, context: MessageContext): G
     if (data.plan.name === 'ConfigRecord') {
       const type = auxAt(data, member('resourceType'));
       const name = textAt(data, member('resourceName'));
-      const key = textAt(data, member('name'));
-      const value = textAt(data, member('value'));
+      const secrets = inlineSecretsIn(data);
+      const key = maskedTextAt(data, member('name'), secrets);
+      const value = maskedTextAt(data, member('value'), secrets);
       yield { type, name: name ?? '', key, value, isOfCreation: type === TOPIC && name === created, ...where };
       continue;
     }
