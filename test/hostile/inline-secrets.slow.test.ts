@@ -1,4 +1,9 @@
 import test from 'ava';
+import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
+import { bodyValue } from '../../src/protocol/decode/values.ts';
+import { smallestInstance } from '../../src/protocol/encode/smallest-instance.ts';
+import { messages } from '../../src/protocol/schema/generated/messages.ts';
+import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { fetched } from '../analysis/configs/metadata-log-lab.ts';
 import {
   alter,
@@ -11,6 +16,7 @@ import {
   replaceAll,
   type ScriptedExchange,
 } from '../helpers/lab.ts';
+import { planOf } from '../helpers/messages.ts';
 import { configRecord } from '../helpers/record-batch.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -23,9 +29,13 @@ import { COMPLETE_VIEWS, OTHER_VIEWS, outputOf, patternOf } from './output-views
 const SET = 0;
 const DELETE = 1;
 const TOPIC = 2;
+const STREAMS_GROUP_HEARTBEAT = 88;
 const INVALID_CONFIG = 40;
 const EXPOSED = patternOf(PASSWORD);
 const JAAS = `org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="${PASSWORD}";`;
+
+const schemas = new Schemas();
+schemas.add(messages);
 
 type Setting = readonly [key: string, value: string];
 
@@ -116,6 +126,20 @@ for (const [about, setting] of Object.entries(secrets)) {
   });
 }
 
+test('decode masks inline secrets and their echoes too', async (t) => {
+  const key = `ssl.keystore.password=${PASSWORD}`;
+  const { api, version, ...bodies } = refused(alter(0, 'topic:orders', [[key, DELETE, null]]), 'responses', `Unknown name ${PASSWORD}`);
+  const lines = (['request', 'response'] as const).map((side) =>
+    Buffer.from(frame(api, version, side, { correlationId: 1, clientId: 'tool' }, bodies[side] ?? {})).toString('hex'),
+  );
+  const file = scratchFile(t, 'paste.txt', lines.join('\n'));
+  for (const format of ['tree', 'ndjson']) {
+    const output = await outputOf(t, ['decode', '-f', format], file);
+    t.notRegex(output, EXPOSED);
+    t.regex(output, /ssl\.keystore\.password=\*{20}.*Unknown name \*{20}/s);
+  }
+});
+
 test('an ordinary unknown key and its value stay readable', async (t) => {
   const file = scratchFile(t, 'a.pcap', captureWith(['team.owner', 'name=payments, on call: required']));
   for (const line of ['--api all', '--api all -f tree --full', '-f csv', '-f table --full', 'timeline -f ndjson']) {
@@ -139,6 +163,23 @@ test('the text before an inline secret stays readable, and the secret is reporte
     { name: 'retention.ms', value: '1000' },
   ]);
   t.regex(stderr, /sensitive-value-exposed: .*2 sensitive values.*configs\[0\]\.name$/m);
+});
+
+test('the value of a secret key among the topic configs of Kafka Streams is hidden', async (t) => {
+  const topicConfigs = [
+    { key: 'ssl.key.password', value: 'hunter2' },
+    { key: 'cleanup.policy', value: 'compact' },
+  ];
+  const changelog = { name: 'counts-changelog', partitions: 0, replicationFactor: 1, topicConfigs };
+  const lists = { sourceTopics: [], sourceTopicRegex: [], repartitionSinkTopics: [], repartitionSourceTopics: [], copartitionGroups: [] };
+  const topology = { epoch: 0, subtopologies: [{ subtopologyId: '0', stateChangelogTopics: [changelog], ...lists }] };
+  const plan = planOf(STREAMS_GROUP_HEARTBEAT, 0, 'request', schemas);
+  const smallest = smallestInstance(plan);
+  const request = { ...bodyValue(decodeFrame(plan, smallest, 0, smallest.length), null), topology };
+
+  const script = [metadata(0, []), { api: STREAMS_GROUP_HEARTBEAT, version: 0, at: 1, request, response: null }];
+  const { stdout } = await runCli(['--api', 'all', scratchFile(t, 'a.pcap', captureOf({ script }))]);
+  t.true(stdout.includes(JSON.stringify([{ key: 'ssl.key.password', value: '*******' }, topicConfigs[1]])));
 });
 
 test('an inline secret is hidden in a response that is repeated, or so large that its configs are decoded on demand', async (t) => {

@@ -17,7 +17,8 @@ type TextKind = 'key' | 'config-value' | 'pair-value' | 'error-message';
 
 interface TextFields {
   /** By node id. */
-  readonly kinds: ReadonlyMap<number, TextKind>;
+  readonly kinds: readonly (TextKind | undefined)[];
+  readonly hasTexts: boolean;
   readonly hasPairs: boolean;
 }
 
@@ -50,8 +51,8 @@ export function withoutInlineSecrets(message: Decoded): Decoded {
  * message names a type. CreateTopics names none.
  */
 export function inlineSecretsIn(message: Decoded, firstResourceType = TOPIC): ReadonlyMap<number, number> {
-  const { kinds, hasPairs } = textFieldsOf(message.plan);
-  if (kinds.size === 0) return NO_SECRETS;
+  const { kinds, hasTexts, hasPairs } = textFieldsOf(message.plan);
+  if (!hasTexts) return NO_SECRETS;
 
   // Most messages end here. The value of a pair may be secret by its key alone, without any separator.
   if (!hasPairs && !hasSignOfSecret(message, kinds)) return NO_SECRETS;
@@ -64,7 +65,7 @@ export function inlineSecretsIn(message: Decoded, firstResourceType = TOPIC): Re
     const { id, jsonName } = nodeAt(message, entry);
     if (jsonName === 'resourceType') resourceType = auxAt(message, entry);
 
-    const kind = kinds.get(id);
+    const kind = kinds[id];
     if (kind === undefined || auxAt(message, entry) < 0) continue;
 
     const text = latin1At(message, entry);
@@ -102,17 +103,25 @@ function secretStartInValue(kind: TextKind, key: string, value: string): number 
  * those is far faster than reading all.
  */
 function hasSignOfSecret(message: Decoded, kinds: TextFields['kinds']): boolean {
-  const { bytes, origin, tape } = message;
-  const frame = Buffer.from(bytes.buffer, bytes.byteOffset + origin, tape[Word.end]);
+  const { bytes, origin, tape, tapeLength } = message;
 
+  // A request for all keys has no such text.
+  let first = 0;
+  while (first < tapeLength && kinds[tape[first + Word.node] as number] === undefined) first += ENTRY_WORDS;
+  if (first === tapeLength) return false;
+
+  const frame = Buffer.from(bytes.buffer, bytes.byteOffset + origin, tape[Word.end]);
   for (const separator of SEPARATOR_BYTES) {
-    for (let at = frame.indexOf(separator, tape[Word.start]); at >= 0; at = frame.indexOf(separator, at + 1)) {
+    for (let at = frame.indexOf(separator, tape[first + Word.start]); at >= 0; at = frame.indexOf(separator, at + 1)) {
+      // Most of these bytes are the length of a key. That follows a zero byte, and the separator before a secret follows a name.
+      if (frame[at - 1] === 0) continue;
+
       const entry = entryAtOffset(message, at);
       const node = nodeAt(message, entry);
       const isInText = node.kind === Kind.string && at >= auxAt(message, entry);
       if (!isInText) continue;
 
-      const kind = kinds.get(node.id);
+      const kind = kinds[node.id];
       if (kind === 'key' && secretStartInKey(BROKER, latin1At(message, entry)) !== null) return true;
       if (kind !== undefined && secretStartIn(latin1At(message, entry)) !== null) return true;
       at = Math.max(at, (tape[entry + Word.end] as number) - 1);
@@ -136,8 +145,9 @@ function entryAtOffset({ tape, tapeLength }: Decoded, offset: number): number {
 function textFieldsOf(plan: MessagePlan): TextFields {
   let fields = textFieldsByPlan.get(plan);
   if (fields === undefined) {
-    const kinds = new Map(plan.nodes.flatMap((node) => textFieldsIn(plan, node)));
-    fields = { kinds, hasPairs: [...kinds.values()].includes('pair-value') };
+    const byId = new Map(plan.nodes.flatMap((node) => textFieldsIn(plan, node)));
+    const kinds = plan.nodes.map(({ id }) => byId.get(id));
+    fields = { kinds, hasTexts: byId.size > 0, hasPairs: kinds.includes('pair-value') };
     textFieldsByPlan.set(plan, fields);
   }
   return fields;

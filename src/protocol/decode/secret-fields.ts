@@ -13,49 +13,60 @@ export interface SecretField {
   readonly key: string | null;
 }
 
-/** The fields of a message that hold secrets, in wire order. */
-export function secretFields(decoded: Decoded): SecretField[] {
-  const found: SecretField[] = [];
-  forEachSecretField(decoded, (field) => found.push(field));
-  return found;
+/**
+ * The fields of a message that hold secrets, in wire order. These are fewer than the output hides: an empty value is no secret, and neither
+ * is a config that Kafka defines as plain. Kafka-on-Pulsar, for example, marks `num.partitions` as sensitive.
+ */
+export function secretFields(decoded: Decoded): Iterable<SecretField> {
+  const secrets = secretEntries(decoded, false);
+  return secrets === null && decoded.inlineSecrets === undefined ? [] : fieldsOf(decoded, secrets);
 }
 
-/**
- * Visits the fields that hold secrets, in wire order. These are fewer than the output hides: an empty value is no secret, and neither is a
- * config that Kafka defines as plain. Kafka-on-Pulsar, for example, marks `num.partitions` as sensitive.
- */
 export function forEachSecretField(decoded: Decoded, onField: (field: SecretField) => void): void {
-  const secrets = secretEntries(decoded, false);
-  const inline = decoded.inlineSecrets?.starts;
-  if (secrets === null && inline === undefined) return;
+  for (const field of secretFields(decoded)) onField(field);
+}
 
-  const isWanted = (index: number) => Boolean(secrets?.has(index) || inline?.has(index));
-  forEachWithPath(decoded, isWanted, (index, path, parent) => {
-    if (!secrets?.has(index)) return onField({ path, key: null });
-    if (contentBytes(decoded, index) === 0) return;
+/** Yields one field at a time, since a crafted frame may have millions. */
+function* fieldsOf(decoded: Decoded, secrets: ReadonlySet<number> | null): Generator<SecretField> {
+  const isWanted = (index: number) => Boolean(secrets?.has(index) || decoded.inlineSecrets?.starts.has(index));
+
+  for (const { index, path, parent } of entriesWithPaths(decoded, isWanted)) {
+    if (contentBytes(decoded, index) === 0) continue;
+
     // For other secrets, such as a SCRAM credential, the sibling field `name` is a user name and not a config key.
-    const isConfig = nodeAt(decoded, index).jsonName === 'value';
-    const key = isConfig ? textAt(decoded, memberEntry(decoded, parent, 'name')) : null;
-    if (key === null || !(isNonSecretBrokerConfig(key) || isNonSecretOtherConfig(key))) onField({ path, key });
-  });
+    const isSecretConfig = secrets?.has(index) && nodeAt(decoded, index).jsonName === 'value';
+    const key = isSecretConfig ? textAt(decoded, memberEntry(decoded, parent, 'name')) : null;
+    if (key === null || !(isNonSecretBrokerConfig(key) || isNonSecretOtherConfig(key))) yield { path, key };
+  }
 }
 
 /** `index` and `parent` are tape entries. */
-type Visitor = (index: number, path: string, parent: number) => void;
+interface PlacedEntry {
+  readonly index: number;
+  readonly path: string;
+  readonly parent: number;
+}
 
-/** Walks the body of a message, and calls `onEntry` for the wanted entries. */
-function forEachWithPath(decoded: Decoded, isWanted: (index: number) => boolean, onEntry: Visitor): void {
-  const visit: Visitor = (index, path, parent) => {
-    if (isWanted(index)) return onEntry(index, path, parent);
+/** The wanted entries in the body of a message. They must have no children. */
+function entriesWithPaths(decoded: Decoded, isWanted: (index: number) => boolean): Generator<PlacedEntry> {
+  function* inside(index: number, path: string, parent: number): Generator<PlacedEntry> {
     const isArray = nodeAt(decoded, index).kind === Kind.array;
     const until = Math.min(nextAt(decoded, index), decoded.tapeLength);
-    let ordinal = 0;
-    for (let child = index + ENTRY_WORDS; child < until; child = nextAt(decoded, child)) {
+    for (let child = index + ENTRY_WORDS, ordinal = 0; child < until; child = nextAt(decoded, child), ordinal++) {
+      const hasChildren = nextAt(decoded, child) > child + ENTRY_WORDS;
+      if (!hasChildren && !isWanted(child)) continue;
+
       const { kind, jsonName } = nodeAt(decoded, child);
-      if (isArray) visit(child, `${path}[${ordinal++}]`, index);
-      else if (kind === Kind.tags || kind === Kind.tag) visit(child, path, parent);
-      else visit(child, path === '' ? jsonName : `${path}.${jsonName}`, index);
+      if (kind === Kind.tags || kind === Kind.tag) {
+        yield* inside(child, path, parent);
+        continue;
+      }
+
+      const memberPath = path === '' ? jsonName : `${path}.${jsonName}`;
+      const childPath = isArray ? `${path}[${ordinal}]` : memberPath;
+      if (hasChildren) yield* inside(child, childPath, index);
+      else yield { index: child, path: childPath, parent: index };
     }
-  };
-  visit(bodyEntry(decoded), '', bodyEntry(decoded));
+  }
+  return inside(bodyEntry(decoded), '', bodyEntry(decoded));
 }

@@ -18,7 +18,7 @@ schemas.add(messages);
 function fieldsOf(apiKey: number, version: number, body: StructValue, side: MessageSide = 'request'): string[] {
   const plan = planOf(apiKey, version, side, schemas);
   const frame = encodeFrame(plan, { correlationId: 1, clientId: 'c' }, body);
-  return secretFields(decodeFrame(plan, frame, 0, frame.length)).map(({ path, key }) => `${path} ${key}`);
+  return Array.from(secretFields(decodeFrame(plan, frame, 0, frame.length)), ({ path, key }) => `${path} ${key}`);
 }
 
 const alterations: StructValue = {
