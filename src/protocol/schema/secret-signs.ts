@@ -1,7 +1,5 @@
 // Recognises secrets among bytes whose meaning is unknown, such as those of a malformed message.
 
-import { int16, int32 } from '../../base/wire/bytes.ts';
-import { hasNoControls } from '../../base/wire/text.ts';
 import { apiKeysOf, SASL_AUTHENTICATE } from './api-keys.ts';
 import { findToken } from './sasl-tokens.ts';
 import { isSecretKey, mayBeSecretKey } from './secret-keys.ts';
@@ -22,6 +20,7 @@ const Offset = { apiKey: 4, version: 6, clientIdLength: 12, clientId: 14 } as co
 const MAX_REQUEST_SIZE = 0xffff;
 /** These APIs have at most 8 versions so far. */
 const MAX_VERSION = 15;
+const FIRST_PRINTABLE = 0x20;
 
 /**
  * Whether the bytes contain a SASL token or, without `showSecrets`, the key of a secret config, other credentials in text form, or the
@@ -44,22 +43,23 @@ function containsSecretKey(bytes: Buffer): boolean {
 function containsSecretRequest(bytes: Uint8Array, showSecrets: boolean): boolean {
   // A header at offset 0 is the frame's own.
   for (let start = 1; start + Offset.clientId <= bytes.length; start++) {
+    // All API keys fit into their second byte.
     if (bytes[start + Offset.apiKey] !== 0) continue;
 
-    const apiKey = int16(bytes, start + Offset.apiKey);
+    const apiKey = bytes[start + Offset.apiKey + 1] as number;
     const isSecret = showSecrets ? apiKey === SASL_AUTHENTICATE : secretRequestApis.has(apiKey);
-    if (isSecret && isRequestHeader(bytes, start)) return true;
+    if (isSecret && beginsWithRequestHeader(bytes.subarray(start))) return true;
   }
   return false;
 }
 
-function isRequestHeader(bytes: Uint8Array, start: number): boolean {
-  const size = int32(bytes, start);
-  const version = int16(bytes, start + Offset.version);
-  const clientIdLength = int16(bytes, start + Offset.clientIdLength);
-  if (size > MAX_REQUEST_SIZE || version < 0 || version > MAX_VERSION || clientIdLength < -1) return false;
+function beginsWithRequestHeader(bytes: Uint8Array): boolean {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const size = view.getInt32(0);
+  const clientIdLength = view.getInt16(Offset.clientIdLength);
+  if (size > MAX_REQUEST_SIZE || view.getUint16(Offset.version) > MAX_VERSION || clientIdLength < -1) return false;
 
   const headerEnd = Offset.clientId + Math.max(0, clientIdLength);
   const hasBody = Offset.apiKey + size > headerEnd;
-  return hasBody && hasNoControls(bytes, start + Offset.clientId, Math.min(start + headerEnd, bytes.length));
+  return hasBody && bytes.subarray(Offset.clientId, headerEnd).every((byte) => byte >= FIRST_PRINTABLE);
 }
