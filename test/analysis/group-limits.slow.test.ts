@@ -45,6 +45,7 @@ test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others
     isReadCommitted: false,
     sessionEpoch: -1,
     addsSession: false,
+    throttleMillis: null,
     errorCode: 0,
   });
   for (let partition = 0; partition <= MAX_FETCH_POSITIONS; partition++) fetchers.ensurePosition(fetcher, 'orders', partition);

@@ -5,7 +5,7 @@ import { getOrCreate, groupBy, maxOf } from '../../../base/collections.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
+import { secondsAt } from '../../model/statistics/series.ts';
 import type { StoredPartitionLog } from '../../model/traffic/traffic-entries.ts';
 import { brokerAt, clusterIdOf } from '../brokers/brokers.ts';
 
@@ -18,13 +18,13 @@ export function lastResponsesOfSessions(model: Model, { nameOrId, index, server 
 }
 
 /**
- * The last response of a server to a consumer of the topic whose fetch session is older than the capture; 0 if there is none. Such a
- * session may include a partition that it never lists.
+ * The last unthrottled response of a server to a consumer of the topic whose fetch session is older than the capture; 0 if there is none.
+ * Such a session may include a partition that it never lists.
  */
 export function lastResponseThatMayOmit(model: Model, { nameOrId, server }: Place): number {
   const fetchers = oldSessionsByTopic(model).get(topicKey(model, nameOrId, server)) ?? [];
   const fetchersAtBroker = fetchers.filter(({ latestRound }) => brokerAt(model, latestRound.request.server) === brokerAt(model, server));
-  return maxOf(fetchersAtBroker, ({ run }) => secondsOf(run.last));
+  return maxOf(fetchersAtBroker, ({ lastUnthrottledAt }) => secondsAt(lastUnthrottledAt));
 }
 
 const positionsByPartition = memoized((model) =>

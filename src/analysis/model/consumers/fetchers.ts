@@ -128,7 +128,10 @@ export class Fetchers extends Store {
     if (!this.#positionBudget.take(cost)) return null;
     fetcher.positionsCost += cost;
 
-    const position = new StoredFetchPosition(fetcher.latestRound.request, topic, partition, this.#resolution);
+    const { request, throttleMillis } = fetcher.latestRound;
+    const position = new StoredFetchPosition(request, topic, partition, this.#resolution);
+    position.wasFirstFetchThrottled = throttleMillis !== null;
+
     const topicPositions = withItem(fetcher.positions.get(topic) ?? NO_ITEMS, position, ({ index }) => index);
     fetcher.positions.set(topic, topicPositions);
     return position;

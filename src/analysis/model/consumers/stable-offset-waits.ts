@@ -6,11 +6,13 @@ import type { Fetched } from '../traffic/traffic-events.ts';
  * A "run" is an unbroken series of incremental fetches in a fetch session (KIP-227). Their responses omit the partitions that have not
  * changed, so each response also confirms the state of the omitted partitions.
  *
- * This object has the times of the run's last two responses. `Fetcher` updates it in place for each response, and all partitions of the
- * session refer to it. So they know until when their state held, without being visited.
+ * `Fetcher` updates this object in place for each response, and all partitions of the session refer to it. So they know until when their
+ * state held, without being visited.
  */
 export interface SessionRun {
+  /** What `last` was before the latest response. */
   previous: PacketPosition;
+  /** The last response that confirmed the omitted partitions. A throttled one doesn't. */
   last: PacketPosition;
 }
 

@@ -23,6 +23,8 @@ export function readFetcher(
   const { minBytes, maxWaitMs, sessionEpoch, sessionId } = requestOutline;
   // Epoch 0 asks for a new session, and session id 0 says that there is no old one to close (KIP-227).
   const asksForAdditionalSession = sessionEpoch === 0 && sessionId === 0;
+  // Before KIP-219, a broker delayed the real response instead of emptying it.
+  const isEmptiedByQuota = response !== null && response.throttleTimeMs > 0 && response.topics.length === 0;
   // A round is one Fetch with its response. The caller goes on to read the partitions.
   const fetcher = fetchers.beginRound(connectionState.connection.stream, {
     request,
@@ -32,6 +34,7 @@ export function readFetcher(
     sessionEpoch,
     addsSession: asksForAdditionalSession && Boolean(response?.sessionId),
     errorCode: response?.errorCode ?? null,
+    throttleMillis: isEmptiedByQuota ? response.throttleTimeMs : null,
   });
 
   const { software } = connectionState;

@@ -28,6 +28,7 @@ const writer = (acks: number) => ({
 
 const emptyFetch = (at: number) => reads(at, { offset: LAST_READ_OFFSET, highWatermark: LAST_READ_OFFSET });
 const omittingFetch = (at: number) => fetchExchange(at, {}, {});
+const throttledFetch = (at: number, throttleTimeMs = 900) => changed(omittingFetch(at), {}, { throttleTimeMs });
 const catchUp = (n: number) => reads(n + 0.2, { offset: LAST_READ_OFFSET, count: endAt(n) - LAST_READ_OFFSET, highWatermark: endAt(n) });
 
 interface Reading {
@@ -100,6 +101,35 @@ test('a fetch session that ends with an error still shows that the high watermar
   const failure = reads(40.2, { offset: LAST_READ_OFFSET, highWatermark: -1, errorCode: errorCodeOf('FENCED_LEADER_EPOCH') });
   const fetches = [...secondsFrom(TROUBLE_AT, 40).map((n) => omittingFetch(n + 0.2)), failure];
   t.like(await answerOf([writer(1), ...consumer({ fetches })]), { lag: 0 });
+});
+
+test('throttled responses do not show that the high watermark stood still', async (t) => {
+  const fetches = secondsFrom(TROUBLE_AT).map((n) => throttledFetch(n + 0.2));
+  t.like(await answerOf([writer(1), ...consumer({ fetches })]), { progress: 'no-progress', lag: 1700, isLowerBound: false });
+});
+
+test('writes with acks=1 show the lag during a throttling that has ended', async (t) => {
+  const fetches = secondsFrom(TROUBLE_AT, 170).map((n) => throttledFetch(n + 0.2));
+  const connections = [writer(1), ...consumer({ fetches, recoversAt: 170 })];
+
+  t.like(await answerOf(connections, { until: timeAt(100.9) }), { progress: 'no-progress', lag: 710 });
+  t.like(await answerOf(connections), { lag: 0, findings: ['problem throttled', 'notice consumer-stopped'] });
+});
+
+test('a response between throttled ones still shows that the high watermark stood still', async (t) => {
+  const fetches = secondsFrom(TROUBLE_AT).map((n) => (n % 4 === 0 ? omittingFetch(n + 0.2) : throttledFetch(n + 0.2)));
+  t.like(await answerOf([writer(1), ...consumer({ fetches })]), { lag: 0, findings: ['notice throttled'] });
+});
+
+test('without the writes, the lag of a throttled consumer is a lower bound', async (t) => {
+  const fetches = secondsFrom(TROUBLE_AT).map((n) => throttledFetch(n + 0.2));
+  t.like(await answerOf(consumer({ fetches })), { progress: 'unknown', lag: 0, isLowerBound: true });
+});
+
+test('a consumer that sends no Fetch during its throttle time has not stopped', async (t) => {
+  const answerAfter = (throttleTimeMs: number) => answerOf(consumer({ fetches: [throttledFetch(TROUBLE_AT + 0.2, throttleTimeMs)] }));
+  t.like(await answerAfter(300_000), { progress: 'unknown', findings: ['notice throttled'] });
+  t.like(await answerAfter(900), { progress: 'no-progress' });
 });
 
 test('a later response with the old high watermark refutes the writes with acks=1 before it', async (t) => {

@@ -36,7 +36,16 @@ test('dropped members and fetch positions are blind spots', (t) => {
   for (let member = 0; member <= MAX_GROUP_MEMBERS; member++) model.groups.recordRequest(request, 'billing', `m${member}`, 1);
   t.true(hasDroppedAtLimit(model, 'members'));
   t.false(hasDroppedAtLimit(model, 'positions'));
-  const round = { request, minBytes: 1, maxWaitMs: 500, isReadCommitted: false, sessionEpoch: -1, addsSession: false, errorCode: 0 };
+  const round = {
+    request,
+    minBytes: 1,
+    maxWaitMs: 500,
+    isReadCommitted: false,
+    sessionEpoch: -1,
+    addsSession: false,
+    throttleMillis: null,
+    errorCode: 0,
+  };
   const fetcher = model.fetchers.beginRound(0, round);
   for (let partition = 0; partition <= MAX_FETCH_POSITIONS; partition++) model.fetchers.ensurePosition(fetcher, 'orders', partition);
   t.true(hasDroppedAtLimit(model, 'positions'));

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { connectionOnPort, range } from '../../../helpers/group-lab.ts';
+import { changed, connectionOnPort, range } from '../../../helpers/group-lab.ts';
 import { batch, fetchExchange } from '../../../helpers/traffic-lab.ts';
 import { findingsIn } from '../../rules/scene.ts';
 
@@ -48,4 +48,29 @@ test('a consumer that goes back as soon as it has reached the log end is behind 
   const findings = await findingsIn([connectionOnPort('reader', 0, fetches)]);
 
   t.like(findings, [{ code: 'consumer-stuck' }, { code: 'lag-growing', count: 354 }]);
+});
+
+test('a throttled first response does not show a lag of 0', async (t) => {
+  const laterFetches = range(40).map((n) => {
+    const fetchOffset = 10 * n;
+    const response = { highWatermark: 1000 + 200 * n, records: [batch(10, { offset: fetchOffset })] };
+    return fetchExchange(5 * n + 1, { 'orders-0': { fetchOffset } }, { 'orders-0': response });
+  });
+  const firstFetch = changed(fetchExchange(0, { 'orders-0': { fetchOffset: 0 } }, {}), {}, { throttleTimeMs: 900 });
+  const findings = await findingsIn([connectionOnPort('reader', 0, [firstFetch, ...laterFetches])]);
+
+  t.regex(findings.find(({ code }) => code === 'lag-growing')?.text ?? '', /from 1,000 to 8,410 records/);
+});
+
+test('short throttle times are no busy loop, unless the consumer does not let the broker wait', async (t) => {
+  const hasBusyLoop = async (minBytes: number) => {
+    const request = { 'orders-0': { fetchOffset: 7 } };
+    const throttled = range(600).map((n) => changed(fetchExchange(0.01 * (n + 1), request, {}), { minBytes }, { throttleTimeMs: 8 }));
+    const empty = changed(fetchExchange(0, request, { 'orders-0': { highWatermark: 7 } }), { minBytes });
+    const findings = await findingsIn([connectionOnPort('reader', 0, [empty, ...throttled])]);
+    return findings.some(({ code }) => code === 'fetch-busy-loop');
+  };
+
+  t.false(await hasBusyLoop(1));
+  t.true(await hasBusyLoop(0));
 });

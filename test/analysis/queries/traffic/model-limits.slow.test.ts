@@ -104,7 +104,15 @@ test('a counter takes times in any order', (t) => {
 test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its client moved on, but never the last one', (t) => {
   const model = new Model();
   const { fetchers, producers, limits } = model;
-  const round = { minBytes: 1, maxWaitMs: 500, isReadCommitted: false, sessionEpoch: -1, addsSession: false, errorCode: 0 };
+  const round = {
+    minBytes: 1,
+    maxWaitMs: 500,
+    isReadCommitted: false,
+    sessionEpoch: -1,
+    addsSession: false,
+    throttleMillis: null,
+    errorCode: 0,
+  };
   const stopped = fetchers.beginRound(-1, { ...round, request: { ...request, server: new Server('s:2') } });
   for (let stream = 0; stream < MAX_FETCH_POSITIONS / 50; stream++) {
     const now = { ...request, answeredAt: at((stream * REPLACED_CONNECTION_SECONDS) / 10) };

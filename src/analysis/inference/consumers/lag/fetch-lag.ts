@@ -88,9 +88,11 @@ function lagOfConsumer(positions: NonEmpty<FetchPosition>): PartitionLag {
   return { log, measurements, sources: positions.map(({ fetchLag }) => fetchLag), knownFrom: 0, at: estimateLagAt, skips: [] };
 }
 
-/** The lag at each response with records. If the first response was empty, the lag was 0 at that time. */
-function lagAtFetches({ request, fetchLag }: FetchPosition): Point[] {
+/** The lag at each response with records. If the first response was empty and not throttled, the lag was 0 at that time. */
+function lagAtFetches({ request, wasFirstFetchThrottled, fetchLag }: FetchPosition): Point[] {
   const points = fetchLag?.samples() ?? [];
+  if (wasFirstFetchThrottled) return points;
+
   const firstResponseAt = secondsOf(request.answeredAt);
   const wasFirstResponseEmpty = isNonEmpty(points) && firstResponseAt < points[0].time;
   return wasFirstResponseEmpty ? [{ time: firstResponseAt, value: 0 }, ...points] : points;

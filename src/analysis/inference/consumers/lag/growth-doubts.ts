@@ -44,7 +44,7 @@ export function doubtAboutGrowth(model: Model, topicLag: TopicLag, growth: LagGr
 }
 
 /** Whether a quota held the consumers back in the middle of the rise. */
-function wasThrottled(model: Model, { requests }: TopicLag, { from, peak }: LagGrowth): boolean {
+export function wasThrottled(model: Model, { requests }: TopicLag, { from, peak }: LagGrowth): boolean {
   const middleThird = middleThirdOf({ from: from.time, to: peak.time });
   return unique(requests, ({ client }) => client)
     .flatMap((client) => failuresByClient(model).get(client) ?? [])

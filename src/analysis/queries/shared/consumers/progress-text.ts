@@ -32,6 +32,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'writers-unseen': 'needs a capture that has the writes to its partitions',
   'leaders-unseen': 'needs a capture that includes the leaders of all its partitions',
   'writes-without-offsets': 'it has not fetched the latest writes, and acks=0 hides their offsets',
+  throttled: 'a quota throttles its fetches, so the responses have neither records nor log ends',
   'member-without-commit': 'a member committed nothing: it may be idle or hung',
   'topic-unnamed': 'needs a capture that includes Metadata of its topic',
   'open-transaction': 'it probably waits for an open transaction',

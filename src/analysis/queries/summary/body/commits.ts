@@ -77,7 +77,7 @@ function progressClauses(facts: ScopeFacts, use: GroupUse, topicLag: Lag, hasFin
   const progress = facts.lag.progressOf(use.group);
   const rates = ratesText(facts, progress);
   const isLagNotable = isTrouble(progress.state) ? hasOverdueRecords(topicLag) : isOverdueDespiteCommits(use, topicLag, progress.state);
-  const mayHideLag = progress.state === 'unknown' && progress.obstacle === 'writes-without-offsets';
+  const mayHideLag = progress.state === 'unknown' && ['writes-without-offsets', 'throttled'].includes(progress.obstacle);
   const isStateNotable = isTrouble(progress.state) || isLagNotable || mayHideLag;
 
   const showsLag = topicLag.lag !== null || progress.state !== 'idle';

@@ -12,6 +12,7 @@ import type { Model } from '../../../model/model.ts';
 import { CHECK_TASK_STATUS } from '../../../wording/consumers/connect-tasks.ts';
 import { CHECK_OFFSETS, endsTooEarlyToTell, MAY_RUN_AGAIN, tooShortToTell } from '../../../wording/doubts.ts';
 import type { CommitStall } from './combined-stalls.ts';
+import { isCausedByQuota } from './throttled-stalls.ts';
 
 // Words the harmless explanations of a stall. A problem needs a longer stall than the state "makes no progress" does.
 
@@ -47,7 +48,7 @@ export function doubtOf(model: Model, stall: CommitStall): DoubtFields | null {
   if (outlastsRestart(stall.downtime)) return null;
   if (!stall.usualWait.isReliable && isFetching) return MAY_COMMIT_RARELY;
 
-  const hasKnownCause = abandonedFetchOf(model, stall) !== null;
+  const hasKnownCause = abandonedFetchOf(model, stall) !== null || isCausedByQuota(model, stall);
   const isLongEnoughForHang = lengthOf(stall) >= minHangSeconds(stall) && isUnusuallyLong(stall, stall.usualWait);
   if (hasKnownCause || isLongEnoughForHang) return null;
 
