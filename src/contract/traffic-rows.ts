@@ -129,17 +129,23 @@ export interface PartitionRow extends TopicMembers, PartitionStateMembers {
 /** How far a group is behind. */
 export interface LagMembers {
   /**
-   * The high watermark minus the committed offset. Null if either is unknown, or the group has passed the last high watermark seen. For a
-   * share group, see `isShareGroup`.
+   * The high watermark minus the committed offset, at the end of the capture. Where a partition has no commit in the capture, or none since
+   * packets were lost, only the offsets that are certainly uncommitted count. Null if no partition's lag is known. For a share group, see
+   * `isShareGroup`.
    */
   readonly lag: Count | null;
-  /** How many offsets of `lag` a Fetch showed to be transaction markers. Null if `lag` is, and for a share group. @added */
+  /**
+   * The real lag is at least `lag`, and may be far higher: the capture lacks a commit, a recent high watermark, or some of the partitions.
+   * False if `lag` may also be too high, because a consumer group has `lastKnown` or its latest commit may be in lost packets. @added
+   */
+  readonly isLagLowerBound: boolean;
+  /** How many offsets of `lag` a Fetch showed to be transaction markers. Null if no committed offset is known, and for a share group. @added */
   readonly markers: Count | null;
   /** The lag at the time when the high watermark and the committed offset were first both known, in every partition that had a lag then. */
   readonly firstLag: Count | null;
   /**
    * How long the oldest uncommitted record had waited at the end of the capture. Null if the capture doesn't show its arrival, or if
-   * `lastKnown` is set.
+   * `lastKnown` or `withoutCommit` is set.
    */
   readonly lagSeconds: number | null;
   /**
@@ -157,9 +163,9 @@ export interface LagMembers {
    * `lastKnown` has the time of the last, and `committed` is the start offset that it reports. @added
    */
   readonly isShareGroup: boolean;
-  /** The lag that tables and pages show, plus that of `withoutCommit`. Null if `lag` is. @added */
+  /** The trend in the partitions whose committed offset is known; null if there are none. Tables add `withoutCommit` to it. @added */
   readonly measuredLag: MeasuredLag | null;
-  /** The partitions that got records, but no commit of the group. The other members leave them out. Null if there are none. @added */
+  /** The part of `lag` in partitions that got records, but no commit of the group. Null if there are none. @added */
   readonly withoutCommit: LagWithoutCommit | null;
 }
 
@@ -179,7 +185,7 @@ export interface MeasuredLag {
   readonly latest: Count;
   /**
    * The group was still committing at the end, so these are the lags at its first and its last commit. Any lag rises between two commits.
-   * Otherwise they are `firstLag`, and `lag` or that of `lastKnown`.
+   * Otherwise they are the lags at the start, and at the end or the time of `lastKnown`.
    */
   readonly isAtCommits: boolean;
   /** A high watermark is older than the measurement, so the log may have grown since and `first` is null. Or the capture may lack a commit. */
@@ -205,7 +211,7 @@ export interface GroupRow extends TopicMembers, LagMembers {
    * number of offsets in the logs before these commits. @added
    */
   readonly resumedAfter: Count | null;
-  /** The number of the topic's partitions. `partitionsKnown` counts those whose lag is known. */
+  /** The number of the topic's partitions. `partitionsKnown` counts those whose committed offset and high watermark are known. */
   readonly partitions: Count;
   readonly partitionsKnown: Count;
   /** False if no Metadata response listed the topic. `partitions` then counts only those that the capture shows for the group. @added */

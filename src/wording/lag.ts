@@ -39,25 +39,12 @@ export interface ShownLag {
 }
 
 export function shownLag({ lag, measuredLag, lagSeconds, lagSecondsAtLeast, withoutCommit }: LagMembers): ShownLag {
-  const writtenSince = measuredLag === null ? 0 : (lag ?? 0) - measuredLag.latest;
-  if (withoutCommit === null) {
-    return {
-      lag: measuredLag?.latest ?? null,
-      isLagLowerBound: measuredLag?.isLowerBound ?? false,
-      firstLag: measuredLag?.first ?? null,
-      seconds: lagSecondsAtLeast,
-      areSecondsLowerBound: lagSeconds === null,
-      writtenSince,
-    };
-  }
+  const timeLag = { seconds: lagSecondsAtLeast, areSecondsLowerBound: lagSeconds === null };
+  if (lag === null) return { lag, isLagLowerBound: false, firstLag: null, writtenSince: 0, ...timeLag };
 
-  // The partitions without a commit may have had any lag before the capture, so the sum shows no trend.
-  return {
-    lag: (measuredLag?.latest ?? 0) + withoutCommit.lagAtLeast,
-    isLagLowerBound: true,
-    firstLag: null,
-    seconds: Math.max(lagSecondsAtLeast ?? 0, withoutCommit.lagSecondsAtLeast),
-    areSecondsLowerBound: true,
-    writtenSince,
-  };
+  const measured = (measuredLag?.latest ?? 0) + (withoutCommit?.lagAtLeast ?? 0);
+  const isLagLowerBound = withoutCommit !== null || Boolean(measuredLag?.isLowerBound);
+  // A lower bound shows no trend.
+  const firstLag = isLagLowerBound ? null : (measuredLag?.first ?? null);
+  return { lag: measured, isLagLowerBound, firstLag, writtenSince: lag - measured, ...timeLag };
 }

@@ -46,7 +46,7 @@ for (const start of [0.1, 0.3, 0.6]) {
     const row = await groupRowOf(capture);
     t.notRegex((await verdictsOf(capture)).join(), /consumer|lag|fetching/);
     t.notRegex(row?.progress ?? '', /no-progress|falls-behind/);
-    t.true((row?.lag ?? 0) + (row?.withoutCommit?.lagAtLeast ?? 0) < 5);
+    t.true((row?.lag ?? 0) < 5);
   });
 }
 

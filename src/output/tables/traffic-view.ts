@@ -10,7 +10,7 @@ import { recordUnreadTexts } from '../../wording/unread.ts';
 import type { Cells } from './cells.ts';
 import { hasErrors, instancesOf, isService, type OmittedRowCounts } from './flow-selection.ts';
 import { allFlowsTable, eachFlowStep, largestFlowTables, MAX_ROWS, partitionTable, topicTable, writtenFirst } from './flow-tables.ts';
-import { groupTable, lagTable, largestLagFirst, totalLag, troubleFirst } from './lag-tables.ts';
+import { groupTable, lagTable, troubleFirst } from './lag-tables.ts';
 import { type Cell, excerpt, type Table, type TablePrinter } from './table.ts';
 
 /** The most rows of each type from which a terminal's rows are chosen. */
@@ -48,7 +48,7 @@ export function* showAllTraffic(
       topic: () => topicTable(ofType(part, 'topic'), cells),
       flow: () => allFlowsTable(ofType(part, 'flow'), cells),
       group: () => groupTable(troubleFirst(ofType(part, 'group')), cells),
-      lag: () => lagTable(largestLagFirst(ofType(part, 'lag')), cells),
+      lag: () => lagTable(ofType(part, 'lag'), cells),
       partition: () => partitionTable(ofType(part, 'partition'), cells),
     };
     yield `\n${printer.print(tables[part[0].type]())}`;
@@ -111,14 +111,14 @@ function shortTables(rows: readonly TrafficRow[], leftOut: OmittedRowCounts, cel
   };
 
   const groups = troubleFirst(ofType(rows, 'group'));
-  const lags = largestLagFirst(ofType(rows, 'lag'));
+  const lags = ofType(rows, 'lag');
   const partitions = ofType(rows, 'partition');
   const isWritten = (row: PartitionRow) => row.recordsProduced !== null;
   const usedPartitions = partitions.filter((row) => isWritten(row) || row.bytesConsumed);
 
   return [
     shorten(groups, groups.slice(0, MAX_ROWS), groupTable),
-    shorten(lags, lags.filter((row) => totalLag(row) > 0).slice(0, MAX_ROWS), lagTable),
+    shorten(lags, lags.filter(({ lag }) => (lag ?? 0) > 0).slice(0, MAX_ROWS), lagTable),
     shorten(partitions, writtenFirst(usedPartitions.slice(0, MAX_ROWS), isWritten), partitionTable),
   ];
 }

@@ -89,6 +89,9 @@ function* excessLags(actual: Result, expected: Result): Generator<string> {
     // If the messages that name a topic id were lost, the row of the name lacks the commits that give only the id.
     if (row.topicId === null && complete.topicId !== null) continue;
 
+    const isFalseLowerBound = row.isLagLowerBound && !complete.isLagLowerBound && (row.lag ?? 0) > (complete.lag ?? 0);
+    if (isFalseLowerBound) yield `the row of group ${row.group} has a lag of at least ${row.lag} instead of ${complete.lag}`;
+
     const shown = shownLag(row);
     const limit = shownLag(complete);
     // A lag that is measured at commits may be that of an earlier commit.

@@ -8,7 +8,7 @@ import type { Chart, Series, TopicTraffic, Values } from '../../../wording/repor
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/consumers/offsets.ts';
 import type { ClientTopicTraffic } from '../../entities/topics/topics.ts';
 import { isWithoutCommit, uncommittedCount } from '../../inference/consumers/group-partitions.ts';
-import { knownLagSums } from '../../inference/consumers/lag/lag-coverage.ts';
+import { lagsAt } from '../shared/consumers/lag-window.ts';
 import type { ReportContext } from './context.ts';
 import { isTraffic, perTopic, perUser, type Split, type TrafficItem, type TrafficLine } from './traffic-lines.ts';
 
@@ -104,20 +104,14 @@ function recordSeries(context: ReportContext, { name, subject, items }: TrafficL
   return { name, subject, values: context.counts(volumesOf(items, role)) };
 }
 
-/** The lag at the end of each interval of the axis. A partition without a commit adds what was written there so far. */
+/** The lag at the end of each interval of the axis. */
 function lagValues(context: ReportContext, items: readonly TrafficItem[]): Values {
   const offsets = offsetsWithLag(items);
   const withoutCommit = items.filter(isWithoutCommit);
   if (offsets.length + withoutCommit.length === 0) return [];
 
   const intervalEnds = context.axis.edges.slice(1);
-  const knownLags = knownLagSums(context.model, offsets, intervalEnds);
-  const lags = intervalEnds.map((time, index) => {
-    const knownLag = knownLags[index] ?? null;
-    const written = sumOf(withoutCommit, (partition) => uncommittedCount(partition, time));
-    return written === 0 ? knownLag : (knownLag ?? 0) + written;
-  });
-  return context.withoutStaleValues(lags);
+  return context.withoutStaleValues(lagsAt(context.model, offsets, withoutCommit, intervalEnds));
 }
 
 function volumesOf(items: readonly TrafficItem[], role: ClientTopicTraffic['role']): ClientTopicTraffic['volume'][] {

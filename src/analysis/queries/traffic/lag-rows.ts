@@ -11,7 +11,7 @@ import { latestAssignor } from '../../inference/groups/assignors.ts';
 import type { Model } from '../../model/model.ts';
 import type { Scope } from '../../scope/scope.ts';
 import type { LagQuery } from '../shared/consumers/lag.ts';
-import { hasLag, isCommittedOffset, isShareOffset, lagOf, lagSum, type Offset } from '../shared/consumers/offset-lag.ts';
+import { hasLag, isCommittedOffset, isShareOffset, type Offset } from '../shared/consumers/offset-lag.ts';
 import { largestFirst } from '../shared/largest-first.ts';
 import { partitionFields, topicFields } from '../shared/topics/topic-fields.ts';
 
@@ -41,15 +41,15 @@ export function* groupRows(
   chosen: ChosenTraffic,
   maxRows = Number.POSITIVE_INFINITY,
 ): Generator<GroupRow> {
-  for (const [index, use] of listedGroups(scope.model, chosen).entries()) {
+  for (const [index, use] of listedGroups(scope.model, lagQuery, chosen).entries()) {
     if (index < maxRows || lagQuery.isInTrouble(use.group)) yield groupRow(scope, lagQuery, use);
   }
 }
 
 /** Each group in each of its topics, the largest lag first. */
-export function listedGroups(model: Model, chosen: ChosenTraffic): GroupInTopic[] {
+export function listedGroups(model: Model, lagQuery: LagQuery, chosen: ChosenTraffic): GroupInTopic[] {
   const offsetsPerRow = groupByFields(chosen.offsets, (offset) => [offset.group.serial, offset.topic.serial, isShareOffset(offset)]);
-  const withOffsets = largestFirst(offsetsPerRow, (offsets) => weightOf(model, offsets)).map((offsets): GroupInTopic => {
+  const withOffsets = largestFirst(offsetsPerRow, (offsets) => weightOf(model, lagQuery, offsets)).map((offsets): GroupInTopic => {
     const [{ group, topic }] = offsets;
     return { group, topic, offsets };
   });
@@ -69,6 +69,7 @@ function groupsWithoutOffsets(model: Model, traffic: readonly ClientTopicTraffic
 
 function groupRow({ model, span }: Scope, lagQuery: LagQuery, { group, topic, offsets }: GroupInTopic): GroupRow {
   const progress = lagQuery.progressOf(group);
+  const partitions = Math.max(offsets.length, topic.partitionCount ?? 0);
   return {
     type: 'group',
     group: group.id,
@@ -76,10 +77,10 @@ function groupRow({ model, span }: Scope, lagQuery: LagQuery, { group, topic, of
     assignor: latestAssignor(model, group, span.end),
     isUnsubscribed: isUnsubscribed(model, offsets.filter(isCommittedOffset), span.end),
     resumedAfter: offsetCountBeforeResumption(model, topic, offsets),
-    partitions: Math.max(offsets.length, topic.partitionCount ?? 0),
+    partitions,
     partitionsKnown: offsets.filter(hasLag).length,
     isPartitionCountKnown: topic.partitionCount !== null,
-    ...lagQuery.rowMembers(offsets),
+    ...lagQuery.rowMembers(offsets, partitions),
     isShareGroup: offsets.length > 0 ? offsets.some(isShareOffset) : isShareGroup(model, group),
     lagOverTime: lagQuery.overTime(offsets),
     progress: progress.state,
@@ -87,8 +88,8 @@ function groupRow({ model, span }: Scope, lagQuery: LagQuery, { group, topic, of
   };
 }
 
-function weightOf(model: Model, offsets: NonEmpty<Offset>): number {
-  const lag = lagSum(offsets);
+function weightOf(model: Model, lagQuery: LagQuery, offsets: NonEmpty<Offset>): number {
+  const lag = lagQuery.lagAtEnd(offsets);
   if (lag === null) return UNKNOWN_LAG_WEIGHT;
   if (lag === 0 && offsetCountBeforeResumption(model, offsets[0].topic, offsets) !== null) return RESUMED_WEIGHT;
   return lag;
@@ -105,7 +106,7 @@ export function offsetCountBeforeResumption(model: Model, topic: Topic, offsets:
 
 /** The `lag` rows of `traffic`: one for each group and partition, the largest lag first. */
 export function* lagRows({ model, filteredCounts }: Scope, lagQuery: LagQuery, offsets: readonly Offset[]): Generator<LagRow> {
-  for (const offset of largestFirst(offsets, (each) => lagOf(each) ?? UNKNOWN_LAG_WEIGHT)) {
+  for (const offset of largestFirst(offsets, (each) => lagQuery.lagAtEnd([each]) ?? UNKNOWN_LAG_WEIGHT)) {
     const log = isShareOffset(offset) ? logsOf(model, filteredCounts.offsets.traffic).get(offset.partition) : offset.log;
     yield {
       type: 'lag',

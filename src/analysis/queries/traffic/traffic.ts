@@ -141,7 +141,7 @@ export class TrafficQuery {
 
   /** The state of each group that matches the filter. A group that sends only heartbeats has no row, and comes last. */
   states(): Pick<GroupRow, 'group' | 'progress' | 'isProgressPartial'>[] {
-    const listed = listedGroups(this.#model, { offsets: this.#offsets, traffic: this.#traffic }).map(({ group }) => group);
+    const listed = listedGroups(this.#model, this.#lag, { offsets: this.#offsets, traffic: this.#traffic }).map(({ group }) => group);
     const groups = new Set([...listed, ...chosenConsumerGroups(this.#scope)]);
     return Array.from(groups, (group) => {
       const { state, isPartial } = this.#lag.progressOf(group);

@@ -33,7 +33,7 @@ function numberIn(cell: string | undefined): number | null {
 }
 
 const totalOf = (rows: readonly Cells[], heading: string) => sumOf(rows, (row) => numberIn(row[heading]) ?? 0);
-const knownLag = ({ measuredLag, withoutCommit }: LagMembers) => measuredLag && measuredLag.latest + (withoutCommit?.lagAtLeast ?? 0);
+const knownLag = ({ measuredLag, withoutCommit }: LagMembers) => (measuredLag?.latest ?? 0) + (withoutCommit?.lagAtLeast ?? 0);
 
 /** The row of a partition, which it may share with others: `0 to 3, 7`. */
 function rowOfPartition(rows: readonly Cells[], index: number): Cells | undefined {

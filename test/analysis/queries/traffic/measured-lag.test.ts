@@ -1,8 +1,9 @@
 import test from 'ava';
 import { summary } from '../../../../src/index.ts';
 import { commits, consumerConnection, endAt, everySecond, keepsUp, writes } from '../../../helpers/consumer-lab.ts';
-import { connectionOnPort, heartbeat, leave } from '../../../helpers/group-lab.ts';
+import { changed, connectionOnPort, heartbeat, leave } from '../../../helpers/group-lab.ts';
 import { captureOf, type ScriptedExchange } from '../../../helpers/lab.ts';
+import { numbered, without } from '../../../helpers/lost-packets.ts';
 
 // Ten records are written each second, and the consumer commits every five seconds.
 
@@ -22,7 +23,7 @@ async function read(writtenSeconds: number, ...script: ScriptedExchange[][]) {
 
 test('a group that commits all it has read has no lag, whatever was written since', async (t) => {
   const { group } = await read(40, everySecond(40, keepsUp), commitsEveryFive(8, endAt));
-  t.like(group, { lag: 40, measuredLag: { first: 0, latest: 0, isAtCommits: true, isLowerBound: false } });
+  t.like(group, { lag: 40, isLagLowerBound: false, measuredLag: { first: 0, latest: 0, isAtCommits: true, isLowerBound: false } });
 });
 
 test('the lag of a slow group is the one in its finding', async (t) => {
@@ -49,5 +50,23 @@ test('a lag from an old log end is a lower bound without a trend', async (t) => 
     10,
     commitsEveryFive(6, (second) => second + 1),
   );
-  t.like(group, { measuredLag: { first: null, latest: 74, isLowerBound: true } });
+  t.like(group, { lag: 74, isLagLowerBound: true, measuredLag: { first: null, latest: 74, isLowerBound: true } });
+});
+
+/** The group row of 70 s in which the capture lost the group's last commit, made in a given second. */
+async function groupWithLostCommit(capturedCommits: number, lostAt: number) {
+  const lostCommit = changed(commits(lostAt + 0.5, endAt(lostAt)), { groupInstanceId: 'lost' });
+  const heartbeats = everySecond(70, (n) => heartbeat(n + 0.8));
+  const consumer = numbered(consumerConnection(commitsEveryFive(capturedCommits, endAt), lostCommit, heartbeats));
+  return (await summary(without('lost', writer(70), consumer))).find((row) => row.type === 'group');
+}
+
+test('after a lost commit, the lag counts only the records that are certainly uncommitted', async (t) => {
+  // The true lag is 490. The last captured commit would give 590.
+  t.like(await groupWithLostCommit(3, 20), { lag: 480, isLagLowerBound: true, measuredLag: { latest: 480, isLowerBound: true } });
+});
+
+test('a lag is no lower bound if the commit after the measured one was lost', async (t) => {
+  // The true lag is 40.
+  t.like(await groupWithLostCommit(13, 65), { lag: 90, isLagLowerBound: false, measuredLag: { latest: 0, isAtCommits: true } });
 });

@@ -13,7 +13,8 @@ import {
   range,
   sync,
 } from '../../../helpers/group-lab.ts';
-import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../../../helpers/lab.ts';
+import type { ScriptedConnection, ScriptedExchange } from '../../../helpers/lab.ts';
+import { numbered, without } from '../../../helpers/lost-packets.ts';
 import { batch, commit, produce } from '../../../helpers/traffic-lab.ts';
 import { type Capture, findingsIn } from '../scene.ts';
 
@@ -59,18 +60,6 @@ const deletesAt = (at: number, handshake = false): ScriptedConnection => {
   const [request, response] = [{ topicNames: ['orders'], timeoutMs: 0 }, { responses: [{ name: 'orders', errorCode: 0 }] }];
   return { ...connectionOnPort('ci', 0, describes, { api: 20, version: 0, at, request, response }), handshake };
 };
-
-/** A capture that lacks the packets with a text in them. */
-function without(text: string, ...connections: ScriptedConnection[]): Uint8Array {
-  const file = Buffer.from(captureOf(...connections));
-  const parts = [file.subarray(0, 24)];
-  for (let at = 24; at < file.length; at += parts.at(-1)?.length ?? 0) parts.push(file.subarray(at, at + 16 + file.readUInt32LE(at + 8)));
-  return Buffer.concat(parts.filter((part) => !part.includes(text)));
-}
-const numbered = (scriptedConnection: ScriptedConnection): ScriptedConnection => ({
-  ...scriptedConnection,
-  script: scriptedConnection.script.map((scripted, correlationId) => ({ ...scripted, correlationId })),
-});
 
 /** A Fetch that lets the broker wait for a minute, and whose connection the client closes at `closedAt`. */
 const givesUp = (at: number, closedAt: number): ScriptedConnection => ({

@@ -15,6 +15,12 @@ import type { Model } from '../../../model/model.ts';
 import { allKnownSince, firstLagOf, lagKnownUntil } from './lag-window.ts';
 import { hasLag, lagOf } from './offset-lag.ts';
 
+interface PartitionMeasurement extends MeasuredLag {
+  readonly first: number;
+  /** The offsets that `latest` leaves out, because a commit in lost packets may have covered them. */
+  readonly possiblyCommitted: number;
+}
+
 /** Measures a group's lag at its first and at its last commit in a time window. */
 export class LagTrend {
   readonly #model: Model;
@@ -42,11 +48,16 @@ export class LagTrend {
     return { first, latest, isAtCommits, isLowerBound };
   }
 
+  /** How many offsets after the last captured commit may have been committed in lost packets. */
+  possiblyCommitted(offset: CommittedOffset): number {
+    return this.#measurePartition(offset).possiblyCommitted;
+  }
+
   /**
    * The lag of one partition at the group's first and last commit. Without a commit period, it is measured at the start of the window, and
    * at the cutoff or else the end of the window.
    */
-  #measurePartition(offset: CommittedOffset): MeasuredLag & { readonly first: number } {
+  #measurePartition(offset: CommittedOffset): PartitionMeasurement {
     const window = this.#window;
     const commitPeriod = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
     const { from: start, to: end } = commitPeriod ?? window;
@@ -62,12 +73,14 @@ export class LagTrend {
     const lostCommit = latest > 0 ? maxLostCommit(this.#model, offset, measuredAt) : null;
     if (lostCommit !== null) {
       const writtenSinceLoss = Math.max(0, (offset.log?.highWatermark.at(measuredAt) ?? 0) - lostCommit);
-      if (writtenSinceLoss < latest) return { first, latest: writtenSinceLoss, isAtCommits, isLowerBound: true };
+      const possiblyCommitted = latest - writtenSinceLoss;
+      if (possiblyCommitted > 0) return { first, latest: writtenSinceLoss, possiblyCommitted, isAtCommits, isLowerBound: true };
     }
 
     return {
       first,
       latest,
+      possiblyCommitted: 0,
       isAtCommits,
       // If the high watermark was last seen long before `measuredAt`, the log may have grown in between.
       isLowerBound: offset.log ? isLogEndOld(this.#model, offset.log, measuredAt, offset.committed) : false,

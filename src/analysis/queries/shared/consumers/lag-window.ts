@@ -3,7 +3,8 @@
 import { maxOf, sumOf } from '../../../../base/collections.ts';
 import type { Period } from '../../../../base/period.ts';
 import { type CommittedOffset, knownSince, lagAt } from '../../../entities/consumers/offsets.ts';
-import { commitsHiddenSince } from '../../../inference/consumers/lag/lag-coverage.ts';
+import { type PartitionWithoutCommit, uncommittedCount } from '../../../inference/consumers/group-partitions.ts';
+import { commitsHiddenSince, knownLagSums } from '../../../inference/consumers/lag/lag-coverage.ts';
 import type { Model } from '../../../model/model.ts';
 import { lagOf } from './offset-lag.ts';
 
@@ -23,6 +24,21 @@ export function allKnownSince(offsets: readonly CommittedOffset[], start: number
   const laggingOffsets = offsets.filter((offset) => lagAt(offset, start) > 0);
   const since = maxOf(laggingOffsets, (offset) => knownSince(offset) ?? 0);
   return Math.max(start, since);
+}
+
+/** The total lag at the end of each interval; null where it is unknown. A partition without a commit adds what was written there so far. */
+export function lagsAt(
+  model: Model,
+  offsets: readonly CommittedOffset[],
+  withoutCommit: readonly PartitionWithoutCommit[],
+  intervalEnds: readonly number[],
+): (number | null)[] {
+  const knownLags = knownLagSums(model, offsets, intervalEnds);
+  return intervalEnds.map((time, index) => {
+    const knownLag = knownLags[index] ?? null;
+    const written = sumOf(withoutCommit, (partition) => uncommittedCount(partition, time));
+    return written === 0 ? knownLag : (knownLag ?? 0) + written;
+  });
 }
 
 /**

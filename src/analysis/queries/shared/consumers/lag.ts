@@ -5,7 +5,7 @@
 //   because its coordinator has moved to a broker that isn't captured.
 // - `measuredLag`: at the group's first and last commit, which shows the trend.
 //
-// The partitions without a commit are in none of these sums. `withoutCommit` has a lower bound for their lag.
+// `withoutCommit` has a lower bound for the lag of the partitions without a commit. Of the three sums, only `lag` includes it.
 //
 // All times are in seconds since 1970.
 
@@ -19,6 +19,7 @@ import { type CommittedOffset, firstUncommittedOffset, lagAt } from '../../../en
 import { type ShareOffset, shareOffsetsIn } from '../../../entities/consumers/shares.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { PartitionLog, Topic } from '../../../entities/topics/topics.ts';
+import { plus } from '../../../entities/traffic.ts';
 import { lacksPackets } from '../../../inference/capture/coverage.ts';
 import { MAX_UNSEEN_MARKERS } from '../../../inference/consumers/consumers.ts';
 import {
@@ -27,20 +28,21 @@ import {
   type PartitionWithoutCommit,
   uncommittedCount,
 } from '../../../inference/consumers/group-partitions.ts';
-import { knownLagSums } from '../../../inference/consumers/lag/lag-coverage.ts';
+import { isLogEndOld } from '../../../inference/consumers/lag/log-end-age.ts';
 import { maxLostCommit } from '../../../inference/consumers/lag/lost-commits.ts';
 import { GroupProgress, type ProgressResult } from '../../../inference/consumers/progress/progress.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/statistics/series.ts';
 import type { Scope } from '../../../scope/scope.ts';
 import { LagTrend } from './lag-trend.ts';
-import { firstLagOf, lagKnownUntil } from './lag-window.ts';
-import { hasLag, isCommittedOffset, isShareOffset, lagSum, type Offset } from './offset-lag.ts';
+import { firstLagOf, lagKnownUntil, lagsAt } from './lag-window.ts';
+import { hasLag, isCommittedOffset, isShareOffset, lagOf, lagSum, type Offset } from './offset-lag.ts';
 
 const AFTER_ALL_EVENTS = Number.POSITIVE_INFINITY;
 
 const UNKNOWN_LAG: LagMembers = {
   lag: null,
+  isLagLowerBound: false,
   markers: null,
   firstLag: null,
   lagSeconds: null,
@@ -73,13 +75,28 @@ export class LagQuery {
     this.#progress = new GroupProgress(model, this.#partitions, this.#window);
   }
 
-  /** The lag as fields of a row: the sum over those of a group's offsets whose lag is known. */
-  rowMembers(offsets: readonly Offset[]): LagMembers {
+  /** The lag as fields of a row: the sum over some offsets of a group. The row is about `partitionCount` partitions. */
+  rowMembers(offsets: readonly Offset[], partitionCount = offsets.length): LagMembers {
     const offsetsWithLag = offsets.filter(hasLag);
-    if (offsets.some(isShareOffset)) return shareGroupLag(offsetsWithLag.filter(isShareOffset));
+    const partitionsWithoutCommit = offsets.filter(isWithoutCommit);
+    const lacksPartitions = offsetsWithLag.length + partitionsWithoutCommit.length < partitionCount;
+    if (offsets.some(isShareOffset)) return shareGroupLag(offsetsWithLag.filter(isShareOffset), lacksPartitions);
 
-    const withoutCommit = this.#lagWithoutCommit(offsets.filter(isWithoutCommit));
-    return { ...this.#consumerGroupLag(offsetsWithLag.filter(isCommittedOffset)), withoutCommit };
+    const committedOffsets = offsetsWithLag.filter(isCommittedOffset);
+    const committed = this.#lagSinceCommits(committedOffsets);
+    const withoutCommit = this.#lagWithoutCommit(partitionsWithoutCommit);
+    const total = withoutCommit === null ? committed : addLagWithoutCommit(committed, withoutCommit);
+    const mayBeTooLow = total.lag !== null && (total.isLagLowerBound || lacksPartitions);
+    if (!mayBeTooLow) return total;
+
+    // A lag that unseen commits may have lowered is no lower bound.
+    const mayBeTooHigh = total.lastKnown !== null || committedOffsets.some((offset) => this.#mayLackLastCommit(offset));
+    return { ...total, isLagLowerBound: !mayBeTooHigh };
+  }
+
+  /** The member `lag` of {@link rowMembers} alone. */
+  lagAtEnd(offsets: readonly Offset[]): number | null {
+    return offsets.map((offset) => this.#partitionLagAtEnd(offset)).reduce(plus, null);
   }
 
   /** Whether a group keeps up, in all its topics. */
@@ -96,7 +113,8 @@ export class LagQuery {
   /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */
   overTime(offsets: readonly Offset[]): (number | null)[] | null {
     const offsetsWithLag = offsets.filter(hasLag).filter(isCommittedOffset);
-    if (this.#window === null || offsetsWithLag.length === 0) return null;
+    const withoutCommit = offsets.filter(isWithoutCommit);
+    if (this.#window === null || offsetsWithLag.length + withoutCommit.length === 0) return null;
 
     const { from: start, to: end } = this.#window;
     const partEnds = Array.from({ length: TIME_PARTS }, (_, part) => {
@@ -104,26 +122,51 @@ export class LagQuery {
       const secondsBeforeEnd = ((end - start) * laterParts) / TIME_PARTS;
       return end - secondsBeforeEnd;
     });
-    return knownLagSums(this.#model, offsetsWithLag, partEnds);
+    return lagsAt(this.#model, offsetsWithLag, withoutCommit, partEnds);
   }
 
-  #consumerGroupLag(offsets: readonly CommittedOffset[]): LagMembers {
-    const lag = lagSum(offsets);
+  #partitionLagAtEnd(offset: Offset): number | null {
+    if (isWithoutCommit(offset)) return uncommittedCount(offset);
+
+    const lag = lagOf(offset);
+    if (lag === null || isShareOffset(offset) || this.#window === null) return lag;
+    return Math.max(0, lag - this.#trendIn(this.#window).possiblyCommitted(offset));
+  }
+
+  /** Whether a commit may have been lost after the one at which the lag was measured. {@link lagAtEnd} allows only for earlier losses. */
+  #mayLackLastCommit(offset: CommittedOffset): boolean {
+    const lostCommit = this.#window && maxLostCommit(this.#model, offset, this.#window.to);
+    if (lostCommit === null) return false;
+
+    const certainLag = Math.max(0, (offset.log?.highWatermark.value ?? 0) - lostCommit);
+    return (this.#partitionLagAtEnd(offset) ?? 0) > certainLag;
+  }
+
+  #trendIn(window: Period): LagTrend {
+    this.#trend ??= new LagTrend(this.#model, this.offsets.filter(isCommittedOffset), window);
+    return this.#trend;
+  }
+
+  /** The lag in the partitions whose committed offset is known. */
+  #lagSinceCommits(offsets: readonly CommittedOffset[]): LagMembers {
+    const lag = this.lagAtEnd(offsets);
     if (lag === null) return UNKNOWN_LAG;
 
-    const markers = sumOf(offsets, markersIn);
+    const markers = sumOf(offsets, (offset) => markersAtEnd(offset.log, this.#partitionLagAtEnd(offset) ?? 0));
     const window = this.#window;
     if (window === null) return { ...UNKNOWN_LAG, lag, markers, measuredLag: measuredWithoutCommits({ first: null, latest: lag }) };
 
-    this.#trend ??= new LagTrend(this.#model, this.offsets.filter(isCommittedOffset), window);
+    const measuredLag = this.#trendIn(window).measure(offsets);
+    const hasOldLogEnd = offsets.some(({ log, committed }) => log && isLogEndOld(this.#model, log, window.to, committed));
     return {
       lag,
+      isLagLowerBound: measuredLag.isLowerBound || hasOldLogEnd,
       markers,
       firstLag: firstLagOf(offsets, window.from),
       ...this.#lagInSeconds(offsets, window),
       lastKnown: this.#lagAtCutoff(offsets, window),
       isShareGroup: false,
-      measuredLag: this.#trend.measure(offsets),
+      measuredLag,
       withoutCommit: null,
     };
   }
@@ -179,6 +222,18 @@ export class LagQuery {
   }
 }
 
+/** A partition without a commit may have had any lag before the capture, so the lag and the time lag are only lower bounds. */
+function addLagWithoutCommit(members: LagMembers, withoutCommit: LagWithoutCommit): LagMembers {
+  return {
+    ...members,
+    lag: (members.lag ?? 0) + withoutCommit.lagAtLeast,
+    isLagLowerBound: true,
+    lagSeconds: null,
+    lagSecondsAtLeast: Math.max(members.lagSecondsAtLeast ?? 0, withoutCommit.lagSecondsAtLeast),
+    withoutCommit,
+  };
+}
+
 /** When a log certainly had a record beyond an offset. The first offsets may be transaction markers, which no consumer waits for. */
 function firstRecordAt(log: PartitionLog | undefined, offset: number): number | null {
   return log?.highWatermark.roseAboveAt(offset + MAX_UNSEEN_MARKERS) ?? null;
@@ -203,17 +258,16 @@ function measuredWithoutCommits({ first, latest }: Pick<MeasuredLag, 'first' | '
   return { first, latest, isAtCommits: false, isLowerBound: false };
 }
 
-/** How many offsets of the lag are transaction markers, and not records. */
-function markersIn({ committed, log }: CommittedOffset): number {
+/** How many of the last `lag` offsets of a log are transaction markers, and not records. */
+function markersAtEnd(log: PartitionLog | undefined, lag: number): number {
   if (!log?.markers) return 0;
 
-  const committedOffset = committed.value ?? 0;
   const highWatermark = log.highWatermark.value ?? 0;
-  return log.markers.filter((offset) => offset >= committedOffset && offset < highWatermark).length;
+  return log.markers.filter((offset) => offset >= highWatermark - lag && offset < highWatermark).length;
 }
 
 /** The broker reports a share group's lag for each partition. The sum gets the time of the least recent of these reports. */
-function shareGroupLag(offsets: readonly ShareOffset[]): LagMembers {
+function shareGroupLag(offsets: readonly ShareOffset[], lacksPartitions: boolean): LagMembers {
   const lag = lagSum(offsets);
   if (lag === null) return { ...UNKNOWN_LAG, isShareGroup: true };
 
@@ -223,7 +277,7 @@ function shareGroupLag(offsets: readonly ShareOffset[]): LagMembers {
 
   const firstLag = offsets.every(({ first }) => first.lag !== null) ? sumOf(offsets, ({ first }) => first.lag ?? 0) : null;
   const measuredLag = measuredWithoutCommits({ first: firstLag, latest: lag });
-  return { ...UNKNOWN_LAG, lag, firstLag, lastKnown, isShareGroup: true, measuredLag };
+  return { ...UNKNOWN_LAG, lag, isLagLowerBound: lacksPartitions, firstLag, lastKnown, isShareGroup: true, measuredLag };
 }
 
 /** Rounds to three decimals. */

@@ -30,16 +30,16 @@ const refused: ScriptedConnection[] = range(5).map((index) => ({
 }));
 const crowded = captureOf(...withHungMember, largeLags, ...refused);
 
-test('the row of a group with a hung member keeps its lag, and adds a lower bound', async (t) => {
+test('the lag of a group includes a lower bound for the partition of its hung member', async (t) => {
   const rows = await traffic(captureOf(...withHungMember));
   const withoutCommit = { partitions: 1, lagAtLeast: 600 };
 
   t.like(
     rows.filter(({ type }) => type === 'group' || type === 'lag'),
     [
-      { type: 'group', partitions: 2, partitionsKnown: 1, lag: 50, withoutCommit },
-      { type: 'lag', partition: 0, lag: 50, withoutCommit: null },
-      { type: 'lag', partition: 1, lag: null, committed: null, withoutCommit },
+      { type: 'group', partitions: 2, partitionsKnown: 1, lag: 650, isLagLowerBound: true, lagSeconds: null, withoutCommit },
+      { type: 'lag', partition: 1, lag: 600, isLagLowerBound: true, committed: null, withoutCommit },
+      { type: 'lag', partition: 0, lag: 50, isLagLowerBound: false, withoutCommit: null },
     ],
   );
 });

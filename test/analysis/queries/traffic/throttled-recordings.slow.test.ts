@@ -1,0 +1,65 @@
+import test from 'ava';
+import { summary } from '../../../../src/library/summary.ts';
+import { runCli } from '../../../helpers/run-cli.ts';
+
+// test/data/lag/README.md describes the recordings.
+
+const WITH_WRITES = 'test/data/lag/throttled-consumers.pcap.gz';
+const WITHOUT_WRITES = 'test/data/lag/throttled-consumers-without-writes.pcap.gz';
+
+/** As `kafka-consumer-groups --describe` printed it. */
+const TRUE_LAG = { billing: 3200, tracking: 3200, ledger: 4640, refunds: 4640, search: 3560, analytics: 2760, mailer: 3 };
+
+async function groupsIn(file: string) {
+  const rows = (await summary(file)).filter((row) => row.type === 'group');
+  return Object.fromEntries(rows.map((row) => [row.group, row]));
+}
+
+test('the lag of throttled consumers behind writes with acks=1 is the one that the broker reported', async (t) => {
+  const exactly = (lag: number, progress: string) => ({ lag, isLagLowerBound: false, progress });
+
+  t.like(await groupsIn(WITH_WRITES), {
+    billing: exactly(TRUE_LAG.billing, 'no-progress'),
+    tracking: exactly(TRUE_LAG.tracking, 'no-progress'),
+    ledger: exactly(TRUE_LAG.ledger, 'no-progress'),
+    search: exactly(TRUE_LAG.search, 'no-progress'),
+    analytics: exactly(TRUE_LAG.analytics, 'falls-behind'),
+    mailer: exactly(TRUE_LAG.mailer, 'keeps-up'),
+    // Without a commit, only the records that were written during the capture count.
+    refunds: { lag: 4040, isLagLowerBound: true, progress: 'unknown' },
+  });
+});
+
+test('the stall or the growing lag of a throttled group is a problem that the quota causes', async (t) => {
+  const findings = (await summary(WITH_WRITES)).filter((row) => row.type === 'finding');
+  const causes = new Set(findings.filter(({ code, severity }) => code === 'throttled' && severity === 'problem').map(({ id }) => id));
+  const symptoms = findings.filter(({ causedBy }) => causedBy && causes.has(causedBy));
+
+  t.deepEqual(symptoms.map(({ code, resourceName }) => `${code} ${resourceName}`).sort(), [
+    'consumer-stopped billing',
+    'consumer-stopped ledger',
+    'consumer-stopped search',
+    'consumer-stopped tracking',
+    'lag-growing analytics',
+  ]);
+});
+
+test('without the writes, a group that gets only throttled responses neither keeps up nor is idle', async (t) => {
+  const lowerBound = { progress: 'unknown', lag: 0, isLagLowerBound: true };
+  const unknown = { progress: 'unknown', lag: null };
+
+  t.like(await groupsIn(WITHOUT_WRITES), {
+    billing: lowerBound,
+    tracking: lowerBound,
+    search: lowerBound,
+    ledger: unknown,
+    refunds: unknown,
+    analytics: { progress: 'falls-behind' },
+    mailer: { progress: 'keeps-up', lag: TRUE_LAG.mailer },
+  });
+});
+
+test.serial('summary says that a quota hides the progress of a group', async (t) => {
+  const { stdout } = await runCli(['summary', '-q', '-f', 'table', '--group', 'billing', WITHOUT_WRITES]);
+  t.regex(stdout, /group +billing +progress unknown \(a quota throttles.* lag ≥ 0/);
+});
