@@ -107,6 +107,17 @@ test('an undo that only the first response of one broker shows is not certain', 
   t.regex(cut?.advice ?? '', /^Read the config again .* Only broker 3 /);
 });
 
+test('a cut is reported although a stale broker had left the old value in doubt', async (t) => {
+  const [cut] = await cutsIn(
+    atBroker(1, has(1, week), set(10, KEY, MONTH), set(200, KEY, hour)),
+    atBroker(2, has(30, MONTH)),
+    atBroker(3, has(2, week), has(100, week)),
+  );
+
+  t.regex(cut?.cause ?? '', /from 2592000000 .* that of broker 2\./);
+  t.deepEqual(commandsIn(cut), [`--topic orders --add-config ${KEY}=${MONTH}`]);
+});
+
 test('a cut that two brokers show is not blamed on a stale broker', async (t) => {
   const [cut] = await cutsIn(atBroker(1, has(1, week)), atBroker(2, has(30, hour)), atBroker(3, has(60, hour)));
   t.notRegex(cut?.text ?? 'stale', /stale/);

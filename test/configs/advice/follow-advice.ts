@@ -54,6 +54,10 @@ function* faultsOfAdvice(history: History, findings: readonly FindingRow[]): Gen
   const partialResults = now.flatMap((edit, index) => [end.after(edit), end.after(...now.slice(0, index + 1))]);
   if (partialResults.some((state) => isWorse(state, end))) yield 'a command makes a new cut';
 
+  // A value that goes back and forth without any request looks like several brokers behind one address. The advice is then to compare them.
+  const alternatesUnseen = history.changes.every(({ level, isCaptured }) => !isCaptured && level === '1');
+  if (alternatesUnseen && findings.some(({ code, isPossibleProblem }) => code === history.setting.code && isPossibleProblem)) return;
+
   const results = [end.after(...now), end.after(...now.toReversed())];
   if (results.some((state) => isWorse(state, states[0]))) yield 'a replica is worse off than at the start';
   if (isWorse(end.after(...now, ...later), states[0])) yield 'removing the overrides brings a cut back';
