@@ -49,6 +49,7 @@ function verdictOn(text: string, server: string, lookup: Lookup): LookupVerdict 
   if (variant < 0) return { variant: unusedVariant(server, lookup), breakReason: 'changed' };
   if (variant === lookup.lastVariant) return { variant, breakReason: null };
 
+  // If the servers merely take turns, `jump` lets the merger fold the steps into a loop after a few rounds.
   const hasServerChanged = (lookup.variantByServer.get(server) ?? variant) !== variant;
   return { variant, breakReason: hasServerChanged ? 'changed' : 'jump' };
 }

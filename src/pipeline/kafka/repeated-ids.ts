@@ -1,10 +1,10 @@
 import type { PendingRequest } from './pending.ts';
 
-/** Whether a client repeats its correlation ids. The protocol allows that, since a broker answers in order, but a loss then hides the pairs. */
+/** Whether a client repeats its correlation ids. A broker answers in order, so that works until the capture lacks a request or a response. */
 export class RepeatedIds {
-  /** A request was sent while another with its id was pending, though perhaps only because that one's response was lost. */
+  /** A request had the id of a pending one. That one may only seem pending, because its response was lost. */
   werePendingTogether = false;
-  /** Several requests with the same id awaited their responses at once. After a loss, their order no longer decides the pairing. */
+  /** That happened without a lost response in between, so the client pipelines requests with one id. After a loss they can't be paired. */
   areAmbiguous = false;
   /** The last two requests had the same id, or the connection's first request is the only one so far. */
   #mayBeConstant = false;

@@ -26,6 +26,7 @@ function mayPrecedeStart(ack: number, half: HalfStream): boolean {
 
 /** The bytes that `other` may have sent, before its first captured byte, in reply to the byte `seq` of `half`; null if there are none. */
 export function startGapAfter(seq: number, half: HalfStream, other: HalfStream): StartGap | null {
+  // After about 1 GiB of a stream, its first sequence numbers can no longer be compared with the current ones.
   const ack = half.earlyAcks?.find(({ end }) => seqLt(seq, end))?.ack;
   if (ack === undefined || !half.isNearBeginning || !other.isNearBeginning) return null;
 

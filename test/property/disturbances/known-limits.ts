@@ -9,7 +9,8 @@ interface KnownLimit {
   readonly excuses: readonly Violation[];
 }
 
-const REPORTED_LOSS: readonly Violation[] = [
+/** What follows if captured bytes can't be used, and a diagnostic says so. */
+const DROPPED_WITH_REPORT: readonly Violation[] = [
   'a whole message is not printed',
   'a whole request and its whole response are not paired',
   'a loss is reported, but every byte was captured',
@@ -21,15 +22,15 @@ const WRONG_PAIR = 'a response is paired with another request';
 const KNOWN_LIMITS: Record<string, KnownLimit> = {
   'a direction without a SYN begins with a later packet than its first': {
     applies: ({ packets }) => hasPair(packets, (one, later) => precedes(later, one) && lacksHandshakeAt(packets, one)),
-    excuses: REPORTED_LOSS,
+    excuses: DROPPED_WITH_REPORT,
   },
   'a whole copy follows a truncated one': {
     applies: ({ packets }) => hasPair(packets, (one, later) => one.captured !== undefined && overlaps(one, later)),
-    excuses: REPORTED_LOSS,
+    excuses: DROPPED_WITH_REPORT,
   },
   'a packet is over 4 seconds late': {
     applies: ({ packets }) => packets.some(({ followsPause }) => followsPause) && hasPair(packets, (one, later) => precedes(later, one)),
-    excuses: REPORTED_LOSS,
+    excuses: DROPPED_WITH_REPORT,
   },
   'a message begins inside a segment, where it could be part of a value, and its partner is not whole': {
     applies: ({ packets, isLossless }) => !isLossless && packets.some(({ name }) => /[+&]/.test(name)),
@@ -37,7 +38,7 @@ const KNOWN_LIMITS: Record<string, KnownLimit> = {
   },
   'one direction is read before the first packet of the other, which it acknowledges': {
     applies: isReadBeforeOtherDirection,
-    excuses: [...REPORTED_LOSS, DENIED_RESPONSE, WRONG_PAIR],
+    excuses: [...DROPPED_WITH_REPORT, DENIED_RESPONSE, WRONG_PAIR],
   },
   'the first response and the second request are lost, so that nothing has shown yet that the client repeats its id': {
     applies: lacksFirstResponseAndSecondRequest,
@@ -45,16 +46,16 @@ const KNOWN_LIMITS: Record<string, KnownLimit> = {
   },
   'a packet is recorded after the end of its connection': {
     applies: ({ packets }) => hasPair(packets, (one, later) => isEndOf(later, one) && packets.indexOf(later) > packets.indexOf(one)),
-    excuses: [...REPORTED_LOSS, DENIED_RESPONSE, 'a message is missing, but the result looks complete'],
+    excuses: [...DROPPED_WITH_REPORT, DENIED_RESPONSE, 'a message is missing, but the result looks complete'],
   },
   'a handshake is recorded after a response, so that it looks like that of another connection': {
     applies: ({ packets }) =>
       hasPair(packets, (one, later) => one.side === BROKER && hasData(one) && isFirstHandshakeOf(packets, later, one)),
-    excuses: [...REPORTED_LOSS, DENIED_RESPONSE, 'a message is printed twice'],
+    excuses: [...DROPPED_WITH_REPORT, DENIED_RESPONSE, 'a message is printed twice'],
   },
   'the ports are reused, and the capture lacks the SYN': {
     applies: ({ packets }) => packets[0]?.connection === 0 && (packets.find(({ connection }) => connection === 1)?.name ?? 'SYN') !== 'SYN',
-    excuses: [...REPORTED_LOSS, DENIED_RESPONSE],
+    excuses: [...DROPPED_WITH_REPORT, DENIED_RESPONSE],
   },
 };
 
@@ -86,7 +87,7 @@ function isFirstHandshakeOf(packets: readonly ScenePacket[], packet: ScenePacket
   return packet === handshake[0] && packets.indexOf(packet) > firstData;
 }
 
-/** Two packets are enough to show that a capture is in order of time. The reader then doesn't wait for a direction that may be missing. */
+/** After two packets in order, the reader assumes that the capture is in order of time. It then doesn't wait for a direction that may be missing. */
 function isReadBeforeOtherDirection({ packets }: History): boolean {
   return packets.some((late, index) => {
     const earlier = packets.slice(0, index).filter(({ connection }) => connection === late.connection);
