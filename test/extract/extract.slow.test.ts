@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { exchangeRecord } from '../../src/contract/exchange-record.ts';
@@ -149,16 +149,17 @@ test('all fragments of a packet are taken', async (t) => {
   t.deepEqual(told(extract), told({ ...whole, exchanges: chosen }));
 });
 
-test('a packet with thousands of separate chosen frames is written once, with comments that list them all', async (t) => {
+test('thousands of separate chosen frames in one packet are the same in an extract', async (t) => {
   const path = scratchFile(t, 'crowded.pcapng', crowdedCapture());
-  const chosen = (await dissected(path)).exchanges.filter((_, index) => index % 2 === 0);
-  const { file } = await extracted(
+  const whole = await dissected(path);
+  const chosen = whole.exchanges.filter((_, index) => index % 2 === 0);
+  const extract = await extracted(
     t,
     path,
     chosen.map(({ exchange }) => exchange),
   );
   t.is(chosen.length, CROWDED_REQUESTS / 2);
-  t.is(readFileSync(file, 'latin1').match(/before payload bytes/g)?.length, chosen.length);
+  t.deepEqual(told(extract), told({ ...whole, exchanges: chosen }));
 });
 
 const CROWDED_REQUESTS = 3600;
