@@ -1,6 +1,7 @@
 import test from 'ava';
 import { summary } from '../../../../src/library/summary.ts';
 import { runCli } from '../../../helpers/run-cli.ts';
+import { Recording } from '../../../property/cuts/recording.ts';
 
 // test/data/lag/README.md describes the recordings.
 
@@ -57,6 +58,19 @@ test('without the writes, a group that gets only throttled responses neither kee
     analytics: { progress: 'falls-behind' },
     mailer: { progress: 'keeps-up', lag: TRUE_LAG.mailer },
   });
+});
+
+test('without the writes, the lag is a lower bound as soon as the throttling begins, and the progress is unknown after 10 s', async (t) => {
+  const whole = await Recording.open(WITHOUT_WRITES);
+  const billingAt = async (seconds: number) => {
+    const part = whole.until(seconds);
+    const { rows } = await part.readFile(part.lastPacket);
+    return rows.find((row) => row.type === 'group' && row.group === 'billing');
+  };
+
+  t.like(await billingAt(15), { progress: 'keeps-up', isLagLowerBound: false });
+  t.like(await billingAt(25), { progress: 'keeps-up', lag: 0, isLagLowerBound: true });
+  t.like(await billingAt(33), { progress: 'unknown', lag: 0, isLagLowerBound: true });
 });
 
 test.serial('summary says that a quota hides the progress of a group', async (t) => {
