@@ -11,12 +11,6 @@ const SEEDS = range(1, 500);
 /** Seeds that once failed. Add each new one. */
 const FAILED_SEEDS = [42, 93, 171, 522, 560, 679, 695, 975];
 
-/**
- * A topic inherits a default, and a captured write overrides it. The default changes before the topic inherits it again, so the value that
- * the write replaced is unknown. The table then has "no override", and only the rows have the value that was read earlier.
- */
-const KNOWN_FAULTS = new Map([[418, ['timeline hides 701000003']]]);
-
 test('no command invents, denies or hides a config value on one or two clusters', async (t) => {
   const file = scratchFile(t, 'deployment.pcap', '');
   const seeds = seedsFromEnvironment() ?? [...sweep(SEEDS), ...FAILED_SEEDS];
@@ -26,7 +20,7 @@ test('no command invents, denies or hides a config value on one or two clusters'
     const deployment = deploymentOf(seed);
     writeFileSync(file, deployment.capture);
     const { brokenLaws, trueChanges } = await verdictOn(deployment, file);
-    t.deepEqual(brokenLaws, KNOWN_FAULTS.get(seed) ?? [], `seed ${seed}`);
+    t.deepEqual(brokenLaws, [], `seed ${seed}`);
     trueChangeCount += trueChanges.length;
   }
 

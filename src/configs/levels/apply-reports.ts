@@ -151,8 +151,9 @@ function addDescribedChange(level: LevelHistory, baseline: LevelReport, report: 
   const isFirstResponse = view.lastReport === null && level.viewsByBroker.size > 0 && !baseline.isOfController;
   if (isFirstResponse && change.madeBy === null) change.mayBeStaleValue = true;
 
-  // Another broker may have shown the old state later than this one did.
-  if (current && mayBeSameState(current.state, baseline.state) && isAfter(current.at, baseline.at)) change.oldStateAt = current.at;
+  // Another broker of the cluster may have shown the old state later than this one did.
+  if (current === null || !level.servers.isOneCluster(current.server, report.server)) return;
+  if (mayBeSameState(current.state, baseline.state) && isAfter(current.at, baseline.at)) change.oldStateAt = current.at;
 }
 
 function confirm(level: LevelHistory, index: number, report: LevelReport): void {
