@@ -58,6 +58,8 @@ function* faultsOfAdvice(history: History, findings: readonly FindingRow[]): Gen
   const alternatesUnseen = history.changes.every(({ level, isCaptured }) => !isCaptured && level === '1');
   if (alternatesUnseen && findings.some(({ code, isPossibleProblem }) => code === history.setting.code && isPossibleProblem)) return;
 
+  if (hidesOldValue(history)) return;
+
   const results = [end.after(...now), end.after(...now.toReversed())];
   if (results.some((state) => isWorse(state, states[0]))) yield 'a replica is worse off than at the start';
   if (isWorse(end.after(...now, ...later), states[0])) yield 'removing the overrides brings a cut back';
@@ -67,6 +69,17 @@ function* faultsOfAdvice(history: History, findings: readonly FindingRow[]): Gen
     const before = stateBeforeFirstCut(states, replica);
     if (before && results.some((state) => state.isLessSafeThan(before, replica))) yield 'a cut still applies';
   }
+}
+
+/**
+ * Whether a broker may get a value of its own before any response has shown the one in its file. That is no known cut, unless the deletion
+ * of the default which had hidden the file was one.
+ */
+function hidesOldValue({ setting, monitor, past, changes }: History): boolean {
+  const deletion = changes.findIndex(({ level, value }) => level === 'all' && value === 'none');
+  const wasFileHidden = past.some(({ level }) => level === 'all') && deletion >= 0 && monitor.takesTurns;
+  const isDeletionHarmless = setting.values.high === setting.values.file;
+  return wasFileHidden && isDeletionHarmless && changes.slice(deletion).some(({ level }) => Number(level) > 0);
 }
 
 /** Taking back a raise is no cut. */
