@@ -34,7 +34,7 @@ async function run({ folder, captures }: Case, args: readonly string[], terminal
 
 async function checkExchanges(t: ExecutionContext, known: Case, { keyLog, exit = 0, stderr: message, exchanges }: Dissect) {
   const keyLogArgs = keyLog === undefined ? [] : ['--keylog', join(known.folder, keyLog)];
-  const { code, stdout, stderr, commandLine } = await run(known, ['-f', 'ndjson', ...keyLogArgs]);
+  const { code, stdout, stderr, commandLine } = await run(known, ['-f', 'ndjson', '--show-copies', ...keyLogArgs]);
   const expected = exchanges === undefined ? '' : gunzipSync(readFileSync(join(known.folder, exchanges))).toString();
   t.is(code, exit, `${commandLine}\n${stderr}`);
   t.deepEqual(exchangeMismatches(parseLines<ExchangeRecord>(stdout), parseLines<ExpectedExchange>(expected)), [], commandLine);

@@ -66,10 +66,12 @@ for (const handshake of [true, false]) {
       t,
       connection(describes(3), { handshake }).flatMap((packet, at) => [packet, behind[at] as Uint8Array]),
     );
-    t.deepEqual(await statuses(file), Array(6).fill('complete'));
+    t.deepEqual(await statuses(file), Array(3).fill('complete'));
+    t.deepEqual(await statuses('--show-copies', file), Array(6).fill('complete'));
     t.deepEqual(await column(['summary', file], 'client', 'requests'), [3]);
     t.deepEqual(await column(['summary', file], 'finding', 'code'), []);
-    t.deepEqual(await statuses(await extract(t, file)), Array(6).fill('complete'));
+    t.deepEqual(await statuses(await extract(t, file)), Array(3).fill('complete'));
+    t.deepEqual(await statuses('--show-copies', await extract(t, '--show-copies', file)), Array(6).fill('complete'));
   });
 }
 

@@ -28,9 +28,9 @@ const translations = {
 for (const [what, [after, addresses]] of Object.entries(translations)) {
   const capture = pcapFile(before.flatMap((packet, index) => [packet, after[index] as Uint8Array]));
 
-  test(`where ${what} is translated in the capture, exchanges are printed twice and said to be the same`, async (t) => {
+  test(`where ${what} is translated in the capture, exchanges are printed once, and said to be there twice`, async (t) => {
     const { stdout, stderr } = await spawnCli(['-f', 'ndjson', '-'], { input: capture });
-    t.is(stdout.trimEnd().split('\n').length, 2 * EXCHANGES);
+    t.is(stdout.trimEnd().split('\n').length, EXCHANGES);
     t.true(stderr.includes(`${EXCHANGES} exchanges are there twice, before and after address translation (NAT): ${addresses}`), stderr);
   });
 

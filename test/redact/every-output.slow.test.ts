@@ -66,7 +66,10 @@ for (const command of COMMANDS.filter(({ options }) => 'redact' in options)) {
     const path = scratchFile(t, 'lab.pcap', plantedIncident());
     for (const [index, words] of operandLists.entries()) {
       const rows = index === 0 ? choicesOf(command, 'rows') : [];
-      await assertRedacted(t, command, [...words, path], [...formatsOf(command), ...inFull(command), ...rows]);
+      // -w writes exchanges, so `show` refuses it for a record.
+      const isRefused = (options: Words) => options.includes('--write=-') && words.some((word) => word.startsWith('record:'));
+      const variants = [...formatsOf(command), ...inFull(command), ...rows].filter((options) => !isRefused(options));
+      await assertRedacted(t, command, [...words, path], variants);
     }
   });
 

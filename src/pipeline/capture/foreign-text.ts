@@ -35,7 +35,7 @@ const TEXTS: readonly (readonly [pattern: RegExp, what: string])[] = [
   // tcpdump and tshark print a dump below each packet's line, so the dumps come before the patterns for those lines.
   [
     /\b0x0000:?(?:\s+[\da-f]{4}){8}/,
-    'what tcpdump printed, with the packets in hex; kafka-dissect decode FILE prints the Kafka frames in them',
+    'what tcpdump printed, with the packets in hex; kafka-dissect decode FILE prints the Kafka frames in them, and tcpdump -w FILE writes a capture',
   ],
   [/^0{3,8}:?\s+(?:[0-9a-f]{2}\s+){8}/im, `a hex dump; text2pcap IN OUT converts packets to a capture, and ${WITH_DECODE}`],
   [
