@@ -14,10 +14,17 @@ const MAX_EARLY_ACKS = 8;
 export function noteEarlyAck({ end, ack }: HeldSegment, half: HalfStream, other: HalfStream): void {
   if (ack === null || !mayPrecedeStart(ack, other)) return;
 
-  const earlier = half.earlyAcks ?? [];
-  const last = earlier.at(-1);
+  const last = half.earlyAck;
+  const count = last?.count ?? 0;
   if (last?.ack === ack) last.end = end;
-  else if (earlier.length < MAX_EARLY_ACKS) half.earlyAcks = [...earlier, { end, ack }];
+  else if (count < MAX_EARLY_ACKS) half.earlyAck = { end, ack, earlier: last, count: count + 1 };
+}
+
+/** The acknowledgment number with which the byte `seq` was sent; null if it was not noted. */
+function earlyAckAt(seq: number, half: HalfStream): number | null {
+  let ack: number | null = null;
+  for (let entry = half.earlyAck; entry !== null && seqLt(seq, entry.end); entry = entry.earlier) ack = entry.ack;
+  return ack;
 }
 
 function mayPrecedeStart(ack: number, half: HalfStream): boolean {
@@ -27,8 +34,8 @@ function mayPrecedeStart(ack: number, half: HalfStream): boolean {
 /** The bytes that `other` may have sent, before its first captured byte, in reply to the byte `seq` of `half`; null if there are none. */
 export function startGapAfter(seq: number, half: HalfStream, other: HalfStream): StartGap | null {
   // After about 1 GiB of a stream, its first sequence numbers can no longer be compared with the current ones.
-  const ack = half.earlyAcks?.find(({ end }) => seqLt(seq, end))?.ack;
-  if (ack === undefined || !half.isNearBeginning || !other.isNearBeginning) return null;
+  const ack = earlyAckAt(seq, half);
+  if (ack === null || !half.isNearBeginning || !other.isNearBeginning) return null;
 
   // If the first captured packet of `other` doesn't acknowledge that byte, whatever preceded that packet is no reply to it.
   if (half.ackSeen && !seqGt(half.lowestAck, seq)) return null;
