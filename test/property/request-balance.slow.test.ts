@@ -21,7 +21,7 @@ test('each request of each capture is in exactly one exchange', async (t) => {
       if (request !== null) places.push(`${connection.stream} ${request.first.number} ${request.streamOffset}`);
     };
     const dissection = new Dissection(
-      { captures: [capture], apis: 'all', maxFrameBytes: MAX_FRAME_BYTES },
+      { captures: [capture], apis: 'all', showsCopies: true, maxFrameBytes: MAX_FRAME_BYTES },
       { exchange },
       ignoreDiagnostics,
     );

@@ -51,11 +51,13 @@ export function bandsOf(context: ReportContext, history: Changes, harmful: Reado
 /** The period in which a change without a captured request happened, so that either value may have applied. Empty for any other change. */
 function uncertainBands(change: ConfigChange, previous: BandStart | undefined, next: BandLook): BandStart[] {
   const notBefore = change.writesToDefault.length === 0 ? notBeforeOf([change], change.at) : null;
-  const start = notBefore && millisOf(notBefore);
+  const start = notBefore && millisOf(change.oldStateAt ?? notBefore);
   if (start === null || previous === undefined) return [];
 
   const text = `${previous.briefText ?? previous.text} or ${next.briefText ?? next.text}`;
-  return [{ text, tone: 'unknown', start: Math.max(start, previous.start) }];
+  // A harmful value that only one response had has no width of its own.
+  const tone = previous.tone === 'harmful' || next.tone === 'harmful' ? 'notice' : 'unknown';
+  return [{ text, tone, start: Math.max(start, previous.start) }];
 }
 
 /** When a change took effect. A change that the resource inherited took effect with the last write to the default. */
