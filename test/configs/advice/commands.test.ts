@@ -114,7 +114,7 @@ test('a cut is reported although a stale broker had left the old value in doubt'
     atBroker(3, has(2, week), has(100, week)),
   );
 
-  t.regex(cut?.cause ?? '', /from 2592000000 .* that of broker 2\./);
+  t.regex(cut?.cause ?? '', /from 2592000000 .* the one that broker 2 reported\./);
   t.deepEqual(commandsIn(cut), [`--topic orders --add-config ${KEY}=${MONTH}`]);
 });
 
