@@ -2,20 +2,7 @@ import test from 'ava';
 import { Model } from '../../src/analysis/model/model.ts';
 import { MAX_FETCH_POSITIONS, MAX_GROUP_MEMBERS, MAX_PRODUCERS } from '../../src/limits.ts';
 import { noBatches } from '../../src/protocol/decode/records/batch-headers.ts';
-import { Server } from '../../src/request/server.ts';
-
-const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
-const client = new Model().clients.ensure('worker', '10.0.0.9');
-const request = {
-  client,
-  endpoint: '10.0.0.9:40000',
-  principal: null,
-  server: new Server('10.0.0.1:9092'),
-  apiKey: 0,
-  sentAt: at,
-  answeredAt: at,
-  responseState: 'answered',
-} as const;
+import { fetchRound, request } from '../helpers/model-facts.ts';
 
 test('beyond MAX_GROUP_MEMBERS the oldest member is dropped, and reported', (t) => {
   const { groups, limits } = new Model();
@@ -38,16 +25,7 @@ test('beyond MAX_GROUP_MEMBERS the oldest member stays if the filter selects its
 
 test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others are still followed', (t) => {
   const { fetchers, limits } = new Model();
-  const fetcher = fetchers.beginRound(0, {
-    request,
-    minBytes: 1,
-    maxWaitMs: 500,
-    isReadCommitted: false,
-    sessionEpoch: -1,
-    addsSession: false,
-    throttleMillis: null,
-    errorCode: 0,
-  });
+  const fetcher = fetchers.beginRound(0, fetchRound);
   for (let partition = 0; partition <= MAX_FETCH_POSITIONS; partition++) fetchers.ensurePosition(fetcher, 'orders', partition);
   t.not(fetchers.ensurePosition(fetcher, 'orders', 0), null);
   t.deepEqual([...limits.dropped.values()], [1]);

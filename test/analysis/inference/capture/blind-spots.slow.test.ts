@@ -2,19 +2,7 @@ import test from 'ava';
 import { blindSpotOf, hasDroppedAtLimit } from '../../../../src/analysis/inference/capture/blind-spots.ts';
 import { Model } from '../../../../src/analysis/model/model.ts';
 import { MAX_CLIENT_TOPICS, MAX_COMMITTED_OFFSETS, MAX_FETCH_POSITIONS, MAX_GROUP_MEMBERS } from '../../../../src/limits.ts';
-import { Server } from '../../../../src/request/server.ts';
-
-const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
-const request = {
-  client: new Model().clients.ensure('worker', '10.0.0.9'),
-  endpoint: '10.0.0.9:40000',
-  principal: null,
-  server: new Server('10.0.0.1:9092'),
-  apiKey: 0,
-  sentAt: at,
-  answeredAt: at,
-  responseState: 'answered',
-} as const;
+import { fetchRound, request } from '../../../helpers/model-facts.ts';
 
 const blindSpots = (model: Model) => (['writes', 'reads', 'commits'] as const).map((activity) => blindSpotOf(model, activity, {}));
 
@@ -36,17 +24,7 @@ test('dropped members and fetch positions are blind spots', (t) => {
   for (let member = 0; member <= MAX_GROUP_MEMBERS; member++) model.groups.recordRequest(request, 'billing', `m${member}`, 1);
   t.true(hasDroppedAtLimit(model, 'members'));
   t.false(hasDroppedAtLimit(model, 'positions'));
-  const round = {
-    request,
-    minBytes: 1,
-    maxWaitMs: 500,
-    isReadCommitted: false,
-    sessionEpoch: -1,
-    addsSession: false,
-    throttleMillis: null,
-    errorCode: 0,
-  };
-  const fetcher = model.fetchers.beginRound(0, round);
+  const fetcher = model.fetchers.beginRound(0, fetchRound);
   for (let partition = 0; partition <= MAX_FETCH_POSITIONS; partition++) model.fetchers.ensurePosition(fetcher, 'orders', partition);
   t.true(hasDroppedAtLimit(model, 'positions'));
 });

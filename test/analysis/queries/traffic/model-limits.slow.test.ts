@@ -17,6 +17,7 @@ import {
 import { noBatches } from '../../../../src/protocol/decode/records/batch-headers.ts';
 import type { RequestInfo } from '../../../../src/request/request-info.ts';
 import { Server } from '../../../../src/request/server.ts';
+import { fetchRound } from '../../../helpers/model-facts.ts';
 
 const at = (seconds: number) => ({ capture: 0, number: 1, seconds, nanos: 0, fine: false });
 const request: RequestInfo = {
@@ -104,19 +105,10 @@ test('a counter takes times in any order', (t) => {
 test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its client moved on, but never the last one', (t) => {
   const model = new Model();
   const { fetchers, producers, limits } = model;
-  const round = {
-    minBytes: 1,
-    maxWaitMs: 500,
-    isReadCommitted: false,
-    sessionEpoch: -1,
-    addsSession: false,
-    throttleMillis: null,
-    errorCode: 0,
-  };
-  const stopped = fetchers.beginRound(-1, { ...round, request: { ...request, server: new Server('s:2') } });
+  const stopped = fetchers.beginRound(-1, { ...fetchRound, request: { ...request, server: new Server('s:2') } });
   for (let stream = 0; stream < MAX_FETCH_POSITIONS / 50; stream++) {
     const now = { ...request, answeredAt: at((stream * REPLACED_CONNECTION_SECONDS) / 10) };
-    fetchers.ensurePosition(fetchers.beginRound(stream, { ...round, request: now }), topic, 0);
+    fetchers.ensurePosition(fetchers.beginRound(stream, { ...fetchRound, request: now }), topic, 0);
     producers.recordProduce(stream, {
       request: now,
       topic,
