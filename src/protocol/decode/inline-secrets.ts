@@ -1,6 +1,7 @@
 // An inline secret is part of a text that is normally shown: a config key such as `ssl.keystore.password=…`, or a JAAS config under a key
 // that isn't secret. This file overwrites it before anything else reads the message, so that no command or format can print it.
 
+import { getOrCreate } from '../../base/collections.ts';
 import { BROKER, TOPIC } from '../schema/enums.ts';
 import { Kind, type MessagePlan, type PlanNode } from '../schema/plan.ts';
 import { isSecretKey } from '../schema/secret-keys.ts';
@@ -143,14 +144,11 @@ function entryAtOffset({ tape, tapeLength }: Decoded, offset: number): number {
 }
 
 function textFieldsOf(plan: MessagePlan): TextFields {
-  let fields = textFieldsByPlan.get(plan);
-  if (fields === undefined) {
+  return getOrCreate(textFieldsByPlan, plan, () => {
     const byId = new Map(plan.nodes.flatMap((node) => textFieldsIn(plan, node)));
     const kinds = plan.nodes.map(({ id }) => byId.get(id));
-    fields = { kinds, hasTexts: byId.size > 0, hasPairs: kinds.includes('pair-value') };
-    textFieldsByPlan.set(plan, fields);
-  }
-  return fields;
+    return { kinds, hasTexts: byId.size > 0, hasPairs: kinds.includes('pair-value') };
+  });
 }
 
 function textFieldsIn(plan: MessagePlan, { id, jsonName, element, fields }: PlanNode): [number, TextKind][] {

@@ -22,10 +22,6 @@ export function secretFields(decoded: Decoded): Iterable<SecretField> {
   return secrets === null && decoded.inlineSecrets === undefined ? [] : fieldsOf(decoded, secrets);
 }
 
-export function forEachSecretField(decoded: Decoded, onField: (field: SecretField) => void): void {
-  for (const field of secretFields(decoded)) onField(field);
-}
-
 /** Yields one field at a time, since a crafted frame may have millions. */
 function* fieldsOf(decoded: Decoded, secrets: ReadonlySet<number> | null): Generator<SecretField> {
   const isWanted = (index: number) => Boolean(secrets?.has(index) || decoded.inlineSecrets?.starts.has(index));
