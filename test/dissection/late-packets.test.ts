@@ -1,5 +1,5 @@
 import test from 'ava';
-import { WindowTracker } from '../../src/dissection/window-tracker.ts';
+import { WindowTracker } from '../../src/dissection/time/window-tracker.ts';
 import { TimeWindow } from '../../src/filters/time-window.ts';
 import { LATE_NANOS, LATE_PACKETS } from '../../src/limits.ts';
 import { emptyPacket } from '../../src/pipeline/capture/packet.ts';

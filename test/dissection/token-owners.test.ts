@@ -1,5 +1,5 @@
 import test from 'ava';
-import { TokenOwners } from '../../src/dissection/token-owners.ts';
+import { TokenOwners } from '../../src/dissection/logins/token-owners.ts';
 import { MAX_DELEGATION_TOKENS } from '../../src/limits.ts';
 import { decodeFrame } from '../../src/protocol/decode/decode-frame.ts';
 import type { Decoded } from '../../src/protocol/decode/decoded.ts';

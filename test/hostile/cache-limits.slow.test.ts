@@ -1,6 +1,6 @@
 import test from 'ava';
 import { MemoryLimit } from '../../src/configs/recent/memory-limit.ts';
-import { ClusterIds } from '../../src/dissection/cluster-ids.ts';
+import { ClusterIds } from '../../src/dissection/clusters/cluster-ids.ts';
 import { MAX_CLUSTER_ADDRESSES, MAX_MEMO_BYTES, MAX_REPEAT_BYTES } from '../../src/limits.ts';
 import { PrintedExchanges } from '../../src/output/exchanges/repeats.ts';
 import { FrameMemo } from '../../src/protocol/decode/frame-memo.ts';

@@ -3,7 +3,7 @@ import { basename, dirname, join, relative } from 'node:path';
 import { IS_WINDOWS } from '../../base/platform/is-windows.ts';
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import { CAPTURE_NAME } from '../../contract/capture-name.ts';
-import { DESCRIBED_BYTES, isKeyLog, mayBeCapture } from '../../dissection/file-content.ts';
+import { DESCRIBED_BYTES, isKeyLog, mayBeCapture } from '../../dissection/files/file-content.ts';
 import { MAX_FOLDER_ENTRIES } from '../../limits.ts';
 import { beginningOf } from '../io/file-beginning.ts';
 import { type Input, inputNamed, matches, pathsIn } from '../io/paths.ts';

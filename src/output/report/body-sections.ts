@@ -1,6 +1,6 @@
-import type { BlocksRow } from '../../contract/block-rows.ts';
 import { MAX_REPORT_BLOCK_TEXT } from '../../limits.ts';
 import type { LinkedText } from '../../wording/report.ts';
+import type { BlocksRow } from '../../wording/table-rows/block-rows.ts';
 import { type BlockLine, blockLines } from '../tables/block-lines.ts';
 
 const BLOCK_ROOM = { users: 10, members: 10 };

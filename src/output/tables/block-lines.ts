@@ -1,5 +1,5 @@
 import { pluralize } from '../../base/text/quantities.ts';
-import type { Block, Statement, TopicUser } from '../../contract/block-rows.ts';
+import type { Block, Statement, TopicUser } from '../../wording/table-rows/block-rows.ts';
 
 export const BLOCK_TITLES = { topics: 'Topics', configs: 'Configs' } as const;
 

@@ -2,8 +2,8 @@ import { groupBy, groupByFields, type NonEmpty, unique } from '../../base/collec
 import { loggersText } from '../../configs/levels/loggers.ts';
 import type { Change } from '../../configs/wording/changes.ts';
 import type { HistoryRow, PacketRef, ResourceMembers } from '../../contract/rows.ts';
-import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
+import type { TopicEventRow } from '../../wording/table-rows/topic-event-row.ts';
 
 /** The changes of one key, for all resources that went through the same values by the same requests. */
 export interface KeyHistory {

@@ -1,4 +1,4 @@
-import type { ConnectionTableRow } from '../../contract/block-rows.ts';
+import type { ConnectionTableRow } from '../../wording/table-rows/block-rows.ts';
 import type { Cells } from './cells.ts';
 import type { Table } from './table.ts';
 

@@ -3,7 +3,7 @@
 import { groupByFields, type NonEmpty } from '../../base/collections.ts';
 import { configText } from '../../base/text/config-values.ts';
 import type { HistoryRow } from '../../contract/rows.ts';
-import type { TopicEventRow } from '../../contract/topic-event-row.ts';
+import type { TopicEventRow } from '../../wording/table-rows/topic-event-row.ts';
 import type { Cells } from './cells.ts';
 import {
   actionText,

@@ -9,11 +9,11 @@ import { effectMessage, readBackMessage } from '../../configs/wording/changes.ts
 import { inheritorsMessage } from '../../configs/wording/inheritors.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { AlterationRow, HistoryRow } from '../../contract/rows.ts';
-import type { TopicEventRow } from '../../contract/topic-event-row.ts';
 import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
 import { periodText } from '../../wording/change-time.ts';
 import { literal, messageText } from '../../wording/message.ts';
 import { resourceText, resourceTypeName } from '../../wording/resources.ts';
+import type { TopicEventRow } from '../../wording/table-rows/topic-event-row.ts';
 import { accessText } from './access-words.ts';
 import type { Cells } from './cells.ts';
 import {

@@ -1,5 +1,5 @@
 // The TLS stage decrypts connections. The Kafka stage inspects the first bytes of every connection anyway, and hands those that are TLS to
-// this stage through `dissection/encrypted-traffic.ts`. For the plaintext, this stage opens a new stream of the Kafka stage. So unencrypted
+// this stage through `dissection/tls/encrypted-traffic.ts`. For the plaintext, this stage opens a new stream of the Kafka stage. So unencrypted
 // connections never pass through here, and this folder is loaded only when a TLS connection or a key log appears.
 //
 // - `record-splitter.ts` splits a direction into records, and `tls-stream.ts` follows the handshake.

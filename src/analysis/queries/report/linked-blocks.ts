@@ -1,6 +1,6 @@
-import type { BlocksRow, Clause, Statement } from '../../../contract/block-rows.ts';
 import { type Message, messageOf } from '../../../wording/message.ts';
 import type { LinkedText } from '../../../wording/report.ts';
+import type { BlocksRow, Clause, Statement } from '../../../wording/table-rows/block-rows.ts';
 import type { Labels } from './labels.ts';
 
 /** A section of the body of `summary`, with its names as links. */

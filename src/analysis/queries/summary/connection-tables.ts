@@ -1,6 +1,6 @@
-import type { ConnectionTableRow, TextMember } from '../../../contract/block-rows.ts';
 import type { Section } from '../../../wording/description.ts';
 import { literal, type Message, messageText, withMessages } from '../../../wording/message.ts';
+import type { ConnectionTableRow, TextMember } from '../../../wording/table-rows/block-rows.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { closeSection } from '../shared/connections/close-section.ts';
 import { headerSection } from '../shared/connections/header-section.ts';

@@ -1,4 +1,4 @@
-import type { NotableTopicsRow } from '../../../contract/notable-topics-row.ts';
+import type { NotableTopicsRow } from '../../../wording/table-rows/notable-topics-row.ts';
 import type { Model } from '../../model/model.ts';
 import { linkedFindings } from '../shared/findings/findings.ts';
 

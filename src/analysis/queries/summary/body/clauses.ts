@@ -1,7 +1,7 @@
 import { bytesText } from '../../../../base/text/quantities.ts';
-import type { Clause, Statement } from '../../../../contract/block-rows.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import { literal, type Message, message, messageText, withMessages } from '../../../../wording/message.ts';
+import type { Clause, Statement } from '../../../../wording/table-rows/block-rows.ts';
 import * as say from '../../../names/say.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { roughly } from '../../shared/tables/figures.ts';

@@ -1,11 +1,11 @@
 // The clauses on a group's commits and lag, for the group's line under a topic in `summary`. The lag is a number of offsets. The time lag
 // is how long the oldest uncommitted record has waited.
 
-import type { Clause } from '../../../../contract/block-rows.ts';
 import type { ProgressState } from '../../../../contract/traffic-rows.ts';
 import { TIME_LAG, timeLagText } from '../../../../wording/lag.ts';
 import { literal, message } from '../../../../wording/message.ts';
 import { isTrouble, isUpToDate } from '../../../../wording/progress.ts';
+import type { Clause } from '../../../../wording/table-rows/block-rows.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import { blindSpotOf } from '../../../inference/capture/blind-spots.ts';

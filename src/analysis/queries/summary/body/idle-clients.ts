@@ -1,8 +1,8 @@
 import { groupBy, sumOf } from '../../../../base/collections.ts';
-import type { Clause, TopicUser } from '../../../../contract/block-rows.ts';
 import { METADATA } from '../../../../protocol/schema/api-keys.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { type Message, message } from '../../../../wording/message.ts';
+import type { Clause, TopicUser } from '../../../../wording/table-rows/block-rows.ts';
 import { type Topic, topicAt } from '../../../entities/topics/topics.ts';
 import { showsAllBrokers } from '../../../inference/capture/capture-point.ts';
 import { capturedBroker } from '../../../inference/capture/captured-broker.ts';

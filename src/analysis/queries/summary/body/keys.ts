@@ -1,6 +1,6 @@
 import { groupBy, sumOf } from '../../../../base/collections.ts';
-import type { Clause } from '../../../../contract/block-rows.ts';
 import { literal, message } from '../../../../wording/message.ts';
+import type { Clause } from '../../../../wording/table-rows/block-rows.ts';
 import type { KeyCount, KeySample } from '../../../model/producers/key-sample.ts';
 import * as say from '../../../names/say.ts';
 import { clause } from './clauses.ts';

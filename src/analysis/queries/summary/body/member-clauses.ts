@@ -2,9 +2,9 @@
 // rejoined.
 
 import { unique } from '../../../../base/collections.ts';
-import type { Clause } from '../../../../contract/block-rows.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
+import type { Clause } from '../../../../wording/table-rows/block-rows.ts';
 import { assignedPartitions } from '../../../entities/groups/assignments.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';

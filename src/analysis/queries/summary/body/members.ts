@@ -2,9 +2,9 @@
 // been several members, for example after it rejoined.
 
 import { groupBy } from '../../../../base/collections.ts';
-import type { Clause, Statement } from '../../../../contract/block-rows.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
+import type { Clause, Statement } from '../../../../wording/table-rows/block-rows.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import { hasDroppedAtLimit } from '../../../inference/capture/blind-spots.ts';

@@ -2,9 +2,9 @@
 // null where no request of that kind was seen. A record is unconfirmed if it was sent, but no response shows whether it was written.
 
 import { sumOf } from '../../../../base/collections.ts';
-import type { Clause } from '../../../../contract/block-rows.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
+import type { Clause } from '../../../../wording/table-rows/block-rows.ts';
 import { type ClientTopicTraffic, logsOf, type Partition, type PartitionLog, type Topic } from '../../../entities/topics/topics.ts';
 import { blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import * as say from '../../../names/say.ts';

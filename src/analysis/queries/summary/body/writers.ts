@@ -3,11 +3,11 @@
 
 import { groupBy } from '../../../../base/collections.ts';
 import { millisText } from '../../../../base/text/quantities.ts';
-import type { Clause, TopicUser } from '../../../../contract/block-rows.ts';
 import { PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { codeName } from '../../../../protocol/schema/enums.ts';
 import { errorNames } from '../../../../protocol/schema/error-codes.ts';
 import { literal, message } from '../../../../wording/message.ts';
+import type { Clause, TopicUser } from '../../../../wording/table-rows/block-rows.ts';
 import { keySampleLookup } from '../../../entities/producers/key-samples.ts';
 import { type ClientTopicTraffic, clientTopicKey, topicAt } from '../../../entities/topics/topics.ts';
 import { sumOfTraffic } from '../../../entities/traffic.ts';

@@ -1,0 +1,60 @@
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import type { Frame } from '../../pipeline/kafka/exchange.ts';
+import { copyOf, type Decoded } from '../../protocol/decode/decoded.ts';
+
+/**
+ * Holds exchanges back from the first one with an unnamed topic id until the end of that packet, because the captures can be read ahead for
+ * names only between packets. If the capture has each name before the first use of its id, nothing is held.
+ */
+export class NameWait {
+  readonly #held: (() => void)[] = [];
+  readonly #exchanges: DecodedExchange[] = [];
+  readonly #deliver: (decoded: DecodedExchange) => void;
+
+  constructor(deliver: (decoded: DecodedExchange) => void) {
+    this.#deliver = deliver;
+  }
+
+  get isWaiting(): boolean {
+    return this.#held.length > 0;
+  }
+
+  get lacksNames(): boolean {
+    return this.#exchanges.some(lacksName);
+  }
+
+  exchange(decoded: DecodedExchange): void {
+    if (this.isWaiting || lacksName(decoded)) {
+      const kept = owned(decoded);
+      this.#exchanges.push(kept);
+      this.#held.push(() => this.#deliver(kept));
+    } else this.#deliver(decoded);
+  }
+
+  /** Runs a task after the exchanges that are held. */
+  defer(task: () => void): void {
+    this.#held.push(task);
+  }
+
+  release(): void {
+    this.#exchanges.length = 0;
+    for (const task of this.#held.splice(0)) task();
+  }
+}
+
+function lacksName({ request, response, context }: DecodedExchange): boolean {
+  return Boolean(context?.topics.lacksNameIn(request) || context?.topics.lacksNameIn(response));
+}
+
+function owned(decoded: DecodedExchange): DecodedExchange {
+  const { exchange, forwarded } = decoded;
+  const frame = (each: Frame | null) => each && { ...each, bytes: new Uint8Array(each.bytes) };
+  const message = (each: Decoded | null) => each && copyOf(each, new Uint8Array(each.bytes), each.tape.slice(0, each.tapeLength), null);
+  return {
+    ...decoded,
+    exchange: { ...exchange, request: frame(exchange.request), response: frame(exchange.response) },
+    request: message(decoded.request),
+    response: message(decoded.response),
+    forwarded: forwarded && { ...forwarded, request: message(forwarded.request), response: message(forwarded.response) },
+  };
+}
