@@ -69,6 +69,12 @@ export function isRenumbered(copy: ComparedRequest, original: ComparedRequest): 
   return copy.correlationId !== original.correlationId;
 }
 
+/** Whether two requests went to one host, and a copy of one would fit the other too. */
+export function isInterchangeable(one: ComparedRequest, other: ComparedRequest): boolean {
+  const isSameHost = one.route.endsOnLoopback ? other.route.endsOnLoopback : one.route.receiver === other.route.receiver;
+  return isSameHost && !isRenumbered(one, other) && mayBeEqual(one, other);
+}
+
 /** Of the requests that have no copy yet, prefers the same correlation id, then the same connection as before, then the same server. */
 export function likeliestOriginal(request: ComparedRequest, possible: readonly ComparedRequest[]): ComparedRequest | undefined {
   const free = possible.filter(({ hasCopy }) => !hasCopy);
