@@ -1,3 +1,5 @@
+import { optionsIn } from './pcapng-option.ts';
+
 /** An interface of a pcapng section, from its Interface Description Block (draft-ietf-opsawg-pcapng, section 4.2). */
 export interface PcapngInterface {
   readonly linkType: number;
@@ -10,7 +12,7 @@ export interface PcapngInterface {
 }
 
 /** Option codes of an Interface Description Block. */
-const Option = { end: 0, tsresol: 9, fcslen: 13, tsoffset: 14 } as const;
+const Option = { tsresol: 9, fcslen: 13, tsoffset: 14 } as const;
 const OPTIONS_OFFSET = 16;
 
 /**
@@ -21,17 +23,10 @@ export function parseInterface(view: DataView, start: number, end: number, littl
   let unitsPerSecond = 1_000_000;
   let offsetSeconds = 0;
   let fcsBytes = 0;
-  const optionsEnd = end - 4;
-  let at = start + OPTIONS_OFFSET;
-  while (at + 4 <= optionsEnd) {
-    const code = view.getUint16(at, littleEndian);
-    const length = view.getUint16(at + 2, littleEndian);
-    const value = at + 4;
-    if (code === Option.end || value + length > optionsEnd) break;
-    if (code === Option.tsresol && length === 1) unitsPerSecond = resolution(view.getUint8(value));
-    if (code === Option.fcslen && length === 1) fcsBytes = fcsLength(view.getUint8(value));
-    if (code === Option.tsoffset && length === 8) offsetSeconds = Number(view.getBigInt64(value, littleEndian));
-    at = value + ((length + 3) & ~3);
+  for (const { code, at, length } of optionsIn(view, start + OPTIONS_OFFSET, end - 4, littleEndian)) {
+    if (code === Option.tsresol && length === 1) unitsPerSecond = resolution(view.getUint8(at));
+    if (code === Option.fcslen && length === 1) fcsBytes = fcsLength(view.getUint8(at));
+    if (code === Option.tsoffset && length === 8) offsetSeconds = Number(view.getBigInt64(at, littleEndian));
   }
   return {
     linkType: view.getUint16(start + 8, littleEndian),
