@@ -5,6 +5,8 @@ export type Shell = (typeof shells)[number];
 /**
  * The completion script of each shell. It gets its candidates from kafka-dissect, and completes file names if there are none. The script
  * sets SHELL to choose the format of the candidates, because the user's login shell may differ from the running one.
+ *
+ * yargs has such scripts too, but the one for bash splits `topic:orders` at the colon, and the one for fish offers no files.
  */
 export const completionScripts: Readonly<Record<Shell, string>> = {
   // bash splits words at = and :, and replaces only the part after the last of these.

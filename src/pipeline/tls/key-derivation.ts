@@ -2,7 +2,7 @@ import { createHmac } from '../../base/platform/ciphers.ts';
 
 /**
  * HKDF-Expand-Label with an empty context (RFC 8446, section 7.1). `length` is at most the hash length, which is enough for all keys and
- * secrets.
+ * secrets. Node's `hkdf` doesn't fit, because it always extracts before it expands.
  */
 export function expandLabel(hash: string, secret: Uint8Array, label: string, length: number): Buffer {
   const name = `tls13 ${label}`;

@@ -9,7 +9,7 @@
 // - `batch-memo.ts` ensures that a batch which followers and consumers fetch again is checked and decompressed only once.
 // - `unpack.ts` decompresses: gzip with Node's zlib, and zstd with Node's zstd, or with fzstd if that is missing or fails. `lz4.ts` and
 //   `snappy.ts` are our own code, because the packages lz4js and snappyjs loop forever on some damaged input
-//   (test/protocol/decode/records/codecs.slow.test.ts has five such inputs for snappyjs).
+//   (test/protocol/decode/records/codecs.slow.test.ts has five such inputs for snappyjs), and accept truncated data without an error.
 
 import { crc32 } from '../../../base/platform/zlib.ts';
 import { uint32 } from '../../../base/wire/bytes.ts';

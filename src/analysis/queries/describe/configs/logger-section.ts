@@ -11,7 +11,7 @@ import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { name } from '../../shared/tables/cells.ts';
 import { table } from '../../shared/tables/table.ts';
 
-/** `LogLevelConfig.VALID_LOG_LEVELS` */
+/** The levels that a request may set (`LogLevelConfig.VALID_LOG_LEVELS`), and OFF, which log4j's own configuration allows. */
 const LOG_LEVELS = /^(FATAL|ERROR|WARN|INFO|DEBUG|TRACE|OFF)$/;
 
 interface LoggerRow {
