@@ -6,6 +6,7 @@ const CONTROL = /[^\P{Cc}\t\r\n]/u;
 /** The bytes of a key or value; null if it is text, null or not shown. */
 export function binaryContent(struct: KeyAndValue, member: 'key' | 'value'): Buffer | null {
   const content = struct[member] ?? '';
-  if (struct[`${member}Encoding`] === 'base64') return Buffer.from(content, 'base64');
+  const encoding = member === 'key' ? struct.keyEncoding : struct.valueEncoding;
+  if (encoding === 'base64') return Buffer.from(content, 'base64');
   return CONTROL.test(content) ? Buffer.from(content) : null;
 }
