@@ -10,9 +10,12 @@ export class NameWait {
   readonly #held: (() => void)[] = [];
   readonly #exchanges: DecodedExchange[] = [];
   readonly #deliver: (decoded: DecodedExchange) => void;
+  readonly #lacksName: (decoded: DecodedExchange) => boolean;
 
-  constructor(deliver: (decoded: DecodedExchange) => void) {
+  /** `needsNames` is false for an exchange that is dropped whatever its names are. No other exchange then waits for them. */
+  constructor(deliver: (decoded: DecodedExchange) => void, needsNames: (decoded: DecodedExchange) => boolean) {
     this.#deliver = deliver;
+    this.#lacksName = (decoded) => lacksName(decoded) && needsNames(decoded);
   }
 
   get isWaiting(): boolean {
@@ -20,11 +23,11 @@ export class NameWait {
   }
 
   get lacksNames(): boolean {
-    return this.#exchanges.some(lacksName);
+    return this.#exchanges.some(this.#lacksName);
   }
 
   exchange(decoded: DecodedExchange): void {
-    if (this.isWaiting || lacksName(decoded)) {
+    if (this.isWaiting || this.#lacksName(decoded)) {
       const kept = owned(decoded);
       this.#exchanges.push(kept);
       this.#held.push(() => this.#deliver(kept));
