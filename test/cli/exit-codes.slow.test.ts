@@ -128,7 +128,7 @@ linuxTest('a closed stdout, which Node turns into /dev/null, and a closed stderr
   t.is(lines(stdout).length, 1);
 });
 
-linuxTest('no output is lost when a non-blocking pipe is full', async (t) => {
+linuxTest('no output is lost when a pipe is full', async (t) => {
   const folder = scratchFolder(t);
   const path = join(folder, 'x.pcap');
   writeFileSync(path, sampleCapture(1000));
