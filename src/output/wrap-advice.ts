@@ -1,5 +1,5 @@
-import { hasCommand, passagesOf } from '../wording/commands-in-text.ts';
 import { type Message, messageText } from '../wording/message.ts';
+import { hasCommand, passagesOf } from '../wording/passages.ts';
 import { withValuesAtOptions } from './shell.ts';
 import { wrapCommand, wrapText } from './wrap.ts';
 

@@ -20,26 +20,35 @@ export interface Term {
   readonly name: string;
 }
 
+/** A command line of Kafka's tools (protocol/schema/kafka-commands.ts). Values from the capture may have replaced its placeholders. */
+export interface Command {
+  readonly kind: 'command';
+  readonly parts: readonly TextPart[];
+}
+
+export type TextPart = string | TypedValue | Term;
+
 /**
  * A sentence for people (not a Kafka message), or part of one. It keeps our own words apart from values from the capture, so that
- * `--redact` can replace the values.
+ * `--redact` can replace the values, and from commands, so that those can be printed ready for pasting.
  */
-export type Message = readonly (string | TypedValue | Term)[];
+export type Message = readonly (TextPart | Command)[];
 
 /** Rejects strings that aren't literals, so that a name from the capture can't enter a sentence without its kind. */
 type Part<Given> = string extends Given ? never : Given;
 
 /** The tag of a template: ``message`${topic(name)} has ${count} partitions` ``. */
-export function message<const Parts extends readonly (Message | number | string)[]>(
+export function message<const Parts extends readonly (Message | Command | number | string)[]>(
   words: TemplateStringsArray,
   ...parts: { [Index in keyof Parts]: Part<Parts[Index]> }
 ): Message {
   const pieces: Message[number][] = [];
   for (let index = 0; index < words.length; index++) {
-    const part = (parts[index] ?? '') as Message | number | string;
+    const part = (parts[index] ?? '') as Message | Command | number | string;
     pieces.push(words[index] as string);
-    if (typeof part === 'object') for (const each of part) pieces.push(each);
-    else pieces.push(String(part));
+    if (typeof part !== 'object') pieces.push(String(part));
+    else if ('kind' in part) pieces.push(part);
+    else for (const each of part) pieces.push(each);
   }
   return pieces;
 }
@@ -47,6 +56,11 @@ export function message<const Parts extends readonly (Message | number | string)
 /** Text that `--redact` leaves unchanged: our own words, and names of codes. */
 export function literal(text: string): Message {
   return [text];
+}
+
+/** For a table of our own texts, in which only those with a command need to be messages. */
+export function asMessage(text: string | Message): Message {
+  return typeof text === 'string' ? literal(text) : text;
 }
 
 /** A value from a capture. By default it is shown as a JSON string, in double quotes. */
@@ -58,12 +72,22 @@ export function term(kind: Term['kind'], name: string): Message {
   return [{ kind, name }];
 }
 
+export function isCommand(part: Message[number] | undefined): part is Command {
+  return typeof part === 'object' && part.kind === 'command';
+}
+
+/** The message with each command as ordinary text. */
+export function textParts(words: Message): TextPart[] {
+  return words.flatMap((part) => (isCommand(part) ? part.parts : part));
+}
+
 export function messageText(parts: Message, show: (value: TypedValue) => string = ({ shown }) => shown): string {
   let text = '';
   for (const part of parts) {
     // A quoted sentence brings its own full stop.
     if (part === '.' && text.endsWith('."')) continue;
     if (typeof part === 'string') text += part;
+    else if (part.kind === 'command') text += messageText(part.parts, show);
     else text += 'name' in part ? part.name : show(part);
   }
   return text;

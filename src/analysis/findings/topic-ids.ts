@@ -1,6 +1,6 @@
 import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
 import { fillPlaceholders } from '../../wording/filled-commands.ts';
-import { literal, type Message, message } from '../../wording/message.ts';
+import { type Message, message, textParts } from '../../wording/message.ts';
 import { unknownTopicErrors } from '../inference/requests/change-effects.ts';
 import type { Finding } from './rule.ts';
 
@@ -17,10 +17,10 @@ export function topicNameAdvice({ about: { topics = [], errors = [] }, title, ha
   const id = topics.find((topic) => mentionedTopics.has(topic.name) && topic.isUnnamed)?.name;
   if (id === undefined) return null;
 
-  const lookup = fillPlaceholders(literal(KAFKA_COMMANDS.describeTopicById), { topicId: id });
+  const lookup = fillPlaceholders([KAFKA_COMMANDS.describeTopicById], { topicId: id });
   return message`Kafka's tools need the topic's name, so look that up first (${lookup})`;
 }
 
 function topicsIn(text: Message): string[] {
-  return text.flatMap((part) => (typeof part !== 'string' && part.kind === 'topic' ? [part.value] : []));
+  return textParts(text).flatMap((part) => (typeof part !== 'string' && part.kind === 'topic' ? [part.value] : []));
 }

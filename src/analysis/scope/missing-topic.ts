@@ -19,8 +19,8 @@ export function missingTopicHints(model: Model): Message[] {
     message`The capture has ${say.pluralize(topics.length, 'topic')} only by id, so ${topics.length === 1 ? 'this' : 'one of these'} may be the one:`,
     ...topics.slice(0, LISTED_IDS).map((topicTraffic) => message`  ${say.topic(topicTraffic[0].topic)}: ${usersOf(topicTraffic)}`),
     ...(unlistedCount > 0 ? [message`  and ${say.number(unlistedCount)} more, which the traffic command lists`] : []),
-    literal(`Run ${KAFKA_COMMANDS.describeTopic} to look up the id of a topic. Then give that id in place of the name.`),
-    literal(`To see the names here, run ${KAFKA_COMMANDS.describeTopics} while you capture.`),
+    message`Run ${KAFKA_COMMANDS.describeTopic} to look up the id of a topic. Then give that id in place of the name.`,
+    message`To see the names here, run ${KAFKA_COMMANDS.describeTopics} while you capture.`,
   ];
 }
 

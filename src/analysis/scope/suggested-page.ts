@@ -1,4 +1,5 @@
 import { filterWords, type SuggestedPage } from '../../base/text/filter-words.ts';
+import { textParts } from '../../wording/message.ts';
 import { SUBJECT_KINDS, type SubjectKind, subjectFilter } from '../../wording/subject-kinds.ts';
 import { failuresOf } from '../entities/failures.ts';
 import { memberships } from '../entities/groups/memberships.ts';
@@ -38,7 +39,7 @@ function subjectOf({ title, about }: Finding, resourcesWithoutPage: ReadonlySet<
   };
 
   // A title consists of plain strings and of typed parts, such as a topic name or a node id.
-  for (const part of title) {
+  for (const part of textParts(title)) {
     if (typeof part === 'string') continue;
     const kind = SUBJECT_KINDS.find((each) => each === part.kind);
     const name = 'value' in part ? part.value : part.name;

@@ -1,9 +1,10 @@
+import { groupBy } from '../../base/collections.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { apiNameOf, codeName } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { type ErrorFacts, errorFacts } from '../../protocol/schema/error-table.ts';
 import { requiredAcl } from '../../protocol/schema/required-acls.ts';
-import { literal } from '../../wording/message.ts';
+import { asMessage, literal, type Message, message, messageText } from '../../wording/message.ts';
 import { paint, type Theme } from '../theme.ts';
 import { wrapAdvice } from '../wrap-advice.ts';
 
@@ -17,9 +18,9 @@ export interface CodeDocs {
   readonly causes?: readonly string[];
   /** When it is harmless; null if it never is. */
   readonly routineWhen: string | null;
-  readonly action: string;
+  readonly action: string | Message;
   /** Further paragraphs, by heading. */
-  readonly more?: Readonly<Record<string, readonly string[]>>;
+  readonly more?: Readonly<Record<string, readonly (string | Message)[]>>;
 }
 
 /** The text that `explain CODE` prints. */
@@ -42,7 +43,7 @@ export function sectionsPage(title: string, sections: NonNullable<CodeDocs['more
     .map(([heading, paragraphs]) =>
       [
         paint(theme.type, heading),
-        ...paragraphs.map((text) => wrapAdvice(literal(text), columns).join(paragraphs.length > 1 ? '\n    ' : '\n  ')),
+        ...paragraphs.map((text) => wrapAdvice(asMessage(text), columns).join(paragraphs.length > 1 ? '\n    ' : '\n  ')),
       ].join('\n  '),
     );
   return `${[paint(theme.heading, title), ...texts].join('\n\n')}\n`;
@@ -69,8 +70,8 @@ export function errorDocs(code: number): CodeDocs {
     routineWhen: general.routineWhen ?? (isEverRoutine ? 'Only in particular APIs.' : null),
     action: general.action,
     more: {
-      'In particular APIs': exceptions.map(([text, apis]) => `${apis}: ${text}`),
-      'Required ACL': acls.map(([text, apis]) => `${text}: ${apis}.`),
+      'In particular APIs': exceptions.map(([text, apis]) => message`${apis}: ${text}`),
+      'Required ACL': acls.map(([text, apis]) => message`${text}: ${apis}.`),
     },
   };
 }
@@ -80,12 +81,13 @@ export function errorTitle(code: number): string {
   return `${codeName(errorNames, code)}: Kafka error ${code}`;
 }
 
-function exceptionText({ meaning, routineWhen, action, kind }: ErrorFacts, general: ErrorFacts): string | null {
+function exceptionText({ meaning, routineWhen, action, kind }: ErrorFacts, general: ErrorFacts): Message | null {
   if (meaning === general.meaning) return null;
-  if (kind === 'failure' && general.kind !== 'failure') return `${meaning}. It is never routine. ${action}`;
+  if (kind === 'failure' && general.kind !== 'failure') return [`${meaning}. It is never routine. `, ...asMessage(action)];
 
   const routine = routineWhen === null || routineWhen === general.routineWhen ? '' : ` Routine: ${routineWhen}`;
-  return `${meaning}.${routine}${kind === 'success' || action === general.action ? '' : ` ${action}`}`;
+  const hasOwnAction = kind !== 'success' && action !== general.action;
+  return [`${meaning}.${routine}`, ...(hasOwnAction ? [' ', ...asMessage(action)] : [])];
 }
 
 function aclText(...request: Parameters<typeof requiredAcl>): string | null {
@@ -94,10 +96,10 @@ function aclText(...request: Parameters<typeof requiredAcl>): string | null {
 }
 
 /** Groups APIs that have the same text: returns each text once, with the names of its APIs. */
-function byText(entries: readonly (readonly [api: string, text: string | null])[]): [text: string, apis: string][] {
-  const apis = new Map<string, string>();
-  for (const [api, text] of entries) if (text !== null) apis.set(text, apis.has(text) ? `${apis.get(text)}, ${api}` : api);
-  return [...apis];
+function byText(entries: readonly (readonly [api: string, text: string | Message | null])[]): [text: Message, apis: Message][] {
+  const withText = entries.flatMap(([api, text]) => (text === null ? [] : { api, text: asMessage(text) }));
+  const groups = groupBy(withText, ({ text }) => messageText(text));
+  return Array.from(groups.values(), (group) => [group[0].text, literal(group.map(({ api }) => api).join(', '))]);
 }
 
 /** Turns a clause into a sentence. A config key at its start is not capitalised. */

@@ -39,6 +39,9 @@ export function quotaPage(key: string, width: number | null, theme: Theme): stri
   if (meaning === undefined) return null;
   const isOfAddress = key === 'connection_creation_rate';
   const entities = isOfAddress ? ['the IP address', 'the default IP address'] : clientEntities();
+  const commands = isOfAddress
+    ? [KAFKA_COMMANDS.describeAddressQuotas]
+    : [KAFKA_COMMANDS.describeUserClientQuotas, KAFKA_COMMANDS.describeUsers, KAFKA_COMMANDS.describeClientQuotas];
   const sections = {
     'What it limits': [meaning],
     Unit: [`${unit}; unlimited by default`],
@@ -49,9 +52,7 @@ export function quotaPage(key: string, width: number | null, theme: Theme): stri
           'All clients that agree in what the quota names: the user, the client id, or both. A default gives each user or client id ' +
             'a quota of its own.',
         ],
-    'How to list it': isOfAddress
-      ? [KAFKA_COMMANDS.describeAddressQuotas]
-      : [KAFKA_COMMANDS.describeUserClientQuotas, KAFKA_COMMANDS.describeUsers, KAFKA_COMMANDS.describeClientQuotas],
+    'How to list it': commands.map((command) => [command]),
   };
   return sectionsPage(`${key}: a quota`, sections, width, theme);
 }

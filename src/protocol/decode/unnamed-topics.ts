@@ -1,5 +1,5 @@
 import { plural } from '../../base/text/quantities.ts';
-import { KAFKA_COMMANDS } from '../schema/kafka-commands.ts';
+import { commandLine, KAFKA_COMMANDS } from '../schema/kafka-commands.ts';
 
 const code = 'topic-id-unnamed' as const;
 const LISTED_IDS = 3;
@@ -32,7 +32,7 @@ export function unjudgedExchanges(count: number | string, ids: readonly string[]
   return { code, message: subject + advice };
 }
 
-const HOW_TO_NAME = `Run ${KAFKA_COMMANDS.describeTopics} to look up the names. To see them here, run that command while you capture.`;
+const HOW_TO_NAME = `Run ${commandLine(KAFKA_COMMANDS.describeTopics)} to look up the names. To see them here, run that command while you capture.`;
 
 function quotedList(ids: readonly string[]): string {
   return [...ids.slice(0, LISTED_IDS).map((id) => JSON.stringify(id)), ...(ids.length > LISTED_IDS ? ['…'] : [])].join(', ');

@@ -1,6 +1,6 @@
 import { bytesText, countText } from '../../base/text/quantities.ts';
 import { BLOCK_TITLES } from '../../output/tables/block-lines.ts';
-import { KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
+import { commandLine, KAFKA_COMMANDS } from '../../protocol/schema/kafka-commands.ts';
 import { LAG_AT_COMMITS, LOG_END } from '../../wording/lag.ts';
 import type { Series, TimeSpan, TopicTraffic } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
@@ -94,7 +94,7 @@ function Rates() {
         written since the last commit, so it can be higher than a lag that is measured at the commits. A dash means that the capture doesn't
         show the figure.
         {report.topics.some(({ isUnnamed }) => isUnnamed) &&
-          ` Topics that the capture never names are shown by their ids: ${KAFKA_COMMANDS.describeTopics} lists both.`}
+          ` Topics that the capture never names are shown by their ids: ${commandLine(KAFKA_COMMANDS.describeTopics)} lists both.`}
       </p>
     </>
   );

@@ -1,6 +1,7 @@
 import test from 'ava';
+import { kafkaCommand } from '../../../src/protocol/schema/kafka-commands.ts';
 import { type CommandValues, fillPlaceholders } from '../../../src/wording/filled-commands.ts';
-import { literal, message, messageText, typed } from '../../../src/wording/message.ts';
+import { message, messageText, typed } from '../../../src/wording/message.ts';
 import { connectionFrom, exchange } from '../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
 import { captureOf } from '../../helpers/lab.ts';
@@ -32,7 +33,9 @@ const HOSTILE = [
 const COMMAND = 'tool --allow-principal User:NAME --topic TOPIC --group GROUP --transactional-id TRANSACTIONAL_ID';
 
 function filled(name: string): string {
-  return messageText(fillPlaceholders(literal(COMMAND), { principal: `User:${name}`, topic: name, group: name, transactionalId: name }));
+  return messageText(
+    fillPlaceholders([kafkaCommand(COMMAND)], { principal: `User:${name}`, topic: name, group: name, transactionalId: name }),
+  );
 }
 
 async function adviceIn(capture: Parameters<typeof findingsIn>[0]): Promise<string> {
@@ -59,7 +62,7 @@ test('any other name keeps its placeholder', (t) => {
 });
 
 const CONFIG_COMMAND = 'tool --topic-id TOPIC_ID --partition PARTITION --broker NODE_ID --delete-config KEY --add-config SETTING';
-const filledConfigCommand = (values: CommandValues) => messageText(fillPlaceholders(literal(CONFIG_COMMAND), values));
+const filledConfigCommand = (values: CommandValues) => messageText(fillPlaceholders([kafkaCommand(CONFIG_COMMAND)], values));
 
 test('ids, numbers and configs are filled in', (t) => {
   const settings = [{ key: 'c.d', value: '-1' }];
@@ -79,6 +82,9 @@ test('an id or a config that a shell would interpret keeps a placeholder', (t) =
 
 test('a placeholder inside a value from the capture stays', (t) => {
   t.is(messageText(fillPlaceholders(message`it said ${typed('text', '--group GROUP')}`, { group: 'billing' })), 'it said "--group GROUP"');
+
+  const withTopic = fillPlaceholders([kafkaCommand('tool --topic TOPIC')], { topic: 'GROUP' });
+  t.is(messageText(fillPlaceholders(withTopic, { group: 'billing' })), 'tool --topic GROUP');
 });
 
 test('advice names the group, the topic and the user', async (t) => {

@@ -3,6 +3,7 @@ import { brokerStopped } from '../../../src/analysis/rules/brokers/broker-stoppe
 import { leaderChanged } from '../../../src/analysis/rules/replication/leader-changed/leader-changed.ts';
 import { apiKeyNamed } from '../../../src/protocol/schema/api-keys.ts';
 import { errorFacts } from '../../../src/protocol/schema/error-table.ts';
+import { asMessage, messageText } from '../../../src/wording/message.ts';
 import { connectionFrom, ordersMetadata } from '../../helpers/cluster-lab.ts';
 import { commits, everySecond, writes } from '../../helpers/consumer-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
@@ -61,7 +62,7 @@ for (const [api, error, expected] of [
 ] as const)
   test(`${error} in ${api} is explained as Kafka uses it`, (t) => {
     const { kind, meaning, action } = errorFacts(apiKeyNamed(api) as number, errorCodeOf(error));
-    t.regex(`${kind}: ${meaning}. ${action}`, expected);
+    t.regex(`${kind}: ${meaning}. ${messageText(asMessage(action))}`, expected);
   });
 
 test('the advice for a replica that left the ISR has the start order if its partition went offline later', async (t) => {
@@ -84,7 +85,7 @@ test('the advice for a broker that refuses connections and left the ISR has the 
 
 for (const { code, docs } of [brokerStopped, leaderChanged])
   test(`the manual's advice for ${code} has the start order`, (t) => {
-    t.regex(docs.action, /majority of the controllers.*LastKnownElr/);
+    t.regex(messageText(asMessage(docs.action)), /majority of the controllers.*LastKnownElr/);
   });
 
 test('of two producers with one id, the one to keep is the last that took it', async (t) => {

@@ -7,6 +7,7 @@ import { errorFacts, errorsByApi, errorTable } from '../../../src/protocol/schem
 import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { operationsByApi, requiredAcl } from '../../../src/protocol/schema/required-acls.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
+import { asMessage, messageText } from '../../../src/wording/message.ts';
 
 const keyOf = (api: string): number => apiKeyNamed(api) ?? -1;
 
@@ -87,7 +88,7 @@ for (const [api, code, precondition, step] of [
   ['ElectLeaders', 83, 'Only if losing acknowledged records', 'repeat the election'],
 ] as const)
   test(`the advice for error ${code} of ${api} names ${precondition} before ${step}`, (t) => {
-    const [before = '', after] = errorFacts(keyOf(api), code).action.split(step);
+    const [before = '', after] = messageText(asMessage(errorFacts(keyOf(api), code).action)).split(step);
     t.true(before.includes(precondition) && after !== undefined);
   });
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import test from 'ava';
-import { allowCommand } from '../../../src/protocol/schema/kafka-commands.ts';
+import { allowCommand, commandLine } from '../../../src/protocol/schema/kafka-commands.ts';
 
 /** The name of one of Kafka's tools, followed by an option or a subcommand. */
 const COMMAND_LINE = /\bkafka-(?!dissect|ui\b)[a-z-]+(?:\.sh)? (?:--[a-z]|describe\b|list\b|format\b|find-hanging\b)/;
@@ -26,5 +26,5 @@ for (const [operation, argument] of [
   ['TWO_PHASE_COMMIT', 'TwoPhaseCommit'],
 ] as const)
   test(`kafka-acls is given the operation ${operation} as ${argument}`, (t) => {
-    t.is(allowCommand(operation, 'CLUSTER'), `kafka-acls --add --allow-principal User:NAME --operation ${argument} --cluster`);
+    t.is(commandLine(allowCommand(operation, 'CLUSTER')), `kafka-acls --add --allow-principal User:NAME --operation ${argument} --cluster`);
   });

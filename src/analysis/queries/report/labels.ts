@@ -1,6 +1,6 @@
 import type { Server } from '../../../request/server.ts';
 import { inferredMark } from '../../../wording/inferred-name.ts';
-import { type Message, typed } from '../../../wording/message.ts';
+import { type Message, type TextPart, textParts, typed } from '../../../wording/message.ts';
 import type { LinkedText, Series, SubjectKey } from '../../../wording/report.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers/brokers.ts';
 import type { Group } from '../../entities/groups/groups.ts';
@@ -32,7 +32,7 @@ export class Labels {
   }
 
   text(message: Message): string {
-    return this.#show(message.map(shortened));
+    return this.#show(textParts(message).map(shortened));
   }
 
   /**
@@ -41,7 +41,7 @@ export class Labels {
   linked(message: Message): LinkedText {
     const parts: LinkedText[number][] = [];
     let plainText = '';
-    for (const part of message) {
+    for (const part of textParts(message)) {
       const text = this.text([part]);
       const subject = this.#subjectOf(part);
       if (subject === null) {
@@ -62,7 +62,7 @@ export class Labels {
    * The key to which a part of a message links, if any. A message doesn't say which cluster a name belongs to, so the key has no cluster,
    * and leads to the pages of that name in all clusters.
    */
-  #subjectOf(part: Message[number]): SubjectKey | null {
+  #subjectOf(part: TextPart): SubjectKey | null {
     if (typeof part === 'string') return null;
     if (part.kind === 'broker') return `broker ${part.name}`;
     if (part.kind === 'endpoint') return `broker ${this.text([part])}`;
@@ -116,7 +116,7 @@ function unquoted(kind: NameKind, value: string): Message {
 }
 
 /** A part with a `name` (a node id, an error name or a config key) becomes plain text. A value stays typed, for `--redact`. */
-function shortened(part: Message[number]): Message[number] {
+function shortened(part: TextPart): TextPart {
   if (typeof part === 'string') return cut(part, LONGEST_TEXT);
   if ('name' in part) return cut(part.name, LONGEST_TEXT);
   return { ...part, shown: cut(part.shown, LONGEST_VALUE) };

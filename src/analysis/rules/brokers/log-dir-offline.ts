@@ -23,10 +23,13 @@ export const logDirOffline: Rule = {
       'directories, but those in this one are offline.',
     causes: ['The disk failed or is full.', 'The volume was unmounted, or the broker lost its permission to write there.'],
     routineWhen: 'The disk is being replaced.',
-    action:
+    action: [
       "Find the I/O error in the broker's log, fix it, and restart the broker. Do not wipe a failed disk until every partition has a leader " +
-      'elsewhere, since it may hold the only current copy. In KRaft mode, the broker will not start with a new disk until you format it ' +
-      `with this cluster's id (${KAFKA_COMMANDS.formatNewLogDirs}).`,
+        'elsewhere, since it may hold the only current copy. In KRaft mode, the broker will not start with a new disk until you format it ' +
+        "with this cluster's id (",
+      KAFKA_COMMANDS.formatNewLogDirs,
+      ').',
+    ],
   },
   *find(model) {
     for (const [broker, dirs] of offlineLogDirsOf(model)) yield findingOf(model, broker, dirs);

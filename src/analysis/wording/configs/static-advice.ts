@@ -4,7 +4,7 @@ import { isShortValue, valueMessage } from '../../../configs/wording/changes.ts'
 import { canonical } from '../../../protocol/schema/config-verdicts.ts';
 import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import { fillPlaceholders } from '../../../wording/filled-commands.ts';
-import { literal, type Message, message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import type { StaticChange } from '../../inference/configs/static-changes.ts';
 import { brokerKeyOf } from '../../inference/configs/unseen-changes.ts';
 import * as say from '../../names/say.ts';
@@ -25,8 +25,8 @@ export function staticUndoMessage({ changes: [change], brokers }: StaticChange):
 export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange): Message {
   const key = brokerKeyOf(change);
   const settings = [{ key, value: oldDynamicValue(change) }];
-  const override = fillPlaceholders(literal(KAFKA_COMMANDS.setBrokerDefault), { settings });
-  const removal = fillPlaceholders(literal(KAFKA_COMMANDS.deleteBrokerDefault), { deletedKeys: [key] });
+  const override = fillPlaceholders([KAFKA_COMMANDS.setBrokerDefault], { settings });
+  const removal = fillPlaceholders([KAFKA_COMMANDS.deleteBrokerDefault], { deletedKeys: [key] });
   return joinSentences(
     message`if this was a mistake, override it at once, since deleted records cannot be restored (${override})`,
     message`that sets the value on all brokers, so choose another one if any broker must keep records for longer`,

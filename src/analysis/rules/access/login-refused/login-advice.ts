@@ -1,7 +1,6 @@
 import { groupByFields } from '../../../../base/collections.ts';
 import { SASL_HANDSHAKE } from '../../../../protocol/schema/api-keys.ts';
 import { errorNames } from '../../../../protocol/schema/error-codes.ts';
-import { errorFacts } from '../../../../protocol/schema/error-table.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { speaksPlaintextKafka } from '../../../entities/brokers/kafka-servers.ts';
@@ -9,6 +8,7 @@ import type { Failure } from '../../../entities/failures.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { clientSetting, commonLibrary } from '../../../wording/client-settings.ts';
+import { generalAdvice } from '../../../wording/requests/error-advice.ts';
 import type { ErrorSummary } from '../../../wording/requests/error-summary.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 
@@ -21,7 +21,7 @@ export function upgradeAdvice(model: Model, { clients }: ErrorSummary): Message 
   return message`upgrade ${library} in ${say.clientsInBrief(clients)}. Another password will not help`;
 }
 
-export function loginAdvice(model: Model, summary: ErrorSummary): Message | string {
+export function loginAdvice(model: Model, summary: ErrorSummary): Message {
   const { request, code, details } = summary.failure;
   const who = say.clientsInBrief(summary.clients);
   const error = errorNames.get(code);
@@ -32,7 +32,7 @@ export function loginAdvice(model: Model, summary: ErrorSummary): Message | stri
   // `KafkaApis.handleSaslHandshakeRequest` gives this error on a listener without SASL.
   if (error === 'ILLEGAL_SASL_STATE' && request.apiKey === SASL_HANDSHAKE)
     return message`point ${who} at the port of a SASL listener. Only if it should connect without a login, remove its SASL settings`;
-  return errorFacts(request.apiKey, code).action;
+  return generalAdvice(summary.failure);
 }
 
 function mechanismAdvice(model: Model, { failures, clients }: ErrorSummary): Message {

@@ -1,11 +1,11 @@
 import test from 'ava';
-import { commandTemplates, KAFKA_COMMANDS } from '../../src/protocol/schema/kafka-commands.ts';
-import { passagesOf, withoutMarksAtCommands } from '../../src/wording/commands-in-text.ts';
+import { KAFKA_COMMANDS } from '../../src/protocol/schema/kafka-commands.ts';
 import { fillPlaceholders } from '../../src/wording/filled-commands.ts';
-import { literal, type Message, message, messageText, typed } from '../../src/wording/message.ts';
+import { type Message, message, messageText, typed } from '../../src/wording/message.ts';
+import { passagesOf, withoutMarksAtCommands } from '../../src/wording/passages.ts';
 
 const GROUP = 'kafka-consumer-groups --describe --group a.b.';
-const describeGroup = fillPlaceholders(literal(KAFKA_COMMANDS.describeGroup), { group: 'a.b.' });
+const describeGroup = fillPlaceholders([KAFKA_COMMANDS.describeGroup], { group: 'a.b.' });
 
 /** Commands are in brackets. */
 function shown(advice: Message): string {
@@ -32,22 +32,20 @@ for (const [place, advice, inParts, onOneLine] of [
   });
 }
 
-test("each of Kafka's commands is found whole, even if it begins with another one", (t) => {
-  for (const command of commandTemplates()) t.is(shown(literal(`Run ${command}. Wait.`)), `Run|[${command}]|Wait.`);
-});
-
 test('a quoted list is part of its command', (t) => {
   const settings = [{ key: 'log.cleanup.policy', value: 'compact,delete' }];
-  const advice = message`Undo it (${fillPlaceholders(literal(KAFKA_COMMANDS.setBrokerDefault), { settings })}).`;
+  const advice = message`Undo it (${fillPlaceholders([KAFKA_COMMANDS.setBrokerDefault], { settings })}).`;
   t.regex(shown(advice), /^Undo it:\|\[kafka-configs .* --add-config 'log\.cleanup\.policy=\[compact,delete\]'\]$/);
 });
 
 test('each command of a series gets a passage of its own', (t) => {
   const { listGroups, describeTopics } = KAFKA_COMMANDS;
-  t.is(shown(literal(`List them (${listGroups}; ${describeTopics}). Wait.`)), `List them:|[${listGroups}]|[${describeTopics}]|Wait.`);
+  const advice = message`List them (${listGroups}; ${describeTopics}). Wait.`;
+  t.is(shown(advice), 'List them:|[kafka-groups --list]|[kafka-topics --describe]|Wait.');
+  t.is(messageText(withoutMarksAtCommands(advice)), messageText(advice));
 });
 
 test('a name from the capture that looks like a command is not set apart as one', (t) => {
-  const advice = message`Stop client ${typed('client', KAFKA_COMMANDS.deleteBrokerDefault)}.`;
+  const advice = message`Stop client ${typed('client', GROUP)}.`;
   t.is(shown(advice), messageText(advice));
 });
