@@ -1,7 +1,5 @@
 import test from 'ava';
-import { diff } from '../../src/library/diff.ts';
-import { summary } from '../../src/library/summary.ts';
-import { timeline } from '../../src/library/timeline.ts';
+import { diff, summary, timeline } from '../../src/library/analyses.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { spawnCli } from '../helpers/run-cli.ts';
 import { sampleMessages } from '../helpers/sample-capture.ts';

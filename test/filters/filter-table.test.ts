@@ -2,7 +2,7 @@ import test from 'ava';
 import { FILTER_NAMES, filterWords, redactedCommand, withPlaceholders } from '../../src/base/text/filter-words.ts';
 import { Filter } from '../../src/filters/filter.ts';
 import type { FilterOptions } from '../../src/filters/filter-options.ts';
-import { describe } from '../../src/library/describe.ts';
+import { describe } from '../../src/library/analyses.ts';
 import { runCli } from '../helpers/run-cli.ts';
 
 const CAPTURE = 'captures/kafka2.8-franz-v4.pcap';

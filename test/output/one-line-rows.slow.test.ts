@@ -1,8 +1,7 @@
 import { readdirSync } from 'node:fs';
 import test from 'ava';
 import { Chalk } from 'chalk';
-import { summary } from '../../src/library/summary.ts';
-import { traffic } from '../../src/library/traffic.ts';
+import { summary, traffic } from '../../src/library/analyses.ts';
 import { Cells } from '../../src/output/tables/cells.ts';
 import { RowTimes } from '../../src/output/tables/row-times.ts';
 import { showSummary } from '../../src/output/tables/summary-tables.ts';

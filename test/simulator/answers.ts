@@ -1,7 +1,6 @@
 import type { FindingRow, SummaryRow } from '../../src/contract/rows.ts';
 import type { GroupRow, ProgressState, TrafficRow } from '../../src/contract/traffic-rows.ts';
-import { summary } from '../../src/library/summary.ts';
-import { traffic } from '../../src/library/traffic.ts';
+import { summary, traffic } from '../../src/library/analyses.ts';
 import type { Capture } from './capture.ts';
 
 /** What one command says about the group. */

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { describe } from '../../../../src/library/describe.ts';
+import { describe } from '../../../../src/library/analyses.ts';
 import { exactPattern } from '../../../../src/wording/exact-pattern.ts';
 import { connectionFrom } from '../../../helpers/cluster-lab.ts';
 import { captureOf } from '../../../helpers/lab.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { summary } from '../../../../src/library/summary.ts';
+import { summary } from '../../../../src/library/analyses.ts';
 
 const recordings = [
   ['test/data/routine/kafka-go-reconnects.pcap.gz', 'go-solo', 1],

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { summary } from '../../../../src/library/summary.ts';
+import { summary } from '../../../../src/library/analyses.ts';
 import { type CrowdStep, crowd } from '../../../helpers/crowd.ts';
 import { pcapFile } from '../../../helpers/packets.ts';
 import { runCli, runInProcess } from '../../../helpers/run-cli.ts';

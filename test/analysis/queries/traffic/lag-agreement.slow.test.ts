@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { Chalk } from 'chalk';
 import type { GroupRow, LagRow } from '../../../../src/contract/traffic-rows.ts';
-import { traffic } from '../../../../src/library/traffic.ts';
+import { traffic } from '../../../../src/library/analyses.ts';
 import { Cells } from '../../../../src/output/tables/cells.ts';
 import { groupTable, lagTable } from '../../../../src/output/tables/lag-tables.ts';
 import { RowTimes } from '../../../../src/output/tables/row-times.ts';

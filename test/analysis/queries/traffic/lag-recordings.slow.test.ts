@@ -1,5 +1,5 @@
 import test from 'ava';
-import { traffic } from '../../../../src/library/traffic.ts';
+import { traffic } from '../../../../src/library/analyses.ts';
 import { shownLag } from '../../../../src/wording/lag.ts';
 import { runCli } from '../../../helpers/run-cli.ts';
 import { Recording } from '../../../property/cuts/recording.ts';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { summary } from '../../../../src/library/summary.ts';
+import { summary } from '../../../../src/library/analyses.ts';
 import { runCli } from '../../../helpers/run-cli.ts';
 import { Recording } from '../../../property/cuts/recording.ts';
 
