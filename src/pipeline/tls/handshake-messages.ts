@@ -11,11 +11,12 @@ export class HandshakeMessages {
   /** The remaining bytes of a message that is too long to buffer. */
   #bytesToSkip = 0;
 
-  /** Calls `onMessage` with the type and body of each message that ends in `content`. The callback may keep the body. */
+  /** Calls `onMessage` with the type and body of each message that ends in `content`. The body is borrowed. */
   read(content: Uint8Array, onMessage: (type: number, body: Buffer) => void): void {
     const skipped = Math.min(this.#bytesToSkip, content.length);
     this.#bytesToSkip -= skipped;
-    let bytes = Buffer.concat([this.#rest, content.subarray(skipped)]);
+    let bytes = Buffer.from(content.buffer, content.byteOffset + skipped, content.length - skipped);
+    if (this.#rest.length > 0) bytes = Buffer.concat([this.#rest, bytes]);
     this.#rest = NOTHING;
     while (bytes.length >= HEAD_BYTES) {
       const length = HEAD_BYTES + bytes.readUIntBE(1, 3);
@@ -30,8 +31,7 @@ export class HandshakeMessages {
         onMessage(type, body);
       }
     }
-    // An empty view would keep all the messages in memory.
-    if (bytes.length > 0) this.#rest = bytes;
+    if (bytes.length > 0) this.#rest = Buffer.from(bytes);
   }
 
   /** Call after a gap. The next content is assumed to begin a new message. */

@@ -6,8 +6,8 @@ import { createHmac } from '../../base/platform/ciphers.ts';
  */
 export function expandLabel(hash: string, secret: Uint8Array, label: string, length: number): Buffer {
   const name = `tls13 ${label}`;
-  const info = Buffer.from([length >> 8, length & 255, name.length, ...Buffer.from(name, 'latin1'), 0, 1]);
-  return createHmac(hash, secret).update(info).digest().subarray(0, length);
+  const info = String.fromCharCode(length >> 8, length & 255, name.length) + name + String.fromCharCode(0, 1);
+  return createHmac(hash, secret).update(info, 'latin1').digest().subarray(0, length);
 }
 
 /** A traffic secret after a number of KeyUpdates (RFC 8446, section 7.2). */

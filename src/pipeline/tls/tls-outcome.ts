@@ -29,7 +29,9 @@ export function tlsFactsOf(outcome: TlsOutcome): TlsFacts {
   const reason = reasonOf(outcome);
 
   return {
-    ...identity,
+    stream: identity.stream,
+    client: identity.client,
+    server: identity.server,
     first,
     serverName: client?.serverName ?? null,
     ...(client?.serverName === null && { lacksServerName: true }),
