@@ -33,7 +33,8 @@ const ignore = () => {};
  * {@link MAX_MERGED_ARCHIVE_CAPTURES}, and throws a {@link CaptureError} if there is none.
  *
  * `listing` is a first pass over the archive, which finds the time of each capture's first packet. After that, each open capture has its
- * own pass over the archive (`archive-passes.ts`), so nothing is unpacked to disk. An archive from a pipe can't be read twice:
+ * own pass over the archive (`archive-passes.ts`), so nothing is unpacked to disk. If a compressed archive is small enough, those passes
+ * read it from memory (`kept-archive.ts`). An archive from a pipe can't be read twice:
  * `ArchiveReader` reads its captures in archive order, and a capture that is older than the one before it is reported.
  */
 export async function mergeArchive(listing: Archive, file: ArchiveFile): Promise<CaptureReader | null> {
