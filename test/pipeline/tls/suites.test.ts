@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { getCiphers } from 'node:tls';
 import test from 'ava';
+import { TrafficKeys } from '../../../src/pipeline/tls/aead-keys.ts';
 import { decrypt } from '../../helpers/decrypt.ts';
 import { sameValue } from '../../helpers/same-value.ts';
 import { type Conversation, ecdsa, recordTls, rsa } from '../../helpers/tls-recording.ts';
@@ -30,6 +31,17 @@ for (const suite of ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CH
     t.like(facts.certificate, { subject: 'C=CH, O=Example, CN=broker.example' });
   });
 }
+
+test.serial('without a loss, no sequence number of TLS 1.3 is searched for', async (t) => {
+  const recording = await recordTls(conversation);
+  const { seek } = TrafficKeys.prototype;
+  TrafficKeys.prototype.seek = () => t.fail('a record was searched for');
+  t.teardown(() => {
+    TrafficKeys.prototype.seek = seek;
+  });
+
+  sameValue(t, decrypt(recording.sent, recording.keyLog).content, said);
+});
 
 for (const [name, secureOptions] of [
   ['', 0],
