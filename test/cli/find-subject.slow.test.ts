@@ -7,6 +7,7 @@ import { offsetFetch } from '../helpers/group-lab.ts';
 import { captureOf, describeConfigs, type ScriptedExchange } from '../helpers/lab.ts';
 import { runCli, withStreams } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
+import { batch, produce, topicNames } from '../helpers/traffic-lab.ts';
 
 const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
 const GROUPS = 'test/data/answers/brokers/stuck-consumer.pcap.gz';
@@ -51,6 +52,17 @@ test.serial('a name is ambiguous even if its second subject comes after the firs
     const { code, stderr } = await runCli(['describe', 'a', ...range, file]);
     t.is(code, 2);
     t.regex(stderr, /2 subjects are named a/);
+  }
+});
+
+test.serial('timeline and trace notice a second subject of the same name in the last request', async (t) => {
+  const written = (at: number, topic: string, clientId: string) => produce(at, { [`${topic}-0`]: { records: [batch(1)] } }, { clientId });
+  const clientLast = fileOf(t, topicNames(0, 'a'), written(1, 'a', 'writer'), written(2, 'b', 'a'));
+  const topicLast = fileOf(t, written(0, 'b', 'a'), written(1, 'a', 'writer'));
+
+  for (const command of ['timeline', 'trace']) {
+    for (const file of [clientLast, topicLast]) t.regex((await runCli([command, 'a', file])).stderr, /2 subjects are named a/);
+    t.deepEqual(await runCli([command, 'b', topicLast]), await runCli([command, 'topic', 'b', topicLast]));
   }
 });
 

@@ -11,6 +11,7 @@ import { type Topic, topicAt } from '../../entities/topics/topics.ts';
 import type { ScopeFacts } from './scope-facts.ts';
 
 // Finds the clients, topics, groups and brokers that a capture names anywhere. The `all` lists may have duplicates.
+// library/subject-kinds.ts lists the handlers that record the topics, groups and clients.
 
 export function allClients({ model, scope, usages }: ScopeFacts): Client[] {
   // Profiles cover the whole capture, so they count only without a filter.
