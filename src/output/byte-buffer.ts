@@ -9,6 +9,9 @@ const KEPT_BYTES = 1 << 22;
 const SET_FROM_BYTES = 24;
 const SET_PART_FROM_BYTES = 64;
 
+/** A UTF-16 code unit takes at most this many bytes in UTF-8. */
+const MAX_UTF8_BYTES_PER_UNIT = 3;
+
 const MINUS = 0x2d;
 const BILLION = 1e9;
 
@@ -109,8 +112,8 @@ export class ByteBuffer {
   }
 
   utf8(text: string): void {
-    const bytes = Buffer.byteLength(text);
-    if (this.length + bytes > this.data.length) this.reserve(bytes);
+    const mayOverflow = this.length + MAX_UTF8_BYTES_PER_UNIT * text.length > this.data.length;
+    if (mayOverflow) this.room(Buffer.byteLength(text));
     this.length += this.data.write(text, this.length);
   }
 

@@ -2,6 +2,8 @@ import { calendarTime, type Instant, isoTime, MAX_SECONDS } from '../contract/ti
 
 const DAY_SECONDS = 86_400;
 const NANOS_PER_SECOND = 1e9;
+/** The date unless the time is relative, the time up to its milliseconds, and the zone or unit. */
+const TIME_PARTS = /^(?:([^T]+)T)?([^.]+\.\d{3})\d*(.*)/;
 
 /** How terminals show times: UTC, local, or counted from the first packet. */
 export type TimeStyle = 'utc' | 'local' | 'relative';
@@ -15,8 +17,12 @@ export function timeText(style: TimeStyle, at: Instant, start: Instant | null): 
 
 /** A time to the millisecond, for a heading: `2026-11-29 17:05:00.123 UTC`, `2026-11-29 18:05:00.123 +01:00`, `+12.345s`. */
 export function readableTime(style: TimeStyle, at: Instant, start: Instant | null): string | null {
-  const millis = timeText(style, at, start)?.replace(/(\.\d{3})\d+/, '$1');
-  return millis?.replace(/T([\d:.]+)(.*)/, (_, clock: string, zone: string) => ` ${clock} ${zone === 'Z' ? 'UTC' : zone}`) ?? null;
+  const time = timeText(style, at, start);
+  if (time === null) return null;
+
+  const [, date, clock = '', zone = ''] = TIME_PARTS.exec(time) ?? [];
+  if (date === undefined) return clock + zone;
+  return `${date} ${clock} ${zone === 'Z' ? 'UTC' : zone}`;
 }
 
 /** The time of day to the second, `17:05:00`, or the relative time. */

@@ -26,7 +26,9 @@ export function wrapCommand(command: string, columns: number, isWindows = IS_WIN
 }
 
 function wrapWords(text: string, columns: number, cut: typeof piecesOf): string[] {
-  if (columnsOf(unwrapped(text)) <= columns) return [unwrapped(text)];
+  const whole = unwrapped(text);
+  if (columnsOf(whole) <= columns) return [whole];
+
   const lines: string[] = [];
   let line: string | null = null;
   let left = columns;

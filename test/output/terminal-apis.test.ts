@@ -1,7 +1,7 @@
 import test from 'ava';
 import { errorCodeOf } from '../helpers/error-codes.ts';
-import { range } from '../helpers/group-lab.ts';
-import { metadata, type ScriptedExchange } from '../helpers/lab.ts';
+import { changed, range } from '../helpers/group-lab.ts';
+import { alter, metadata, type ScriptedExchange } from '../helpers/lab.ts';
 import { recordBatch } from '../helpers/record-batch.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { produce } from '../helpers/traffic-lab.ts';
@@ -74,4 +74,16 @@ test('other APIs: each write with a wrong checksum has a note, though only one h
   const screen = await screenOf(t, inTurn([write(), bad, bad]), ALL);
   t.is(screen.match(/the request has faulty records: batch at offset \d+: wrong checksum/g)?.length, 2);
   t.deepEqual(screen.match(/The fields of #\d/g), ['The fields of #1', 'The fields of #2']);
+});
+
+test('a write to several topics is listed as a write if the filter selects one of them', async (t) => {
+  const topics = ['orders', 'audit'].map((resourceName) => ({ resourceType: 2, resourceName }));
+  const configs = [{ name: 'retention.ms', configOperation: 0, value: '1000' }];
+  const resources = topics.map((topic) => ({ ...topic, configs }));
+  const responses = topics.map((topic) => ({ ...topic, errorCode: 0, errorMessage: null }));
+  const script = [changed(alter(0, 'topic:orders', []), { resources }, { responses })];
+
+  const screen = await screenOf(t, inTurn(script), [...ALL, '--topic', 'orders']);
+  t.regex(screen, /^#1 .* IncrementalAlterConfigs v1 .*\n.*\n +request +topic orders: retention\.ms=1000/m);
+  t.notRegex(screen, /same values as before/);
 });
