@@ -1,4 +1,5 @@
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import type { ResponseConfig } from '../../protocol/decode/configs.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import type { Recent } from '../../protocol/decode/records/recent.ts';
 import type { Bodies } from '../../protocol/decode/views.ts';
@@ -57,6 +58,8 @@ export interface Context {
   readonly topicStates: Recent<string, TopicState>;
   /** The config keys that earlier requests wrote. */
   readonly writtenKeys: Recent<string, true>;
+  /** The texts of described configs. Resources with equal configs share the objects. */
+  readonly settingTexts: WeakMap<ResponseConfig, string>;
 }
 
 /** A phrase function for each message name. Each is called only for bodies that were fully decoded. */
