@@ -50,7 +50,7 @@ for (const words of commands) {
   });
 }
 
-test('the JSON Schema rejects records with wrong or missing members', async (t) => {
+test('the closed JSON Schema rejects records with wrong, unknown or missing members', async (t) => {
   const { stdout } = await runCli(['-q', INCIDENT]);
   const record = JSON.parse(stdout.split('\n')[0] ?? '') as Record<string, unknown>;
   t.true(validate(record));
@@ -68,6 +68,10 @@ test('the JSON Schema rejects records with wrong or missing members', async (t) 
   }
   const { stream: _, ...streamless } = record;
   t.false(validate(streamless));
+});
+
+test('the published JSON Schema allows members that it does not describe, at every depth', async (t) => {
+  t.notRegex((await runCli(['schema'])).stdout, /"additionalProperties": false/);
 });
 
 test('the JSON Schema defines everything that it refers to', (t) => {

@@ -1,14 +1,18 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import test from 'ava';
-import { firstMistake } from '../helpers/record-schema.ts';
+import { recordSchema } from '../../src/contract/json-schema/record-schema.ts';
+import { compile, firstMistake } from '../helpers/record-schema.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { parseLines, RELEASED } from './command-lines.ts';
 
 const files = (ending: string) => readdirSync(RELEASED).filter((name) => name.endsWith(ending));
 const read = (name: string) => readFileSync(`${RELEASED}/${name}`, 'utf8');
+const fitsPublishedSchema = compile(recordSchema());
 
 for (const name of files('.ndjson')) {
-  test(`the lines that a release saved in ${name} still fit the schema`, (t) => t.is(firstMistake(read(name)), null));
+  test(`the lines that a release saved in ${name} still fit the published schema`, (t) => {
+    t.is(firstMistake(read(name), fitsPublishedSchema), null);
+  });
 }
 
 for (const name of files('.pcapng')) {

@@ -23,11 +23,7 @@ const primitives: Readonly<Record<string, JsonSchema>> = {
  * The schema of the `…Decoded` members: consumer subscriptions and assignments, and internal records. The members of `data` depend on the
  * type and version.
  */
-export const meaningSchema: JsonSchema = {
-  type: 'object',
-  properties: { type: text, version: integer, data: { type: 'object' } },
-  additionalProperties: false,
-};
+export const meaningSchema: JsonSchema = { type: 'object', properties: { type: text, version: integer, data: { type: 'object' } } };
 
 type Member = readonly [name: string, schema: JsonSchema];
 
@@ -41,7 +37,7 @@ export function bodySchema(definition: MessageDefinition): JsonSchema {
 
 function structSchema(message: MessageDefinition, fields: readonly FieldDefinition[]): JsonSchema {
   const properties = Object.fromEntries(fields.flatMap((field) => memberSchemas(message, field)));
-  return { type: 'object', properties, additionalProperties: false };
+  return { type: 'object', properties };
 }
 
 function memberSchemas(message: MessageDefinition, field: FieldDefinition): Member[] {

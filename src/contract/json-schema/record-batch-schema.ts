@@ -19,14 +19,10 @@ const record = {
     timestamp: { type: 'integer' },
     ...bytesMembers('key'),
     ...bytesMembers('value'),
-    headers: {
-      type: 'array',
-      items: { type: 'object', properties: { ...bytesMembers('key'), ...bytesMembers('value') }, additionalProperties: false },
-    },
+    headers: { type: 'array', items: { type: 'object', properties: { ...bytesMembers('key'), ...bytesMembers('value') } } },
     keyDecoded: meaningSchema,
     valueDecoded: meaningSchema,
   },
-  additionalProperties: false,
 };
 
 /** The schema of a record batch, or of a legacy message (magic 0 or 1). */
@@ -46,6 +42,5 @@ export function recordBatchSchema(): JsonSchema {
       records: { type: 'array', items: record },
       recordsError: text,
     },
-    additionalProperties: false,
   };
 }

@@ -12,7 +12,8 @@ import { recordBatchSchema } from './record-batch-schema.ts';
 
 /**
  * The JSON Schema (draft 2020-12) of every record that any command prints as a line of NDJSON. The member `type` distinguishes them.
- * `$defs` has the bodies of each API by name: `alterConfigsRequest`, `alterConfigsResponse`.
+ * `$defs` has the bodies of each API by name: `alterConfigsRequest`, `alterConfigsResponse`. Members that it doesn't list are allowed, so
+ * that stored lines stay valid when a member is removed.
  */
 export function recordSchema(): JsonSchema {
   const definitions = bodyDefinitions();
