@@ -32,7 +32,7 @@ export async function run(parsed: Arguments<typeof decodeOptions>, streams: Stre
   if (apiVersion !== undefined && apiKey === undefined) throw new UsageError('--api-version needs --api: a request names its own version');
   const writer = new StdoutWriter(streams.stdout);
   const style = { ...(await treeOptions(printing, streams)), hex: true, captures: [] };
-  const printer = new (chosenFormat(printing, streams) === 'tree' ? TreePrinter : NdjsonPrinter)(writer.buffer, style);
+  const printer = new (chosenFormat(printing, streams, 'tree') === 'tree' ? TreePrinter : NdjsonPrinter)(writer.buffer, style);
   const { pieces, notes, failure } = await readPastes(parsed.inputs, streams);
   if (!parsed.noPager) streams.allowPager();
   if (failure) streams.stderr(noteText([`error: ${failure}`]), true);
