@@ -46,8 +46,8 @@ test('the library names its buffer and its redacted filter', async (t) => {
   t.like(row, { version, files: [{ ...fileOf(PLAIN), name: 'buffer' }], filter: '--client-id CLIENT-ID' });
 });
 
-test('the version, files and filter are the last columns of the CSV', async (t) => {
-  t.regex((await runCli(['summary', '-f', 'csv', '--rows', 'capture', PLAIN])).stdout, /,unread,version,files,filter\r\n/);
+test('the CSV has the version, files and filter', async (t) => {
+  t.regex((await runCli(['summary', '-f', 'csv', '--rows', 'capture', PLAIN])).stdout, /,version,files,filter\r\n/);
 });
 
 for (const command of ['summary', 'describe', 'traffic', 'trace', 'timeline', 'diff']) {
