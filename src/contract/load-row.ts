@@ -17,10 +17,11 @@ export interface LoadRow {
   readonly measure: LoadMeasure;
   /** The position among the shares of this measure, from 1. */
   readonly rank: Count;
-  /** The service's name for people, which may change between versions. Scripts should use `instances`. */
+  /**
+   * The service's name for people, with the host if one client has most of the amount. It may change between versions, so scripts should
+   * use `instances`.
+   */
   readonly service: string;
-  /** `service`, with the host if one client has most of the amount. Tables show this. @added */
-  readonly subject: string;
   /** Null for `newConnections`, which are counted by service alone. */
   readonly apiKey: number | null;
   readonly apiName: string | null;

@@ -45,6 +45,11 @@ export function undecryptedConnections(unread: readonly Unread[]): Unread[] {
   return unread.filter(({ reason, diagnostic }) => reason === 'not-decrypted' && diagnostic === 'not-kafka');
 }
 
+/** Whether a capture could not be opened, was no capture, or failed while it was read. */
+export function hasUnreadableCapture(unread: readonly Unread[]): boolean {
+  return unread.some(({ diagnostic }) => diagnostic === 'capture-unreadable');
+}
+
 /** Whether the total counts connections of which the capture has only one direction. */
 export function isOneWay({ diagnostic }: Unread): boolean {
   return diagnostic === 'requests-not-captured' || diagnostic === 'responses-not-captured';

@@ -8,10 +8,8 @@ import { skippedText } from '../wording/unread.ts';
 export interface SummaryStyle {
   /** The names of the APIs whose exchanges are counted; null if all are. */
   readonly countedApis?: readonly string[] | null;
-  /** The output is about other APIs too. */
+  /** The output is about other APIs too, so a count of the exchanges would mislead. */
   readonly isAnalysis?: boolean;
-  /** On a terminal, counts that could mislead are omitted. Elsewhere all lines are kept, because scripts parse them. */
-  readonly isTerminal?: boolean;
 }
 
 /** The closing summary: a headline, and one indented line for each kind of count. */
@@ -24,7 +22,7 @@ export function summaryLines(summary: SummaryRecord, style: SummaryStyle = {}): 
     `read ${pluralizeRaw(summary.packets, 'packet')}, ${pluralizeRaw(summary.bytes, 'byte')}, ${span}`,
     `  connections  ${connections.kafka} Kafka, ${connections.tls} TLS, ${connections.other} other`,
     `  frames       ${pluralizeRaw(frames.requests, 'request')}, ${pluralizeRaw(frames.responses, 'response')}`,
-    ...(style.isTerminal && style.isAnalysis ? [] : [`  exchanges    ${exchangesText(summary, style)}`]),
+    ...(style.isAnalysis ? [] : [`  exchanges    ${exchangesText(summary, style)}`]),
     ...(summary.duplicatesSkipped === undefined ? [] : [`  copies       ${summary.duplicatesSkipped} left out`]),
     ...(skipped === null ? [] : [`  skipped      ${skipped}`]),
     `  lost         ${lost.join(', ') || (skipped === null ? 'nothing' : 'nothing, apart from the skipped bytes')}`,
@@ -43,16 +41,14 @@ function lossCounts(unread: readonly Unread[]): string[] {
   });
 }
 
-function exchangesText(record: SummaryRecord, { countedApis = null, isAnalysis }: SummaryStyle): string {
+function exchangesText(record: SummaryRecord, { countedApis = null }: SummaryStyle): string {
   const counts = exchangeCounts(record);
-  if (countedApis === null) return counts;
-
-  // A count of 0 must not read as a capture without Kafka traffic.
-  const apis = alternativesText(countedApis);
   const { complete, partial, unanswered } = record.exchanges;
   const hasNone = complete + partial + unanswered === 0 && !record.filteredOut;
-  if (hasNone) return `${counts} (only ${apis} is counted here; "frames" has all APIs)`;
-  return isAnalysis ? `${counts} (${apis})` : counts;
+  if (countedApis === null || !hasNone) return counts;
+
+  // A count of 0 must not read as a capture without Kafka traffic.
+  return `${counts} (only ${alternativesText(countedApis)} is counted here; "frames" has all APIs)`;
 }
 
 function exchangeCounts(record: SummaryRecord): string {

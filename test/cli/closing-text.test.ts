@@ -15,7 +15,6 @@ const cleanRecord = {
   connections: { kafka: 1, tls: 0, other: 0 },
   frames: { requests: 8, responses: 8 },
   exchanges: { complete: 8, partial: 0, unanswered: 0 },
-  lost: {},
   unread: [],
 } as unknown as SummaryRecord;
 
@@ -92,7 +91,12 @@ const texts: [string, Events & Partial<ClosingSettings>, RegExp[], RegExp[]][] =
   [
     'a file that could not be opened has no totals',
     {
-      passes: [{ ...passWith([], { packets: 0, lost: { 'capture-unreadable': { count: 1, bytes: 0 } } }), exitCode: ExitCode.unreadable }],
+      passes: [
+        {
+          ...passWith([], { packets: 0, unread: [{ reason: 'file-damaged', diagnostic: 'capture-unreadable', count: 1, bytes: 0 }] }),
+          exitCode: ExitCode.unreadable,
+        },
+      ],
     },
     [],
     [],

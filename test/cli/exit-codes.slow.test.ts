@@ -40,6 +40,11 @@ test('an intact capture exits with 0, prints NDJSON to a pipe and the totals to 
   );
 });
 
+test('the closing summary of an analysis counts no exchanges, since those would be of DescribeConfigs alone', async (t) => {
+  const { stderr } = await runCli(['trace', scratchFile(t, 'x.pcap', sampleCapture(3))]);
+  t.regex(stderr, /^ {2}frames +3 requests, 3 responses\n {2}lost +nothing$/m);
+});
+
 test('--quiet leaves stderr empty unless there is an error', async (t) => {
   const { code, stderr } = await runCli(['--quiet', scratchFile(t, 'x.pcap', sampleCapture(1))]);
   t.is(code, 0);
@@ -96,7 +101,7 @@ test('--events prints diagnostics among the exchanges, and the summary last', as
   const last = all.at(-1);
   t.is(last?.type, 'summary');
   t.is(last?.['packets'], frames.length);
-  t.like(last, { lost: { 'tcp-gap': { count: 1 } } });
+  t.like(last, { unread: [{ diagnostic: 'tcp-gap', count: 1 }] });
 });
 
 linuxTest('a closed stdout is exit 0, and nothing on stderr', async (t) => {

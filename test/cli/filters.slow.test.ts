@@ -63,7 +63,7 @@ test('the guides of a tree end with the last config that is printed', async (t) 
 
 test('the closing summary says how many exchanges filters left out', async (t) => {
   t.regex((await runCli(['--client-id', 'kminion', INCIDENT])).stderr, /unanswered, \d+ more left out by filters\n/);
-  t.regex((await runCli(['--client-id', 'kminion', '--events', INCIDENT])).stdout, /"filteredOut":\d+,"lost"/);
+  t.regex((await runCli(['--client-id', 'kminion', '--events', INCIDENT])).stdout, /"filteredOut":\d+,"unread"/);
   t.notRegex((await runCli([INCIDENT])).stderr, /left out by filters/);
 });
 

@@ -113,16 +113,15 @@ test('a response that a reset cut off is counted as skipped, and stays in `lost`
   );
   const { code, stdout, stderr } = await runCli(['--strict', '--events', path]);
   t.is(code, 3);
-  t.regex(stdout, /"lost":\{"frame-incomplete":\{"count":1,"bytes":100\}\}/);
+  t.regex(stdout, /"unread":\[\{"reason":"connection-closed","diagnostic":"frame-incomplete","count":1,"bytes":100\}\]/);
   t.regex(stderr, /^ {2}skipped +100 bytes of requests or responses that were unfinished when their connection closed$/m);
 });
 
 test('the bytes before the first request of a connection that began earlier are at the edge of the capture', async (t) => {
   const rows = await summary('captures/incident-max-message-bytes.pcap.gz');
-  const { unread, lost } = rows.find((row) => row.type === 'capture') as CaptureRow;
+  const { unread } = rows.find((row) => row.type === 'capture') as CaptureRow;
   const skipped = unread.find(({ diagnostic }) => diagnostic === 'frames-skipped');
   t.is(skipped?.reason, 'capture-edge');
-  t.deepEqual(lost['frames-skipped']?.atEdges, { count: skipped?.count, bytes: skipped?.bytes });
 });
 
 for (const [api, apiKey, version, expected] of [
@@ -138,12 +137,11 @@ for (const [api, apiKey, version, expected] of [
       ['server', RESPONSE.length, server.length, client.length],
     ];
     const capture = captureOf(rest, { client, server });
-    const { unread, lost } = (await summary(capture)).find((row) => row.type === 'capture') as CaptureRow;
+    const { unread } = (await summary(capture)).find((row) => row.type === 'capture') as CaptureRow;
     t.deepEqual(
       unread.map(({ reason }) => reason),
       [...expected],
     );
-    t.deepEqual(lost, {});
     const { code, stdout } = await runCli(['summary', '--strict', '-f', 'table', scratchFile(t, 'version.pcap', capture)]);
     t.is(code, 0);
     t.is(stdout.includes('Not decoded: 1 request of an unsupported version'), expected.length > 0, stdout);

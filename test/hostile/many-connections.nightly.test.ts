@@ -1,4 +1,5 @@
 import test from 'ava';
+import type { SummaryRecord } from '../../src/contract/records.ts';
 import { MAX_CONNECTIONS } from '../../src/limits.ts';
 import { crowd, exchangeSteps, keyLogOf, readCrowd, tlsSteps } from '../helpers/crowd.ts';
 import { request, response } from '../helpers/kafka-script.ts';
@@ -17,8 +18,9 @@ test.serial('all connections up to the limit are read exactly, although they beg
   t.like(rows.at(-1), {
     connections: { kafka: MAX_CONNECTIONS, other: 0 },
     frames: { requests: MAX_CONNECTIONS, responses: MAX_CONNECTIONS },
-    lost: { 'connection-evicted': { count: 5 } },
   });
+  const { unread } = rows.at(-1) as unknown as SummaryRecord;
+  t.is(unread.find(({ diagnostic }) => diagnostic === 'connection-evicted')?.count, 5);
 });
 
 test.serial('250,000 simultaneous TLS connections are decrypted', async (t) => {

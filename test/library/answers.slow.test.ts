@@ -15,6 +15,7 @@ test('summary, describe, timeline and diff give the rows that the commands print
   const cases: readonly (readonly [readonly object[], readonly string[]])[] = [
     [await summary(INCIDENT), ['summary']],
     [await timeline(INCIDENT, { filter }), ['timeline', ...options]],
+    [await timeline(INCIDENT, { filter: { topic: 'nothing' } }), ['timeline', '--topic', 'nothing']],
     [await describe(INCIDENT), ['describe']],
     [await describe(INCIDENT, { filter }), ['describe', ...options]],
     [await describe(INCIDENT, { filter: { topic: 'orders' }, redact: 'k' }), ['describe', 'topic', 'orders', '--redact=k']],
@@ -23,10 +24,11 @@ test('summary, describe, timeline and diff give the rows that the commands print
   ];
   for (const [rows, words] of cases) {
     const { stdout } = await runCli([...words, '-q', INCIDENT]);
-    // Only the commands say why an empty answer may be incomplete.
-    t.is(lines(rows), rows.length === 0 ? stdout.replace(/^\{"type":"unseen".*\n/gm, '') : stdout, words.join(' '));
+    // Only the command `diff` says why an empty answer may be incomplete, and not the function.
+    t.is(lines(rows), words[0] === 'diff' ? stdout.replace(/^\{"type":"unseen".*\n/gm, '') : stdout, words.join(' '));
   }
   t.true((cases[1]?.[0].length ?? 0) > 0);
+  t.like(cases[2]?.[0], [{ type: 'unseen', reason: 'no-configs' }]);
 });
 
 test('describe() returns the rows of its subject, and refuses the filters that the command refuses', async (t) => {

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Unread } from '../../src/contract/unread.ts';
 import { cliPath } from '../helpers/run-cli.ts';
 import type { Broker } from './broker.ts';
 import type { PrintedExchange } from './printed.ts';
@@ -22,7 +23,7 @@ export interface LiveEnd {
   readonly code: number | null;
   readonly stderr: string;
   /** The record of type summary. */
-  readonly summary: { readonly packets: number; readonly lost: object } | null;
+  readonly summary: { readonly packets: number; readonly unread: readonly Unread[] } | null;
 }
 
 /** A kafka-dissect process that dissects live traffic on the loopback interface. */

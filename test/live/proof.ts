@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { connect } from 'node:net';
 import type { ExecutionContext, TestFn } from 'ava';
+import { isLossCode } from '../../src/diagnostics.ts';
 import { whyMissing } from '../helpers/maven.ts';
 import { ALICE, BOB, type Broker } from './broker.ts';
 import { CATALOGUE_CORRELATION_ID, compareCatalogue, describeAllFrame } from './catalogue.ts';
@@ -119,7 +120,11 @@ export function proveLive(test: TestFn<unknown>, kafka: string, start: () => Pro
     for (const capture of captures) {
       const { code, stderr, summary } = await capture.stop();
       t.is(code, capture.name === '-' ? 0 : 130, stderr);
-      t.deepEqual(summary?.lost, {}, stderr);
+      t.deepEqual(
+        summary?.unread.filter(({ diagnostic }) => isLossCode(diagnostic)),
+        [],
+        stderr,
+      );
       const printed = capture.arrived.filter((each) => !isProbe(each));
       t.is(printed.length, logged.length);
       for (const { password } of [ALICE, BOB]) t.false(`${capture.stdout}${stderr}`.includes(password));

@@ -86,11 +86,11 @@ test('a valid request that waits behind a malformed one shows no missing login',
   );
 });
 
-test('a response with trailing bytes keeps its status and values, but is compared with no other', async (t) => {
+test('a response with trailing bytes is partial and keeps its values, but is compared with no other', async (t) => {
   const script = [retention(0, '111'), ...edited(retention(1, '222'), 'response', padded), retention(2, '111')];
   const list = await listOf(t, script);
-  t.regex(list, /3 bytes after the end of the body.*retention\.ms +222/s);
-  t.notRegex(list, /changed|partial/);
+  t.regex(list, /partial: malformed.*3 bytes after the end of the body.*retention\.ms +222/s);
+  t.notRegex(list, /changed/);
 
   const file = scratchFile(t, 'a.pcap', captureOf({ script }));
   const rows = await runCli(['-q', '--rows', 'config', file]);

@@ -2,7 +2,7 @@ import { unwrapped } from '../../base/text/no-break.ts';
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import { suggestedPath } from '../../contract/capture-name.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
-import { isOneWay, undecryptedConnections } from '../../contract/unread.ts';
+import { hasUnreadableCapture, isOneWay, undecryptedConnections } from '../../contract/unread.ts';
 import { type DiagnosticCode, diagnosticCodes } from '../../diagnostics.ts';
 import { summaryLines } from '../../output/closing-lines.ts';
 import { commandText } from '../../output/shell.ts';
@@ -69,14 +69,14 @@ function diagnosticsText({ diagnostics }: PassResult): string {
 
 function fullTotalsText(
   { record, exitCode, notices, showsSummary, countedApis, isAnalysis }: PassResult,
-  { detail, terminal }: ClosingSettings,
+  { detail }: ClosingSettings,
 ): string {
   if (record.packets === 0 && exitCode === ExitCode.unreadable) return '';
 
   const counts = [...notices].map(([code, count]) => `${code} ${count}`);
   const noticesText = counts.length === 0 ? '' : noteText([`hidden notices: ${counts.join(', ')} (--verbose prints each)`]);
   if (showsSummary && detail !== 'verbose') return noticesText;
-  return noticesText + noteText(summaryLines(record, { countedApis, isAnalysis, isTerminal: terminal !== null }));
+  return noticesText + noteText(summaryLines(record, { countedApis, isAnalysis }));
 }
 
 /** Errors, then losses. A run with neither gets one status line, unless it already has a note or a conclusion. */
@@ -109,7 +109,7 @@ function warningsWithoutLoss(pass: PassResult): DiagnosticCode[] {
 }
 
 function statusText(lastPass: PassResult | undefined, warnings: readonly DiagnosticCode[]): string {
-  const hasTotals = lastPass?.printsAtEnd === false && lastPass.record.lost['capture-unreadable'] === undefined;
+  const hasTotals = lastPass?.printsAtEnd === false && !hasUnreadableCapture(lastPass.record.unread);
   const parts = hasTotals ? [briefTotals(lastPass.record)] : [];
 
   const phrases = Array.from(new Set(warnings), (code) => WARNING_WORDS[code] ?? `some packets have the warning ${code}`);

@@ -1,9 +1,7 @@
-import { groupBy } from '../../base/collections.ts';
 import type { Provenance } from '../../contract/provenance.ts';
-import type { Losses, SummaryRecord } from '../../contract/records.ts';
+import type { SummaryRecord } from '../../contract/records.ts';
 import { isoTime } from '../../contract/time.ts';
-import { totalOf, type Unread } from '../../contract/unread.ts';
-import { isLossCode } from '../../diagnostics.ts';
+import type { Unread } from '../../contract/unread.ts';
 import type { Totals } from '../interfaces.ts';
 
 /** The closing record of a run. `logged` is from its `DiagnosticLog`. */
@@ -25,21 +23,7 @@ export function summaryRecord(totals: Totals, logged: readonly Unread[], provena
     ...(Object.values(totals.withoutFault).some((count) => count > 0) && { withoutFault: totals.withoutFault }),
     ...(totals.filteredOut === 0 ? {} : { filteredOut: totals.filteredOut }),
     ...(totals.duplicatesSkipped === 0 ? {} : { duplicatesSkipped: totals.duplicatesSkipped }),
-    lost: lossesByCode(logged),
     unread: [...logged, ...totals.undecrypted],
     ...provenance,
   };
-}
-
-function lossesByCode(unread: readonly Unread[]): Losses {
-  const byDiagnostic = groupBy(
-    unread.filter(({ diagnostic }) => isLossCode(diagnostic)),
-    ({ diagnostic }) => diagnostic,
-  );
-  return Object.fromEntries(
-    Array.from(byDiagnostic, ([diagnostic, all]) => {
-      const atEdges = all.filter(({ reason }) => reason === 'capture-edge');
-      return [diagnostic, { ...totalOf(all), ...(atEdges.length > 0 && { atEdges: totalOf(atEdges) }) }];
-    }),
-  );
 }

@@ -10,6 +10,6 @@ export function loadTable(rows: readonly LoadRow[], cells: Cells): Table {
     note: loadNote(rows),
     columns: [{ heading: '' }, { heading: '' }],
     prose: true,
-    rows: rows.map((row) => [cells.subject(row.subject), cells.plain(shareText(row))]),
+    rows: rows.map((row) => [cells.subject(row.service), cells.plain(shareText(row))]),
   };
 }

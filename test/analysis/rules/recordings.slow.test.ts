@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs';
 import test from 'ava';
+import { isLossCode } from '../../../src/diagnostics.ts';
 import { summary } from '../../../src/index.ts';
 import { findingsIn } from './scene.ts';
 
@@ -61,7 +62,8 @@ test('sample captures without refusals, losses and plain passwords have no probl
     if (
       rows.some(
         (row) =>
-          ['refusal', 'exposure', 'unsupported', 'tls'].includes(row.type) || (row.type === 'capture' && Object.keys(row.lost).length > 0),
+          ['refusal', 'exposure', 'unsupported', 'tls'].includes(row.type) ||
+          (row.type === 'capture' && row.unread.some(({ diagnostic }) => isLossCode(diagnostic))),
       )
     )
       continue;

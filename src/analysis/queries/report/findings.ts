@@ -32,7 +32,7 @@ function rank({ rule, cause }: LinkedFinding): number {
 
 function findingOf(context: ReportContext, { linked, wording, ongoing, row }: RenderedFinding): ReportFinding {
   const { finding } = linked;
-  const { id = '', causedBy = null, code, severity, see } = row;
+  const { id, causedBy, code, severity, see } = row;
   const isAboutLostRecords = finding.harm?.kind === 'records-lost' || LOSSES_WITHOUT_HARM.has(code);
   return {
     id,

@@ -83,7 +83,7 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
 }
 
 function onlyListed(findings: readonly RenderedFinding[], listedInReport: ReportAnalysis['findings']): RenderedFinding[] {
-  const listedIds = new Set<string | undefined>(listedInReport.map(({ id }) => id));
+  const listedIds = new Set(listedInReport.map(({ id }) => id));
   return findings.filter(({ row }) => listedIds.has(row.id));
 }
 

@@ -23,7 +23,7 @@ export function apiRows(scope: Scope): ApiRow[] {
   const overdueByApi = groupBy(overdueRequests, ({ apiKey }) => apiKey);
   const retriedByApi = groupBy(routinelyRetriedFailures(scope), ({ request }) => request.apiKey);
   // The transit time is the part of a latency that is spent on the network. `brokerMs` includes it, and `atBrokerMs` subtracts its minimum.
-  const isTransitUnknown = !isTransitMostlyKnown(scope);
+  const isTransitKnown = isTransitMostlyKnown(scope);
 
   const apis = [...scope.filteredCounts.requests.requests.apis].sort(([oneKey], [otherKey]) => oneKey - otherKey);
   return apis.map(([apiKey, counts]) => {
@@ -42,8 +42,7 @@ export function apiRows(scope: Scope): ApiRow[] {
       brokerMs: times?.broker.percentiles() ?? null,
       transferMs: times?.transfer.percentiles() ?? null,
       throttled: isKnownApi ? { ...throttled } : null,
-      atBrokerMs: times?.atBroker.percentiles() ?? null,
-      ...(isTransitUnknown && { isTransitUnknown }),
+      atBrokerMs: isTransitKnown ? (times?.atBroker.percentiles() ?? null) : null,
       routineErrors: isKnownApi ? routineErrors : null,
       ...retriedErrors(retriedByApi.get(apiKey) ?? []),
       ...missingResponses(counts, overdueByApi.get(apiKey)?.length ?? 0),

@@ -2,7 +2,7 @@ import { possibleWriteOf } from '../../../configs/conclusions/causes.ts';
 import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { timeOf, topicEventsOf } from '../../../configs/messages/updates.ts';
 import { isUnnamedBroker } from '../../../configs/semantics/values.ts';
-import type { HistoryRow, TimelineRow } from '../../../contract/rows.ts';
+import type { ConfigTimelineRow, HistoryRow } from '../../../contract/rows.ts';
 import { isoTime } from '../../../contract/time.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { isDefaultConfig } from '../../../protocol/schema/config-verdicts.ts';
@@ -22,7 +22,7 @@ interface TimedChange {
 }
 
 /** The cluster's config history and the values that each broker reported, in order of time. Rows are generated on demand. */
-export function* timelineRows(model: Model, options: TimelineOptions): Generator<TimelineRow> {
+export function* timelineRows(model: Model, options: TimelineOptions): Generator<ConfigTimelineRow> {
   const changes = withTimes(shownChanges(options)).sort((one, other) => compareTimes(one.happenedBy, other.happenedBy));
 
   // Both sequences are sorted, and are merged here. At equal times, the change comes first.

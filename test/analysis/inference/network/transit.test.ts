@@ -35,7 +35,7 @@ for (const [about, rows, isUnknown] of [
 test('on a lossy path, no time is given as that of the broker alone', async (t) => {
   const file = 'test/data/network/loss-at-client.pcap.gz';
   const rows = await strictSummary([file]);
-  t.deepEqual(new Set(rows.flatMap((row) => (row.type === 'api' ? [row.isTransitUnknown] : []))), new Set([true]));
+  t.deepEqual(new Set(rows.flatMap((row) => (row.type === 'api' ? [row.atBrokerMs] : []))), new Set([null]));
   t.notRegex((await runCli(['summary', '-f', 'table', file])).stdout, /processing p50/);
   const { stdout } = await runCli(['summary', '-f', 'table', '--rows', 'profile', file]);
   t.regex(stdout, /s in transit or at the broker/);

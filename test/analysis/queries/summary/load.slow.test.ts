@@ -42,7 +42,7 @@ test('load rows have the shares of services, with the exact ids of their clients
     apiName: 'Metadata',
     requests: 41,
   });
-  t.like(largest(rows, 'newConnections'), { service: '"report"', apiName: null, requests: null, amount: 3, share: 1 });
+  t.like(largest(rows, 'newConnections'), { service: '"report" on 10.0.1.200', apiName: null, requests: null, amount: 3, share: 1 });
 });
 
 test('a share of Fetch names no topic that the service writes to', async (t) => {

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import test from 'ava';
-import type { ChangeRow, TimelineRow, ValueRow } from '../../../../src/contract/rows.ts';
+import type { ChangeRow, ConfigTimelineRow, ValueRow } from '../../../../src/contract/rows.ts';
 import type { FilterOptions } from '../../../../src/filters/filter-options.ts';
 import { timeline } from '../../../../src/index.ts';
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
@@ -22,26 +22,27 @@ interface Options {
   readonly showSecrets?: boolean;
 }
 
-async function timelineOf(captures: readonly (string | Uint8Array)[], options: Options = {}): Promise<TimelineRow[]> {
+async function timelineOf(captures: readonly (string | Uint8Array)[], options: Options = {}): Promise<ConfigTimelineRow[]> {
   const { onlyChanges = false, onlySet = false, showSecrets = false } = options;
   const filter = { ...(onlyChanges ? {} : { key: '*' }), nonDefault: onlySet, ...options.filter };
   const given = captures.map((each, index) =>
     typeof each === 'string' ? each : { name: `lab-${index}.pcap`, stream: Readable.from([Buffer.from(each)]) },
   );
-  return timeline(given, { filter, showSecrets });
+  const rows = await timeline(given, { filter, showSecrets });
+  return rows.filter((row) => row.type === 'value' || row.type === 'change' || row.type === 'history');
 }
 
-async function timelineOfConnections(...connections: readonly ScriptedConnection[]): Promise<TimelineRow[]> {
+async function timelineOfConnections(...connections: readonly ScriptedConnection[]): Promise<ConfigTimelineRow[]> {
   return timelineOf([captureOf(...connections)]);
 }
 
-function valuesOf(rows: readonly TimelineRow[]): string[] {
+function valuesOf(rows: readonly ConfigTimelineRow[]): string[] {
   return rows
     .filter((row): row is ValueRow => row.type === 'value')
     .map((row) => `${row.broker} ${row.key}=${row.value}/${row.source} x${row.observations}`);
 }
 
-function changesOf(rows: readonly TimelineRow[]): ChangeRow[] {
+function changesOf(rows: readonly ConfigTimelineRow[]): ChangeRow[] {
   return rows.filter((row): row is ChangeRow => row.type === 'change');
 }
 

@@ -1,4 +1,5 @@
 import test from 'ava';
+import * as library from '../../../../src/index.ts';
 import { MAX_LISTINGS } from '../../../../src/limits.ts';
 import type { EncodableStruct } from '../../../../src/protocol/encode/encode.ts';
 import { quotaKeys } from '../../../../src/protocol/schema/quotas.ts';
@@ -281,6 +282,11 @@ test('timeline redacts the names in ACLs and quotas', async (t) => {
   t.notRegex(rows, /shop|"ord"|"ops"|10\.0\.0\.9|"4096"/);
 });
 
+test("the library's timeline returns the changes of ACLs and quotas too", async (t) => {
+  const types = (await library.timeline(changes)).map(({ type }) => type);
+  t.deepEqual(types, ['unseen', 'quotaChange', 'aclChange', 'quotaChange']);
+});
+
 test('explain knows each key of a quota', async (t) => {
   for (const key of quotaKeys.keys()) t.regex(String((await runCli(['explain', key])).stdout), /a quota\n[\s\S]*1\. the (user|IP)/);
 });
@@ -296,8 +302,8 @@ test('listings beyond MAX_LISTINGS are dropped and reported, and repetitions tak
   t.is(await dropped(() => 1), undefined);
 });
 
-test('the CSV of timeline has ACLs and quotas after the tables that it had without them', async (t) => {
-  t.deepEqual([...new Set((await timeline('-f', 'csv')).match(/^(?!type)\w+/gm))], ['unseen', 'aclChange', 'quotaChange']);
+test('the CSV of timeline has a table for each type of row', async (t) => {
+  t.deepEqual([...new Set((await timeline('-f', 'csv')).match(/^(?!type)\w+/gm))], ['unseen', 'quotaChange', 'aclChange']);
 });
 
 testAdvice([

@@ -41,7 +41,7 @@ function groupSimultaneous(candidates: readonly TcpStall[]): NonEmpty<TcpStall>[
 
 function isUndecoded(model: Model, { server }: TcpStall): boolean {
   // If the snapshot length truncated a request, we don't know how long it allows the broker to wait.
-  const hasTruncatedPackets = model.capture.record?.lost['tcp-snaplen'] !== undefined;
+  const hasTruncatedPackets = model.capture.record?.unread.some(({ diagnostic }) => diagnostic === 'tcp-snaplen');
   return hasTruncatedPackets || model.servers.of(server).apis.size === 0;
 }
 

@@ -13,7 +13,7 @@ export function loadShareSection(scope: Scope): Section {
     LOAD_TITLE,
     rows,
     [
-      { heading: '', of: (row) => messageOf(row, 'subject') },
+      { heading: '', of: (row) => messageOf(row, 'service') },
       { heading: '', of: (row) => literal(shareText(row)) },
     ],
     { note: rows.length > 0 ? literal(loadNote(rows)) : undefined, prose: true },

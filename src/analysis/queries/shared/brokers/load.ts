@@ -51,15 +51,13 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
     return largestShares(loadsPerService, measure).map((share, index) => {
       const { apiKey, amount } = share;
       const instances = contributingInstances(share, measure);
-      const name = shareName(model, share, instances);
-      const subject = withHost(name, instances, amount);
+      const service = withHost(shareName(model, share, instances), instances, amount);
 
       const row: LoadRow = {
         type: 'load',
         measure,
         rank: index + 1,
-        service: messageText(name),
-        subject: messageText(subject),
+        service: messageText(service),
         apiKey,
         apiName: apiKey === null ? null : apiNameOf(apiKey),
         amount,
@@ -74,7 +72,7 @@ export function loadRows({ model, filteredCounts }: Scope): LoadRow[] {
         totalHosts: clientCount.hosts,
         ...(clientCount.isLowerBound && { isLowerBound: true }),
       };
-      return withMessages(row, { service: name, subject });
+      return withMessages(row, { service });
     });
   });
 }
