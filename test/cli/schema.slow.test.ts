@@ -29,7 +29,7 @@ const commands: readonly (readonly string[])[] = [
   ['--api', 'all', '--events', '--show-records', ...smallCaptures],
   ['--api', 'all', '--redact', ...smallCaptures],
   ['--events', '--key', 'retention.*', INCIDENT],
-  ['--events', 'captures/rotated-1.pcap', 'captures/kafka2.8-gap-in-response-v4.pcap', 'no-such-file'],
+  ['--events', 'captures/rotated-1.pcap', 'captures/kafka2.8-gap-in-response-v4.pcap', 'no-such-file.pcap'],
   ['summary', INCIDENT],
   ['summary', 'captures/rotated-1.pcap', 'captures/kafka4.2-java-sasl-reauth-v4.pcap', 'captures/kafka4.1-tls1.3.pcap'],
   ['traffic', 'captures/incident-max-message-bytes.pcap.gz'],
