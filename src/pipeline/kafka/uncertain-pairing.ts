@@ -11,8 +11,13 @@ const MAX_CANDIDATES = 64;
 /** The acceptable fits, the better one first. */
 const PLAUSIBLE: readonly ResponseMatch[] = [ResponseMatch.yes, ResponseMatch.unknown];
 
-/** The requests that a response with this id may answer. Brokers respond in order, so overtaken requests are listed last, or left out. */
-export function candidatesFor(conversation: Conversation, correlationId: number): readonly PendingRequest[] {
+/** The requests that the response with this id, at this stream offset, may answer. */
+export function candidatesFor(conversation: Conversation, correlationId: number, offset: number): readonly PendingRequest[] {
+  return requestsWithId(conversation, correlationId).filter((request) => !conversation.followsResponse(request, offset));
+}
+
+/** Brokers respond in order, so overtaken requests are listed last, or left out. */
+function requestsWithId(conversation: Conversation, correlationId: number): readonly PendingRequest[] {
   const all = conversation.pending.withId(correlationId);
   if (all.length < 2) return all.slice(0);
   const next = all.findIndex((request) => !conversation.pending.isOvertaken(request));
@@ -40,14 +45,25 @@ export function fittingCandidates(
   response: Uint8Array,
 ): PendingRequest[] {
   const fitOf = (request: PendingRequest) => conversation.options.validator.answers(response, 0, response.length, request);
-  if (!conversation.requestsLost && !candidates.some((request) => conversation.mayBeLost(request))) {
+  if (!isAffectedByLoss(conversation, candidates)) {
     const request = candidates.find((each) => PLAUSIBLE.includes(fitOf(each))) ?? likeliestCandidate(conversation, candidates);
     return request === null ? [] : [request];
   }
   const fits = candidates.map(fitOf);
   const best = [...PLAUSIBLE, ResponseMatch.malformed].find((fit) => fits.includes(fit));
-  const fitting = candidates.filter((request, i) => fits[i] === best && !mayBeLostWithItsRepeat(conversation, request));
-  return conversation.repeatedIds.areAmbiguous ? fitting : fitting.slice(-1);
+  const fitting = candidates.filter((_, i) => fits[i] === best);
+  if (conversation.repeatedIds.areAmbiguous && fitting.length > 1) return fitting;
+
+  return fitting.filter((request) => !mayBeLostWithItsRepeat(conversation, request)).slice(-1);
+}
+
+/** Whether a response can't be paired unless its content decides: it has several candidates, and a loss has disturbed their order. */
+export function needsContentToPair(conversation: Conversation, candidates: readonly PendingRequest[]): boolean {
+  return conversation.repeatedIds.areAmbiguous && candidates.length > 1 && isAffectedByLoss(conversation, candidates);
+}
+
+function isAffectedByLoss(conversation: Conversation, candidates: readonly PendingRequest[]): boolean {
+  return conversation.requestsLost || candidates.some((request) => conversation.mayBeLost(request));
 }
 
 /** Whether both the request's response and a later request with its id may be lost. A response with that id may then answer either. */

@@ -42,8 +42,12 @@ export function hasNewData({ key, connection }: FlowEntry, segment: Segment): bo
 export function isReplaced({ displaced, connection }: FlowEntry, { flags, payloadLength, packet }: Segment): boolean {
   const isAccepted = payloadLength > 0 || (flags & (TcpFlag.ack | TcpFlag.rst)) === TcpFlag.ack;
   if (displaced === null || !isAccepted) return false;
-  const hasData = connection.delivery.sink !== null || connection.delivery.isWaiting;
-  return isSilent(connection, packet) || (displaced.isBySyn && hasData);
+  if (isSilent(connection, packet)) return true;
+
+  // A response may be recorded after the handshake of the next connection, so an open request is awaited.
+  const { delivery } = connection;
+  const hasData = delivery.sink !== null || delivery.isWaiting;
+  return displaced.isBySyn && hasData && !delivery.sink?.hasOpen(() => true);
 }
 
 /**

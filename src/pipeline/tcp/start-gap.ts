@@ -1,6 +1,9 @@
 // Without a handshake, a direction begins at its first captured byte. The other side's acknowledgments can show that there were earlier
 // bytes. Those were either in flight when the capture began, or lost from it. TCP can't tell which, but the next stage can: if a request
 // lacks its response, these bytes held it.
+//
+// A direction is also delivered before the first packet of the other one if the capture seems to lack that direction. If its packets come
+// after all, they are out of causal order, and the same acknowledgments show by how much.
 
 import type { HalfStream } from './half-stream.ts';
 import type { HeldSegment } from './held-segment.ts';
@@ -11,8 +14,9 @@ import type { StartGap } from './stream-sink.ts';
 const MAX_EARLY_ACKS = 8;
 
 /** Call it for each delivered segment of a connection without a handshake. `half` sent the segment. */
-export function noteEarlyAck({ end, ack }: HeldSegment, half: HalfStream, other: HalfStream): void {
+export function noteEarlyAck({ seq, end, ack }: HeldSegment, half: HalfStream, other: HalfStream): void {
   if (ack === null || !mayPrecedeStart(ack, other)) return;
+  if (!other.hasNextSeq && end !== seq) other.ackedBeforeStart = ack;
 
   const last = half.earlyAck;
   const count = last?.count ?? 0;
@@ -29,6 +33,18 @@ function earlyAckAt(seq: number, half: HalfStream): number | null {
 
 function mayPrecedeStart(ack: number, half: HalfStream): boolean {
   return !half.hasNextSeq || (half.isNearBeginning && seqLt(ack, half.first));
+}
+
+/** Whether data that acknowledges the byte `seq` was delivered before that byte. */
+export function isDeliveredLate(seq: number, half: HalfStream): boolean {
+  return half.ackedBeforeStart !== null && half.isNearBeginning && seqLt(seq, half.ackedBeforeStart);
+}
+
+/** The stream offset in `other` that was acknowledged when `half` sent the byte `seq`; null if it was not noted. */
+export function acknowledgedOffsetAt(seq: number, half: HalfStream, other: HalfStream): number | null {
+  const ack = earlyAckAt(seq, half);
+  if (ack === null || !other.hasNextSeq || !half.isNearBeginning || !other.isNearBeginning) return null;
+  return seqDiff(ack, other.first);
 }
 
 /** The bytes that `other` may have sent, before its first captured byte, in reply to the byte `seq` of `half`; null if there are none. */

@@ -276,10 +276,10 @@ const lost: Row[] = [
     told: ['server tcp-gap 2 48'],
   },
   {
-    title: 'an answer after a gap that any of several requests may have goes to none',
+    title: 'an answer after a gap that any of several requests may have is printed without a request',
     steps: [client(describeConfigsRequest(7, 'a'), describeConfigsRequest(7, 'a')), serverGap(48), server(describeConfigsResponse(7, 'a'))],
-    exchanges: ['7 unanswered gap 1-1/', '7 unanswered gap 1-1/'],
-    told: ['server tcp-gap 2 48', 'server response-without-request 3 41'],
+    exchanges: ['7 partial request-missing /3-3', '7 unanswered gap 1-1/', '7 unanswered gap 1-1/'],
+    told: ['server tcp-gap 2 48'],
   },
   {
     title: 'an answer to a lost request does not go to another with its id',

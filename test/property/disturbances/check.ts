@@ -24,6 +24,7 @@ export const SCENES: Record<string, Scene> = {
   ),
   'one correlation id': { segments: IN_TURN, hasOneId: true },
   'one correlation id, without a handshake': { segments: IN_TURN, hasOneId: true, isOld: true },
+  'pipelined requests with one correlation id': { segments: SEGMENTATIONS['pipelined requests'], hasOneId: true },
   'a closed connection': { segments: TWO_IN_TURN, clientEndsWith: 'FIN' },
   'a reset connection, without a handshake': { segments: TWO_IN_TURN, clientEndsWith: 'RST', isOld: true },
   'reused ports': { segments: TWO_IN_TURN, reusedAfterBytes: 900_000_000 },

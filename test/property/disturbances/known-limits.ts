@@ -1,8 +1,8 @@
 // The histories that a streaming reader can't get right without waiting at every connection or knowing later packets, and what each of them may get wrong.
-// None may print a message that was not sent.
+// None may print a message that was not sent, print one twice, or deny a response that the packets show.
 
 import type { Violation } from './laws.ts';
-import { BROKER, CLIENT, type History, type ScenePacket, type Side } from './scenes.ts';
+import { BROKER, CLIENT, type History, type ScenePacket } from './scenes.ts';
 
 interface KnownLimit {
   readonly applies: (history: History) => boolean;
@@ -15,9 +15,6 @@ const DROPPED_WITH_REPORT: readonly Violation[] = [
   'a whole request and its whole response are not paired',
   'a loss is reported, but every byte was captured',
 ];
-const DENIED_RESPONSE = 'a request is said to have got no response, but the packets show one';
-/** Only a client that repeats its correlation id can get a wrong pair. */
-const WRONG_PAIR = 'a response is paired with another request';
 
 const KNOWN_LIMITS: Record<string, KnownLimit> = {
   'a direction without a SYN begins with a later packet than its first': {
@@ -38,24 +35,32 @@ const KNOWN_LIMITS: Record<string, KnownLimit> = {
   },
   'one direction is read before the first packet of the other, which it acknowledges': {
     applies: isReadBeforeOtherDirection,
-    excuses: [...DROPPED_WITH_REPORT, DENIED_RESPONSE, WRONG_PAIR],
+    excuses: DROPPED_WITH_REPORT,
   },
-  'the first response and the second request are lost, so that nothing has shown yet that the client repeats its id': {
-    applies: lacksFirstResponseAndSecondRequest,
-    excuses: [WRONG_PAIR],
+  'a client has one correlation id, and a response fits more than one request, including one that may be lost': {
+    applies: (history) => hasOneId(history) && !history.isLossless,
+    excuses: ['a whole request and its whole response are not paired'],
+  },
+  'equal requests with one correlation id are in flight together, and an earlier one is missing, so no acknowledgment tells them apart': {
+    applies: (history) => hasOneId(history) && lacksEarlierPipelinedRequest(history),
+    excuses: ['a response is paired with another request'],
+  },
+  'only a SYN-ACK that is recorded after the whole next connection shows that there were messages': {
+    applies: ({ packets }) => packets.at(-1)?.connection === 0 && !packets.some((each) => each.connection === 0 && hasData(each)),
+    excuses: ['a message is missing, but the result looks complete'],
   },
   'a packet is recorded after the end of its connection': {
     applies: ({ packets }) => hasPair(packets, (one, later) => isEndOf(later, one) && packets.indexOf(later) > packets.indexOf(one)),
-    excuses: [...DROPPED_WITH_REPORT, DENIED_RESPONSE, 'a message is missing, but the result looks complete'],
+    excuses: DROPPED_WITH_REPORT,
   },
   'a handshake is recorded after a response, so that it looks like that of another connection': {
     applies: ({ packets }) =>
       hasPair(packets, (one, later) => one.side === BROKER && hasData(one) && isFirstHandshakeOf(packets, later, one)),
-    excuses: [...DROPPED_WITH_REPORT, DENIED_RESPONSE, 'a message is printed twice'],
+    excuses: DROPPED_WITH_REPORT,
   },
   'the ports are reused, and the capture lacks the SYN': {
     applies: ({ packets }) => packets[0]?.connection === 0 && (packets.find(({ connection }) => connection === 1)?.name ?? 'SYN') !== 'SYN',
-    excuses: [...DROPPED_WITH_REPORT, DENIED_RESPONSE],
+    excuses: DROPPED_WITH_REPORT,
   },
 };
 
@@ -97,17 +102,18 @@ function isReadBeforeOtherDirection({ packets }: History): boolean {
   });
 }
 
-/** With ids that differ, the same packets are a pipelining client whose earlier response was in flight when the capture began. */
-function lacksFirstResponseAndSecondRequest({ packets, exchanges }: History): boolean {
-  const firstStartOf = (side: Side) => packets.find((each) => each.side === side && hasData(each) && each.captured === undefined)?.from;
-  const first = exchanges.findIndex(({ starts }) => starts[CLIENT] === firstStartOf(CLIENT));
-  const second = exchanges[first + 1];
-  if (first < 0 || second === undefined || packets.some(({ name }) => name.startsWith('SYN'))) return false;
+const hasOneId = ({ exchanges: [first, second] }: History) =>
+  first?.connection === second?.connection && first?.correlationId === second?.correlationId;
 
-  const hasSecondRequest = packets.some(
-    ({ side, from, captured }) => side === CLIENT && from === second.starts[CLIENT] && captured === undefined,
+/** Whether a request was sent before the response to an earlier one, of which the capture lacks the header or has it too late. */
+function lacksEarlierPipelinedRequest({ packets, exchanges }: History): boolean {
+  const requests = packets.filter((each) => each.side === CLIENT && hasData(each));
+  return requests.some((later, index) =>
+    exchanges.some(({ starts }) => {
+      const isInFlight = starts[CLIENT] < later.from && later.ack <= starts[BROKER];
+      return isInFlight && !requests.slice(0, index).some(({ from, captured }) => from === starts[CLIENT] && captured === undefined);
+    }),
   );
-  return !hasSecondRequest && (firstStartOf(BROKER) ?? 0) >= second.starts[BROKER];
 }
 
 export function unexcused(history: History, violations: ReadonlySet<Violation>): Violation[] {

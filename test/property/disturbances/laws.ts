@@ -50,13 +50,17 @@ function frameOf(record: DescribeConfigsExchange, side: Side) {
   return record.reason === 'request-missing' ? null : record.requestFrame;
 }
 
-/** A message is known by its correlation id, and the packet in which it begins. */
+/** A message is known by its correlation id and the packet in which it begins. If that leaves several, its stream offset decides. */
 function ownerOf({ packets, exchanges }: History, record: DescribeConfigsExchange, side: Side): SentExchange | undefined {
-  const packet = packets[(frameOf(record, side)?.packet ?? 0) - 1];
-  return exchanges.find(({ connection, correlationId, starts }) => {
+  const frame = frameOf(record, side);
+  const packet = packets[(frame?.packet ?? 0) - 1];
+  const possible = exchanges.filter(({ connection, correlationId, starts }) => {
     const beginsInPacket = connection === packet?.connection && starts[side] >= packet.from && starts[side] < packet.to;
     return beginsInPacket && correlationId === record.correlationId;
   });
+
+  const firstOffset = Math.max(0, Math.min(...packets.filter((each) => each.side === side).map(({ from }) => from)));
+  return possible.find(({ starts }) => starts[side] - firstOffset === frame?.streamOffset) ?? possible[0];
 }
 
 function isPrintedWhole({ record, owners }: Printed, sent: SentExchange, side: Side): boolean {
