@@ -1,6 +1,4 @@
-import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import type { Frame } from '../../pipeline/kafka/exchange.ts';
-import { copyOf, type Decoded } from '../../protocol/decode/decoded.ts';
+import { type DecodedExchange, ownedCopyOf } from '../../pipeline/kafka/decoded-exchange.ts';
 
 /**
  * Holds exchanges back from the first one with an unnamed topic id until the end of that packet, because the captures can be read ahead for
@@ -28,7 +26,7 @@ export class NameWait {
 
   exchange(decoded: DecodedExchange): void {
     if (this.isWaiting || this.#lacksName(decoded)) {
-      const kept = owned(decoded);
+      const kept = ownedCopyOf(decoded);
       this.#exchanges.push(kept);
       this.#held.push(() => this.#deliver(kept));
     } else this.#deliver(decoded);
@@ -47,17 +45,4 @@ export class NameWait {
 
 function lacksName({ request, response, context }: DecodedExchange): boolean {
   return Boolean(context?.topics.lacksNameIn(request) || context?.topics.lacksNameIn(response));
-}
-
-function owned(decoded: DecodedExchange): DecodedExchange {
-  const { exchange, forwarded } = decoded;
-  const frame = (each: Frame | null) => each && { ...each, bytes: new Uint8Array(each.bytes) };
-  const message = (each: Decoded | null) => each && copyOf(each, new Uint8Array(each.bytes), each.tape.slice(0, each.tapeLength), null);
-  return {
-    ...decoded,
-    exchange: { ...exchange, request: frame(exchange.request), response: frame(exchange.response) },
-    request: message(decoded.request),
-    response: message(decoded.response),
-    forwarded: forwarded && { ...forwarded, request: message(forwarded.request), response: message(forwarded.response) },
-  };
 }

@@ -1,0 +1,17 @@
+import { MAX_COMPARED_RESPONSES } from '../../limits.ts';
+
+/** Two maps that hold the latest additions, up to {@link MAX_COMPARED_RESPONSES}. The older is dropped when the newer one is full. */
+export class Generations<Key, Value> {
+  newer = new Map<Key, Value>();
+  older = new Map<Key, Value>();
+  #newerCount = 0;
+
+  /** Call it before each addition to {@link newer}. */
+  makeRoom(): void {
+    if (++this.#newerCount <= MAX_COMPARED_RESPONSES / 2) return;
+
+    this.older = this.newer;
+    this.newer = new Map();
+    this.#newerCount = 1;
+  }
+}
