@@ -31,11 +31,7 @@ export const brokerStopped: Rule = {
       'A proxy in front of the broker failed.',
     ],
     routineWhen: 'It is a controlled shutdown, as in a rolling restart, and clients reach the new leaders within seconds.',
-    action: [
-      "If the stop was not planned, read the broker's log at that time. Also check its host's kernel log for the OOM killer. ",
-      ...START_LAST_LEADER_FIRST,
-      '.',
-    ],
+    action: message`If the stop was not planned, read the broker's log at that time. Also check its host's kernel log for the OOM killer. ${START_LAST_LEADER_FIRST}.`,
   },
   *find(model) {
     for (const outage of outages(model)) {

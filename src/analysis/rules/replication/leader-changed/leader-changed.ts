@@ -32,7 +32,7 @@ export const leaderChanged: Rule = {
       'A partition is offline while none of its in-sync replicas is available.',
     ],
     routineWhen: 'Clients reach the new leader within seconds, as in a rolling restart or a reassignment.',
-    action: ["If the change was not planned, read the old leader's log at that time. ", ...START_LAST_LEADER_FIRST, '.'],
+    action: message`If the change was not planned, read the old leader's log at that time. ${START_LAST_LEADER_FIRST}.`,
   },
   causedBy: ['broker-stopped', 'broker-unresponsive', 'connection-refused', 'cluster-changed', 'log-dir-offline'],
   *find(model) {
