@@ -6,15 +6,18 @@ export class RepeatedIds {
   werePendingTogether = false;
   /** That happened without a lost response in between, so the client pipelines requests with one id. After a loss they can't be paired. */
   areAmbiguous = false;
-  /** The last two requests had the same id, or there has been only one so far. */
-  mayBeConstant = false;
+  /** Two requests had different ids. */
+  haveChanged = false;
+  /** The last two requests had the same id, or the connection's first request is the only one so far. */
+  #mayBeConstant = false;
   #lastId: number | null = null;
   #lastOrdinal = -1;
   /** The ordinal of the last request before the latest gap in the requests; -1 without one. */
   #lastBeforeGap = -1;
 
-  noteRequest({ correlationId, ordinal }: PendingRequest): void {
-    this.mayBeConstant = this.#lastId === null || correlationId === this.#lastId;
+  noteRequest({ correlationId, ordinal }: PendingRequest, isFirstOfConnection: boolean): void {
+    this.haveChanged ||= this.#lastId !== null && correlationId !== this.#lastId;
+    this.#mayBeConstant = isFirstOfConnection || correlationId === this.#lastId;
     this.#lastId = correlationId;
     this.#lastOrdinal = ordinal;
   }
@@ -31,6 +34,6 @@ export class RepeatedIds {
 
   /** Whether a later request with the same id may be lost. */
   mayBeRepeatedInGap({ ordinal }: PendingRequest): boolean {
-    return this.mayBeConstant && ordinal <= this.#lastBeforeGap;
+    return this.#mayBeConstant && ordinal <= this.#lastBeforeGap;
   }
 }

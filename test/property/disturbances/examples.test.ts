@@ -19,10 +19,10 @@ const EXAMPLES: Record<string, { scene: Scene; packets: string; exchanges: strin
     packets: 'R1 R2 Q2 Q3 R3 a',
     exchanges: ['- R1 request-missing', '- R2 request-missing', 'Q3 R3', 'Q2 - request-recorded-late'],
   },
-  'with one id, the first captured request does not get the response to a lost one': {
-    scene: ONE_ID,
-    packets: 'Q2 R3 a',
-    exchanges: ['- R3 request-missing', 'Q2 - gap'],
+  'the first captured request gets its response although the previous response and the next request are missing': {
+    scene: { segments: 'Q1 Q2 Q3 R1 R2 R3 a' },
+    packets: 'Q2 R2 R3 a',
+    exchanges: ['Q2 R2', '- R3 request-missing'],
     unread: ['not-captured'],
   },
   'a response that is recorded after the next handshake keeps its request': {

@@ -2,7 +2,7 @@
 // None may print a message that was not sent, print one twice, or deny a response that the packets show.
 
 import type { Violation } from './laws.ts';
-import { BROKER, CLIENT, type History, type ScenePacket } from './scenes.ts';
+import { BROKER, CLIENT, type History, type ScenePacket, type Side } from './scenes.ts';
 
 interface KnownLimit {
   readonly applies: (history: History) => boolean;
@@ -43,6 +43,10 @@ const KNOWN_LIMITS: Record<string, KnownLimit> = {
   },
   'equal requests with one correlation id are in flight together, and an earlier one is missing, so no acknowledgment tells them apart': {
     applies: (history) => hasOneId(history) && lacksEarlierPipelinedRequest(history),
+    excuses: ['a response is paired with another request'],
+  },
+  'the first response and the second request are lost, so that nothing has shown yet that the client repeats its id': {
+    applies: (history) => hasOneId(history) && lacksFirstResponseAndSecondRequest(history),
     excuses: ['a response is paired with another request'],
   },
   'only a SYN-ACK that is recorded after the whole next connection shows that there were messages': {
@@ -114,6 +118,19 @@ function lacksEarlierPipelinedRequest({ packets, exchanges }: History): boolean 
       return isInFlight && !requests.slice(0, index).some(({ from, captured }) => from === starts[CLIENT] && captured === undefined);
     }),
   );
+}
+
+/** With ids that differ, the same packets are a pipelining client whose earlier response was in flight when the capture began. */
+function lacksFirstResponseAndSecondRequest({ packets, exchanges }: History): boolean {
+  const firstStartOf = (side: Side) => packets.find((each) => each.side === side && hasData(each) && each.captured === undefined)?.from;
+  const first = exchanges.findIndex(({ starts }) => starts[CLIENT] === firstStartOf(CLIENT));
+  const second = exchanges[first + 1];
+  if (first < 0 || second === undefined || packets.some(({ name }) => name.startsWith('SYN'))) return false;
+
+  const hasSecondRequest = packets.some(
+    ({ side, from, captured }) => side === CLIENT && from === second.starts[CLIENT] && captured === undefined,
+  );
+  return !hasSecondRequest && (firstStartOf(BROKER) ?? 0) >= second.starts[BROKER];
 }
 
 export function unexcused(history: History, violations: ReadonlySet<Violation>): Violation[] {
