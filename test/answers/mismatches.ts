@@ -67,12 +67,13 @@ function hasSameHeader(record: ExchangeRecord, truth: ExpectedExchange): boolean
 
 function wrongMembers(record: ExchangeRecord, truth: ExpectedExchange): string[] {
   const isComplete = record.status === 'complete';
+  const hasWholeResponse = isComplete || record.responseFrame?.trailingBytes !== undefined;
   const isRight = {
     status: truth.status === 'either' || isComplete === (truth.status === 'complete'),
     request: isSameBody(record.request, truth.request),
     requestFrame: fitsFrame(record.requestFrame, truth.requestFrame),
-    response: !isComplete || isSameBody(record.response, truth.response),
-    responseFrame: !isComplete || fitsFrame(record.responseFrame, truth.responseFrame),
+    response: !hasWholeResponse || isSameBody(record.response, truth.response),
+    responseFrame: !hasWholeResponse || fitsFrame(record.responseFrame, truth.responseFrame),
     stream: truth.stream === undefined || record.stream === truth.stream,
     time: truth.time === undefined || (record.time !== null && Math.abs(microsOf(record.time) - microsOf(truth.time)) <= 1),
     latencyMs: truth.latencyMs === undefined || Math.abs((record.latencyMs ?? Number.NaN) - truth.latencyMs) <= 0.001,

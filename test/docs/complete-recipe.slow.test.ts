@@ -20,7 +20,7 @@ const captures: Record<string, readonly [capture: string | Uint8Array, faults: s
   'a padded request': [captureOf({ script: withChanged('request', resizedBy(3), DESCRIBE) }), null],
   TLS: ['captures/kafka4.1-tls1.3.pcap', 'no requests, not-decrypted'],
   'a gap': ['captures/kafka2.8-gap-in-response-v4.pcap', 'not-captured, partial'],
-  'bytes after a response': [captureOf({ script: withChanged('response', resizedBy(3), DESCRIBE) }), 'undecodable'],
+  'bytes after a response': [captureOf({ script: withChanged('response', resizedBy(3), DESCRIBE) }), 'partial, undecodable'],
   'an unanswered request': [captureOf({ script: [{ ...DESCRIBE, response: null }] }), 'unanswered'],
   'no Kafka traffic': [captureOf({ script: [] }), 'no requests'],
 };
