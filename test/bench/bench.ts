@@ -1,8 +1,9 @@
 import { cpus } from 'node:os';
 import yargs from 'yargs';
 import { CAPACITY_ROWS, isCapacityRow, measureCapacity } from './capacity/capacity.ts';
+import type { Figure } from './figure.ts';
 import { failures, readBaselines, record } from './regression.ts';
-import { type Figure, investigation, rows } from './rows.ts';
+import { investigation, rows } from './rows.ts';
 
 const SHORT_FRACTION = 0.1;
 const RUNS = 3;
@@ -15,6 +16,7 @@ const options = await yargs(process.argv.slice(2))
   .option('only', { choices: ALL_ROWS, array: true, describe: 'These rows alone' })
   .option('fraction', { type: 'number', default: 1, describe: 'Size of the captures, as a fraction of the usual one' })
   .option('runs', { type: 'number', describe: `Runs of each command, whose median is printed (${RUNS}; 1 with --check)` })
+  .option('seed', { type: 'number', default: 1, describe: 'Row jobs: varies the names, sizes and order in its captures' })
   .option('short', { type: 'boolean', describe: `The same as --fraction ${SHORT_FRACTION}` })
   .option('check', { type: 'boolean', implies: 'short', describe: 'Fail if a figure is far above its baseline, or has none' })
   .option('record', { type: 'boolean', implies: 'short', conflicts: 'check', describe: 'Save the figures as the baselines' })
@@ -42,7 +44,7 @@ const options = await yargs(process.argv.slice(2))
   .parseAsync();
 
 const fraction = options.short ? SHORT_FRACTION : options.fraction;
-const scale = { fraction, runs: options.runs ?? (options.check ? 1 : RUNS), against: options.against };
+const scale = { fraction, runs: options.runs ?? (options.check ? 1 : RUNS), seed: options.seed, against: options.against };
 console.log(`Node ${process.version}, ${cpus().length} processors (${cpus()[0]?.model.trim()}), runs of each command: ${scale.runs}`);
 const { capture: file, topic, port } = options;
 if (file !== undefined && topic !== undefined) print(await investigation({ file, topic, port }, scale.runs));

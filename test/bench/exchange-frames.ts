@@ -6,7 +6,7 @@ import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { configsOf, type Described } from './configs.ts';
 import type { Random } from './random.ts';
 
-const Api = { produce: 0, fetch: 1, syncGroup: 14, apiVersions: 18, describeConfigs: 32 } as const;
+export const Api = { produce: 0, fetch: 1, heartbeat: 12, syncGroup: 14, apiVersions: 18, describeConfigs: 32 } as const;
 const CLIENT_ID = 'billing-service-7';
 const RECORD_BYTES = 400;
 const FIXED_SYNC_REQUEST_BYTES = 38;
@@ -16,6 +16,12 @@ const FIXED_SYNC_RESPONSE_BYTES = 18;
 export interface ExchangeFrames {
   readonly request: Uint8Array;
   readonly response: Uint8Array;
+}
+
+export interface LogPosition {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
 }
 
 /** Builds realistic request and response frames with this project's schema-based encoder. */
@@ -30,32 +36,40 @@ export class FrameMaker {
 
   /** A Produce v7 exchange whose request has one record batch of about `bytes` bytes. */
   produce(bytes: number): ExchangeFrames {
-    const partitionData = [{ index: this.#random.below(12), records: this.#batch(bytes) }];
-    const answered = { index: 0, errorCode: 0, baseOffset: 1_000_000, logAppendTimeMs: -1, logStartOffset: 0 };
-    return this.#exchange(
+    return this.produceAt({ topic: 'payments', partition: this.#random.below(12), offset: 1_000_000 }, this.#batch(bytes));
+  }
+
+  /** A Produce v7 exchange that writes these batches, which are in base64. */
+  produceAt({ topic, partition, offset }: LogPosition, records: string): ExchangeFrames {
+    const partitionData = [{ index: partition, records }];
+    const answered = { index: partition, errorCode: 0, baseOffset: offset, logAppendTimeMs: -1, logStartOffset: 0 };
+    return this.exchange(
       Api.produce,
       7,
-      { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData: [{ name: 'payments', partitionData }] },
-      { responses: [{ name: 'payments', partitionResponses: [answered] }], throttleTimeMs: 0 },
+      { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData: [{ name: topic, partitionData }] },
+      { responses: [{ name: topic, partitionResponses: [answered] }], throttleTimeMs: 0 },
     );
   }
 
   /** A Fetch v11 exchange whose response has one record batch of about `bytes` bytes. */
   fetch(bytes: number): ExchangeFrames {
-    const asked = { partition: 3, currentLeaderEpoch: 5, fetchOffset: 1_000_000, logStartOffset: -1, partitionMaxBytes: 1 << 20 };
+    return this.fetchAt({ topic: 'payments', partition: 3, offset: 1_000_000 }, this.#batch(bytes));
+  }
+
+  /** A Fetch v11 exchange that reads these batches, which are in base64. */
+  fetchAt({ topic, partition, offset }: LogPosition, records: string): ExchangeFrames {
+    const asked = { partition, currentLeaderEpoch: 5, fetchOffset: offset, logStartOffset: -1, partitionMaxBytes: 1 << 20 };
     const came = { errorCode: 0, highWatermark: 2_000_000, lastStableOffset: 2_000_000, logStartOffset: 0, preferredReadReplica: -1 };
-    return this.#exchange(
+    return this.exchange(
       Api.fetch,
       11,
       {
         ...{ replicaId: -1, maxWaitMs: 500, minBytes: 1, maxBytes: 50 << 20, isolationLevel: 0, sessionId: 0, sessionEpoch: -1 },
-        ...{ topics: [{ topic: 'payments', partitions: [asked] }], forgottenTopicsData: [], rackId: '' },
+        ...{ topics: [{ topic, partitions: [asked] }], forgottenTopicsData: [], rackId: '' },
       },
       {
         ...{ throttleTimeMs: 0, errorCode: 0, sessionId: 0 },
-        responses: [
-          { topic: 'payments', partitions: [{ partitionIndex: 3, ...came, abortedTransactions: null, records: this.#batch(bytes) }] },
-        ],
+        responses: [{ topic, partitions: [{ partitionIndex: partition, ...came, abortedTransactions: null, records }] }],
       },
     );
   }
@@ -63,7 +77,7 @@ export class FrameMaker {
   /** A SyncGroup v3 exchange whose request and response are each about `bytes` bytes long. */
   syncGroup(bytes: number): ExchangeFrames {
     const member = { generationId: 12, memberId: 'consumer-1', groupInstanceId: null, assignments: [] };
-    return this.#exchange(
+    return this.exchange(
       Api.syncGroup,
       3,
       { groupId: 'g'.repeat(bytes - FIXED_SYNC_REQUEST_BYTES - CLIENT_ID.length), ...member },
@@ -75,7 +89,7 @@ export class FrameMaker {
   apiVersions(): ExchangeFrames {
     const apiKeys = Array.from({ length: 60 }, (_, apiKey) => ({ apiKey, minVersion: 0, maxVersion: 9 }));
     const request = { clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '4.1.0' };
-    return this.#exchange(Api.apiVersions, 3, request, { errorCode: 0, apiKeys, throttleTimeMs: 0 });
+    return this.exchange(Api.apiVersions, 3, request, { errorCode: 0, apiKeys, throttleTimeMs: 0 });
   }
 
   /** A DescribeConfigs exchange for all keys, with synonyms and documentation if the version supports them. */
@@ -85,7 +99,7 @@ export class FrameMaker {
       ...{ errorCode: 0, errorMessage: '', ...resource },
       configs: configsOf(resource, this.#random),
     }));
-    return this.#exchange(
+    return this.exchange(
       Api.describeConfigs,
       version,
       { resources: asked, includeSynonyms: true, includeDocumentation: true },
@@ -93,7 +107,7 @@ export class FrameMaker {
     );
   }
 
-  #exchange(apiKey: number, version: number, request: StructValue, response: StructValue): ExchangeFrames {
+  exchange(apiKey: number, version: number, request: StructValue, response: StructValue): ExchangeFrames {
     return { request: this.#frame(apiKey, version, 'request', request), response: this.#frame(apiKey, version, 'response', response) };
   }
 

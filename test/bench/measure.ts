@@ -4,6 +4,14 @@ import { promisify } from 'node:util';
 /** A program and its arguments. Its output is discarded. */
 export type Command = readonly [program: string, ...words: string[]];
 
+/** A command whose output is read, as in real use. The reader's time is not counted. */
+export interface ReadCommand {
+  readonly command: Command;
+  readonly output: 'pipe' | 'terminal';
+  /** The run fails unless its output has this text, so that a command which decodes nothing doesn't look fast. Null if it prints nothing. */
+  readonly proof: string | null;
+}
+
 /** The resources that one run of a command used. */
 export interface RunCost {
   readonly wallSeconds: number;
@@ -19,10 +27,13 @@ export interface Cost extends RunCost {
 }
 
 /** NODE_EXTRA_CA_CERTS is removed because Node loads those certificates at every start, which takes longer than a small capture. */
-const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined, LC_NUMERIC: 'C', TIMEFORMAT: '%3R %3U %3S' };
+const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined, PAGER: '', LC_NUMERIC: 'C', TIMEFORMAT: '%3R %3U %3S' };
 
 /** Runs the commands alternately (A B A B…), so that a drift in the machine's speed affects all of them equally. */
-export async function measure<Name extends string>(commands: Readonly<Record<Name, Command>>, runs: number): Promise<Record<Name, Cost>> {
+export async function measure<Name extends string>(
+  commands: Readonly<Record<Name, Command | ReadCommand>>,
+  runs: number,
+): Promise<Record<Name, Cost>> {
   const names = Object.keys(commands) as Name[];
   const costs = new Map<Name, RunCost[]>(names.map((name) => [name, []]));
   for (let round = 0; round < runs; round++) {
@@ -51,9 +62,23 @@ function middle(costs: readonly RunCost[]): Cost {
  * GNU time reports the peak memory. The times come from bash's `time`, which has millisecond resolution. That is needed because tcpdump
  * reads a short capture in a few milliseconds.
  */
-async function runOnce(command: Command): Promise<RunCost> {
-  const timed = ['-f', '%M', 'bash', '-c', 'time "$@" &>/dev/null </dev/null', 'bash', ...command];
-  const { stderr } = await promisify(execFile)('/usr/bin/time', timed, { env: environment });
+async function runOnce(job: Command | ReadCommand): Promise<RunCost> {
+  const command = 'command' in job ? job.command : job;
+  const timed = shellLine(['/usr/bin/time', '-f', '%M', 'bash', '-c', 'time "$@" 2>/dev/null </dev/null', 'bash', ...command]);
+  const line = 'command' in job ? withReader(timed, job) : `${timed} >/dev/null`;
+
+  const { stderr } = await promisify(execFile)('bash', ['-o', 'pipefail', '-c', line], { env: environment });
   const [wallSeconds = 0, user = 0, system = 0, peak = 0] = stderr.trim().split(/\s/).slice(-4).map(Number);
   return { wallSeconds, cpuSeconds: user + system, peakMegabytes: peak / 1000 };
+}
+
+/** util-linux's `script` provides the terminal. Descriptor 3 takes the times past it. */
+function withReader(line: string, { output, proof }: ReadCommand): string {
+  const onTerminal = `${shellLine(['script', '-qec', `stty cols 120 rows 50; ${line} 2>&3`, '/dev/null'])} 3>&2`;
+  const reader = proof === null ? 'wc -c' : `LC_ALL=C ${shellLine(['grep', '-acF', '-e', proof])}`;
+  return `${output === 'terminal' ? onTerminal : line} | ${reader}`;
+}
+
+function shellLine(words: readonly string[]): string {
+  return words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(' ');
 }

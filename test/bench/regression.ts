@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { Figure } from './rows.ts';
+import type { Figure } from './figure.ts';
 
 const BASELINES = 'test/bench/ratios.json';
 /** The factor by which a figure may exceed its baseline. It tolerates the noise of a busy machine but detects the loss of a fast path. */

@@ -3,31 +3,13 @@ import { closeSync, openSync, rmSync } from 'node:fs';
 import { type CaptureName, captureOf, packetsOf } from './captures.ts';
 import { decryptionRatio } from './decryption.ts';
 import { droppedCaptureCost } from './dropped-capture.ts';
+import { DISSECT, type Figure, figure, type Scale } from './figure.ts';
+import { jobFigures } from './jobs/jobs.ts';
 import { liveLatencyMillis } from './live-latency.ts';
 import { type Command, type Cost, measure } from './measure.ts';
 import { oldConnectionCosts } from './old-connections.ts';
 import { brokerPort, type Recording } from './recordings/repeat.ts';
 
-/** One measured figure. */
-export interface Figure {
-  readonly row: string;
-  readonly what: string;
-  readonly value: number;
-  readonly unit: '×' | 'MB' | 'ns' | 'ms' | 's';
-  /** The maximum acceptable value, or null if the figure is only reported. */
-  readonly target: number | null;
-}
-
-/** How large the captures are and how often each command runs. */
-export interface Scale {
-  /** The fraction of each capture's default size. */
-  readonly fraction: number;
-  readonly runs: number;
-  /** The `bin/kafka-dissect.js` of an earlier release, for the row that compares with one. */
-  readonly against?: string | undefined;
-}
-
-const DISSECT: Command = [process.execPath, 'bin/kafka-dissect.js'];
 const NDJSON = ['--quiet', '--format', 'ndjson'];
 /** Any small real capture. */
 const TINY_CAPTURE = 'captures/kafka4.1-platformatic-v4.pcapng';
@@ -38,14 +20,6 @@ const TSHARK_FRACTION = 1 / 20;
 
 /** The fraction of a recording whose records are all printed. */
 const RECORDS_FRACTION = 1 / 10;
-
-/** The fields of tshark that correspond to the members of a record row. */
-const RECORD_FIELDS = [
-  ...['frame.time_epoch', 'frame.number', 'ip.src', 'tcp.srcport', 'ip.dst', 'tcp.dstport'],
-  ...['client_id', 'topic_name', 'partition_id', 'offset', 'error', 'batch_codec'].map((name) => `kafka.${name}`),
-  ...['producer_id', 'producer_epoch', 'batch_base_sequence', 'message_timestamp'].map((name) => `kafka.${name}`),
-  ...['message_key', 'message_value', 'header_key', 'header_value'].map((name) => `kafka.${name}`),
-];
 
 /** Commands on real traffic, with their targets as multiples of tcpdump's CPU time. */
 const REAL_COMMANDS = [
@@ -64,6 +38,7 @@ const REAL_COMMANDS = [
 /** The rows of the benchmark table. Each generates its captures, runs its commands and returns its figures. */
 export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>> = {
   wire: secondsPerGigabyte,
+  jobs: jobFigures,
   busy: (scale) => realTraffic('busy', scale),
   chatty: (scale) => realTraffic('chatty', scale),
   records: recordRows,
@@ -272,7 +247,7 @@ async function realTraffic(name: Exclude<Recording, 'wire'>, { fraction, runs }:
   ];
 }
 
-/** tshark 4.0 can't decode the API versions of the recordings, so it is compared on generated traffic with older versions. */
+/** tshark can't decode the API versions of the recordings. The row `jobs` compares with it on generated traffic. */
 async function recordRows({ fraction, runs }: Scale): Promise<Figure[]> {
   const rowsOf = (file: string): Command => [...ndjson(file), '--rows', 'record', '--show-records'];
   const figures: Figure[] = [];
@@ -285,11 +260,7 @@ async function recordRows({ fraction, runs }: Scale): Promise<Figure[]> {
       figure('records', `${name}, peak memory`, costs.ours.peakMegabytes, 'MB', 200),
     );
   }
-  const file = await captureOf('mix-1500', fraction * TSHARK_FRACTION);
-  const fields = RECORD_FIELDS.flatMap((field) => ['-e', field]);
-  const theirs: Command = ['tshark', '-n', '-r', file, '-Y', 'kafka.api_key <= 1', '-T', 'fields', ...fields];
-  const costs = await measure({ ours: rowsOf(file), theirs }, runs);
-  return [...figures, figure('records', 'mix-1500, CPU / tshark -T fields', costs.ours.cpuSeconds / costs.theirs.cpuSeconds, '×', null)];
+  return figures;
 }
 
 async function simultaneousConnections({ fraction, runs }: Scale): Promise<Figure[]> {
@@ -384,8 +355,4 @@ function told(row: string, cost: Cost, packets: number): Figure[] {
 
 function nanosPerPacket(seconds: number, packets: number): number {
   return (seconds * NANOS) / packets;
-}
-
-function figure(row: string, what: string, value: number, unit: Figure['unit'], target: number | null): Figure {
-  return { row, what, value, unit, target };
 }

@@ -6,17 +6,17 @@ import { Random } from './random.ts';
 import { type Steps, TcpPair } from './tcp-pair.ts';
 
 const SEED = 20_261_129;
-const SERVER = { address: 0x0a_00_00_02, port: 9092 };
+export const SERVER = { address: 0x0a_00_00_02, port: 9092 };
 const FIRST_CLIENT = 0x0a_01_00_01;
 const FIRST_PORT = 32_768;
 const PORTS = 28_000;
-const ETHERNET_SEGMENT_BYTES = 1448;
+export const ETHERNET_SEGMENT_BYTES = 1448;
 /** The average pause between a connection's exchanges, for a broker that handles 25 MB/s over 200 connections. */
 const PAUSE_MICROS = 120_000;
 /** The number of distinct Produce and Fetch exchanges. All connections pick from the same pool. */
 const POOL = 256;
 /** About what one connection of {@link writeCrowd} adds to the file. */
-const CROWD_CONNECTION_BYTES = 1400;
+export const CROWD_CONNECTION_BYTES = 1400;
 /** The default of `fetch.max.wait.ms`. */
 const FETCH_WAIT_MICROS = 500_000;
 
@@ -84,8 +84,8 @@ export function writeMany(file: PacketFile, bytes: number): void {
 }
 
 /** Writes simultaneous connections that began before the capture, 150 on each host. Each always has a Fetch waiting at the broker. */
-export function writeCrowd(file: PacketFile, bytes: number): void {
-  const random = new Random(SEED);
+export function writeCrowd(file: PacketFile, bytes: number, seed = SEED): void {
+  const random = new Random(seed);
   const fetch = new FrameMaker(random).fetch(100);
   interleave(
     file,
@@ -146,10 +146,10 @@ function broker(id: number): Described {
   return { resourceType: ResourceType.broker, resourceName: String(id) };
 }
 
-function clientOf(index: number, perHost = PORTS): { address: number; port: number } {
+export function clientOf(index: number, perHost = PORTS): { address: number; port: number } {
   return { address: FIRST_CLIENT + Math.floor(index / perHost), port: FIRST_PORT + (index % perHost) };
 }
 
-function firstSeqs(random: Random): [number, number] {
+export function firstSeqs(random: Random): [number, number] {
   return [random.below(2 ** 32), random.below(2 ** 32)];
 }
