@@ -20,7 +20,6 @@ const options = await yargs(process.argv.slice(2))
   .option('short', { type: 'boolean', describe: `The same as --fraction ${SHORT_FRACTION}` })
   .option('check', { type: 'boolean', implies: 'short', describe: 'Fail if a figure is far above its baseline, or has none' })
   .option('record', { type: 'boolean', implies: 'short', conflicts: 'check', describe: 'Save the figures as the baselines' })
-  .option('against', { type: 'string', conflicts: 'short', describe: 'Row rolling: also run this bin/kafka-dissect.js of version 1.3.0' })
   .option('capture', {
     type: 'string',
     implies: 'topic',
@@ -44,7 +43,7 @@ const options = await yargs(process.argv.slice(2))
   .parseAsync();
 
 const fraction = options.short ? SHORT_FRACTION : options.fraction;
-const scale = { fraction, runs: options.runs ?? (options.check ? 1 : RUNS), seed: options.seed, against: options.against };
+const scale = { fraction, runs: options.runs ?? (options.check ? 1 : RUNS), seed: options.seed };
 console.log(`Node ${process.version}, ${cpus().length} processors (${cpus()[0]?.model.trim()}), runs of each command: ${scale.runs}`);
 const { capture: file, topic, port } = options;
 if (file !== undefined && topic !== undefined) print(await investigation({ file, topic, port }, scale.runs));

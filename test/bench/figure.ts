@@ -17,8 +17,6 @@ export interface Scale {
   readonly runs: number;
   /** Varies the generated traffic of the row `jobs`. */
   readonly seed: number;
-  /** The `bin/kafka-dissect.js` of an earlier release, for the row that compares with one. */
-  readonly against?: string | undefined;
 }
 
 export const DISSECT: Command = [process.execPath, 'bin/kafka-dissect.js'];

@@ -295,23 +295,16 @@ async function wideCluster({ fraction, runs }: Scale): Promise<Figure[]> {
   ];
 }
 
-/** Version 1.3.0 didn't compare the brokers, so it shows what that costs. */
-async function differingBrokers({ fraction, runs, against }: Scale): Promise<Figure[]> {
+async function differingBrokers({ fraction, runs }: Scale): Promise<Figure[]> {
   const file = await captureOf('rolling', fraction);
   const { base } = await measure({ base: ndjson(file) }, runs);
   const figures: Figure[] = [];
   for (const [name, files] of Object.entries({ diff: [file, file], timeline: [file] })) {
-    const words = [name, '--quiet', '--format', 'table', ...files];
-    const command: Command = [...DISSECT, ...words];
-    const { ours } = await measure({ ours: command }, runs);
+    const { ours } = await measure({ ours: [...DISSECT, name, '--quiet', '--format', 'table', ...files] }, runs);
     figures.push(
       figure('rolling', `${name}, CPU / NDJSON`, ours.cpuSeconds / base.cpuSeconds, '×', null),
       figure('rolling', `${name}, peak memory`, ours.peakMegabytes, 'MB', null),
     );
-    if (against === undefined) continue;
-
-    const { now, earlier } = await measure({ now: command, earlier: [process.execPath, against, ...words] }, runs);
-    figures.push(figure('rolling', `${name}, CPU / earlier release`, now.cpuSeconds / earlier.cpuSeconds, '×', 1.2));
   }
   return figures;
 }
