@@ -106,7 +106,8 @@ export function finalVerdict(
   if (original === undefined) return { kind: 'refuted' };
 
   const isInDoubt = leg.isRuledOut || goesToBroker(evidence, original, leg) || lacksProof(copy, original, leg, ending);
-  // A Kafka proxy may offer an API version that the broker lacks. The broker then closes this leg, which must count for that to be found.
+  // A Kafka proxy may offer an API version that the broker lacks. The broker then closes this leg. That exchange stays visible, so that
+  // the analysis can report the mismatch.
   const isClosedUnanswered = ending.response === null && isClosed(ending.reason);
   const isRejected = isClosedUnanswered && isRenumbered(copy, original) && possibleOriginals(evidence, copy).length > 0;
   return { kind: isInDoubt || isRejected ? 'doubtful' : 'copy', original };

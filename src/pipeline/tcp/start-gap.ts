@@ -2,8 +2,8 @@
 // bytes. Those were either in flight when the capture began, or lost from it. TCP can't tell which, but the next stage can: if a request
 // lacks its response, these bytes held it.
 //
-// A direction is also delivered before the first packet of the other one if the capture seems to lack that direction. If its packets come
-// after all, they are out of causal order, and the same acknowledgments show by how much.
+// If the capture seems to have only one direction, that one is delivered without waiting for the other. Packets of the other that come
+// after all are then delivered too late. The same acknowledgments show which bytes they should have preceded.
 
 import type { HalfStream } from './half-stream.ts';
 import type { HeldSegment } from './held-segment.ts';
