@@ -53,7 +53,7 @@ test('an idle connection that is evicted keeps its user and stream, loses nothin
   t.deepEqual(columnOf(await small('summary', file), 'client', 'principals'), [['User:alice']]);
   const events = await small('--events', file);
   t.deepEqual(columnOf(events, 'exchange', 'stream'), [0, 0]);
-  t.deepEqual(columnOf(events, 'summary', 'lost'), [{}]);
+  t.deepEqual(columnOf(events, 'summary', 'unread'), [[]]);
   const extracted = join(scratchFolder(t), 'extract.pcapng');
   await small('--api', 'all', '-w', extracted, file);
   t.deepEqual(await statuses('--api', 'all', extracted), Array(4).fill('complete'));

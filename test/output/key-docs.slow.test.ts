@@ -67,7 +67,11 @@ test('the descriptions of keys are loaded only by explain and describe, and thos
   const scripts = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => /\.c?js$/.test(file));
   const containing = (text: string) =>
     scripts.filter((file) => readFileSync(join(folder, file), 'utf8').includes(text)).map((file) => basename(file));
-  const loading = (file: string) => containing(`require("./${file}")`).sort();
+  // The bundler numbers the files of modules that have the same name.
+  const loading = (file: string) =>
+    containing(`require("./${file}")`)
+      .map((name) => name.replace(/\d+\./, '.'))
+      .sort();
   t.deepEqual(containing('How long records are kept'), ['topic.cjs']);
   t.deepEqual(loading('topic.cjs'), ['key-docs.cjs', 'report.cjs', 'summary.cjs']);
   t.deepEqual(loading('key-docs.cjs'), ['describe.cjs', 'explain-code.cjs']);
