@@ -1,8 +1,9 @@
 import { MAX_HELD_BYTES } from '../../limits.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
 import type { FlowEntry } from './flow-entry.ts';
+import type { HalfStream } from './half-stream.ts';
 import { isSilent } from './identity.ts';
-import { seqAdd, seqGt } from './seq.ts';
+import { seqAdd, seqGe, seqGt } from './seq.ts';
 import { type Direction, opposite } from './stream-sink.ts';
 
 /*
@@ -16,12 +17,23 @@ import { type Direction, opposite } from './stream-sink.ts';
 
 /**
  * The rival to which a segment belongs. The displaced or less recently used one gets it only if the segment's `seq` and `ack` are within
- * {@link MAX_HELD_BYTES} of its own, and nearer to them than to the other rival's.
+ * {@link MAX_HELD_BYTES} of its own, and nearer to them than to the other rival's. It also gets a repeat of its own bytes if
+ * the other rival has no sequence numbers for that direction yet.
  */
 export function ownerOf(segment: Segment, one: FlowEntry, other: FlowEntry): FlowEntry {
   const isOneBehind = one.displaced !== null || (other.displaced === null && one.lastUsed < other.lastUsed);
   const [behind, ahead] = isOneBehind ? [one, other] : [other, one];
+  if (isRepeatOf(behind, segment) && !senderHalf(ahead, segment).isKnown) return behind;
+
   return distance(behind, segment) < Math.min(distance(ahead, segment), MAX_HELD_BYTES) ? behind : ahead;
+}
+
+function senderHalf({ key, connection }: FlowEntry, segment: Segment): HalfStream {
+  return connection.half(key.directionOf(segment) as Direction);
+}
+
+function isRepeatOf(entry: FlowEntry, segment: Segment): boolean {
+  return segment.payloadLength > 0 && !hasNewData(entry, segment) && seqGe(segment.seq, senderHalf(entry, segment).lowestSeen);
 }
 
 /** The distance of a segment from a connection's current numbers: the larger of the distances of `seq` and `ack`. */
@@ -33,8 +45,8 @@ function distance({ key, connection }: FlowEntry, segment: Segment): number {
 }
 
 /** Whether a segment has bytes beyond those that a connection has seen so far. */
-export function hasNewData({ key, connection }: FlowEntry, segment: Segment): boolean {
-  const half = connection.half(key.directionOf(segment) as Direction);
+export function hasNewData(entry: FlowEntry, segment: Segment): boolean {
+  const half = senderHalf(entry, segment);
   return segment.payloadLength > 0 && (!half.seen || seqGt(seqAdd(segment.seq, segment.payloadLength), half.highestSeen));
 }
 

@@ -1,4 +1,4 @@
-// Histories that need two disturbances, with their exact results. The nightly tests check the laws for all such histories.
+// Histories that need several disturbances, with their exact results. The nightly tests check the laws for all such histories.
 
 import test from 'ava';
 import { dissect } from '../../../src/index.ts';
@@ -29,6 +29,11 @@ const EXAMPLES: Record<string, { scene: Scene; packets: string; exchanges: strin
     scene: { segments: 'Q1 R1 a', reusedAfterBytes: 900_000_000 },
     packets: 'SYN SYN-ACK ACK Q1 [SYN] [SYN-ACK] R1 [ACK] [Q1] [R1]',
     exchanges: ['Q1 R1', '[Q1] [R1]'],
+  },
+  'a response that is recorded again after a late SYN is printed once': {
+    scene: { segments: 'Q1 R1 a' },
+    packets: 'R1 a SYN R1',
+    exchanges: ['- R1 request-missing'],
   },
   'a first request that is recorded after the reset is reported': {
     scene: { segments: 'Q1 R1 Q2 R2 a', clientEndsWith: 'RST' },
