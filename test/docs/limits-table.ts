@@ -37,7 +37,7 @@ const ROWS: readonly (readonly [value: string, what: string, beyond: string])[] 
   [mebibytes(limits.MAX_HELD_BYTES), 'Out-of-order data in one direction of a connection', 'The missing bytes are reported as a gap.'],
   [
     mebibytes(limits.MAX_HELD_COPY_BYTES),
-    'Copies of DescribeConfigs that wait for their originals',
+    'Copies of a proxy or NAT that wait for their originals',
     'They are printed, [marked as copies](clients.md#proxies-and-nat).',
   ],
   [
