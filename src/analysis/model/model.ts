@@ -55,7 +55,7 @@ export interface CaptureState {
   /** The earliest and the latest packet; null where none has a time. */
   readonly start: Instant | null;
   readonly end: Instant | null;
-  /** What was subtracted from the times of each capture to align its clock. */
+  /** What was subtracted from the times of each capture to align its clock. It is known before the first packet. */
   readonly shiftsNanos: readonly number[];
   /** Captures overlap in time, but their clocks could not be aligned. */
   readonly hasUnalignedClocks: boolean;

@@ -1,4 +1,3 @@
-import { asCaptured } from '../../../pipeline/capture/packet.ts';
 import type { Decoded } from '../../../protocol/decode/decoded.ts';
 import { type Bodies, viewOf } from '../../../protocol/decode/views.ts';
 import { UNKNOWN_EPOCH } from '../../../protocol/schema/special-values.ts';
@@ -36,7 +35,7 @@ export const metadataLog: Handler = {
     for (const { record, meaning } of decoded.context?.internalRecords(decoded.response, partition.records) ?? []) {
       const offset = Number(record.offset);
       const decodedValue = meaning.value?.data;
-      if (!isFresh(Number(record.timestamp), request) || !isNew(offset) || !decodedValue) continue;
+      if (!isFresh(Number(record.timestamp), request, model) || !isNew(offset) || !decodedValue) continue;
 
       appliedOffsets.set(request.server, 'latest', offset);
       readRecord(decodedValue, request, model);
@@ -44,10 +43,14 @@ export const metadataLog: Handler = {
   },
 };
 
-function isFresh(writtenAtMillis: number, fetch: RequestInfo): boolean {
-  const fetchedAtMillis = asCaptured(fetch.answeredAt).seconds * 1000;
-  // The two clocks are not aligned, and the controller's may be ahead of the capture's.
-  return Math.abs(fetchedAtMillis - writtenAtMillis) < FRESH_MILLIS;
+/**
+ * The record's time is from the controller's clock, which is not aligned with those of the captures, and may be ahead of them. Any
+ * capture's clock may be the one that agrees with it, whichever capture has the fetch.
+ */
+function isFresh(writtenAtMillis: number, fetch: RequestInfo, { capture }: Model): boolean {
+  const ageMillis = fetch.answeredAt.seconds * 1000 - writtenAtMillis;
+  const isFreshAfter = (shiftNanos: number) => Math.abs(ageMillis + shiftNanos / 1e6) < FRESH_MILLIS;
+  return isFreshAfter(0) || capture.shiftsNanos.some(isFreshAfter);
 }
 
 function readRecord(record: Decoded, request: RequestInfo, model: Model): void {
