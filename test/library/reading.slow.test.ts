@@ -2,8 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, createReadStream, openSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough, type Readable } from 'node:stream';
-import { setTimeout as delay } from 'node:timers/promises';
+import { mock } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
+import { StreamSource } from '../../src/base/platform/stream-source.ts';
 import { dissect, type ExchangeRecord, type GivenCapture, summary } from '../../src/index.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { sampleCapture } from '../helpers/sample-capture.ts';
@@ -108,23 +110,28 @@ test('onProgress counts up to the size of the file', async (t) => {
   t.true(packets > 0);
 });
 
-linuxTest('an abort before the first byte closes a capture that was given by its path', async (t) => {
-  const fifo = join(scratchFolder(t), 'capture');
-  execFileSync('mkfifo', [fifo]);
-  // While the test holds the pipe open, its reader gets neither a byte nor an end.
-  const writer = openSync(fifo, 'r+');
-  t.teardown(() => closeSync(writer));
+for (const [when, readCount] of [
+  ['while it is being opened', 0],
+  ['while its first byte is awaited', 1],
+] as const) {
+  linuxTest.serial(`an abort closes a capture that was given by its path ${when}`, async (t) => {
+    const fifo = join(scratchFolder(t), 'capture');
+    execFileSync('mkfifo', [fifo]);
+    // While the test holds the pipe open, its reader gets neither a byte nor an end.
+    const writer = openSync(fifo, 'r+');
+    t.teardown(() => closeSync(writer));
+    const reads = mock.method(StreamSource.prototype, 'read').mock;
+    t.teardown(() => reads.restore());
 
-  const controller = new AbortController();
-  const reading = summary(fifo, { signal: controller.signal });
-  t.true(await becomesTrue(() => descriptorCount(fifo) === 2));
-  // The library takes the descriptor for a source only after it has examined the file.
-  await delay(200);
+    const controller = new AbortController();
+    const reading = summary(fifo, { signal: controller.signal });
+    await until(() => descriptorCount(fifo) === 2 && reads.callCount() >= readCount);
 
-  controller.abort();
-  await t.throwsAsync(reading, { any: true, name: 'AbortError' });
-  t.true(await becomesTrue(() => descriptorCount(fifo) === 1));
-});
+    controller.abort();
+    await t.throwsAsync(reading, { any: true, name: 'AbortError' });
+    await until(() => descriptorCount(fifo) === 1);
+  });
+}
 
 /** How often this process has a file open. */
 function descriptorCount(path: string): number {
@@ -133,7 +140,7 @@ function descriptorCount(path: string): number {
   return files.filter((file) => file?.dev === dev && file.ino === ino).length;
 }
 
-async function becomesTrue(condition: () => boolean): Promise<boolean> {
-  for (let tries = 0; tries < 500 && !condition(); tries++) await delay(10);
-  return condition();
+/** Checks in each turn of the event loop. If the condition never holds, AVA's timeout fails the test. */
+async function until(condition: () => boolean): Promise<void> {
+  while (!condition()) await setImmediate();
 }
