@@ -12,10 +12,15 @@ import { worstCaptures, worstForAnswers } from './worst-captures.ts';
 const MAX_RESIDENT_KIB = 375 * 1024;
 /** So that garbage doesn't count as need. The most that stays in use is about 98 MiB, for the profiles of clients with long ids. */
 const HEAP_MIB = 144;
-/** Seconds that a slow machine may take. */
-const MAX_SECONDS = 100;
+/** For 100,000 partitions, of which `traffic` keeps about 300 MiB in use. */
+const MAX_LIVE_KIB = 350 * 1024;
+/** What one command may take on a slow machine. */
+const MAX_CPU_SECONDS = 100;
+/** The elapsed time depends on what else is running, so this only ends a command that hangs. */
+const TIMEOUT_MILLIS = 20 * 60_000;
 
-const usage = new URL('./report-usage.js', import.meta.url);
+const MEASURE_RESIDENT = ['--import', import.meta.resolve('./report-usage.js')];
+const MEASURE_LIVE = ['--expose-gc', '--import', import.meta.resolve('./report-live-memory.js')];
 
 /** Each capture is written once, and read by this Node and by the executables listed in OTHER_NODES. */
 const otherNodes = (process.env['OTHER_NODES'] ?? '').split(delimiter).filter(Boolean);
@@ -25,29 +30,27 @@ interface Run {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   readonly stderr: string;
-  readonly residentKib: number;
+  readonly peakKib: number;
 }
 
-async function run(node: string, words: readonly string[], flags = [`--max-old-space-size=${HEAP_MIB}`]): Promise<Run> {
-  const child = spawn(node, [...flags, '--import', usage.href, cliPath, ...words], {
+async function run(node: string, words: readonly string[], flags: readonly string[]): Promise<Run> {
+  const child = spawn('prlimit', [`--cpu=${MAX_CPU_SECONDS}`, node, ...flags, cliPath, ...words], {
     stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
     // Coverage costs time and memory that nobody else spends.
     env: { ...process.env, NODE_V8_COVERAGE: '' },
   });
-  const timer = setTimeout(() => child.kill('SIGKILL'), MAX_SECONDS * 1000);
   const [{ code, signal, stderr }, said] = await Promise.all([ended(child), text(child.stdio[3] as NodeJS.ReadableStream)]);
-  clearTimeout(timer);
-  return { code, signal, stderr, residentKib: Number(said) };
+  return { code, signal, stderr, peakKib: Number(said) };
 }
 
 async function assertBounded(t: ExecutionContext, args: readonly string[], exitCodes: readonly number[], nodes = allNodes): Promise<void> {
-  t.timeout((MAX_SECONDS + 30) * 1000);
+  t.timeout(TIMEOUT_MILLIS);
   for (const node of nodes) {
-    const { code, signal, stderr, residentKib } = await run(node, args);
+    const { code, signal, stderr, peakKib } = await run(node, args, [`--max-old-space-size=${HEAP_MIB}`, ...MEASURE_RESIDENT]);
     const command = `${node}: ${args.join(' ')}`;
     t.is(signal, null, command);
     t.true(code !== null && exitCodes.includes(code), `${command}: ${stderr.slice(-2000)}`);
-    t.true(residentKib > 0 && residentKib < MAX_RESIDENT_KIB, `${command}: ${Math.round(residentKib / 1024)} MiB`);
+    t.true(peakKib > 0 && peakKib < MAX_RESIDENT_KIB, `${command}: ${Math.round(peakKib / 1024)} MiB`);
   }
 }
 
@@ -76,15 +79,18 @@ for (const [index, { name, title, write }] of worstForAnswers.entries()) {
   });
 }
 
-linuxTest.serial('the traffic of 100,000 partitions in 50,000 topics fits in 525 MB', async (t) => {
-  t.timeout(4 * MAX_SECONDS * 1000);
+// With a limit on the heap, the analysis would drop most partitions. Without one, V8 lets the heap double between collections, so the
+// resident size depends on when the last one happened to run.
+linuxTest.serial(`the traffic of 100,000 partitions in 50,000 topics keeps less than ${MAX_LIVE_KIB / 1024} MiB in use`, async (t) => {
+  t.timeout(TIMEOUT_MILLIS);
   const path = scratchFile(t, 'partitions.pcap', manyPartitions(50_000));
   for (const words of [['traffic'], ['traffic', '-f', 'csv', '--rows', 'lag']]) {
-    const { code, stderr, residentKib } = await run(process.execPath, [...words, path], []);
+    const { code, stderr, peakKib } = await run(process.execPath, [...words, path], MEASURE_LIVE);
     t.is(code, 0, stderr);
-    t.true(residentKib > 0 && residentKib * 1024 < 525e6, `${words.join(' ')}: ${Math.round(residentKib / 1024)} MiB`);
+    t.true(peakKib > 0 && peakKib < MAX_LIVE_KIB, `${words.join(' ')}: ${Math.round(peakKib / 1024)} MiB`);
   }
-  // How much garbage lies beside the heap of `summary` depends on the version of Node.
+
+  // With a small heap, `summary` drops what doesn't fit, and still answers.
   const { code, stderr } = await run(process.execPath, ['summary', path], ['--max-old-space-size=330']);
   t.is(code, 0, stderr);
 });
