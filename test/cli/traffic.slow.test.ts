@@ -183,7 +183,11 @@ test('the live view says below its heading how far it is behind, what to do, and
 
 linuxTest('a live pipe is drawn on the alternate screen, and the totals follow when it ends', async (t) => {
   const path = scratchFile(t, 'a.pcap', lateName);
-  const sent = await onTerminal(`(cat ${path}; sleep 6) | kafka_dissect traffic --client-id writer`, { NO_COLOR: '1' }, 80);
+  const seen = scratchFile(t, 'seen.txt', '');
+  // The writer keeps the pipe open until the flow is on the screen.
+  const writer = `cat ${path}; for i in $(seq 600); do grep -q "order[s]" ${seen} && break; sleep 0.1; done`;
+  const command = `script -qfec '(${writer}) | kafka_dissect traffic --client-id writer' ${seen}`;
+  const sent = await onTerminal(command, { NO_COLOR: '1' }, 80);
   const [live = '', totals = ''] = sent.split('\x1b[?1049l');
   t.regex(live, /\[\?1049h[\s\S]*Filter: --client-id writer[\s\S]*writer → orders/);
   t.regex(totals, /from writer +10 /);

@@ -36,7 +36,6 @@ for (const [about, configs, limit] of [
   ['4,000 configs of 4,000 synonyms', () => arrayOf(4000, configWithSynonyms), 'frame'],
 ] as const) {
   test.serial(`the default view reports ${about} with a heap of 512 MiB, and prints the next exchange`, async (t) => {
-    t.timeout(120_000);
     const capture = longCapture((long) => {
       for (const each of [configs(), counted(0, Buffer.alloc(0))]) long.link().open().send(0, frameOf(REQUEST)).send(1, responseWith(each));
     });
@@ -65,7 +64,6 @@ for (const [about, frames, commands] of [
 ] as const) {
   for (const command of commands) {
     test.serial(`${command} refuses a frame with ${about} in a heap of 1 GiB, and reads the next exchange`, async (t) => {
-      t.timeout(120_000);
       const [request, response] = frames() as [Buffer, Buffer];
       const capture = longCapture((long) => {
         long.link().open().send(0, request).send(1, response);
@@ -86,7 +84,6 @@ for (const [about, frames, commands] of [
 }
 
 test.serial('the library leaves out the records of an exchange beyond its limit, and reports that', async (t) => {
-  t.timeout(120_000);
   const HEADERS = 9999;
   const record = { key: null, value: null, headers: new Array(HEADERS).fill({ key: Buffer.from('h'), value: null }) };
   const fittingRecords = Math.floor(MAX_RECORD_OBJECTS / (1 + HEADERS));

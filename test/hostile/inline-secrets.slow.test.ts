@@ -119,7 +119,6 @@ const secrets: Readonly<Record<string, Setting>> = {
 
 for (const [about, setting] of Object.entries(secrets)) {
   test(`no command prints ${about}`, async (t) => {
-    t.timeout(120_000);
     const file = scratchFile(t, 'a.pcap', captureWith(setting));
     for (const view of VIEWS) t.notRegex(await outputOf(t, view, file), EXPOSED, view.join(' '));
     t.true((await runCli(['--api', 'all', '--show-secrets', file])).stdout.includes(PASSWORD));
@@ -183,7 +182,6 @@ test('the value of a secret key among the topic configs of Kafka Streams is hidd
 });
 
 test('an inline secret is hidden in a response that is repeated, or so large that its configs are decoded on demand', async (t) => {
-  t.timeout(120_000);
   const secret = describeConfigs(0, 'topic:orders', [{ key: 'sasl.jaas.conf', value: JAAS, source: 1 }]);
   const repeated = describeTogether(describeTopics(2, 4), secret);
   const file = scratchFile(t, 'a.pcap', wideCapture(repeated, repeated, repeated, describeTogether(describeTopics(6000, 4), secret)));

@@ -19,7 +19,6 @@ const rowsOf = (t: ExecutionContext, words: readonly string[], run: Run, rate = 
 
 /** Asserts that the limit is reported unless only health checks reached it, and that both incidents are found nevertheless. */
 async function summaryOf(t: ExecutionContext, run: Run, rate = RATE) {
-  t.timeout(120_000);
   const rows = await rowsOf(t, ['summary'], run, rate);
   const finding = (wanted: string) => rows.find(({ code }) => code === wanted);
   if (run === probeRun) t.is(finding('capture-incomplete'), undefined);
@@ -104,7 +103,6 @@ test.serial("a group and a topic for each run don't displace the running group",
 });
 
 test.serial('each analysis of a group and a topic for each run fits into 128 MiB', async (t) => {
-  t.timeout(300_000);
   const capture = [...withShortLivedClients(8, jobRun)];
   const report = ['report', '-o', join(scratchFolder(t), 'report.html')];
   for (const words of [['describe', '-f', 'table'], ['traffic', '-f', 'table'], ['trace'], report])

@@ -247,7 +247,6 @@ function missingWrites(list: List, writes: readonly Line[]): string[] {
 }
 
 test.serial('the default view shows or counts each changed value, write, error and user of the NDJSON, with any filter', async (t) => {
-  t.timeout(240_000);
   const property = fc.asyncProperty(
     fc.array(steps, { minLength: 4, maxLength: 14 }),
     fc.constantFrom(60, 80, 120),
@@ -283,7 +282,6 @@ function verdictsOn(key: (typeof KEYS)[number], entry: string): string[] {
 }
 
 test.serial('a filter keeps each verdict on the responses of two brokers', async (t) => {
-  t.timeout(240_000);
   const stepsAtBroker = fc.tuple(steps, fc.constantFrom('10.0.0.1:9092', '10.0.0.2:9092'));
   let verdictCount = 0;
 

@@ -16,8 +16,7 @@ const folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-package-'));
 const prefix = join(folder, 'prefix');
 let tarball: string;
 
-test.before(async (t) => {
-  t.timeout(5 * 60_000);
+test.before(async () => {
   // What is built is packed as it is: a build would pull the files away from under other tests.
   const { stdout } = await execute('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder]);
   tarball = join(folder, stdout.trim());

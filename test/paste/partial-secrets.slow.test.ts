@@ -32,7 +32,6 @@ function numbersOf(password: string): string[] {
 // Each length is read as another API key, such as ApiVersions (18).
 for (const length of [6, 12, 16, 17, 18, 32]) {
   test(`a paste that begins at or inside a password of ${length} bytes doesn't reveal it`, async (t) => {
-    t.timeout(120_000);
     const password = LETTERS.slice(0, length);
     for (const bytes of framesWith(password)) {
       for (let skipped = -LEADING_BYTES; skipped <= 2; skipped++) {

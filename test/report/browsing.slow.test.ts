@@ -24,15 +24,13 @@ const why = chromiumPath === null ? " (skipped: Chromium isn't installed)" : '';
 const folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-page-'));
 let browser: Browser;
 
-test.before(async (t) => {
-  t.timeout(120_000);
+test.before(async () => {
   if (chromiumPath === null) return;
   browser = await launchBrowser();
   writeFileSync(join(folder, 'empty.html'), emptyReport());
   await writeReport('retention.html', RETENTION);
   await writeReport('size.html', MESSAGE_SIZE);
 });
-test.beforeEach((t) => t.timeout(120_000));
 test.afterEach.always(async () => {
   for (const context of browser?.contexts() ?? []) await context.close();
 });

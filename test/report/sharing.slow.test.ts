@@ -26,8 +26,7 @@ const folder = mkdtempSync(join(tmpdir(), 'kafka-dissect-page-'));
 let browser: Browser;
 let sample: WrittenPage;
 
-test.before(async (t) => {
-  t.timeout(120_000);
+test.before(async () => {
   if (chromiumPath === null) return;
   browser = await launchBrowser();
   sample = await pageOf('captures/incident-orders-retention.pcap.gz');
@@ -213,7 +212,6 @@ inBrowser(`a chosen exchange is printed with the rows that the screen has not re
 });
 
 inBrowser(`a link shows its choice, both in an open report and after loading${why}`, async (t) => {
-  t.timeout(120_000);
   const exchange = sample.report.exchanges[100]?.id;
   const page = await opened('sample.html');
   for (const [fragment, selector] of [

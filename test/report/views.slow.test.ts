@@ -38,7 +38,6 @@ const [labCapture, labPath] = [join(folder, 'lab.pcap'), join(folder, 'lab.html'
 let browser: Browser;
 
 test.before(async (t) => {
-  t.timeout(120_000);
   if (chromiumPath === null) return;
   browser = await launchBrowser();
   writeFileSync(labCapture, incident());
@@ -89,7 +88,6 @@ function withBrowserRemedy(report: Report): Report {
 }
 
 inBrowser(`a dropped capture gives the report that the command gives, of every capture${why}`, async (t) => {
-  t.timeout(300_000);
   const { page } = await openPage(browser, emptyPath);
   await page.evaluate(inPage);
   for (const name of sweep(readdirSync('captures').filter((file) => file.includes('.pcap') && file !== ENCRYPTED))) {
@@ -408,7 +406,6 @@ for (const [colorScheme, width] of [
   ['dark', 390],
 ] as const) {
   inBrowser(`axe finds nothing in the way of anybody, ${colorScheme}, ${width} pixels wide${why}`, async (t) => {
-    t.timeout(120_000);
     for (const path of [
       incidentPath,
       `${incidentPath}#search=describeconfigs+orders`,

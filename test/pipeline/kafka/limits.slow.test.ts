@@ -1,5 +1,6 @@
 import test from 'ava';
 import { MAX_FRAME_BYTES, MAX_PENDING_REQUESTS } from '../../../src/limits.ts';
+import { withCpuSeconds } from '../../helpers/cpu-time.ts';
 import { client, describeConfigsRequest, describeConfigsResponse, play, request, response, server } from '../../helpers/kafka-script.ts';
 import { bigEndian, concat } from '../../helpers/packets.ts';
 
@@ -39,10 +40,9 @@ test("requests that are never answered don't slow down the pairing of others", (
     client(request({ apiKey: METADATA, version: 1, correlationId: id })),
     server(response(id)),
   ]).flat();
-  const before = performance.now();
-  const { counts } = play([...never, ...answered]);
+  const [{ counts }, cpuSeconds] = withCpuSeconds(() => play([...never, ...answered]));
   t.is(counts.responses, 60_000);
-  t.true(performance.now() - before < 30_000);
+  t.true(cpuSeconds < 30, `${cpuSeconds} s`);
 });
 
 test('pairing stays fast with ten thousand requests always in flight', (t) => {
@@ -52,11 +52,10 @@ test('pairing stays fast with ten thousand requests always in flight', (t) => {
     client(request({ apiKey: METADATA, version: 1, correlationId: id })),
     ...(id < ahead ? [] : [server(response(id - ahead))]),
   ]);
-  const before = performance.now();
-  const { counts, told } = play(steps);
+  const [{ counts, told }, cpuSeconds] = withCpuSeconds(() => play(steps));
   t.is(counts.responses, 60_000 - ahead);
   t.deepEqual(told, []);
-  t.true(performance.now() - before < 30_000);
+  t.true(cpuSeconds < 30, `${cpuSeconds} s`);
 });
 
 const sizes = [

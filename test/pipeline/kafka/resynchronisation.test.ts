@@ -1,4 +1,5 @@
 import test from 'ava';
+import { withCpuSeconds } from '../../helpers/cpu-time.ts';
 import {
   client,
   clientGap,
@@ -443,11 +444,12 @@ test("an empty or very small frame doesn't hide the exchanges around it", (t) =>
 test("ten thousand alternations of frames and noise in one segment are fast, and don't overflow the stack", (t) => {
   const pair = concat(Uint8Array.from([255, 255, 255, 255]), describeConfigsRequest(2, 'a'), describeConfigsRequest(3, 'a'));
   const turns = Buffer.concat(new Array(10_000).fill(pair));
-  const before = performance.now();
-  const { counts } = play([
-    client(describeConfigsRequest(1, 'a')),
-    (sink) => sink.data(0, turns, 0, turns.length, { capture: 0, number: 2, seconds: 0, nanos: 0, fine: false }),
-  ]);
+  const [{ counts }, cpuSeconds] = withCpuSeconds(() =>
+    play([
+      client(describeConfigsRequest(1, 'a')),
+      (sink) => sink.data(0, turns, 0, turns.length, { capture: 0, number: 2, seconds: 0, nanos: 0, fine: false }),
+    ]),
+  );
   t.is(counts.requests, 20_001);
-  t.true(performance.now() - before < 30_000);
+  t.true(cpuSeconds < 30, `${cpuSeconds} s`);
 });

@@ -1,5 +1,6 @@
 import test from 'ava';
 import { SILENT_CONNECTION_SECONDS } from '../../../src/limits.ts';
+import { withCpuSeconds } from '../../helpers/cpu-time.ts';
 import { run } from '../../helpers/segment-table.ts';
 
 const handshake = ['> 0 SYN', '< 0 SYN', '> 1'];
@@ -171,10 +172,8 @@ for (const { title, row } of shapes) {
   test(`twenty thousand ${title} take little time`, (t) => {
     const count = 20_000;
     const rows = Array.from({ length: count }, (_, i) => row(i, count));
-    const before = performance.now();
-    run([...handshake, ...rows]);
-    const milliseconds = performance.now() - before;
-    t.true(milliseconds < 30_000, `${milliseconds} ms`);
+    const [, cpuSeconds] = withCpuSeconds(() => run([...handshake, ...rows]));
+    t.true(cpuSeconds < 30, `${cpuSeconds} s`);
   });
 }
 
