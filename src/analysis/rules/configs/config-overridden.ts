@@ -11,6 +11,7 @@ import { alterations } from '../../inference/configs/alterations.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
 import { type Override, overridesOf } from '../../inference/configs/overrides.ts';
 import { mayDeleteRecords } from '../../inference/configs/repairs.ts';
+import { otherRespondersOf } from '../../inference/configs/unseen-changes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { changeFinding } from '../../wording/configs/change-finding.ts';
@@ -46,12 +47,13 @@ export const configOverridden: Rule = {
   },
 };
 
-/** The last change of each broker config, unless that change only undid the previous one. */
+/** The last change of each broker config, unless it only undid the previous one, or there may have been no change. */
 function lastingBrokerChanges(model: Model): ConfigChange[] {
   const effectiveChanges = new Set(alterations(model));
   const lastChanges = model.configs.changes().filter(({ resource, next, isUndo }) => resource.type === BROKER && !next && !isUndo);
+  const certainChanges = lastChanges.filter((change) => otherRespondersOf(model, change) === null);
   // Even a deletion without effect counts: the value that the client tried to remove may be an override.
-  return lastChanges.filter((change) => effectiveChanges.has(change) || change.op === 'DELETE');
+  return certainChanges.filter((change) => effectiveChanges.has(change) || change.op === 'DELETE');
 }
 
 /** `changes` set or deleted a default on brokers, and `overrides` are the topics or brokers whose own value takes precedence. */

@@ -5,6 +5,19 @@ const compactedAgainstDefault = (topic: string) => [
   ops(read(1, { 'cleanup.policy': 'compact' }, OWN, `topic:${topic}`), set(2, 'log.cleanup.policy', 'delete', 'broker:')),
 ];
 
+const ONE_BROKER = 2;
+const ALL_BROKERS = 3;
+
+/** Topic "orders" has an override, and topic "payments" inherits a new value from `source`. No response names the broker. */
+const unseenDefault = (source: number) => [
+  ops(
+    retention(1, hour, OWN),
+    read(2, { 'retention.ms': week }, STATIC, 'topic:payments'),
+    read(60, { 'retention.ms': '1209600000' }, source, 'topic:payments'),
+    retention(61, hour, OWN),
+  ),
+];
+
 export const scenes: readonly Scene[] = [
   {
     code: 'config-overridden',
@@ -40,5 +53,16 @@ export const scenes: readonly Scene[] = [
       'This has no effect on broker 1, whose own num.io.threads of 4 overrides the default.',
     also: ['config-changed'],
     nearMiss: [ops(read(1, { 'num.io.threads': '4' }, STATIC, 'broker:1'), set(2, 'num.io.threads', '8', 'broker:'))],
+  },
+  {
+    code: 'config-overridden',
+    about: 'a default changed without a captured request, unless the two values may come from different brokers',
+    trigger: unseenDefault(ALL_BROKERS),
+    expected:
+      'notice: The new default of log.retention.ms has no effect on topic "orders" | ' +
+      'Somebody whose request was not seen set log.retention.ms of all brokers to 1209600000 (14 days). ' +
+      'This has no effect on topic "orders", whose own retention.ms of 3600000 (1 hour) overrides the default.',
+    also: ['config-changed'],
+    nearMiss: unseenDefault(ONE_BROKER),
   },
 ];
