@@ -29,9 +29,9 @@ interface Case {
 }
 
 /** The member of the `api` row for each column. */
-const MEMBERS = { 'no response': 'unanswered', 'in flight': 'inFlight', 'not captured': 'notCaptured' } as const;
+const MEMBERS = { 'no response': 'unanswered', 'in flight': 'inFlight', 'response not found': 'notCaptured' } as const;
 const TIMED_OUT = 'timed out or unanswered';
-const WRITE_COLUMNS = [TIMED_OUT, 'in flight', 'response not captured'];
+const WRITE_COLUMNS = [TIMED_OUT, 'in flight', 'response not found'];
 
 const write = writes(1, 0);
 const poll = (maxWaitMs: number) => changed(reads(1, { offset: 0, count: 0, highWatermark: 0 }), { maxWaitMs });
@@ -84,8 +84,8 @@ const cases: Case[] = [
     connection: { closedBy: 'client', closedAt: 40 },
     hasOnlyRequests: true,
     says: 'response not captured: no packets from the server',
-    total: '0 unanswered, 3 with the response not captured',
-    columns: ['not captured', 'response not captured'],
+    total: '0 unanswered, 3 with the response not found',
+    columns: ['response not found', 'response not found'],
   },
 ];
 

@@ -37,7 +37,7 @@ const COUNT_COLUMNS = [
   ...['count', 'requests', 'acknowledged', 'appended', 'accepted'],
 ];
 /** What the whole recording may have counted in another column: a retry may be cut away, and a reply may be of another protocol. */
-const ALSO_COUNTED_AS: Readonly<Record<string, string>> = { refused: 'refused, then retried', 'no response': 'not captured' };
+const ALSO_COUNTED_AS: Readonly<Record<string, string>> = { refused: 'refused, then retried', 'no response': 'response not found' };
 const ERRORS = 'Errors and closed connections';
 
 /** The claims that are right as far as the remaining packets show, by recording. */

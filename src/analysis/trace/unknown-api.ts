@@ -9,7 +9,7 @@ const unknownApiOutcomes: Readonly<Record<ResponseState, string>> = {
   'not-expected': 'no response expected',
   'in-flight': 'in flight when the capture ended',
   unanswered: 'no response',
-  'not-captured': 'response not captured',
+  'not-captured': 'response not found',
 };
 
 /** The entry of `trace` for a request of an API that Apache Kafka doesn't have. It can't be decoded, so it is shown like an event. */

@@ -99,7 +99,7 @@ function outcomeColumns(facts: ScopeFacts): Column<TrafficTableRow>[] {
       omitIfAllZero: true,
       omitIfNarrow: true,
     },
-    { heading: 'response not captured', of: (row) => sumOf(unconfirmedOf(row), (each) => each.notCaptured), omitIfAllZero: true },
+    { heading: 'response not found', of: (row) => sumOf(unconfirmedOf(row), (each) => each.notCaptured), omitIfAllZero: true },
     { heading: 'aborted', of: ({ recordsAborted }) => recordsAborted ?? 0, omitIfAllZero: true },
   ];
 }
