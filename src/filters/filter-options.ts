@@ -30,6 +30,7 @@ export interface FilterOptions {
   readonly delayedBy?: string | undefined;
   /** Times (ISO 8601), or offsets from the first packet (`+30s`). `since` is inclusive, `until` is exclusive. */
   readonly since?: string | undefined;
+  /** `dissect` and `records` stop reading a stream shortly after this time, so give a path if its packets may be out of order. */
   readonly until?: string | undefined;
   /** TCP stream numbers, and ranges of them. */
   readonly stream?: string | undefined;
