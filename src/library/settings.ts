@@ -1,4 +1,5 @@
 import type { DiagnosticRecord, SummaryRecord } from '../contract/records.ts';
+import type { UnseenRow } from '../contract/rows.ts';
 import type { FilterOptions } from '../filters/filter-options.ts';
 
 /** The progress of reading. */
@@ -29,4 +30,10 @@ export interface ReadSettings {
   readonly onProgress?: (progress: Progress) => void;
   /** Called once at the end, with the totals of what was read, found and lost. Not called if reading stopped early. */
   readonly onSummary?: (summary: SummaryRecord) => void;
+}
+
+/** The settings of `timeline`, which `diff` has too. */
+export interface TimelineSettings extends ReadSettings {
+  /** Called after reading, with each reason why the result may be incomplete. */
+  readonly onUnseen?: (reason: UnseenRow) => void;
 }

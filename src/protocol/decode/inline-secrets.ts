@@ -92,6 +92,11 @@ export function maskedTextAt(message: Decoded, entry: number, starts: ReadonlyMa
   return Buffer.from(contentBuffer(message, entry)).fill(ASTERISK, start).toString();
 }
 
+/** Whether a value looks like one that {@link withoutInlineSecrets} has overwritten: asterisks, alone or after a sign of a secret. */
+export function isMaskedValue(value: string | null): boolean {
+  return value !== null && /(?:^|[=:\s-])\*{2,}$/.test(value);
+}
+
 function secretStartInValue(kind: TextKind, key: string, value: string): number | null {
   if (!isSecretKey(key)) return secretStartIn(value);
 

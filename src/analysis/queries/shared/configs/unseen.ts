@@ -1,8 +1,10 @@
+import { unique } from '../../../../base/collections.ts';
 import { pluralize } from '../../../../base/text/quantities.ts';
 import type { ConfigResource } from '../../../../configs/messages/facts.ts';
 import { allDescriptions } from '../../../../configs/messages/writes.ts';
 import type { UnseenRow } from '../../../../contract/rows.ts';
 import { hidesTraffic, totalOf, type Unread, undecryptedConnections } from '../../../../contract/unread.ts';
+import { isMaskedValue } from '../../../../protocol/decode/inline-secrets.ts';
 import { unreadTexts } from '../../../../wording/unread.ts';
 import { unreadData } from '../../../entities/connections/connections.ts';
 import { onlyCapturedSide } from '../../../inference/capture/tcp-coverage.ts';
@@ -27,9 +29,9 @@ function unreadRow(reason: UnseenRow['reason'], unread: readonly Unread[]): Unse
   return unseen(reason, totalOf(unread).count, unreadTexts(unread).join('. '));
 }
 
-/** The reasons why a result about configs may be incomplete. */
-export function unseenRows(scope: Scope): UnseenRow[] {
-  return [...unreadRows(scope.model), ...unconfirmedWriteRows(scope)];
+/** The reasons why a result about configs may be incomplete although all data was read. No diagnostic reports them. */
+export function doubtRows(scope: Scope): UnseenRow[] {
+  return [...unconfirmedWriteRows(scope), ...maskedValueRows(scope)];
 }
 
 /** What is missing from the capture, or could not be read. */
@@ -67,6 +69,19 @@ export function unconfirmedWriteRows(scope: Scope): UnseenRow[] {
   return [unseen('lost', count, explanation)];
 }
 
+/** A caveat for the described values that contain a secret. Two such values count as equal if they differ only under the asterisks. */
+function maskedValueRows(scope: Scope): UnseenRow[] {
+  const resources = [...scope.model.configs.resources()].filter((resource) => scope.selectsResource(resource));
+  const descriptions = resources.flatMap((resource) => resource.descriptions.filter(({ last }) => scope.selectsPacket(last)));
+  const sets = unique(descriptions, ({ configs }) => configs);
+  const masked = sets.flatMap(({ entries }) => entries.filter(({ key, value }) => isMaskedValue(value) && scope.selectsKey(key)));
+  const count = unique(masked, ({ key }) => key).length;
+  if (count === 0) return [];
+
+  const explanation = `A secret hides part of the value of ${pluralize(count, 'config key')}. That part is compared only with --show-secrets`;
+  return [unseen('masked', count, explanation)];
+}
+
 /** A `clocks` row if the order of changes depends on clocks that could not be aligned. */
 export function unalignedClockRows({ capture }: Model): UnseenRow[] {
   const explanation =
@@ -101,7 +116,7 @@ function isReadOrWritten(scope: Scope, resource: ConfigResource): boolean {
 
 /**
  * Appends caveats to a result. Tables get all of them. Machine-readable output gets them only if the result is empty or a limit cut it;
- * otherwise the diagnostics report them, so that a CSV file stays one table.
+ * otherwise standard error has them, so that a CSV file stays one table.
  */
 export function* withUnseen<Row>(rows: Iterable<Row>, caveats: readonly UnseenRow[], isForTables: boolean): Generator<Row | UnseenRow> {
   let isEmpty = true;

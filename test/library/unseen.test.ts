@@ -1,0 +1,58 @@
+import test, { type ExecutionContext } from 'ava';
+import { diff, timeline, type UnseenRow } from '../../src/index.ts';
+import { alter, captureOf, describeConfigs, type ScriptedExchange } from '../helpers/lab.ts';
+import { runCli } from '../helpers/run-cli.ts';
+import { scratchFile } from '../helpers/scratch.ts';
+
+const URL_KEY = 'sasl.oauthbearer.token.endpoint.url';
+const SIDES = { left: '@+5s', right: '@+100s' };
+const SIDE_OPTIONS = ['--left', SIDES.left, '--right', SIDES.right];
+
+const fileOf = (t: ExecutionContext, ...script: ScriptedExchange[]) => scratchFile(t, 'a.pcap', captureOf({ script }));
+const read = (second: number, key: string, value: string) => describeConfigs(second, 'broker:1', [{ key, value, source: 2 }]);
+
+/** The types of the rows that a library function returns, and the reasons that it gives to `onUnseen`. */
+async function answerOf(call: (onUnseen: (row: UnseenRow) => void) => Promise<readonly { readonly type: string }[]>) {
+  const reasons: string[] = [];
+  const rows = await call(({ reason }) => reasons.push(reason));
+  return { types: [...new Set(rows.map(({ type }) => type))], reasons };
+}
+
+test('diff says that a config was altered after it was last read, also beside a difference', async (t) => {
+  const key = 'num.io.threads';
+  const file = fileOf(t, read(1, key, '8'), read(20, key, '16'), alter(30, 'broker:1', [[key, 0, '8']]));
+
+  t.deepEqual(await answerOf((onUnseen) => diff(file, { ...SIDES, onUnseen })), { types: ['difference'], reasons: ['outdated'] });
+  t.regex((await runCli(['diff', ...SIDE_OPTIONS, file])).stderr, /warning: Configs that were altered and not read again: 1/);
+});
+
+test('timeline says that a write got no response, also beside a change', async (t) => {
+  const key = 'num.io.threads';
+  const file = fileOf(t, read(1, key, '8'), read(20, key, '16'), alter(30, 'broker:1', [[key, 0, '8']], { response: null }));
+
+  const { types, reasons } = await answerOf((onUnseen) => timeline(file, { onUnseen }));
+  t.true(types.includes('history'));
+  t.deepEqual(reasons, ['lost']);
+  t.regex((await runCli(['timeline', file])).stderr, /warning: 1 config change may have taken effect/);
+});
+
+test('values that differ only behind a secret are not called equal', async (t) => {
+  const file = fileOf(t, read(1, URL_KEY, 'https://app:hunter2@one.example'), read(20, URL_KEY, 'https://app:hunter2@two.example'));
+  const diffWith = (settings: object) => answerOf((onUnseen) => diff(file, { ...SIDES, ...settings, onUnseen }));
+
+  t.deepEqual(await diffWith({}), { types: [], reasons: ['masked'] });
+  t.deepEqual(await diffWith({ showSecrets: true }), { types: ['difference'], reasons: [] });
+  t.is((await runCli(['diff', ...SIDE_OPTIONS, '--fail-on', 'difference,incomplete', file])).code, 4);
+
+  for (const command of [['diff', ...SIDE_OPTIONS], ['timeline']]) {
+    const { stdout } = await runCli([...command, '-f', 'table', file]);
+    t.regex(stdout, /compared only with --show-secrets/);
+    t.notRegex(stdout, /No differences|No change found|hunter2/);
+  }
+});
+
+test('a masked value that the filter leaves out raises no doubt', async (t) => {
+  const file = fileOf(t, read(1, URL_KEY, 'https://app:hunter2@one.example'), read(2, 'num.io.threads', '8'));
+  const { reasons } = await answerOf((onUnseen) => timeline(file, { filter: { key: 'num.io.threads' }, onUnseen }));
+  t.deepEqual(reasons, []);
+});
