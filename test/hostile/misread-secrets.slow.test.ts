@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import { DESCRIBE_CONFIGS, ENVELOPE, SASL_AUTHENTICATE } from '../../src/protocol/schema/api-keys.ts';
+import { apiKeysOf, DESCRIBE_CONFIGS, ENVELOPE, SASL_AUTHENTICATE } from '../../src/protocol/schema/api-keys.ts';
 import { alter, apiVersions, captureOf, frame, metadata, saslHandshake } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -47,10 +47,20 @@ async function leaksIn(
   return leaks.length === 0 ? [leak] : leaks;
 }
 
+const TOKEN_APIS = apiKeysOf('CreateDelegationToken', 'DescribeDelegationToken');
+
+/** A case of SECURITY.md: with a wrong correlation id, `decode` may guess another API, in which a delegation token looks like any bytes. */
+function isUnpairedToken({ plan, response }: WrongExchange): boolean {
+  return TOKEN_APIS.has(plan.apiKey) && Buffer.from(response).readInt32BE(4) !== 7;
+}
+
 /** The same for `decode`, which gets the frames with and without their size prefixes. */
 async function leaksInPastes(exchanges: readonly WrongExchange[]): Promise<string[]> {
   const leaks: string[] = [];
-  for (const [index, { title, isEdit, request, response }] of sweep(exchanges.filter((_, index) => index % PASTE_STEP === 0).entries())) {
+  for (const [index, exchange] of sweep(exchanges.filter((_, index) => index % PASTE_STEP === 0).entries())) {
+    if (isUnpairedToken(exchange)) continue;
+
+    const { title, isEdit, request, response } = exchange;
     // Without a size prefix, `decode` guesses what a frame is, and random bytes can make it look like a request of another API.
     const start = index % 3 === 0 && !isEdit ? 4 : 0;
     const frames = [request, response].map((bytes) => Buffer.from(bytes).toString('hex', start));
@@ -74,6 +84,17 @@ for (const carrier of CARRIERS) {
     t.deepEqual(leaks, []);
   });
 }
+
+test.serial('a pasted SaslAuthenticate response that is also a valid Produce request does not reveal its token', async (t) => {
+  const request = '0000002200240001000000070004746f6f6c000000106e2c2c6e3d616c6963652c723d616263';
+  // The token is two bytes longer than its length says, and lacks the ",s=" of SCRAM.
+  const token = Buffer.from(`r=abc,sxx=${PASSWORD},i=4096`).toString('hex');
+  const response = `00000039000000070000ffff00000023${token}0000000000000000`;
+
+  const { stdout, stderr } = await runCli(['decode', '-f', 'tree', request, response]);
+  t.regex(stdout, /^SaslAuthenticateResponse/m);
+  t.notRegex(stdout + stderr + hexadecimalForms(stdout), SECRETS);
+});
 
 test.serial('the search for secrets finds those that --show-secrets prints, also in hex dumps and numbers', async (t) => {
   const exchanges = CARRIERS.filter(({ title }) => title.endsWith('(binary)')).flatMap((carrier) => wrongExchanges(carrier, 0));
