@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { apiKeysOf, DESCRIBE_CONFIGS, ENVELOPE, SASL_AUTHENTICATE } from '../../src/protocol/schema/api-keys.ts';
-import { alter, apiVersions, captureOf, frame, metadata, saslHandshake } from '../helpers/lab.ts';
+import { alter, apiVersions, captureOf, frame, metadata, saslAuthenticate, saslHandshake } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { sweep } from '../helpers/sweep.ts';
@@ -94,6 +94,18 @@ test.serial('a pasted SaslAuthenticate response that is also a valid Produce req
   const { stdout, stderr } = await runCli(['decode', '-f', 'tree', request, response]);
   t.regex(stdout, /^SaslAuthenticateResponse/m);
   t.notRegex(stdout + stderr + hexadecimalForms(stdout), SECRETS);
+});
+
+test.serial('a bearer token that is misread as the client id of another API is not printed', async (t) => {
+  const { request } = saslAuthenticate(0, `n,,\x01auth=Bearer ${LONG_PASSWORD}\x01\x01`);
+  const valid = frame(SASL_AUTHENTICATE, 2, 'request', { correlationId: 7, clientId: 'tool' }, request);
+  const bytes = Buffer.from([...valid].toSpliced(4, 6));
+  bytes.writeInt32BE(bytes.length - 4);
+  const file = scratchFile(t, 'a.pcap', captureOf({ script: [saslHandshake(0, 'PLAIN'), { from: 'client', at: 1, bytes }] }));
+
+  const output = await outputOf(t, ['--api', 'all', '-f', 'ndjson'], file);
+  t.true(output.includes('"clientId":"***"'));
+  t.notRegex(output, SECRETS);
 });
 
 test.serial('the search for secrets finds those that --show-secrets prints, also in hex dumps and numbers', async (t) => {

@@ -226,12 +226,11 @@ function isRecognizable(wrong: WrongExchange): boolean {
   const namesOtherApi = plan.side === 'request' && bytes.length >= 6 && bytes.readInt16BE(4) !== plan.apiKey;
   if (namesOtherApi) return /\.password|\0alice\0|auth=Bearer /.test(bytes.toString('latin1'));
 
-  // The key took the place of a value, or the reverse, and all that follows is valid.
+  // The secret took the place of a key or a token's id, and all that follows is valid.
   const message = decodeFrame(plan, bytes, 0, bytes.length);
-  const hasPasswordAsKey = JSON.stringify(bodyValue(message, null), (_, value) => (typeof value === 'bigint' ? 0 : value))?.includes(
-    `"name":"${PASSWORD}"`,
-  );
-  return hasEncodingFault(message) || !hasPasswordAsKey;
+  const json = JSON.stringify(bodyValue(message, null), (_, value) => (typeof value === 'bigint' ? 0 : value));
+  const hasPasswordAsName = ['name', 'tokenId'].some((field) => json?.includes(`"${field}":"${PASSWORD}"`));
+  return hasEncodingFault(message) || !hasPasswordAsName;
 }
 
 interface Edit {

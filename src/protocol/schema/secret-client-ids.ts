@@ -11,6 +11,7 @@ const MIN_BODY_BYTES: ReadonlyMap<number, number> = new Map([
 
 /** Fewer bytes after a zero byte are too few for a secret and its length. An id that is merely padded with zeros has none. */
 const MIN_INCLUDED_BYTES = 4;
+const FIRST_PRINTABLE = 0x20;
 
 /** Stands for a client id that may be a misread secret. */
 export const MASKED_CLIENT_ID: Uint8Array = Buffer.from('***');
@@ -22,10 +23,12 @@ export function clientIdMayBeSecret(clientId: Uint8Array, apiKey: number, bytesA
   if (lacksRoomForBody && clientId.length > bytesAfter) return true;
   if (apiKey === SASL_AUTHENTICATE && findToken(clientId) >= 0) return true;
 
+  // Whatever API the header seems to name: a token, and the length before a secret, have control characters.
+  if (clientId.some((byte) => byte < FIRST_PRINTABLE) && showsSignOfSecret(clientId, false)) return true;
+
   // A length that is too large makes the id include the beginning of the body, which has a zero byte.
   const zeroAt = clientId.indexOf(0);
   if (zeroAt < 0) return false;
-  if (showsSignOfSecret(clientId, false)) return true;
 
   return secretRequestApis.has(apiKey) && clientId.subarray(zeroAt).filter((byte) => byte !== 0).length >= MIN_INCLUDED_BYTES;
 }
