@@ -3,7 +3,7 @@ import type { KafkaConnection } from '../pipeline/kafka/exchange.ts';
 
 /** The note on the exchanges that were left out as copies. It is followed by the command with {@link SHOW_COPIES}. */
 export function copiesNote(count: number): string {
-  return `The duplicates of ${pluralize(count, 'exchange')} are left out. They come from the other side of a proxy or NAT. To see them:`;
+  return `The copies of ${pluralize(count, 'exchange')} are left out. They come from the other side of a proxy or NAT. To see them:`;
 }
 
 export const SHOW_COPIES = ['--show-copies', '--api', 'all'];

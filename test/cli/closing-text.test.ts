@@ -72,7 +72,7 @@ const INCOMPLETE = /^warning: the output may be incomplete/;
 const UNDECRYPTED = /TLS connection/;
 const KEY_LOG = /add --keylog incident\/kafka\.keys$/;
 const FILTER = /^The capture filter may be why/;
-const DUPLICATES = /The duplicates of \d+ exchanges? are left out.*\n {2}COMMAND$/;
+const DUPLICATES = /The copies of \d+ exchanges? are left out.*\n {2}COMMAND$/;
 const LAG = /^--fail-on lag: Group "billing" falls behind$/;
 const GAP = /^<tcp-gap>$/;
 
