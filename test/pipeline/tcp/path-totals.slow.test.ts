@@ -40,6 +40,7 @@ const losses: readonly (readonly [title: string, rows: readonly string[], lost: 
   ['duplicate ACKs without timestamps or SACK', lostSegment(1000), 1, { timestamps: false, sack: false }],
   ['a timeout whose timestamp is echoed', [...timeouts(1000, { count: 1 }), '1202 < 0'], 1],
   ['a timeout after which the original is echoed', [...timeouts(1000, { count: 1 }), '1202 < 0 echo=1000'], 0],
+  ['a probe whose D-SACK the capture lacks', ['1000 > 100', '1010 > 100 back=100', '1012 < 0 sack=100 unseen', '1100 < 50'], 0],
   ['one timeout without timestamps', [...timeouts(1000, { count: 1 }), '1202 < 0'], 0, { timestamps: false }],
   [
     'one timeout without timestamps, from a receiver with SACK',

@@ -27,7 +27,7 @@ interface Retransmission {
   readonly end: number;
   readonly tsValue: number;
   readonly segments: number;
-  verdict: 'pending' | 'lost' | 'spurious';
+  verdict: 'pending' | 'lost' | 'spurious' | 'unknown';
   episode: OpenEpisode | null;
 }
 
@@ -100,7 +100,9 @@ function judge(covered: readonly Retransmission[], { packet }: Segment, sender: 
   const isOutage = recovery !== null && tap.now - recovery.since >= STALL_MILLIS;
   let episode: OpenEpisode | null = null;
   for (const each of covered) {
-    each.verdict = isNeeded(each, isLossSignalled, sums, tap) ? 'lost' : 'spurious';
+    each.verdict = verdictOf(each, isLossSignalled, sums, tap);
+    if (each.verdict === 'unknown') continue;
+
     sums[each.verdict] += each.segments;
     if (each.verdict === 'spurious' || isOutage) continue;
     episode ??= view.addEvent('loss', sender, recovery?.first ?? packet, packet, view.segments);
@@ -120,6 +122,19 @@ function addLoss(episode: OpenEpisode, retransmission: Retransmission): void {
   burst.isCounted = true;
   episode.amount += segments;
   retransmission.episode = episode;
+}
+
+function verdictOf(
+  retransmission: Retransmission,
+  isLossSignalled: boolean,
+  sums: DirectionStats,
+  tap: Tap,
+): 'lost' | 'spurious' | 'unknown' {
+  if (!isNeeded(retransmission, isLossSignalled, sums, tap)) return 'spurious';
+  if (isLossSignalled || sums.isQueueing) return 'lost';
+
+  // The capture may lack the first ACK, which would have had the D-SACK. Later ACKs look the same whether or not the copy was needed.
+  return sums.isSlowAck(tap.now - retransmission.sentAt) ? 'unknown' : 'lost';
 }
 
 function isNeeded({ tsValue, sentAt }: Retransmission, isLossSignalled: boolean, sums: DirectionStats, { details, now }: Tap): boolean {

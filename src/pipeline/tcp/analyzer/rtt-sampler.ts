@@ -1,6 +1,6 @@
 import { assignPosition, noPosition } from '../../capture/packet.ts';
 import type { Segment } from '../../net/segment.ts';
-import { ACK_DELAY_MILLIS, FULL_SIZE_BYTES, STALL_MILLIS } from '../connection-facts.ts';
+import { FULL_SIZE_BYTES, STALL_MILLIS } from '../connection-facts.ts';
 import { seqDiff, seqGe, seqLt } from '../seq.ts';
 import type { SenderState } from './path.ts';
 import { MIN_RTT_SAMPLES } from './path.ts';
@@ -8,7 +8,6 @@ import type { Tap } from './tap.ts';
 
 /** An ACK that is this much later than the fastest counts as delayed. Linux delays by 40 to 200 ms (`TCP_DELACK_MIN`, `TCP_DELACK_MAX`). */
 const DELAYED_ACK_MILLIS = 30;
-const MAX_ACK_DELAY_MILLIS = 200;
 /**
  * Less data in flight may wait for a delayed ACK; more may be limited by a window. A receiver should acknowledge every second full segment
  * (RFC 9293, section 3.8.6.3), and hardly any socket buffer is smaller than this.
@@ -106,10 +105,8 @@ export class RttSampler {
     // The ACK of a SYN is never delayed, so this one sample is enough.
     sums.samples += this.#isSyn && payloadLength === 0 ? MIN_RTT_SAMPLES : 1;
     if (payloadLength === 0) {
-      // Linux delays an ACK by no more than the round trip, within its limits (`tcp_send_delayed_ack`).
-      const ackDelay = Math.min(Math.max(sums.ackMillis, ACK_DELAY_MILLIS), MAX_ACK_DELAY_MILLIS);
       sums.bareAcks++;
-      if (millis > sums.ackMillis + ackDelay) sums.slowAcks++;
+      if (sums.isSlowAck(millis)) sums.slowAcks++;
     }
     if (millis >= sums.ackMillis) return;
     sums.ackMillis = millis;
