@@ -40,7 +40,9 @@ function factOf(row: Row): string {
 
 async function answers(capture: Input, filter: FilterOptions): Promise<Row[]> {
   const ofTimeline = await timeline(capture, { filter: { key: '*', ...filter } });
-  return [...(await summary(capture, { filter })), ...(await traffic(capture, { filter })), ...ofTimeline];
+  // An `unseen` row is no fact of the capture. It explains an empty result, which a filter may cause.
+  const timelineFacts = ofTimeline.filter(({ type }) => type !== 'unseen');
+  return [...(await summary(capture, { filter })), ...(await traffic(capture, { filter })), ...timelineFacts];
 }
 
 /** Filters that must all keep this finding: one for each client, server, resource or config key that it names, and two for its times. */
