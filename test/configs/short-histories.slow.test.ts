@@ -27,6 +27,7 @@ const CASES = [
   ['a stale broker catches up', '1A 2A 1B 2A 2B', 100, 'A→B', true],
   ['two brokers have the old value long after a change', '1A 1B 1B 2A 3A', 30, 'A→B B→A', false],
   ['a broker that has shown a change returns within seconds', '1A 1B 2C 1A', 3, 'A→B B→C C→A', false],
+  ['two brokers go on from different values', '1A 2B 1A 1C 2A', 30, 'A→C B→A', true],
 ] as const;
 
 for (const [about, text, secondsApart, changes, isDisputed] of CASES) {
@@ -53,6 +54,7 @@ for (const [text, secondsApart] of [
   ['1A 2B 1A wB 2B', 30],
   ['1A 2B wC 1A 3A', 30],
   ['1A wB 2A 2C 1C', 30],
+  ['1A 2B wA 1A 1C', 30],
 ] as const) {
   test.serial(`the history ${text}, with a write whose effect is in doubt, keeps the laws`, async (t) => {
     t.deepEqual(await brokenLawsIn([historyOf(text)], scratchFile(t, 'history.pcap', ''), secondsApart), []);

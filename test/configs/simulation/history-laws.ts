@@ -13,6 +13,8 @@ export interface Change {
   readonly isWritten: boolean;
   /** The old and the new value are known to differ. */
   readonly isShown: boolean;
+  /** What a captured request has written to the default since the previous change. */
+  readonly writtenDefault: ValueName | null;
 }
 
 /** What the commands say about one history. */
@@ -34,14 +36,16 @@ export async function accountOf(file: string): Promise<Account> {
     (await printed([...args, '-f', 'ndjson', file])).split('\n').flatMap((line) => (line ? JSON.parse(line) : []));
 
   const timeline = await rows('timeline');
-  const changes = timeline
-    .filter((row) => row.type === 'history' && row.resourceName === 'orders' && row.effect !== 'none')
-    .map((row) => ({
-      from: nameOf(row.from.value),
-      to: nameOf(row.to.value),
-      isWritten: row.clientId !== null,
-      isShown: row.effect === 'changed',
-    }));
+  const changes: Change[] = [];
+  let writtenDefault: ValueName | null = null;
+  for (const row of timeline.filter(({ type, effect }) => type === 'history' && effect !== 'none')) {
+    const [from, to, isWritten] = [nameOf(row.from.value), nameOf(row.to.value), row.clientId !== null];
+    if (row.resourceName === 'orders') {
+      changes.push({ from, to, isWritten, isShown: row.effect === 'changed', writtenDefault });
+      writtenDefault = null;
+    } else if (isWritten) writtenDefault = to;
+  }
+
   const reportedValues = timeline.map((row) => nameOf(row.type === 'value' ? row.value : row.conflictingRead?.value));
 
   const [exchanges = ''] = (await printed(['-f', 'table', file])).split(/^The fields of/m);
@@ -123,10 +127,11 @@ function* hiddenValues({ listedValues, closingLists, codes, summary }: Account, 
 }
 
 function* wrongChanges({ changes, isDisputed }: Account, history: History): Generator<string> {
-  for (const [index, { from, to, isWritten }] of changes.entries()) {
+  for (const [index, { from, to, isWritten, writtenDefault }] of changes.entries()) {
     // Where servers differ, two changes may be those of different servers.
     const before = changes[index - 1];
-    if (!isDisputed && before?.isShown && before.to && from && from !== before.to) yield 'a change does not begin where the last one ended';
+    const hasOtherStart = before?.isShown && before.to && from && from !== before.to && from !== writtenDefault;
+    if (!isDisputed && hasOtherStart) yield 'a change does not begin where the last one ended';
     if (isWritten) continue;
 
     if (!history.some((event) => isRead(event) && event.value === to)) yield 'a change to a value that nobody reported';
