@@ -78,7 +78,8 @@ for (const [about, frames, commands] of [
 
       t.is(code, 0);
       t.true(stderr.includes(`more than ${MAX_FRAME_ELEMENTS} array elements in one frame`), stderr);
-      t.regex(stderr, /exchanges +1 complete/);
+      t.regex(stderr, /frames +2 requests, 2 responses$/m);
+      t.regex(stderr, /lost +frame-size-invalid 1 \(\d+ bytes\)$/m);
     });
   }
 }
