@@ -29,6 +29,7 @@ export interface AclChangeRow extends AccessChangeMembers {
   };
 }
 
+/** The state of a quota before or after a change. */
 export interface QuotaValue {
   /** The quota as a string, like the value of a config; null if it isn't set or isn't known. */
   readonly value: string | null;

@@ -9,4 +9,5 @@ export interface Loss {
   readonly atEdges?: { readonly count: number; readonly bytes: number };
 }
 
+/** The member `lost` of stored NDJSON, by diagnostic code. */
 export type Losses = Readonly<Partial<Record<DiagnosticCode, Loss>>>;
