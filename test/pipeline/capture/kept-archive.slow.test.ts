@@ -6,6 +6,7 @@ import type { Diagnostic } from '../../../src/diagnostics.ts';
 import { MAX_KEPT_ARCHIVE_BYTES } from '../../../src/limits.ts';
 import { readCapture } from '../../../src/pipeline/capture/open-capture.ts';
 import { openCaptures } from '../../../src/pipeline/capture/open-captures.ts';
+import { Step } from '../../../src/pipeline/capture/packet.ts';
 import { tarArchive } from '../../helpers/archives.ts';
 import { drain, MemorySource } from '../../helpers/capture-bytes.ts';
 import { pcapFile } from '../../helpers/packets.ts';
@@ -60,18 +61,19 @@ test('a plain tar is not kept, nor is a tar.gz inside it', async (t) => {
   t.true((await read(tarArchive([{ name: 'inner.tar.gz', bytes: compressed }]), 2 * tar.length)).reopened >= files.length);
 });
 
-test('several inputs share MAX_KEPT_ARCHIVE_BYTES', async (t) => {
-  const zeros = { name: 'zeros', bytes: new Uint8Array(0.6 * MAX_KEPT_ARCHIVE_BYTES) };
-  const archive = gzipSync(tarArchive([...files, zeros]), { level: 1 });
-
+test('an archive is kept up to MAX_KEPT_ARCHIVE_BYTES, which several inputs share', async (t) => {
   // Only an archive in memory can be read on after its file was removed.
-  async function packetsAfterRemoval(others: readonly string[]): Promise<number> {
-    const path = scratchFile(t, 'archive', archive);
+  async function isKept(shareOfLimit: number, others: readonly string[] = []): Promise<boolean> {
+    const zeros = { name: 'zeros', bytes: new Uint8Array(shareOfLimit * MAX_KEPT_ARCHIVE_BYTES) };
+    const path = scratchFile(t, 'archive', gzipSync(tarArchive([...files, zeros]), { level: 1 }));
     const reader = await openCaptures([path, ...others], { report() {} });
-    await reader.fill();
+    while (reader.next() === Step.starved) await reader.fill();
     rmSync(path);
-    return (await drain(reader)).length;
+    return 1 + (await drain(reader)).length === 6;
   }
-  t.is(await packetsAfterRemoval([]), 6);
-  t.true((await packetsAfterRemoval(['no-such-file.pcap'])) < 6);
+
+  t.true(await isKept(0.6));
+  t.false(await isKept(1));
+  t.true(await isKept(0.1, ['no-such-file.pcap']));
+  t.false(await isKept(0.6, ['no-such-file.pcap']));
 });
