@@ -36,6 +36,18 @@ test('timeline says that a write got no response, also beside a change', async (
   t.regex((await runCli(['timeline', file])).stderr, /warning: 1 config change may have taken effect/);
 });
 
+test('timeline says that the clocks of two captures could not be aligned, unless one ends before the other begins', async (t) => {
+  const key = 'num.io.threads';
+  const first = fileOf(t, read(1, key, '8'), read(20, key, '16'));
+  const secondFrom = (second: number) =>
+    scratchFile(t, 'b.pcap', captureOf({ client: '10.9.9.9:40000', script: [read(second, key, '16'), read(second + 20, key, '16')] }));
+  const reasonsWith = async (second: string) => (await answerOf((onUnseen) => timeline([first, second], { onUnseen }))).reasons;
+
+  t.deepEqual(await reasonsWith(secondFrom(10)), ['clocks']);
+  t.deepEqual(await reasonsWith(secondFrom(1000)), []);
+  t.regex((await runCli(['timeline', first, secondFrom(10)])).stderr, /warning: The captures' clocks could not be aligned/);
+});
+
 test('values that differ only behind a secret are not called equal', async (t) => {
   const file = fileOf(t, read(1, URL_KEY, 'https://app:hunter2@one.example'), read(20, URL_KEY, 'https://app:hunter2@two.example'));
   const diffWith = (settings: object) => answerOf((onUnseen) => diff(file, { ...SIDES, ...settings, onUnseen }));
