@@ -47,6 +47,15 @@ test('a request that is still overdue in the chosen time is reported', async (t)
   t.true(rows.some((row) => row.type === 'finding' && row.code === 'answer-overdue'));
 });
 
+test('a filter for a broker keeps a change of a topic that gives the last value of that broker', async (t) => {
+  const { trigger = '' } = scenes.find(({ about }) => about.startsWith('on one broker that had the longer retention')) ?? {};
+  const hasCut = async (resource: string) => {
+    const rows = await summary(inputOf(trigger), { filter: { resource } });
+    return rows.some((row) => row.type === 'finding' && row.code === 'retention-cut');
+  };
+  t.deepEqual([await hasCut('broker:1'), await hasCut('broker:2'), await hasCut('broker:3')], [true, true, false]);
+});
+
 test('a filter finds a name that the sentence only counts', async (t) => {
   const refused = [...'abcdefg'].map((name, at) =>
     describeConfigs(at, `topic:${name}`, [], { errorCode: errorCodeOf('TOPIC_AUTHORIZATION_FAILED') }),

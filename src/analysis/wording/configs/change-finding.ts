@@ -5,6 +5,7 @@ import { isUnnamedBroker } from '../../../configs/semantics/values.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
+import type { Broker } from '../../entities/brokers/brokers.ts';
 import { entitiesOfConfigs, namedResource, type PlacedResource } from '../../entities/resources.ts';
 import type { Evidence } from '../../findings/evidence.ts';
 import { type Finding, PAST_EVENT, resourceFields, senderFields } from '../../findings/rule.ts';
@@ -13,10 +14,11 @@ import type { Model } from '../../model/model.ts';
 /** A change of one key, or a request for several keys. `madeBy` is the request, or null if the capture lacks it. */
 type ConfigEvent = Pick<ConfigChange, 'resource' | 'server' | 'madeBy' | 'at'> & { readonly key: string | readonly string[] };
 
-/** Resources, keys and clients that a finding's text names in addition to those of its changes. */
+/** Resources, keys, brokers and clients that a finding's text names in addition to those of its changes. */
 interface Mentioned {
   readonly resources?: readonly PlacedResource[];
   readonly keys?: readonly string[];
+  readonly brokers?: readonly Broker[];
   readonly clients?: readonly Client[];
   /** The resource that the output row names, instead of that of the first change. */
   readonly mainResource?: Resource | undefined;
@@ -47,6 +49,7 @@ export function changeFinding(model: Model, events: readonly ConfigEvent[], ment
   return {
     about: {
       ...entities,
+      brokers: [...new Set([...entities.brokers, ...(mentioned.brokers ?? [])])],
       resources: otherResources.map(({ resource }) => namedResource(resource)),
       clients: [...new Set([...authors, ...(mentioned.clients ?? [])])],
       configKeys: [...keys, ...(mentioned.keys ?? [])],
