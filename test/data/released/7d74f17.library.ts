@@ -1,4 +1,4 @@
-// A program that follows docs/library.md of 1.5.0. It must go on compiling in strict mode, and printing the same.
+// A program that follows docs/library.md of 2.0.0. It must go on compiling in strict mode, and printing the same.
 import { createReadStream, readFileSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { CaptureError, describe, diff, dissect, FilterError, records, summary, timeline, trace, traffic } from 'kafka-dissect';
@@ -7,8 +7,8 @@ const capture = 'captures/incident-orders-retention.pcap.gz';
 const retention = { resource: 'topic:orders', key: 'retention.ms' };
 
 const filter = { ...retention, since: '2026-11-29T18:17:00Z' };
-for await (const { status, time, clientId, response, responseFrame } of dissect(capture, { filter })) {
-  if (status !== 'complete' || responseFrame?.trailingBytes) continue;
+for await (const { status, time, clientId, response } of dissect(capture, { filter })) {
+  if (status !== 'complete') continue;
   for (const { value } of response.results.flatMap(({ configs }) => configs ?? [])) console.log(time, clientId, value);
 }
 
@@ -36,9 +36,15 @@ for (const row of await timeline(readFileSync(capture), { filter: retention })) 
 const sides = { filter: retention, left: '@2026-11-29T18:14:30Z', right: '@2026-11-29T18:16:00Z' };
 for (const row of await diff({ name: 'incident', stream: createReadStream(capture) }, sides)) console.log(row.key, row.left?.value, row.right?.value);
 
+await timeline('captures/kafka4.1-tls1.3.pcap', { onUnseen: ({ reason }) => console.log(reason) });
+
+const proxied = 'test/data/answers/places/compose-healthy.pcap.gz';
+for await (const { number, duplicateOf } of dissect(proxied, { showCopies: true })) console.log(number, duplicateOf !== undefined);
+
 console.log((await describe(capture, { filter: { topic: 'orders' } })).some(({ type }) => type === 'partition'));
 console.log((await trace(capture, { filter: { clientId: 'kminion' } })).some(({ type }) => type === 'step'));
 console.log((await traffic(capture)).some(({ type }) => type === 'topic'));
 
 await summary('no-such-capture.pcap').catch((error) => console.log(error instanceof CaptureError && error.problem));
 await summary(capture, { filter: { since: 'no time' } }).catch((error) => console.log(error instanceof FilterError));
+await summary(capture, JSON.parse('{ "showSecrets": "false" }')).catch((error) => console.log(error instanceof TypeError));
