@@ -1,3 +1,4 @@
+import { prepareZstd } from '../base/platform/browser/zstd.ts';
 import { messageView } from '../output/report/message-view.ts';
 import { messages } from '../protocol/schema/generated/messages.ts';
 import { Schemas } from '../protocol/schema/schemas.ts';
@@ -18,6 +19,7 @@ scope.onmessage = async ({ data }) => {
   const { id } = data;
   const onProgress = (share: number) => scope.postMessage({ share });
   try {
+    await prepareZstd();
     scope.postMessage({ id, answer: data.kind === 'read' ? await reportOfFiles(data.files, onProgress) : messageView(schemas, data) });
   } catch (error) {
     scope.postMessage({ id, failure: (error as Error).message });

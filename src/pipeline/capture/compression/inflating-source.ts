@@ -1,8 +1,8 @@
 import { SourceError } from '../../../base/platform/byte-source.ts';
+import { Decompressor } from '../../../base/platform/decompressor.ts';
 import { crc32, createInflateRaw } from '../../../base/platform/zlib.ts';
 import { INFLATE_BYTES } from '../../../limits.ts';
 import { DecompressedSource } from './decompressed-source.ts';
-import { Decompressor } from './decompressor.ts';
 
 /** Size of zlib's output chunks. Up to this much good output before damage is lost, since zlib doesn't return it with the error. */
 const OUTPUT_BYTES = 1 << 16;

@@ -1,16 +1,20 @@
 import { SourceError, type SourceWarning } from '../../../base/platform/byte-source.ts';
+import { ZstdFrame } from '../../../base/platform/zstd.ts';
+import {
+  CHECKSUM_BYTES,
+  CHECKSUM_FLAG,
+  DESCRIPTOR_OFFSET,
+  FRAME_MAGIC,
+  isSkippableMagic,
+  MAX_BLOCK_BYTES,
+  RLE_BLOCK,
+} from '../../../base/wire/zstd-frame.ts';
 import { MAX_ZSTD_WINDOW_BYTES } from '../../../limits.ts';
 import type { SlidingWindow } from '../sliding-window.ts';
 import { DecompressedSource } from './decompressed-source.ts';
 import { skipTrailer } from './trailer.ts';
-import { CHECKSUM_FLAG, DESCRIPTOR_OFFSET, openZstdFrame, type ZstdFrame } from './zstd-frame.ts';
 
-const FRAME_MAGIC = 0xfd2fb528;
-const SKIPPABLE_MAGIC = 0x184d2a50;
-const MAX_BLOCK_BYTES = 1 << 17;
-const RLE_BLOCK = 1;
 const RESERVED_BLOCK = 3;
-const CHECKSUM_BYTES = 4;
 
 /**
  * Decompresses Zstandard (RFC 8878): a sequence of frames, including skippable ones. Frame and block headers are parsed here, and the
@@ -43,7 +47,7 @@ export class ZstdSource extends DecompressedSource {
         await this.#openFrame();
         return true;
       }
-      if ((magic & 0xfffffff0) !== SKIPPABLE_MAGIC) break;
+      if (!isSkippableMagic(magic)) break;
       if (!(await input.require(8))) throw this.truncationError();
       await this.skip(8 + uint32(input.bytes, input.start + 4));
     }
@@ -68,7 +72,8 @@ export class ZstdSource extends DecompressedSource {
       throw unsupported(`needs a window of ${windowBytes} bytes, more than the limit of ${MAX_ZSTD_WINDOW_BYTES}`);
     }
     this.#hasChecksum = (descriptor & CHECKSUM_FLAG) !== 0;
-    this.#frame = await openZstdFrame(header, this.enqueue).catch(rethrowDamage);
+    this.#frame = new ZstdFrame(this.enqueue);
+    await this.#frame.push(header, false).catch(rethrowDamage);
     input.start += headerBytes;
   }
 

@@ -7,7 +7,7 @@
 // - `internal-records.ts` decodes the records that Kafka itself writes; `logged-configs.ts` finds config changes among them.
 // - `record-values.ts` converts batches and records to JSON. `wrong-checksums.ts` describes wrong CRCs, for `decode`.
 // - `batch-memo.ts` ensures that a batch which followers and consumers fetch again is checked and decompressed only once.
-// - `unpack.ts` decompresses: gzip with Node's zlib, and zstd with Node's zstd, or with fzstd if that is missing or fails. `lz4.ts` and
+// - `unpack.ts` decompresses: gzip and zstd with Node's zlib, and the start of a damaged zstd frame with fzstd. `lz4.ts` and
 //   `snappy.ts` are our own code, because the packages lz4js and snappyjs loop forever on some damaged input
 //   (test/protocol/decode/records/codecs.slow.test.ts has five such inputs for snappyjs), and accept truncated data without an error.
 

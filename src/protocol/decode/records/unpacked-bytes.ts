@@ -39,6 +39,11 @@ export class UnpackedBytes {
     this.#length = bytes.length;
   }
 
+  /** Discards the output after its first `length` bytes. */
+  truncate(length: number): void {
+    this.#length = length;
+  }
+
   append(bytes: Uint8Array): void {
     const to = this.#extend(bytes.length);
     this.#data.set(bytes, to);
