@@ -5,7 +5,7 @@ import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { MISSING } from './needs.ts';
 import { COMMAND, unbroken, Wine } from './wine.ts';
 
-// The packed command on Node for Windows, under Wine.
+// The packed command on Node for Windows, under Wine. The tests share one console, so they run one at a time.
 
 const SMALL = 'captures/kafka2.8-franz-v4.pcap';
 const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
@@ -13,7 +13,7 @@ const INCIDENT = 'captures/incident-max-message-bytes.pcap.gz';
 const INCIDENT_COPY = 'R&D captures\\incident.pcap.gz';
 
 const test = (title: string, body: Implementation<[]>) =>
-  MISSING === '' ? anyTest(title, body) : anyTest.skip(`${title} (needs ${MISSING})`, body);
+  MISSING === '' ? anyTest.serial(title, body) : anyTest.skip(`${title} (needs ${MISSING})`, body);
 let wine: Wine;
 
 if (MISSING === '') {
