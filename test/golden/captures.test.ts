@@ -2,9 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import test from 'ava';
-import { goldenRuns } from '../helpers/golden-captures.ts';
+import { goldenContent, goldenRuns } from '../helpers/golden-captures.ts';
 import { matchesGoldenFile } from '../helpers/golden-file.ts';
-import { withVersionPlaceholder } from '../helpers/provenance.ts';
 import { runCli, runInProcess } from '../helpers/run-cli.ts';
 
 const FOLDER = 'test/golden/captures';
@@ -24,7 +23,11 @@ for (const { path, words } of goldenRuns()) {
   test.serial(`prints ${basename(path)}`, async (t) => {
     const { code, stdout, stderr } = await runCli(words);
     t.is(code, 0, stderr);
-    matchesGoldenFile(t, path, withVersionPlaceholder(stdout));
+    matchesGoldenFile(t, path, goldenContent(path, stdout));
+    if (!words.includes('tree')) return;
+
+    const exchanges = goldenRecords(basename(path).replace(/\.tree\.\w+$/, '')).filter(({ type }) => type === 'exchange');
+    t.is(stdout.match(/^DescribeConfigsRequest message v/gm)?.length ?? 0, exchanges.length);
   });
 }
 
@@ -114,8 +117,6 @@ for (const [name, versions, clientId, complete, beside] of contents) {
       numbers.map((_, index) => index + 1),
     );
     t.deepEqual(records.map(({ type }) => type).indexOf('summary'), records.length - 1);
-    const trees = readFileSync(`${FOLDER}/${name}.tree.txt`, 'utf8');
-    t.is(trees.match(/^DescribeConfigsRequest message v/gm)?.length ?? 0, numbers.length);
   });
 }
 

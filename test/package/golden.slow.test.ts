@@ -1,8 +1,7 @@
 import { basename } from 'node:path';
 import test from 'ava';
-import { goldenRuns } from '../helpers/golden-captures.ts';
+import { goldenContent, goldenRuns } from '../helpers/golden-captures.ts';
 import { matchesGoldenFile } from '../helpers/golden-file.ts';
-import { withVersionPlaceholder } from '../helpers/provenance.ts';
 import { spawnCli } from '../helpers/run-cli.ts';
 
 // test/golden runs the same command lines on the sources.
@@ -10,6 +9,6 @@ for (const { path, words } of goldenRuns()) {
   test.serial(`the bundled command prints ${basename(path)}`, async (t) => {
     const { code, stdout, stderr } = await spawnCli(words);
     t.is(code, 0, stderr);
-    matchesGoldenFile(t, path, withVersionPlaceholder(stdout));
+    matchesGoldenFile(t, path, goldenContent(path, stdout));
   });
 }
