@@ -1,5 +1,6 @@
 import { TcpFlag } from '../../src/pipeline/net/segment.ts';
-import type { Endpoint, SegmentSink, WrittenSegment } from './packet-file.ts';
+import type { Endpoint, WrittenSegment } from '../helpers/tcp-packet.ts';
+import type { SegmentSink } from './packet-file.ts';
 
 /** A simulated activity. Each yielded value is the number of microseconds to wait before its next step. */
 export type Steps = Generator<number, void, undefined>;

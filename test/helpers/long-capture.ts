@@ -1,27 +1,12 @@
 import type { Direction } from '../../src/pipeline/tcp/stream-sink.ts';
 import { Flag } from './packets.ts';
 import { PcapngWriter } from './pcapng.ts';
+import { type Endpoint, HEADER_BYTES, type WrittenSegment, writePacket } from './tcp-packet.ts';
 
 const FIRST_MICROS = 1_700_000_000_000_000;
-/** The size of the Ethernet, IPv4 and TCP headers, without options. */
-const HEADER_BYTES = 54;
 const BLOCK_HEAD_BYTES = 28;
 const SEGMENT_BYTES = 65_000;
 const NOTHING = new Uint8Array();
-
-/** An IPv4 address as a number, and a port. */
-type Endpoint = readonly [address: number, port: number];
-
-interface Segment {
-  readonly from: Endpoint;
-  readonly to: Endpoint;
-  readonly seq: number;
-  readonly ack: number;
-  readonly flags: number;
-  readonly payload: Uint8Array;
-  /** The number of further payload bytes that were sent but truncated by the snapshot length. */
-  readonly cutBytes: number;
-}
 
 /** Writes a pcapng capture, fast enough for hundreds of thousands of packets. Checksums are 0, as with checksum offloading. */
 export class LongCapture {
@@ -34,20 +19,18 @@ export class LongCapture {
   /** Creates a connection from client host number `host`, without sending the handshake. Each has different sequence numbers. */
   link(host = 1, port = 1024 + (this.#connections % 60_000)): Link {
     const serial = ++this.#connections;
-    return new Link(this, [0x0a010000 + host, port], [serial * 1_000_003, serial * 7_000_003]);
+    return new Link(this, { address: 0x0a010000 + host, port }, [serial * 1_000_003, serial * 7_000_003]);
   }
 
-  segment({ from, to, seq, ack, flags, payload, cutBytes }: Segment): void {
-    const captured = HEADER_BYTES + payload.length;
+  segment(segment: WrittenSegment): void {
+    const { start, end, cutBytes = 0 } = segment;
+    const captured = HEADER_BYTES + end - start;
     const block = Buffer.allocUnsafe(BLOCK_HEAD_BYTES + ((captured + 3) & ~3) + 4).fill(0);
     const time = FIRST_MICROS + ++this.micros;
     let at = 0;
     for (const word of [6, block.length, 0, Math.floor(time / 2 ** 32), time % 2 ** 32, captured, captured + cutBytes])
       at = block.writeUInt32LE(word, at);
-    at = block.writeUInt16BE(0x0800, at + 12);
-    const ip = [0x45000000 + captured + cutBytes - 14, 0x4000, 0x40060000, from[0], to[0]];
-    for (const word of [...ip, from[1] * 0x10000 + to[1], seq, ack, 0x5000ffff + flags * 0x10000, 0]) at = block.writeInt32BE(word | 0, at);
-    block.set(payload, at);
+    writePacket(block, at, segment, 0, null);
     block.writeUInt32LE(block.length, block.length - 4);
     this.#blocks.push(block);
   }
@@ -75,7 +58,7 @@ export class Link {
   readonly #capture: LongCapture;
 
   constructor(capture: LongCapture, client: Endpoint, next: [number, number]) {
-    const server: Endpoint = [0x0a000001, 9092];
+    const server: Endpoint = { address: 0x0a000001, port: 9092 };
     this.#capture = capture;
     this.next = next;
     this.routes = [
@@ -116,7 +99,8 @@ export class Link {
     const [from, to] = this.routes[direction];
     const seq = this.next[direction];
     const ack = this.next[direction === 0 ? 1 : 0];
-    if (direction !== this.unseen) this.#capture.segment({ from, to, seq, ack, flags, payload, cutBytes });
+    if (direction !== this.unseen)
+      this.#capture.segment({ from, to, seq, ack, flags, bytes: payload, start: 0, end: payload.length, cutBytes });
     this.next[direction] += payload.length + cutBytes + Number((flags & (Flag.syn | Flag.fin)) !== 0);
     return this;
   }

@@ -1,11 +1,12 @@
 import { closeSync, openSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { TcpFlag } from '../../src/pipeline/net/segment.ts';
-import { type Endpoint, PacketFile } from '../bench/packet-file.ts';
+import { PacketFile } from '../bench/packet-file.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { ethernet, ipv4 } from '../helpers/packets.ts';
 import { PcapngWriter } from '../helpers/pcapng.ts';
 import { sampleFrame } from '../helpers/sample-capture.ts';
+import type { Endpoint } from '../helpers/tcp-packet.ts';
 
 /** A capture that is designed to use as much time or memory as possible, and the function that writes it. */
 export interface WorstCapture {

@@ -1,7 +1,8 @@
 import test from 'ava';
 import { summary, traffic } from '../../../src/index.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
-import { PacketFile, type WrittenSegment } from '../packet-file.ts';
+import type { WrittenSegment } from '../../helpers/tcp-packet.ts';
+import { PacketFile } from '../packet-file.ts';
 import { CAPACITY_ROWS, faultOf, runTrial, whyNoCapacity } from './capacity.ts';
 import { Load } from './load.ts';
 

@@ -5,7 +5,8 @@ import { once } from 'node:events';
 import { writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
-import { type SegmentSink, type WrittenSegment, writePacket } from '../packet-file.ts';
+import type { WrittenSegment } from '../../helpers/tcp-packet.ts';
+import { type SegmentSink, writeLinuxPacket } from '../packet-file.ts';
 import { BROKER_PORT, Load } from './load.ts';
 
 export interface Trial {
@@ -50,7 +51,7 @@ class PacketSocket implements SegmentSink {
   }
 
   segment(segment: WrittenSegment): void {
-    const length = writePacket(this.#buffer, 0, segment, this.packets++, performance.now() * 1000);
+    const length = writeLinuxPacket(this.#buffer, 0, segment, this.packets++, performance.now() * 1000);
     writeSync(this.#descriptor, this.#buffer, 0, length);
   }
 }

@@ -16,8 +16,8 @@ const unreadable = joined(20_000, 100);
 
 function otherBroker(capture: LongCapture, port: number): void {
   const link = capture.link();
-  link.routes[0][1] = [1, port];
-  link.routes[1][0] = [1, port];
+  link.routes[0][1] = { address: 1, port };
+  link.routes[1][0] = { address: 1, port };
   exchange(link.open()).close();
 }
 

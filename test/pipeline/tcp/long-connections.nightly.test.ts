@@ -244,7 +244,7 @@ test('redirected connections that have ended evict no live one', async (t) => {
     const link = file.link(2 + count);
     // A sidecar at 127.0.0.1:15001 gets the requests, and the responses have the address that the client asked for.
     const [clientEndpoint] = link.routes[CLIENT];
-    link.routes[CLIENT] = [clientEndpoint, [0x7f000001, 15_001]];
+    link.routes[CLIENT] = [clientEndpoint, { address: 0x7f000001, port: 15_001 }];
     link.open().close();
   }
   live.send(SERVER, describeConfigsResponse(2, 'orders'));
