@@ -2,13 +2,12 @@ import { cpus } from 'node:os';
 import yargs from 'yargs';
 import { CAPACITY_ROWS, isCapacityRow, measureCapacity } from './capacity/capacity.ts';
 import type { Figure } from './figure.ts';
-import { failures, readBaselines, record } from './regression.ts';
+import { type Command, commandOf, measure, pairedRatio, type ReadCommand } from './measure.ts';
+import { builtRelease, confirmedRatio, isSlowdown, memoryFailures } from './regression.ts';
 import { investigation, rows } from './rows.ts';
 
 const SHORT_FRACTION = 0.1;
 const RUNS = 3;
-/** A figure fails only if it fails in this many consecutive measurements, which separates a real regression from noise. */
-const ATTEMPTS = 3;
 const ALL_ROWS = [...Object.keys(rows), ...Object.keys(CAPACITY_ROWS)];
 
 const options = await yargs(process.argv.slice(2))
@@ -18,8 +17,11 @@ const options = await yargs(process.argv.slice(2))
   .option('runs', { type: 'number', describe: `Runs of each command, whose median is printed (${RUNS}; 1 with --check)` })
   .option('seed', { type: 'number', default: 1, describe: 'Row jobs: varies the names, sizes and order in its captures' })
   .option('short', { type: 'boolean', describe: `The same as --fraction ${SHORT_FRACTION}` })
-  .option('check', { type: 'boolean', implies: 'short', describe: 'Fail if a figure is far above its baseline, or has none' })
-  .option('record', { type: 'boolean', implies: 'short', conflicts: 'check', describe: 'Save the figures as the baselines' })
+  .option('check', {
+    type: 'boolean',
+    implies: 'short',
+    describe: 'Fail if a command is slower than in the last release, or exceeds its memory limit',
+  })
   .option('capture', {
     type: 'string',
     implies: 'topic',
@@ -43,10 +45,11 @@ const options = await yargs(process.argv.slice(2))
   .parseAsync();
 
 const fraction = options.short ? SHORT_FRACTION : options.fraction;
-const scale = { fraction, runs: options.runs ?? (options.check ? 1 : RUNS), seed: options.seed };
+const runs = options.runs ?? (options.check ? 1 : RUNS);
+const scale = { fraction, runs, seed: options.seed, measure: options.check ? measureAndCompare : measure };
 console.log(`Node ${process.version}, ${cpus().length} processors (${cpus()[0]?.model.trim()}), runs of each command: ${scale.runs}`);
 const { capture: file, topic, port } = options;
-if (file !== undefined && topic !== undefined) print(await investigation({ file, topic, port }, scale.runs));
+if (file !== undefined && topic !== undefined) print(await investigation({ file, topic, port }, scale));
 else {
   for (const row of options.only ?? ALL_ROWS) {
     if (isCapacityRow(row)) {
@@ -55,31 +58,34 @@ else {
       continue;
     }
 
-    const figures = await run(row);
-    if (options.record) record(row, figures);
-    if (options.check) await check(row, figures);
+    const figures = (await rows[row]?.(scale)) ?? [];
+    print(figures);
+    if (options.check) for (const failure of memoryFailures(figures)) fail(failure);
   }
 }
 
-async function run(row: string): Promise<Figure[]> {
-  const figures = (await rows[row]?.(scale)) ?? [];
-  print(figures);
-  return figures;
+/** Measures the commands, and fails those of kafka-dissect that are slower than in the last release. */
+async function measureAndCompare<Name extends string>(commands: Readonly<Record<Name, Command | ReadCommand>>, runs: number) {
+  const costs = await measure(commands, runs);
+
+  for (const [name, job] of Object.entries<Command | ReadCommand>(commands)) {
+    const [program, ...words] = commandOf(job);
+    if (program !== process.execPath) continue;
+
+    const ratio = await confirmedRatio(() => pairedRatio(job, builtRelease()));
+    console.log(`${''.padEnd(10)} ${`${name}, CPU / last release`.padEnd(48)} ${amount(ratio, '×').padStart(10)}`);
+    if (isSlowdown(ratio)) fail(`node ${words.join(' ')} takes ${ratio.toFixed(2)} times the CPU time of the last release`);
+  }
+  return costs;
+}
+
+function fail(reason: string): void {
+  console.log(`FAILED: ${reason}`);
+  process.exitCode = 1;
 }
 
 function print(figures: readonly Figure[]): void {
   for (const figure of figures) console.log(line(figure));
-}
-
-async function check(row: string, figures: readonly Figure[]): Promise<void> {
-  const baselines = readBaselines();
-  let failed = [...failures(row, figures, baselines)];
-  for (let attempt = 1; attempt < ATTEMPTS && failed.length > 0; attempt++) {
-    const again = failures(row, await run(row), baselines);
-    failed = failed.filter(([name]) => again.has(name));
-  }
-  for (const [name, problem] of failed) console.log(`FAILED ${name}: ${problem}`);
-  if (failed.length > 0) process.exitCode = 1;
 }
 
 /** Formats a figure. It is compared with its target only at full capture size, where the startup time is negligible. */

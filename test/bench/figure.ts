@@ -1,4 +1,4 @@
-import type { Command } from './measure.ts';
+import type { Command, Measure } from './measure.ts';
 
 /** One measured figure. */
 export interface Figure {
@@ -17,6 +17,8 @@ export interface Scale {
   readonly runs: number;
   /** Varies the generated traffic of the row `jobs`. */
   readonly seed: number;
+  /** Runs the commands of a row. With `--check`, it also compares them with the last release. */
+  readonly measure: Measure;
 }
 
 export const DISSECT: Command = [process.execPath, 'bin/kafka-dissect.js'];

@@ -42,6 +42,22 @@ export async function measure<Name extends string>(
   return Object.fromEntries(names.map((name) => [name, middle(costs.get(name) ?? [])])) as Record<Name, Cost>;
 }
 
+export type Measure = typeof measure;
+
+/**
+ * The CPU time of a command in this checkout, divided by that in another one. Both run at once on the same core, so that the machine's load
+ * slows them equally. That shows a difference of a few percent, which separate runs can't.
+ */
+export async function pairedRatio(job: Command | ReadCommand, otherCheckout: string): Promise<number> {
+  const onOneCore = ['taskset', '--cpu-list', '0'];
+  const [ours, theirs] = await Promise.all([runOnce(job, '.', onOneCore), runOnce(job, otherCheckout, onOneCore)]);
+  return ours.cpuSeconds / theirs.cpuSeconds;
+}
+
+export function commandOf(job: Command | ReadCommand): Command {
+  return 'command' in job ? job.command : job;
+}
+
 /** Returns the middle value, or the mean of the two middle values. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
@@ -62,12 +78,12 @@ function middle(costs: readonly RunCost[]): Cost {
  * GNU time reports the peak memory. The times come from bash's `time`, which has millisecond resolution. That is needed because tcpdump
  * reads a short capture in a few milliseconds.
  */
-async function runOnce(job: Command | ReadCommand): Promise<RunCost> {
-  const command = 'command' in job ? job.command : job;
+async function runOnce(job: Command | ReadCommand, checkout = '.', prefix: readonly string[] = []): Promise<RunCost> {
+  const command = [...prefix, ...commandOf(job)];
   const timed = shellLine(['/usr/bin/time', '-f', '%M', 'bash', '-c', 'time "$@" 2>/dev/null </dev/null', 'bash', ...command]);
   const line = 'command' in job ? withReader(timed, job) : `${timed} >/dev/null`;
 
-  const { stderr } = await promisify(execFile)('bash', ['-o', 'pipefail', '-c', line], { env: environment });
+  const { stderr } = await promisify(execFile)('bash', ['-o', 'pipefail', '-c', line], { cwd: checkout, env: environment });
   const [wallSeconds = 0, user = 0, system = 0, peak = 0] = stderr.trim().split(/\s/).slice(-4).map(Number);
   return { wallSeconds, cpuSeconds: user + system, peakMegabytes: peak / 1000 };
 }

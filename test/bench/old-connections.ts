@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { amongOthers, captureOfOld, EXCHANGES, recordOldConnection } from '../helpers/old-tls.ts';
 import { readAll } from '../helpers/read-all.ts';
-import { type Command, measure } from './measure.ts';
+import type { Scale } from './figure.ts';
+import type { Command } from './measure.ts';
 
 const CONNECTIONS = 8;
 const EARLIER_RECORDS = 100_000;
@@ -13,7 +14,7 @@ const OTHERS_IN_KEY_LOG = 20_000;
  * Measures TLS connections that began before the capture, with a large key log. In `known` all of them have a secret, and `mixed` adds two
  * that have none. `empty` only reads the key log.
  */
-export async function oldConnectionCosts(dissect: (capture: string) => Command, fraction: number, runs: number) {
+export async function oldConnectionCosts(dissect: (capture: string) => Command, { fraction, runs, measure }: Scale) {
   const known = [];
   for (let i = 0; i < CONNECTIONS; i++) known.push(await recordOldConnection(Math.ceil(EARLIER_RECORDS * fraction)));
   const unknown = [await recordOldConnection(1), await recordOldConnection(1)];

@@ -1,16 +1,29 @@
 import test from 'ava';
-import { failures } from './regression.ts';
+import { figure } from './figure.ts';
+import { confirmedRatio, isSlowdown, memoryFailures } from './regression.ts';
 
-const baselines = { 'gz: CPU / gzip': 2 };
-
-for (const [title, what, value, expected] of [
-  ['a figure within the margin passes', 'CPU / gzip', 3.5, /^$/],
-  ['a figure beyond the margin fails', 'CPU / gzip', 3.7, /3.70 is more than 1.8 times the baseline of 2/],
-  ['a figure that is not a number fails', 'CPU / gzip', Number.NaN, /NaN/],
-  ['a figure without a baseline fails', 'CPU / pigz', 1, /no baseline/],
-  ['a row with only wall times fails', 'wall / gzip', 1, /no figure to compare/],
+for (const [title, ratios, expected] of [
+  ['a command as fast as the last release passes in one run', [1.02], false],
+  ['a command that is slow in a few runs passes', [1.3, 1.01, 1.2, 0.99, 1.03, 1.4], false],
+  ['a command that is slow in most runs fails', [1.2, 1.15, 1.05, 1.12, 1.2, 1.08], true],
+  ['a command that could not be measured fails', Array(6).fill(Number.NaN), true],
 ] as const) {
-  test(title, (t) => {
-    t.regex([...failures('gz', [{ row: 'gz', what, value, unit: '×', target: null }], baselines).values()].join(), expected);
+  test(title, async (t) => {
+    const left = [...ratios];
+    t.is(isSlowdown(await confirmedRatio(async () => left.shift())), expected);
+    t.deepEqual(left, []);
   });
 }
+
+test('a figure of memory fails above its limit, and without one', (t) => {
+  const figures = [
+    figure('gz', 'peak memory', 100, 'MB', null),
+    figure('zst', 'peak memory', 101, 'MB', null),
+    figure('new', 'peak memory', 1, 'MB', null),
+    figure('gz', 'CPU / gzip', 500, '×', null),
+  ];
+  t.deepEqual(memoryFailures(figures, { 'gz: peak memory': 100, 'zst: peak memory': 100 }), [
+    '"zst: peak memory" is 101 MB, and its limit is 100 MB',
+    '"new: peak memory" has no limit in test/bench/memory-limits.json',
+  ]);
+});

@@ -1,49 +1,47 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { cachedFolder, execute } from '../helpers/tool-cache.ts';
+import { LAST_RELEASE } from '../released/command-lines.ts';
 import type { Figure } from './figure.ts';
+import { median } from './measure.ts';
 
-const BASELINES = 'test/bench/ratios.json';
-/** The factor by which a figure may exceed its baseline. It tolerates the noise of a busy machine but detects the loss of a fast path. */
-const MARGIN = 1.8;
-/** An extra allowance for latency figures, which include the time spent waiting for a processor. */
-const SCHEDULING_MILLIS = 50;
+/** The highest acceptable CPU time, as a multiple of the last release's. */
+const MAX_RATIO = 1.1;
+const CONFIRMING_RUNS = 5;
 
-/** The figures of a `--short` run, keyed by row and figure name. A ratio to tshark must hold with both tshark 4.0 and 4.4. */
-type Baselines = Readonly<Record<string, number>>;
+/** The highest acceptable peak memory of each figure in a `--short` run, in MB. */
+const MEMORY_LIMITS: Readonly<Record<string, number>> = JSON.parse(readFileSync('test/bench/memory-limits.json', 'utf8'));
 
-export function readBaselines(): Baselines {
-  return JSON.parse(readFileSync(BASELINES, 'utf8')) as Baselines;
+/** The folder of a build of the last release. It needs the repository's history. */
+export function builtRelease(): string {
+  return cachedFolder(`release-${LAST_RELEASE}`, (folder) => {
+    execute('bash', ['-o', 'pipefail', '-c', 'git archive "$1" | tar -x -C "$2"', 'bash', LAST_RELEASE, folder]);
+    execute('npm', ['ci', '--no-audit', '--no-fund'], { cwd: folder });
+  });
 }
 
-/** Replaces the baselines of one row. */
-export function record(row: string, figures: readonly Figure[]): void {
-  const others = Object.entries(readBaselines()).filter(([name]) => !name.startsWith(`${row}: `));
-  const measured = figures.filter(isComparable).map((figure) => [nameOf(figure), Number(figure.value.toPrecision(3))]);
-  writeFileSync(BASELINES, `${JSON.stringify(Object.fromEntries([...others, ...measured].sort()), null, 2)}\n`);
+/** A measurement that failed gives NaN, which counts as a slowdown. */
+export function isSlowdown(ratio: number): boolean {
+  return !(ratio <= MAX_RATIO);
 }
 
-/**
- * Returns a message for each figure of a row that exceeds its baseline by more than the margin, keyed by the figure's name. A missing
- * baseline is a failure too, and so is a row without any comparable figure.
- */
-export function failures(row: string, figures: readonly Figure[], baselines: Baselines): Map<string, string> {
-  const failed = new Map<string, string>();
-  if (!figures.some(isComparable)) failed.set(row, 'no figure to compare with a baseline');
-  for (const figure of figures.filter(isComparable)) {
-    const name = nameOf(figure);
-    const baseline = baselines[name];
-    if (baseline === undefined) failed.set(name, `no baseline: run npm run bench -- --short --record --only ${row}`);
-    else if (!(figure.value <= baseline * MARGIN + (figure.unit === 'ms' ? SCHEDULING_MILLIS : 0))) {
-      failed.set(name, `${figure.value.toPrecision(3)} is more than ${MARGIN} times the baseline of ${baseline}`);
-    }
-  }
-  return failed;
+/** Measures a ratio. If it is too high, the median of further runs decides, which separates a slowdown from noise. */
+export async function confirmedRatio(measureRatio: () => Promise<number>): Promise<number> {
+  const first = await measureRatio();
+  if (!isSlowdown(first)) return first;
+
+  const ratios = [];
+  for (let run = 0; run < CONFIRMING_RUNS; run++) ratios.push(await measureRatio());
+  return median(ratios);
 }
 
-/** Only CPU time ratios, memory and latency are compared with baselines. Other times depend on the machine and its load. */
-function isComparable({ unit, what }: Figure): boolean {
-  return unit === 'MB' || unit === 'ms' || (unit === '×' && what.includes('CPU'));
-}
+/** A sentence for each figure of memory that exceeds its limit, or has none. */
+export function memoryFailures(figures: readonly Figure[], limits = MEMORY_LIMITS): string[] {
+  return figures.flatMap(({ row, what, value, unit }) => {
+    if (unit !== 'MB') return [];
 
-function nameOf({ row, what }: Figure): string {
-  return `${row}: ${what}`;
+    const name = `${row}: ${what}`;
+    const limit = limits[name];
+    if (limit === undefined) return `"${name}" has no limit in test/bench/memory-limits.json`;
+    return value <= limit ? [] : `"${name}" is ${Math.round(value)} MB, and its limit is ${limit} MB`;
+  });
 }

@@ -6,7 +6,7 @@ import { droppedCaptureCost } from './dropped-capture.ts';
 import { DISSECT, type Figure, figure, type Scale } from './figure.ts';
 import { jobFigures } from './jobs/jobs.ts';
 import { liveLatencyMillis } from './live-latency.ts';
-import { type Command, type Cost, measure } from './measure.ts';
+import type { Command, Cost } from './measure.ts';
 import { oldConnectionCosts } from './old-connections.ts';
 import { brokerPort, type Recording } from './recordings/repeat.ts';
 
@@ -45,7 +45,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
   wide: wideCluster,
   rolling: differingBrokers,
   crowd: simultaneousConnections,
-  'mix-1500': async ({ fraction, runs }) => {
+  'mix-1500': async ({ fraction, runs, measure }) => {
     const file = await captureOf('mix-1500', fraction);
     const costs = await measure({ ours: ndjson(file), tcpdump: tcpdump(file), cat: ['cat', file], tshark: tshark(file) }, runs);
     return [
@@ -55,9 +55,9 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       ...told('mix-1500', costs.ours, packetsOf(file)),
     ];
   },
-  'mix-64k': async ({ fraction, runs }) => againstTcpdump('mix-64k', fraction, runs, 3, null),
-  small: async ({ fraction, runs }) => againstTcpdump('small', fraction, runs, 4, 450),
-  lossy: async ({ fraction, runs }) => {
+  'mix-64k': (scale) => againstTcpdump('mix-64k', scale, 3, null),
+  small: (scale) => againstTcpdump('small', scale, 4, 450),
+  lossy: async ({ fraction, runs, measure }) => {
     const whole = await captureOf('mix-1500', fraction);
     const lossy = await captureOf('lossy', fraction);
     const costs = await measure({ lossy: ndjson(lossy), whole: ndjson(whole) }, runs);
@@ -66,7 +66,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       ...told('lossy', costs.lossy, packetsOf(lossy)),
     ];
   },
-  many: async ({ fraction, runs }) => {
+  many: async ({ fraction, runs, measure }) => {
     const whole = await captureOf('mix-1500', fraction);
     const many = await captureOf('many', fraction);
     const costs = await measure({ many: ndjson(many), whole: ndjson(whole) }, runs);
@@ -77,7 +77,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       figure('many', 'CPU a packet', nanosPerPacket(costs.many.cpuSeconds, packetsOf(many)), 'ns', null),
     ];
   },
-  dense: async ({ fraction, runs }) => {
+  dense: async ({ fraction, runs, measure }) => {
     const file = await captureOf('dense', fraction);
     const lines = `${file}.ndjson`;
     writeLines(file, lines);
@@ -93,7 +93,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       rmSync(lines);
     }
   },
-  gz: async ({ fraction, runs }) => {
+  gz: async ({ fraction, runs, measure }) => {
     const file = await captureOf('gz', fraction);
     const costs = await measure({ ours: ndjson(file), gzip: ['gzip', '-dc', file] }, runs);
     return [
@@ -102,7 +102,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       figure('gz', 'peak memory', costs.ours.peakMegabytes, 'MB', null),
     ];
   },
-  zst: async ({ fraction, runs }) => {
+  zst: async ({ fraction, runs, measure }) => {
     const file = await captureOf('zst', fraction);
     const costs = await measure({ ours: ndjson(file), zstd: ['zstd', '-dcq', file] }, runs);
     return [
@@ -111,7 +111,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       figure('zst', 'peak memory', costs.ours.peakMegabytes, 'MB', null),
     ];
   },
-  large: async ({ fraction, runs }) => {
+  large: async ({ fraction, runs, measure }) => {
     const large = await captureOf('mix-1500', 4 * fraction);
     const tenth = await captureOf('mix-1500', 0.4 * fraction);
     const costs = await measure({ large: ndjson(large), tenth: ndjson(tenth) }, runs);
@@ -120,7 +120,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       figure('large', 'wall / that of a tenth', costs.large.wallSeconds / costs.tenth.wallSeconds, '×', 10.5),
     ];
   },
-  summary: async ({ fraction, runs }) => {
+  summary: async ({ fraction, runs, measure }) => {
     const file = await captureOf('mix-1500', fraction);
     const costs = await measure({ summary: [...DISSECT, 'summary', ...NDJSON, file], ours: ndjson(file) }, runs);
     return [
@@ -128,7 +128,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       figure('summary', 'peak memory', costs.summary.peakMegabytes, 'MB', null),
     ];
   },
-  page: async ({ fraction, runs }) => {
+  page: async ({ fraction, runs, measure }) => {
     const file = await captureOf('mix-1500', fraction);
     const { ours } = await measure({ ours: [...DISSECT, 'report', '--quiet', '--output', '/dev/null', file] }, runs);
     const page = await droppedCaptureCost(file);
@@ -138,7 +138,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       figure('page', 'peak memory', page.peakMegabytes, 'MB', null),
     ];
   },
-  'start-up': async ({ runs }) => {
+  'start-up': async ({ runs, measure }) => {
     const empty: Command = [process.execPath, '-e', '0'];
     const tree: Command = [...DISSECT, '--quiet', '--format', 'tree', TINY_CAPTURE];
     const costs = await measure({ version: [...DISSECT, '--version'], tiny: ndjson(TINY_CAPTURE), tree, empty }, 3 * runs);
@@ -154,8 +154,8 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
     figure('tls', 'CPU / node:crypto, 16 KB records', await decryptionRatio(runs, 64_000), '×', 2),
     figure('tls', 'CPU / node:crypto, MTU 1500', await decryptionRatio(runs, 1448), '×', 2),
   ],
-  'old-tls': async ({ fraction, runs }) => {
-    const { empty, known, mixed } = await oldConnectionCosts(ndjson, fraction, runs);
+  'old-tls': async (scale) => {
+    const { empty, known, mixed } = await oldConnectionCosts(ndjson, scale);
     return Object.entries({ 'all with secrets': known, 'two without': mixed }).flatMap(([name, cost]) => [
       figure('old-tls', `${name}, CPU`, cost.cpuSeconds, 's', null),
       figure('old-tls', `${name}, CPU / reading the key log`, cost.cpuSeconds / empty.cpuSeconds, '×', null),
@@ -172,8 +172,8 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
   },
 };
 
-/** Measures the run times quoted in the README. The times in seconds have no baselines, because they depend on the machine. */
-async function secondsPerGigabyte({ fraction, runs }: Scale): Promise<Figure[]> {
+/** Measures the run times quoted in the README. */
+async function secondsPerGigabyte({ fraction, runs, measure }: Scale): Promise<Figure[]> {
   const file = await captureOf('wire', fraction);
   const commands = {
     default: ndjson(file),
@@ -203,7 +203,7 @@ export interface GivenCapture {
 }
 
 /** Measures the commands of an investigation. Use tshark 4.4 or later: 4.0 can take minutes on the traffic of a busy broker. */
-export async function investigation({ file, topic, port }: GivenCapture, runs: number): Promise<Figure[]> {
+export async function investigation({ file, topic, port }: GivenCapture, { runs, measure }: Scale): Promise<Figure[]> {
   const command = (...words: string[]): Command => [...DISSECT, ...words, '--quiet', file];
   const commands = {
     tcpdump: tcpdump(file),
@@ -227,7 +227,7 @@ export async function investigation({ file, topic, port }: GivenCapture, runs: n
   ];
 }
 
-async function realTraffic(name: Exclude<Recording, 'wire'>, { fraction, runs }: Scale): Promise<Figure[]> {
+async function realTraffic(name: Exclude<Recording, 'wire'>, { fraction, runs, measure }: Scale): Promise<Figure[]> {
   const file = await captureOf(name, fraction);
   const figures: Figure[] = [];
   let peak = 0;
@@ -248,7 +248,7 @@ async function realTraffic(name: Exclude<Recording, 'wire'>, { fraction, runs }:
 }
 
 /** tshark can't decode the API versions of the recordings. The row `jobs` compares with it on generated traffic. */
-async function recordRows({ fraction, runs }: Scale): Promise<Figure[]> {
+async function recordRows({ fraction, runs, measure }: Scale): Promise<Figure[]> {
   const rowsOf = (file: string): Command => [...ndjson(file), '--rows', 'record', '--show-records'];
   const figures: Figure[] = [];
   for (const name of ['busy', 'chatty'] as const) {
@@ -263,7 +263,7 @@ async function recordRows({ fraction, runs }: Scale): Promise<Figure[]> {
   return figures;
 }
 
-async function simultaneousConnections({ fraction, runs }: Scale): Promise<Figure[]> {
+async function simultaneousConnections({ fraction, runs, measure }: Scale): Promise<Figure[]> {
   const file = await captureOf('crowd', fraction);
   const tenth = await captureOf('crowd', fraction / 10);
   const summaryOf = (path: string): Command => [...DISSECT, 'summary', ...NDJSON, path];
@@ -280,7 +280,7 @@ async function simultaneousConnections({ fraction, runs }: Scale): Promise<Figur
 }
 
 /** In this small file the time goes into its many topics and clients, so tcpdump is no useful comparison. */
-async function wideCluster({ fraction, runs }: Scale): Promise<Figure[]> {
+async function wideCluster({ fraction, runs, measure }: Scale): Promise<Figure[]> {
   const file = await captureOf('wide', fraction);
   const command = (...words: string[]): Command => [...DISSECT, ...words, '--quiet', file];
   const { ours, summary, describe, report } = await measure(
@@ -295,7 +295,7 @@ async function wideCluster({ fraction, runs }: Scale): Promise<Figure[]> {
   ];
 }
 
-async function differingBrokers({ fraction, runs }: Scale): Promise<Figure[]> {
+async function differingBrokers({ fraction, runs, measure }: Scale): Promise<Figure[]> {
   const file = await captureOf('rolling', fraction);
   const { base } = await measure({ base: ndjson(file) }, runs);
   const figures: Figure[] = [];
@@ -309,7 +309,12 @@ async function differingBrokers({ fraction, runs }: Scale): Promise<Figure[]> {
   return figures;
 }
 
-async function againstTcpdump(name: CaptureName, fraction: number, runs: number, target: number, nanos: number | null): Promise<Figure[]> {
+async function againstTcpdump(
+  name: CaptureName,
+  { fraction, runs, measure }: Scale,
+  target: number,
+  nanos: number | null,
+): Promise<Figure[]> {
   const file = await captureOf(name, fraction);
   const costs = await measure({ ours: ndjson(file), tcpdump: tcpdump(file) }, runs);
   return [

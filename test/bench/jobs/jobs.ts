@@ -1,8 +1,7 @@
 // The row `jobs` compares each output format and interface with the fastest tshark command that gives the same facts.
 
-import { pathToFileURL } from 'node:url';
 import { DISSECT, type Figure, figure, type Scale } from '../figure.ts';
-import { type Command, measure, type ReadCommand } from '../measure.ts';
+import type { Command, ReadCommand } from '../measure.ts';
 import { HEADER, TOPIC } from './clients.ts';
 import { JobCaptures, TLS_PORT } from './job-captures.ts';
 
@@ -15,7 +14,7 @@ interface Comparison {
   readonly jobs: Readonly<Record<string, ReadCommand>>;
 }
 
-const LIBRARY = pathToFileURL('dist/bundle/library/index.js');
+const LIBRARY = './dist/bundle/library/index.js';
 /** A part of the name of a generated config. */
 const KEY = 'log.retention';
 
@@ -47,7 +46,7 @@ export async function jobFigures(scale: Scale): Promise<Figure[]> {
 
   const figures: Figure[] = [];
   for (const { baseName = 'tshark', base, target, jobs } of comparisons) {
-    const costs = await measure<string>({ [baseName]: base, ...jobs }, scale.runs);
+    const costs = await scale.measure<string>({ [baseName]: base, ...jobs }, scale.runs);
     const secondsOf = (name: string) => costs[name]?.cpuSeconds ?? Number.NaN;
     for (const name of Object.keys(jobs)) {
       figures.push(figure('jobs', `${name}, CPU / ${baseName}`, secondsOf(name) / secondsOf(baseName), '×', target));
