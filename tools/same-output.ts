@@ -1,9 +1,12 @@
-// Prints a hash of what each command prints for each capture: `node tools/same-output.js CAPTURE..`
+// Prints a hash of what each command prints for each capture: `node tools/same-output.ts CAPTURE..`
 // Build first, for the report. To check a refactoring, run it in the old and the new checkout, and compare the two lists.
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { execute } from '../src/cli/execute.ts';
+import type { Streams } from '../src/cli/io/streams.ts';
+import type { PrintedRecord } from '../src/contract/json-schema/printed-record.ts';
 import { withStreams } from '../test/helpers/run-cli.ts';
+import { parseLines } from '../test/released/command-lines.ts';
 
 const PIPE = null;
 const NARROW_TERMINAL = { columns: 80, rows: 50 };
@@ -18,27 +21,27 @@ for (const terminal of [PIPE, NARROW_TERMINAL]) await printHash(['decode', API_V
 for (const name of ['DescribeConfigs', 'NOT_ENOUGH_REPLICAS', 'retention.ms']) await printHash(['explain', name], NARROW_TERMINAL);
 for (const capture of process.argv.slice(2)) await runCommands(capture);
 
-async function runCommands(capture) {
+async function runCommands(capture: string): Promise<void> {
   const keyLog = capture.replace(/(\.pcap.*)?$/, '.keys');
   const input = existsSync(keyLog) ? ['--keylog', keyLog, capture] : [capture];
-  const run = (terminal, ...args) => printHash([...args, ...input], terminal);
+  const run = (terminal: Streams['terminal'], ...args: string[]) => printHash([...args, ...input], terminal);
 
-  const summaryRows = parseRows(await run(PIPE, 'summary'));
+  const summaryRows = parseLines(await run(PIPE, 'summary'));
   await run(NARROW_TERMINAL, 'summary');
   await run(WIDE_TERMINAL, 'summary', '--full', '--redact=same-output');
   await run(WIDE_TERMINAL, 'summary', '--since', '+5s');
 
-  const findingCodes = new Set(summaryRows.filter(({ type }) => type === 'finding').map(({ code }) => code));
+  const findingCodes = new Set(summaryRows.filter(({ type }) => type === 'finding').map(({ code }) => String(code)));
   for (const code of findingCodes) await printHash(['explain', code], NARROW_TERMINAL);
 
-  const records = parseRows(await run(PIPE, '--events'));
+  const records = parseLines<PrintedRecord>(await run(PIPE, '--events'));
   await run(NARROW_TERMINAL);
   await run(WIDE_TERMINAL, '--api', 'all', '--format', 'line', '--count', '200');
   await run(WIDE_TERMINAL, 'show', '1', '--api', 'all');
   await run(PIPE, 'report');
 
   // `diff` needs a DescribeConfigs response for each side.
-  const responseTimes = records.flatMap(({ responseFrame }) => responseFrame?.time ?? []).sort();
+  const responseTimes = records.flatMap((record) => (record.type === 'exchange' ? (record.responseFrame?.time ?? []) : [])).sort();
   if (responseTimes.length > 1) {
     const sides = ['--left', `@${responseTimes[0]}`, '--right', `@${responseTimes.at(-1)}`];
     await run(PIPE, 'diff', ...sides);
@@ -51,7 +54,7 @@ async function runCommands(capture) {
   }
 
   // The report has the pages of all subjects, so one of each kind is enough here.
-  const rows = [...parseRows(await run(PIPE, 'describe')), ...summaryRows];
+  const rows = [...parseLines(await run(PIPE, 'describe')), ...summaryRows];
   await run(NARROW_TERMINAL, 'describe');
   for (const [kind, member] of Object.entries({ topic: 'topic', group: 'group', client: 'clientId', broker: 'broker' })) {
     const name = rows.map((row) => row[member]).find((value) => typeof value === 'string' || typeof value === 'number');
@@ -63,9 +66,9 @@ async function runCommands(capture) {
 }
 
 /** Runs a command line, prints one line about it, and returns its standard output. */
-async function printHash(args, terminal) {
+async function printHash(args: readonly string[], terminal: Streams['terminal']): Promise<string> {
   // A progress bar, which depends on timing, draws nothing on a stream that is not a TTY.
-  const errorTerminal = terminal && { ...terminal, isTTY: false, cursorTo() {}, clearLine() {} };
+  const errorTerminal = (terminal && { ...terminal, isTTY: false, cursorTo() {}, clearLine() {} }) as unknown as Streams['errorTerminal'];
   const { code, stdout, stderr } = await withStreams((streams) => execute(args, { ...streams, terminal, errorTerminal }));
   const output = args[0] === 'report' ? reportData(stdout.toString()) : stdout.toString();
   const hash = createHash('sha1').update(output).update(stderr).digest('hex').slice(0, 12);
@@ -74,12 +77,7 @@ async function printHash(args, terminal) {
   return output;
 }
 
-function reportData(html) {
+function reportData(html: string): string {
   const filledLines = html.split('\n').filter((line) => !reportTemplate.has(line));
   return filledLines.join('\n');
-}
-
-function parseRows(ndjson) {
-  const lines = ndjson.split('\n').filter((line) => line !== '');
-  return lines.map((line) => JSON.parse(line));
 }

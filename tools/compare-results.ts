@@ -1,26 +1,26 @@
-// Lists the results that differ from those of another checkout: `node tools/compare-results.js OTHER_CHECKOUT CAPTURE..`
+// Lists the results that differ from those of another checkout: `node tools/compare-results.ts OTHER_CHECKOUT CAPTURE..`
 // Build both first. A line that begins with `-` is a result of the other checkout only, and one with `+` of the current folder only.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import type { PrintedRecord } from '../src/contract/json-schema/printed-record.ts';
 import * as newCli from '../test/helpers/run-cli.ts';
 import { worsened } from '../test/helpers/worsened.ts';
+import { parseLines } from '../test/released/command-lines.ts';
 
-const [otherCheckout, ...captures] = process.argv.slice(2);
-// Up to 2.0.0, only the compiled file runs.
-const oldCliPath = ['dist/test/helpers/run-cli.js', 'test/helpers/run-cli.ts'].map((path) => join(otherCheckout, path)).find(existsSync);
-const oldCli = await import(pathToFileURL(oldCliPath));
+interface Result {
+  readonly facts: string;
+  readonly line: string;
+}
 
 const COMMANDS = [[], ['timeline'], ['summary']];
 
-/** The facts that are compared, by the type of the row. They leave out sentences, which any release may reword. */
-const FACTS = {
-  exchange: (row) => [row.status, row.client, row.server, row.requestFrame?.packet, row.responseFrame?.packet, 'duplicateOf' in row],
-  change: factsOfChange,
-  history: (row) => [...factsOfChange(row), row.effect],
-  finding: (row) => [row.severity, row.code, row.resourceName, row.clientId, row.packet, row.count, row.isOngoing],
-};
+const [otherCheckout = '', ...captures] = process.argv.slice(2);
+// Up to 2.0.0, only the compiled file runs.
+const compiledCli = join(otherCheckout, 'dist/test/helpers/run-cli.js');
+const oldCliPath = existsSync(compiledCli) ? compiledCli : join(otherCheckout, 'test/helpers/run-cli.ts');
+const oldCli: typeof newCli = await import(pathToFileURL(oldCliPath).href);
 
 const scratch = mkdtempSync(join(tmpdir(), 'compare-results-'));
 try {
@@ -29,7 +29,7 @@ try {
   rmSync(scratch, { recursive: true });
 }
 
-async function compareCapture(capture) {
+async function compareCapture(capture: string): Promise<void> {
   const keyLog = ['.keys', '.keylog'].map((extension) => capture.replace(/(\.pcap.*)?$/, extension)).find(existsSync);
   const options = keyLog === undefined ? [] : ['--keylog', keyLog];
   await compare(capture, [...options, capture]);
@@ -43,7 +43,7 @@ async function compareCapture(capture) {
   await compare(`${capture}, only the servers' packets`, [...options, copy]);
 }
 
-async function compare(heading, input) {
+async function compare(heading: string, input: readonly string[]): Promise<void> {
   const oldResults = await resultsOf(oldCli, input);
   const newResults = await resultsOf(newCli, input);
 
@@ -57,32 +57,50 @@ async function compare(heading, input) {
 }
 
 /** The exit codes, exchanges, config changes and findings for a capture. Each has `facts` to compare and a `line` to print. */
-async function resultsOf(cli, input) {
-  const results = [];
+async function resultsOf(cli: typeof newCli, input: readonly string[]): Promise<Result[]> {
+  const results: Result[] = [];
   for (const command of COMMANDS) {
     const { code, stdout } = await cli.runCli([...command, ...input]);
     const exit = `exit ${code} of ${command[0] ?? 'the main command'}`;
     results.push({ facts: exit, line: exit });
 
-    const lines = stdout.split('\n').filter((line) => line !== '');
-    for (const row of lines.map((line) => JSON.parse(line))) {
-      if (!(row.type in FACTS)) continue;
+    for (const row of parseLines<PrintedRecord>(stdout)) {
+      const values = factsOf(row);
+      if (values === null) continue;
 
-      const facts = `${row.type} ${JSON.stringify(FACTS[row.type](row))}`;
-      results.push({ facts, line: row.title === undefined ? facts : `${facts} ${row.title}` });
+      const facts = `${row.type} ${JSON.stringify(values)}`;
+      results.push({ facts, line: row.type === 'finding' ? `${facts} ${row.title}` : facts });
     }
   }
   return results;
 }
 
-function factsOfChange({ resourceTypeName, resourceName, broker, key, from, to, notBefore, notAfter, by }) {
+/** The facts that are compared, or null for other rows. They leave out sentences, which any release may reword. */
+function factsOf(row: PrintedRecord): unknown[] | null {
+  switch (row.type) {
+    case 'exchange':
+      return [row.status, row.client, row.server, row.requestFrame?.packet, row.responseFrame?.packet, 'duplicateOf' in row];
+    case 'change':
+      return factsOfChange(row);
+    case 'history':
+      return [...factsOfChange(row), row.effect];
+    case 'finding':
+      return [row.severity, row.code, row.resourceName, row.clientId, row.packet, row.count, row.isOngoing];
+    default:
+      return null;
+  }
+}
+
+function factsOfChange(row: Extract<PrintedRecord, { type: 'change' | 'history' }>): unknown[] {
+  const { resourceTypeName, resourceName, key, from, to, notBefore, notAfter, by } = row;
+  const broker = 'broker' in row ? row.broker : null;
   const values = [from, to].map((side) => `${side?.value} (${side?.sourceName})`);
   return [resourceTypeName, resourceName, broker, key, ...values, notBefore, notAfter, by.map(({ packet }) => packet)];
 }
 
 /** The results that remain after each of `others` has cancelled one with the same value of `member`. */
-function without(results, others, member) {
-  const counts = new Map();
+function without(results: readonly Result[], others: readonly Result[], member: keyof Result): Result[] {
+  const counts = new Map<string, number>();
   for (const other of others) counts.set(other[member], (counts.get(other[member]) ?? 0) + 1);
 
   return results.filter((result) => {
