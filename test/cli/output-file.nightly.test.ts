@@ -8,6 +8,7 @@ import { scratchFolder } from '../helpers/scratch.ts';
 /** A folder of files that must not be lost, and a way to run a command line in which `@` stands for it. */
 function evidence(t: ExecutionContext) {
   const folder = scratchFolder(t);
+  chmodSync(folder, 0o755);
   const path = (name: string) => join(folder, name);
   copyFileSync('captures/kafka2.8-franz-v4.pcap', path('a.pcap'));
   copyFileSync('captures/kafka4.1-kafkajs-v2.pcap.gz', path('b.gz'));
@@ -73,6 +74,12 @@ const modes = [
   ['chmod 600 a.pcap; touch new; kafka_dissect -w new a.pcap', 0o600],
   ['touch new; chmod 600 new; kafka_dissect -w new a.pcap', 0o600],
   ['chmod 640 a.pcap; kafka_dissect report -o new < a.pcap', 0o640],
+  ['mkdir -m 700 in; cp a.pcap in; kafka_dissect -w new in/a.pcap', 0o600],
+  ['mkdir -m 750 in; cp a.pcap in; kafka_dissect -w new in', 0o640],
+  ['mkdir -p in/deep; chmod 700 in; cp a.pcap in/deep; ln -s in/deep link; kafka_dissect report -o new link/a.pcap', 0o600],
+  ['mkdir -m 700 in; ln -s ../a.pcap in; kafka_dissect -w new in/a.pcap', 0o644],
+  ['mkdir -m 700 in; cp keys in; kafka_dissect report --keylog in/keys -o new a.pcap', 0o600],
+  ['mkdir -m 700 in; cp a.pcap in; kafka_dissect report -o new < in/a.pcap', 0o600],
   ['cat a.pcap | kafka_dissect report -o new', 0o600],
   ['kafka_dissect report --empty -o new', 0o644],
 ] as const;
