@@ -3,18 +3,30 @@ import { BROKER, codeName, configTypes } from './enums.ts';
 
 /**
  * Config keys whose values are secret: Kafka's configs of type PASSWORD, with or without a listener prefix, and the suffixes that other
- * software uses for secrets. Only the end of a key counts, so `password.encoder.iterations` is not a secret.
+ * software uses for secrets. Only the end of a key counts, so `password.encoder.iterations` is not a secret. Words may be joined in any
+ * way, as in `client.secret`, `clientSecret`, `CLIENT_SECRET` and `PGPASSWORD`.
  */
 const SECRET_KEYS: readonly RegExp[] = [
-  /(^|[._-])(password|passwd|passphrase|secret|secrets|token|credential|credentials)$/i,
-  /(^|[._-])(secret|master|private|access|api|encryption)[._-]?key$/i,
-  /(^|\.)jaas\.config$/i,
-  /(^|\.)(keystore\.key|keystore\.certificate\.chain|truststore\.certificates)$/i,
-  /(^|\.)basic\.auth\.user\.info$/i,
+  /(passwords?|passwd|pass[._-]?phrase|secrets?|token|credentials?)$/i,
+  /(secret|master|private|access|api|encryption|account|shared|signing|hmac)[._-]?key$/i,
+  /(jaas[._-]?config|basic[._-]?auth[._-]?user[._-]?info|shared[._-]?access[._-]?signature)$/i,
+  /(keystore[._-]?(key|certificate[._-]?chain)|truststore[._-]?certificates)$/i,
+  // These abbreviations also end other words, such as `bypass`, so they need a boundary or a known word before them.
+  /(^|[._-]|db|user|admin|root|store|key|ssh)(pwd|pass)$/i,
+  /[A-Za-z\d](Pwd|Pass)$/,
 ];
 
-/** The last three letters of the keys above. `certificates` is tested separately, because it ends like every `.bytes` key. */
-const ENDINGS = new Set(['ord', 'swd', 'ase', 'ret', 'ets', 'ken', 'ial', 'als', 'key', 'fig', 'ain', 'nfo'].map(endingOf));
+/** Keys that only end like those above. */
+const ORDINARY_KEYS: readonly RegExp[] = [
+  // A switch, such as `usePassword`.
+  /(^|[._-])(use|requires?|allow|is|has|include|hide|mask|show)[A-Z][A-Za-z]*$/,
+  // A position in a sequence.
+  /(next|next[._-]?page|continuation|resume|fencing)[._-]?token$/i,
+  /(^|[._-])(by|single|multi|one|two|first|second|last)[._-]?pass$/i,
+];
+
+/** The last three letters of the secret keys. `certificates` is tested separately, because it ends like every `.bytes` key. */
+const ENDINGS = new Set('ord rds swd ase ret ets ken ial als key fig nfo ure ain pwd ass'.split(' ').map(endingOf));
 const CERTIFICATES = endingOf('ate');
 
 function endingOf(letters: string): number {
@@ -38,7 +50,8 @@ export function mayHoldSecret(configType: number): boolean {
 
 /** Whether a config key is named like a secret. */
 export function isSecretKey(key: string): boolean {
-  return SECRET_KEYS.some((pattern) => pattern.test(key));
+  const matches = (pattern: RegExp) => pattern.test(key);
+  return SECRET_KEYS.some(matches) && !ORDINARY_KEYS.some(matches);
 }
 
 /**

@@ -9,7 +9,7 @@ import { encodeFrame } from '../../../src/protocol/encode/encode.ts';
 import { BROKER, TOPIC } from '../../../src/protocol/schema/enums.ts';
 import { messages } from '../../../src/protocol/schema/generated/messages.ts';
 import { Schemas } from '../../../src/protocol/schema/schemas.ts';
-import { isSecretConfig } from '../../../src/protocol/schema/secret-keys.ts';
+import { isSecretConfig, mayBeSecretKey } from '../../../src/protocol/schema/secret-keys.ts';
 import { planOf } from '../../helpers/messages.ts';
 
 const schemas = new Schemas();
@@ -45,6 +45,28 @@ const keys: readonly (readonly [key: string, secret: boolean])[] = [
   ['basic.auth.user.info', true],
   ['password', true],
   ['Connect.Database.PASSWORD', true],
+  ['storage.clientSecret', true],
+  ['storage.keyStorePassword', true],
+  ['storage.accessToken', true],
+  ['storage.awsSecretKey', true],
+  ['PGPASSWORD', true],
+  ['storage.dbpassword', true],
+  ['KAFKA_SASL_JAAS_CONFIG', true],
+  ['SSL_KEYSTORE_KEY', true],
+  ['basicAuthUserInfo', true],
+  ['db.pwd', true],
+  ['dbPass', true],
+  ['keytool.storepass', true],
+  ['user.passwords', true],
+  ['azure.sharedAccessSignature', true],
+  ['userPassword', true],
+  ['storage.usePassword', false],
+  ['storage.passwordFile', false],
+  ['storage.partitionKey', false],
+  ['storage.accessKeyId', false],
+  ['storage.nextPageToken', false],
+  ['cache.bypass', false],
+  ['cleaner.single.pass', false],
   ['password.encoder.iterations', false],
   ['password.encoder.key.length', false],
   ['ssl.keystore.location', false],
@@ -60,6 +82,7 @@ const keys: readonly (readonly [key: string, secret: boolean])[] = [
 for (const [key, secret] of keys) {
   test(`the value of "${key}" is ${secret ? 'a secret' : 'shown'}`, (t) => {
     t.is(isSecretConfig(TOPIC, key), secret);
+    if (secret) t.true(mayBeSecretKey(Buffer.from(key), key.length));
   });
 }
 
