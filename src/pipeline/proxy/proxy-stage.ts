@@ -59,7 +59,8 @@ class HeaderDetector implements StreamSink {
     const partial = this.#partial;
     if (this.#next !== null) this.#next.data(direction, bytes, start, end, position);
     else if (partial !== null && partial.direction === direction) {
-      const all = Buffer.concat([partial.bytes, bytes.subarray(start, end)]);
+      // The `slice` of a Buffer is no copy, and would keep all of Node's pool alive.
+      const all = new Uint8Array(Buffer.concat([partial.bytes, bytes.subarray(start, end)]));
       this.#partial = null;
       this.#detectHeader(direction, all, 0, all.length, position);
     } else if (partial !== null || direction === 1 - (this.#tcp.opener ?? direction)) {

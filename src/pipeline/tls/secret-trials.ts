@@ -16,7 +16,7 @@ export type UpdateRange = readonly [first: number, last: number];
 export class SecretTrials {
   count = 0;
   /** For each secret, its prepared AES-GCM keys after 0, 1, 2, … KeyUpdates. Deriving a key costs more than testing it. */
-  readonly #gcmKeys = new WeakMap<Uint8Array, Buffer>();
+  readonly #gcmKeys = new WeakMap<Uint8Array, Uint8Array>();
 
   /** A test for AES-GCM, with any record number. */
   gcm(record: Uint8Array, [first, last]: UpdateRange): SecretTest {
@@ -49,11 +49,11 @@ export class SecretTrials {
     };
   }
 
-  #preparedKeys({ hash, keyBytes }: CipherSuite, secret: Uint8Array, lastUpdate: number): Buffer {
+  #preparedKeys({ hash, keyBytes }: CipherSuite, secret: Uint8Array, lastUpdate: number): Uint8Array {
     const size = preparedKeyBytes(keyBytes);
     const known = this.#gcmKeys.get(secret);
     if (known !== undefined && known.length > lastUpdate * size) return known;
-    const prepared = Buffer.allocUnsafe((lastUpdate + 1) * size);
+    const prepared = new Uint8Array((lastUpdate + 1) * size);
     let current = secret;
     for (let updates = 0; updates <= lastUpdate; updates++) {
       if (updates > 0) current = updatedSecret(hash, current);
