@@ -25,10 +25,13 @@ export type Conversation = readonly { readonly from: Direction; readonly content
 interface Sides {
   readonly client?: ConnectionOptions;
   readonly server?: TLSSocketOptions;
+  /** The client ends with a close_notify alert, and the server answers with its own. */
+  readonly isClosed?: boolean;
 }
 
 /** Runs a TLS client and server in this process and records their connection. Direction 0 is from the client to the server. */
-export async function recordTls(conversation: Conversation, { client = {}, server = {} }: Sides = {}): Promise<TlsRecording> {
+export async function recordTls(conversation: Conversation, sides: Sides = {}): Promise<TlsRecording> {
+  const { client = {}, server = {}, isClosed = false } = sides;
   const sent: { direction: Direction; bytes: Buffer }[] = [];
   const [clientEnd, serverEnd] = pipe((direction, bytes) => sent.push({ direction, bytes: Buffer.from(bytes) }));
   const keyLog: string[] = [];
@@ -42,7 +45,15 @@ export async function recordTls(conversation: Conversation, { client = {}, serve
     const sockets = [clientSocket, serverSocket] as const;
     for (const { from, content } of conversation) await say(sockets[from], sockets[1 - from] as TLSSocket, content);
     const { standardName, version } = clientSocket.getCipher() as { standardName: string; version: string };
-    return { sent, keyLog: keyLog.join(''), suite: standardName, version: clientSocket.getProtocol() ?? version };
+    const protocol = clientSocket.getProtocol() ?? version;
+    if (isClosed) {
+      for (const socket of sockets) {
+        const peer = socket === clientSocket ? serverSocket : clientSocket;
+        socket.end();
+        await once(peer.resume(), 'end');
+      }
+    }
+    return { sent, keyLog: keyLog.join(''), suite: standardName, version: protocol };
   } finally {
     clientSocket.destroy();
     serverSocket.destroy();

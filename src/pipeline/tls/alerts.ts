@@ -1,3 +1,5 @@
+export const AlertLevel = { warning: 1, fatal: 2 } as const;
+
 /** The name of each alert, and a phrase that completes "the client …" or "the server …" (RFC 8446, section 6; RFC 5246, section 7.2). */
 const alerts = new Map<number, { name: string; words: string }>([
   [10, { name: 'unexpected_message', words: 'stopped at an unexpected message' }],

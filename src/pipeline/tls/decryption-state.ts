@@ -13,7 +13,11 @@ const SPARE_RECORDS = 8;
 export class DecryptionState {
   epoch: Epoch = 'handshake';
   keys: RecordKeys | null = null;
-  /** All records are encrypted from here on, whatever their type: set by ChangeCipherSpec in TLS 1.2. */
+  /** Its hello was read, at least in part. So the capture has its records from the first on, apart from gaps. */
+  hasHello = false;
+  /** Its Finished was read. */
+  hasFinished = false;
+  /** In TLS 1.2, all records are encrypted from here on, whatever their type. */
   isEncrypted = false;
   /** Consecutive records that no key could decrypt. */
   failures = 0;

@@ -1,14 +1,14 @@
 // Finds the secret of a TLS 1.3 connection whose handshake isn't in the capture, by testing the secrets of the key logs on a record.
 //
 // The basic search tests each secret once, with AES-GCM, on the connection's first record. That finds nearly all connections. The extended
-// search covers ChaCha20, KeyUpdates and later records. A connection without a secret goes through all of it, so it gets only a share of
+// search covers ChaCha20, the handshake, KeyUpdates and later records. A connection without a secret goes through all of it, so it gets only a share of
 // `MAX_TLS_KEY_TRIALS`, and can't use up the trials of the basic search.
 
 import { MAX_TLS_KEY_TRIALS, MAX_TLS_SECRETS } from '../../limits.ts';
 import type { TrafficKeys } from './aead-keys.ts';
 import type { ConnectionSecrets, SecretStore } from './secret-store.ts';
 import { type SecretTest, SecretTrials } from './secret-trials.ts';
-import { type TlsSender, trafficSecret } from './session.ts';
+import { type Epoch, type TlsSender, trafficSecret } from './session.ts';
 import type { SearchProgress } from './tls-facts.ts';
 
 const EXTENDED_SHARE = 1 / 8;
@@ -34,6 +34,8 @@ const CHACHA_TOTAL_FOR_FIRST_RECORD = 1 << 22;
 const CHACHA_TOTAL_FOR_LATER_RECORD = 1 << 18;
 /** With a small key log, the search ends by trying higher numbers, up to this total. */
 const CHACHA_TOTAL_FOR_SMALL_LOG = 1 << 19;
+/** The record numbers that are tried with a ChaCha20 secret of the handshake, in which a side sends at most five messages. */
+const CHACHA_HANDSHAKE_NUMBERS = 32;
 
 export interface SearchRequest {
   /** Must not change until the search has ended. */
@@ -46,6 +48,8 @@ export interface SearchRequest {
   readonly isFirst: boolean;
   /** No earlier record of this direction has failed. */
   readonly isFirstOfDirection: boolean;
+  /** A hello was read, so the record probably belongs to the handshake. */
+  readonly followsHello?: boolean;
 }
 
 export interface SecretMatch {
@@ -53,11 +57,15 @@ export interface SecretMatch {
   readonly keys: TrafficKeys;
   readonly random: string;
   readonly sender: TlsSender;
+  readonly epoch: Epoch;
 }
 
 export type SearchResult = SecretMatch | 'not-found' | 'limit-reached';
 
 type Candidate = readonly [random: string, secrets: ConnectionSecrets];
+
+/** A test, and the secrets to which it is applied. */
+type EpochTest = readonly [epoch: Epoch, test: SecretTest];
 
 /** The searches of one run. */
 export class SecretSearch {
@@ -101,29 +109,40 @@ export class SecretSearch {
   }
 
   /** The likeliest first. */
-  *#tests({ record, random, isFirst, isFirstOfDirection }: SearchRequest, connections: number): Generator<SecretTest> {
+  *#tests(request: SearchRequest, connections: number): Generator<EpochTest> {
+    const { record, random, isFirst, isFirstOfDirection, followsHello } = request;
     const trials = this.#trials;
     const total = isFirstOfDirection ? CHACHA_TOTAL_FOR_FIRST_RECORD : CHACHA_TOTAL_FOR_LATER_RECORD;
     const numbers = Math.min(CHACHA_NUMBERS, Math.ceil(total / connections));
-    yield trials.gcm(record, [0, 0]);
-    yield trials.chacha(record, [0, 0], numbers);
+    if (followsHello) yield* this.#handshakeTests(record);
+    yield ['application', trials.gcm(record, [0, 0])];
+    yield ['application', trials.chacha(record, [0, 0], numbers)];
+    if (followsHello) return;
+
+    if (isFirst) yield* this.#handshakeTests(record);
+
     const updates = KEY_UPDATES.find((row) => connections <= row.connections);
     if ((!isFirst && random === null) || updates === undefined) return;
-    yield trials.gcm(record, [1, updates.gcm]);
-    yield trials.chacha(record, [1, updates.chacha], numbers);
+    yield ['application', trials.gcm(record, [1, updates.gcm])];
+    yield ['application', trials.chacha(record, [1, updates.chacha], numbers)];
     const moreNumbers = Math.floor(CHACHA_TOTAL_FOR_SMALL_LOG / connections);
-    if (moreNumbers > numbers) yield trials.chacha(record, [0, 0], moreNumbers);
+    if (moreNumbers > numbers) yield ['application', trials.chacha(record, [0, 0], moreNumbers)];
+  }
+
+  *#handshakeTests(record: Uint8Array): Generator<EpochTest> {
+    yield ['handshake', this.#trials.gcm(record, [0, 0])];
+    yield ['handshake', this.#trials.chacha(record, [0, 0], CHACHA_HANDSHAKE_NUMBERS)];
   }
 
   *#testAll(
     candidates: readonly Candidate[],
     sender: TlsSender,
-    test: SecretTest,
+    [epoch, test]: EpochTest,
     budget: { trialsLeft: number },
   ): Generator<void, SearchResult> {
     for (const [random, secrets] of candidates) {
       if (this.isCancelled) break;
-      const secret = trafficSecret(secrets, sender, 'application');
+      const secret = trafficSecret(secrets, sender, epoch);
       if (secret === undefined) continue;
       if (budget.trialsLeft <= 0) return 'limit-reached';
       const before = this.#trials.count;
@@ -133,7 +152,7 @@ export class SecretSearch {
         this.#nextPause = this.#trials.count + TRIALS_PER_PAUSE;
         yield;
       }
-      if (keys !== null) return { keys, random, sender };
+      if (keys !== null) return { keys, random, sender, epoch };
     }
     return 'not-found';
   }

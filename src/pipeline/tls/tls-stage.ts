@@ -3,6 +3,7 @@
 // connections never pass through here, and this folder is loaded only when a TLS connection or a key log appears.
 //
 // - `record-splitter.ts` splits a direction into records, and `tls-stream.ts` follows the handshake.
+// - `client-authentication.ts` decides whether the client had a certificate.
 // - `tls-outcome.ts` decides why a connection could not be decrypted.
 // - `key-log.ts` parses secrets into `secret-store.ts`. `session.ts` derives the keys from them and from the handshake.
 // - `aead-keys.ts` and `cbc-keys.ts` decrypt records.

@@ -3,6 +3,7 @@ import { disturbedHistories } from './disturbances.ts';
 import { unexcused } from './known-limits.ts';
 import { violationsOf } from './laws.ts';
 import { historyOf, packetsText, type Scene } from './scenes.ts';
+import { type TlsScene, tlsHistoryOf } from './tls-scenes.ts';
 
 const IN_TURN = 'Q1 R1 Q2 R2 Q3 R3 a';
 const TWO_IN_TURN = 'Q1 R1 Q2 R2 a';
@@ -32,11 +33,12 @@ export const SCENES: Record<string, Scene> = {
 };
 
 /** Declares a test for each scene: whatever up to `depth` disturbances do to its packets, no law of `laws.ts` is broken. */
-export function testDisturbances(scenes: Record<string, Scene>, depth: number): void {
+export function testDisturbances(scenes: Record<string, Scene | TlsScene>, depth: number): void {
   for (const [name, scene] of Object.entries(scenes)) {
     test.serial(`nothing is invented, doubled or silently lost with up to ${depth} of all disturbances: ${name}`, async (t) => {
+      const undisturbed = 'segments' in scene ? historyOf(scene) : await tlsHistoryOf(t, scene);
       const failures: string[] = [];
-      for (const history of disturbedHistories(historyOf(scene), depth)) {
+      for (const history of disturbedHistories(undisturbed, depth)) {
         const violations = unexcused(history, await violationsOf(history));
         if (violations.length > 0) failures.push(`${packetsText(history)}: ${violations.join('; ')}`);
       }

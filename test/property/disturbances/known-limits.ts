@@ -1,8 +1,8 @@
 // The histories that a streaming reader can't get right without waiting at every connection or knowing later packets, and what each of them may get wrong.
 // None may print a message that was not sent, print one twice, or deny a response that the packets show.
 
-import type { Violation } from './laws.ts';
-import { BROKER, CLIENT, type History, type ScenePacket, type Side } from './scenes.ts';
+import { isWhollyCaptured, type Violation } from './laws.ts';
+import { BROKER, CLIENT, type History, type ScenePacket, SIDES, type Side } from './scenes.ts';
 
 interface KnownLimit {
   readonly applies: (history: History) => boolean;
@@ -14,6 +14,7 @@ const DROPPED_WITH_REPORT: readonly Violation[] = [
   'a whole message is not printed',
   'a whole request and its whole response are not paired',
   'a loss is reported, but every byte was captured',
+  'a principal is unknown, but every byte was captured',
 ];
 
 const KNOWN_LIMITS: Record<string, KnownLimit> = {
@@ -66,7 +67,19 @@ const KNOWN_LIMITS: Record<string, KnownLimit> = {
     applies: ({ packets }) => packets[0]?.connection === 0 && (packets.find(({ connection }) => connection === 1)?.name ?? 'SYN') !== 'SYN',
     excuses: DROPPED_WITH_REPORT,
   },
+  'the keys of a TLS connection are not known': {
+    applies: lacksKeys,
+    excuses: DROPPED_WITH_REPORT,
+  },
 };
+
+/** The keys of TLS 1.2 are derived from both hellos (RFC 5246, section 6.3). */
+function lacksKeys(history: History): boolean {
+  const { tls } = history;
+  if (tls === undefined) return false;
+  if (tls.keyLogs.length === 0) return true;
+  return tls.version === 'TLSv1.2' && !SIDES.every((side) => isWhollyCaptured(history, side, 0, tls.helloBytes[side]));
+}
 
 /** Whether two packets, in this order, pass the test. */
 function hasPair(packets: readonly ScenePacket[], test: (one: ScenePacket, later: ScenePacket) => boolean): boolean {

@@ -1,8 +1,8 @@
 // What must hold for any capture of a connection. The laws need only the bytes that were sent.
 
-import { type DescribeConfigsExchange, dissect, type SummaryRecord } from '../../../src/index.ts';
+import { type DescribeConfigsExchange, dissect, type SummaryRecord, summary } from '../../../src/index.ts';
 import { Flag } from '../../helpers/packets.ts';
-import { BROKER, CLIENT, captureOf, type History, type SentExchange, SIDES, type Side } from './scenes.ts';
+import { BROKER, CLIENT, captureOf, type History, type SentExchange, SIDES, type Side, type TlsTruth } from './scenes.ts';
 
 export type Violation =
   | 'a message is printed that was not sent'
@@ -12,7 +12,13 @@ export type Violation =
   | 'a whole message is not printed'
   | 'a whole request and its whole response are not paired'
   | 'a message is missing, but the result looks complete'
-  | 'a loss is reported, but every byte was captured';
+  | 'a loss is reported, but every byte was captured'
+  | 'a principal is wrong'
+  | 'a principal is unknown, but every byte was captured'
+  | 'a whole encrypted message is neither printed nor reported as unread'
+  | 'a healthy connection has a problem'
+  | 'a refusal is blamed on the wrong side'
+  | 'a captured refusal is not reported';
 
 /** The reasons for unread data that leave a result complete (docs/output.md, "Unread data"). */
 const HARMLESS_REASONS = new Set(['capture-edge', 'connection-closed', 'not-delivered', 'other-protocol', 'consumer-data']);
@@ -28,7 +34,9 @@ interface Printed {
 export async function violationsOf(history: History): Promise<Set<Violation>> {
   const summaries: SummaryRecord[] = [];
   const printed: Printed[] = [];
-  for await (const record of dissect(Buffer.from(captureOf(history)), { onSummary: (summary) => summaries.push(summary) })) {
+  const capture = Buffer.from(captureOf(history));
+  const { tls } = history;
+  for await (const record of dissect(capture, { keyLogs: tls?.keyLogs ?? [], onSummary: (each) => summaries.push(each) })) {
     printed.push({ record, owners: SIDES.map((side) => ownerOf(history, record, side)) });
   }
 
@@ -42,7 +50,31 @@ export async function violationsOf(history: History): Promise<Set<Violation>> {
     ...described.flatMap((sent) => [...omissions(history, sent, printed, looksComplete)]),
   ]);
   if (history.isLossless && reportsLoss) violations.add('a loss is reported, but every byte was captured');
+  if (tls === undefined) return violations;
+
+  if (violations.has('a whole message is not printed') && !reportsLoss)
+    violations.add('a whole encrypted message is neither printed nor reported as unread');
+  if (history.isLossless && printed.some(({ record }) => record.principal === null))
+    violations.add('a principal is unknown, but every byte was captured');
+  for (const violation of await wrongFindings(history, tls, capture)) violations.add(violation);
   return violations;
+}
+
+async function wrongFindings(history: History, { keyLogs, refusal }: TlsTruth, capture: Buffer): Promise<Violation[]> {
+  const rows = await summary(capture, { keyLogs });
+  const findings = rows.filter((row) => row.type === 'finding').filter(({ code }) => code !== 'capture-incomplete');
+  if (refusal === null) {
+    // A pause is a real delay.
+    const mayHaveProblem = history.packets.some(({ followsPause }) => followsPause);
+    const isFalse = findings.some(({ code, severity }) => code.includes('tls') || (severity === 'problem' && !mayHaveProblem));
+    return isFalse ? ['a healthy connection has a problem'] : [];
+  }
+
+  const senders = rows.flatMap((row) => (row.type === 'tls' && row.alert ? [row.alert.from] : []));
+  if (senders.includes(refusal.side === CLIENT ? 'server' : 'client')) return ['a refusal is blamed on the wrong side'];
+
+  const isCaptured = isWhollyCaptured(history, refusal.side, refusal.start, history.streams[0]?.[refusal.side].length ?? 0);
+  return isCaptured && !findings.some(({ code }) => code === 'tls-refused') ? ['a captured refusal is not reported'] : [];
 }
 
 function frameOf(record: DescribeConfigsExchange, side: Side) {
@@ -80,6 +112,8 @@ function* falseStatements(history: History, printed: Printed): Generator<Violati
     if (isInvented) yield 'a message is printed that was not sent';
   }
 
+  if (record.principal !== null && record.principal !== (history.tls?.principal ?? 'User:ANONYMOUS')) yield 'a principal is wrong';
+
   const [asked, answered] = owners;
   if (asked && answered && asked !== answered) yield 'a response is paired with another request';
 
@@ -103,17 +137,23 @@ function* omissions(history: History, sent: SentExchange, printed: readonly Prin
 }
 
 /** What the packets show of one message. */
-function captureFacts({ packets }: History, sent: SentExchange, side: Side) {
+function captureFacts(history: History, sent: SentExchange, side: Side) {
   const start = sent.starts[side];
   const end = start + sent.frames[side].length;
-  const ofConnection = packets.filter(({ connection }) => connection === sent.connection);
+  const ofConnection = history.packets.filter(({ connection }) => connection === sent.connection);
   const own = ofConnection.filter((packet) => packet.side === side);
   const acks = ofConnection.filter((packet) => packet.side !== side && (packet.flags & Flag.ack) !== 0);
 
-  const isCaptured = new Uint8Array(end);
-  for (const { from, to, captured = to - from } of own) if (to > from) isCaptured.fill(1, from, from + captured);
-
   const wasSentByTheEnd = own.some(({ to }) => to >= end) || acks.some(({ ack }) => ack >= end);
   const wasSentDuringCapture = wasSentByTheEnd && own[0] !== undefined && own[0].from <= start;
-  return { isWhole: !isCaptured.subarray(start).includes(0), wasSentByTheEnd, wasSentDuringCapture };
+  return { isWhole: isWhollyCaptured({ packets: own }, side, start, end), wasSentByTheEnd, wasSentDuringCapture };
+}
+
+/** Whether the packets, which are of one connection, hold all of this part of a side's stream. */
+export function isWhollyCaptured({ packets }: Pick<History, 'packets'>, side: Side, start: number, end: number): boolean {
+  const isCaptured = new Uint8Array(end);
+  for (const { from, to, captured = to - from } of packets.filter((packet) => packet.side === side)) {
+    if (to > from) isCaptured.fill(1, from, from + captured);
+  }
+  return !isCaptured.subarray(start).includes(0);
 }

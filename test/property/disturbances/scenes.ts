@@ -57,16 +57,37 @@ export interface History {
   readonly packets: readonly ScenePacket[];
   /** No disturbance has removed bytes. */
   readonly isLossless: boolean;
+  readonly tls?: TlsTruth;
+}
+
+/** What happened on a TLS connection. The `frames` of its exchanges are the records that hold them. */
+export interface TlsTruth {
+  readonly version: string;
+  /** The paths of the key logs to read it with. */
+  readonly keyLogs: readonly string[];
+  readonly principal: string;
+  /** By side: how many of the first bytes are needed for the keys of TLS 1.2. */
+  readonly helloBytes: readonly [number, number];
+  /** The unencrypted alert with which one side refused the handshake. It ends that side's stream. */
+  readonly refusal: { readonly side: Side; readonly start: number } | null;
 }
 
 /** The sequence numbers cross 2^32 and 2^31 within the first frames. */
-const INITIAL_SEQS = [2 ** 32 - 20, 2 ** 31 - 30] as const;
+export const INITIAL_SEQS = [2 ** 32 - 20, 2 ** 31 - 30] as const;
 const HANDSHAKE_PACKETS = 3;
 const LIST_GROUPS = 16;
 
+export function openingPackets(connection: number): ScenePacket[] {
+  return [
+    { name: 'SYN', connection, side: CLIENT, flags: Flag.syn, from: -1, to: -1, ack: 0 },
+    { name: 'SYN-ACK', connection, side: BROKER, flags: Flag.syn | Flag.ack, from: -1, to: -1, ack: 0 },
+    { name: 'ACK', connection, side: CLIENT, flags: Flag.ack, from: 0, to: 0, ack: 0 },
+  ];
+}
+
 export function historyOf(scene: Scene): History {
   const first = connectionOf(0, scene);
-  const packets = [...first.packets.slice(scene.isOld ? HANDSHAKE_PACKETS : 0), ...closingPackets(first.streams, scene)];
+  const packets = [...first.packets.slice(scene.isOld ? HANDSHAKE_PACKETS : 0), ...closingPackets(first.streams, scene.clientEndsWith)];
   const history = { exchanges: first.exchanges, streams: [first.streams], initialSeqs: [INITIAL_SEQS], packets, isLossless: true };
   if (scene.reusedAfterBytes === undefined) return history;
 
@@ -84,11 +105,7 @@ function connectionOf(connection: number, scene: Scene) {
   const streams: [Uint8Array, Uint8Array] = [new Uint8Array(), new Uint8Array()];
   const exchanges = new Map<number, SentExchange>();
   const sent: [number, number] = [0, 0];
-  const packets: ScenePacket[] = [
-    { name: 'SYN', connection, side: CLIENT, flags: Flag.syn, from: -1, to: -1, ack: 0 },
-    { name: 'SYN-ACK', connection, side: BROKER, flags: Flag.syn | Flag.ack, from: -1, to: -1, ack: 0 },
-    { name: 'ACK', connection, side: CLIENT, flags: Flag.ack, from: 0, to: 0, ack: 0 },
-  ];
+  const packets = openingPackets(connection);
 
   for (const name of scene.segments.split(' ')) {
     const side = /^[RrA]/.test(name) ? BROKER : CLIENT;
@@ -107,7 +124,12 @@ function connectionOf(connection: number, scene: Scene) {
   return { streams, exchanges: [...exchanges.values()], packets };
 }
 
-function exchangeOf(connection: number, number: number, describesConfigs: boolean, { hasOneId }: Scene): SentExchange {
+export function exchangeOf(
+  connection: number,
+  number: number,
+  describesConfigs: boolean,
+  { hasOneId }: Pick<Scene, 'hasOneId'>,
+): SentExchange {
   const correlationId = hasOneId ? 7 : 40 + number;
   const topic = hasOneId ? 'orders' : `topic-${connection}-${number}`;
   const valueLength = 10 * connection + number;
@@ -117,7 +139,10 @@ function exchangeOf(connection: number, number: number, describesConfigs: boolea
   return { connection, correlationId, topic: describesConfigs ? topic : null, valueLength, frames, starts: [-1, -1] };
 }
 
-function closingPackets([requests, responses]: readonly [Uint8Array, Uint8Array], { clientEndsWith }: Scene): ScenePacket[] {
+export function closingPackets(
+  [requests, responses]: readonly [Uint8Array, Uint8Array],
+  clientEndsWith: Scene['clientEndsWith'],
+): ScenePacket[] {
   const packet = (name: string, side: Side, flags: number, from: number, ack: number) => {
     return { name, connection: 0, side, flags: flags | Flag.ack, from, to: from, ack };
   };

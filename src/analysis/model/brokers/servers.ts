@@ -36,6 +36,8 @@ export interface ServerState {
   isPlaintext: boolean;
   /** It served a connection that had not logged in. */
   servesWithoutLogin: boolean;
+  /** It served a connection without TLS, or without asking for the client's certificate. */
+  ignoresCertificates: boolean;
   lastResponse: PacketPosition | null;
   /** Its last response to a Produce. */
   lastProduce: PacketPosition | null;
@@ -237,6 +239,7 @@ function newState(server: Server): ServerState {
     lastHeartbeat: null,
     isPlaintext: false,
     servesWithoutLogin: false,
+    ignoresCertificates: false,
     lastResponse: null,
     lastProduce: null,
     lastRedirect: null,

@@ -29,6 +29,7 @@ export const connections: Handler = {
       const server = model.servers.recordResponse(connectionState.server, apiKey, response.first);
       server.isPlaintext ||= connection.tls === undefined;
       server.servesWithoutLogin ||= connectionState.hasServedRequest && connectionState.hasNoLogin;
+      server.ignoresCertificates ||= connection.tls === undefined || connection.asksNoCertificate === true;
     } else if (wasLeftWaiting(responseState)) {
       noteUnanswered(call, connectionState, model);
     } else if (responseState === 'not-captured') {

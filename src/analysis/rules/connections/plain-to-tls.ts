@@ -30,6 +30,7 @@ export const plainToTls: Rule = {
   },
 };
 
+/** `isTls` needs three bytes, and a short snapshot length may leave fewer. */
 function isPlaintext(firstBytes: Uint8Array): boolean {
-  return firstBytes.length > 0 && !isTls(firstBytes) && !isProxyHeader(firstBytes);
+  return firstBytes.length >= 3 && !isTls(firstBytes) && !isProxyHeader(firstBytes);
 }
