@@ -2,9 +2,13 @@
 
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
+import { principalOf } from '../../../src/analysis/entities/access/access.ts';
 import { dissect, type SummaryRecord, summary } from '../../../src/index.ts';
+import { modelOf } from '../../analysis/rules/scene.ts';
 import { decrypt } from '../../helpers/decrypt.ts';
 import { readPackets } from '../../helpers/dissect-packets.ts';
+import { describeConfigsRequest, describeConfigsResponse } from '../../helpers/kafka-script.ts';
+import { longCapture } from '../../helpers/long-capture.ts';
 import { pcapFile } from '../../helpers/packets.ts';
 import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
@@ -113,3 +117,26 @@ test("a Java client's TLS 1.2 connection is unread, and does not fail, if the ca
   t.false(rows.some((row) => row.type === 'finding' && row.code === 'tls-refused'));
   t.true(rows.some((row) => row.type === 'capture' && row.unread.some(({ reason }) => reason === 'not-decrypted')));
 });
+
+for (const [listener, sides, principal] of [
+  ['asks for certificates', { client: ecdsa, server: { requestCert: true } }, null],
+  ['also serves clients that decline to send one', { server: { requestCert: true } }, null],
+  ['asks for no certificate', {}, ANONYMOUS],
+] as const) {
+  test(`for ACLs and quotas, a client without a captured handshake is ${principal ?? 'unknown'} if the listener ${listener}`, async (t) => {
+    const conversation = [1, 2].flatMap((id) => [
+      { from: 0 as const, content: Buffer.from(describeConfigsRequest(id, 'orders')) },
+      { from: 1 as const, content: Buffer.from(describeConfigsResponse(id, 'orders')) },
+    ]);
+    const { sent, keyLog } = await recordTls(conversation, sides);
+    const capture = longCapture((file) => {
+      file.secrets(keyLog);
+      const link = file.link().open();
+      for (const { direction, bytes } of sent) link.send(direction, bytes);
+    });
+
+    const { model } = await modelOf(capture);
+    const principals = Array.from(model.servers.states.keys(), (server) => principalOf(model, { principal: null, server }));
+    t.deepEqual(principals, [principal]);
+  });
+}

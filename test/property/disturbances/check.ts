@@ -1,5 +1,5 @@
 import test from 'ava';
-import { disturbedHistories } from './disturbances.ts';
+import { disturbedHistories, type Selection } from './disturbances.ts';
 import { unexcused } from './known-limits.ts';
 import { violationsOf } from './laws.ts';
 import { historyOf, packetsText, type Scene } from './scenes.ts';
@@ -33,12 +33,12 @@ export const SCENES: Record<string, Scene> = {
 };
 
 /** Declares a test for each scene: whatever up to `depth` disturbances do to its packets, no law of `laws.ts` is broken. */
-export function testDisturbances(scenes: Record<string, Scene | TlsScene>, depth: number): void {
+export function testDisturbances(scenes: Record<string, Scene | TlsScene>, depth: number, selection: Selection = 'all disturbances'): void {
   for (const [name, scene] of Object.entries(scenes)) {
-    test.serial(`nothing is invented, doubled or silently lost with up to ${depth} of all disturbances: ${name}`, async (t) => {
+    test.serial(`nothing is invented, doubled or silently lost with up to ${depth} of ${selection}: ${name}`, async (t) => {
       const undisturbed = 'segments' in scene ? historyOf(scene) : await tlsHistoryOf(t, scene);
       const failures: string[] = [];
-      for (const history of disturbedHistories(undisturbed, depth)) {
+      for (const history of disturbedHistories(undisturbed, depth, selection)) {
         const violations = unexcused(history, await violationsOf(history));
         if (violations.length > 0) failures.push(`${packetsText(history)}: ${violations.join('; ')}`);
       }

@@ -65,18 +65,21 @@ const LOSSLESS: readonly Disturbance[] = [
   (packets, packet, index) => (index > 0 ? packets.with(index, { ...packet, followsPause: true }) : null),
 ];
 
-const LOSSY: readonly Disturbance[] = [
-  (packets, _, index) => packets.toSpliced(index, 1),
-  truncatedTo(0),
-  truncatedTo(6),
-  truncatedTo(-5),
-  // The capture begins or ends at the packet.
-  (packets, _, index) => packets.slice(index),
-  (packets, _, index) => packets.slice(0, index),
-];
+const lost: Disturbance = (packets, _, index) => packets.toSpliced(index, 1);
+const beginsCapture: Disturbance = (packets, _, index) => packets.slice(index);
+const endsCapture: Disturbance = (packets, _, index) => packets.slice(0, index);
+
+const LOSSY: readonly Disturbance[] = [lost, truncatedTo(0), truncatedTo(6), truncatedTo(-5), beginsCapture, endsCapture];
+
+/** The main losses are for scenes with too many packets to combine all disturbances. */
+const SELECTIONS = {
+  'all disturbances': [...LOSSLESS, ...LOSSY],
+  'the main losses': [lost, truncatedTo(-5), beginsCapture],
+};
+export type Selection = keyof typeof SELECTIONS;
 
 /** Every different history that up to `depth` disturbances give. Those with fewer disturbances come first. */
-export function* disturbedHistories(undisturbed: History, depth: number): Generator<History> {
+export function* disturbedHistories(undisturbed: History, depth: number, selection: Selection): Generator<History> {
   const seen = new Set([packetsText(undisturbed)]);
   let level = [undisturbed];
   yield undisturbed;
@@ -84,7 +87,7 @@ export function* disturbedHistories(undisturbed: History, depth: number): Genera
   for (let count = 1; count <= depth; count++) {
     const nextLevel: History[] = [];
     for (const history of level) {
-      for (const disturbed of onceDisturbed(history)) {
+      for (const disturbed of onceDisturbed(history, selection)) {
         const text = packetsText(disturbed);
         if (seen.has(text)) continue;
 
@@ -97,8 +100,8 @@ export function* disturbedHistories(undisturbed: History, depth: number): Genera
   }
 }
 
-function* onceDisturbed(history: History): Generator<History> {
-  for (const disturb of [...LOSSLESS, ...LOSSY]) {
+function* onceDisturbed(history: History, selection: Selection): Generator<History> {
+  for (const disturb of SELECTIONS[selection]) {
     const isLossless = history.isLossless && LOSSLESS.includes(disturb);
     for (const [index, packet] of history.packets.entries()) {
       const packets = disturb(history.packets, packet, index);

@@ -23,3 +23,13 @@ testDisturbances(
   },
   1,
 );
+
+testDisturbances(
+  {
+    'TLS 1.2 with a client certificate': { ...TLS_1_2, hasClientCertificate: true },
+    'TLS 1.3 with a client certificate': { ...TLS_1_3, hasClientCertificate: true },
+    'TLS 1.2 that the broker refuses': { ...TLS_1_2, hasClientCertificate: true, refusedBy: BROKER },
+  },
+  2,
+  'the main losses',
+);
