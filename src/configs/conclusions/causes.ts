@@ -85,7 +85,7 @@ function changesAround(
 }
 
 /** Whether a change can have led to a reported value. A deletion can lead to any inherited value, and a placeholder can stand for any value. */
-function givesValue({ to, madeBy }: ConfigChange, reportedValue: ConfigValue): boolean {
+function givesValue({ key, to, madeBy }: ConfigChange, reportedValue: ConfigValue): boolean {
   if (madeBy !== null && to.isSet === false) return !reportedValue.isSet;
-  return isSameInEffect(isPlaceholder(reportedValue.value) ? { ...to, value: null } : to, reportedValue);
+  return isSameInEffect(key, isPlaceholder(reportedValue.value) ? { ...to, value: null } : to, reportedValue);
 }

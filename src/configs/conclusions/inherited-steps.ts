@@ -27,6 +27,7 @@ type UndatedStep = Pick<ValueStep, 'from' | 'to' | 'cause'>;
 /** The time between two reports of one config that differ. */
 interface ReportInterval {
   readonly resource: Resource;
+  readonly key: string;
   readonly servers: ConfigServers;
   /** The levels of the config, in order of precedence. */
   readonly chain: readonly Level[];
@@ -82,7 +83,7 @@ function asInHistoryOfDefault(interval: ReportInterval, step: ValueStep): ValueS
   if (!from.isSet || from.value === null) return step;
 
   const oldValue = reported(interval.resource, from.value, DYNAMIC_DEFAULT_BROKER_CONFIG);
-  return agree(oldValue, step.from) ? step : { ...step, from: oldValue, notBefore };
+  return agree(interval.key, oldValue, step.from) ? step : { ...step, from: oldValue, notBefore };
 }
 
 /** The changes that a broker had not applied when it sent a report. */
@@ -107,7 +108,7 @@ function hasSources({ earlier, later }: ReportInterval): boolean {
 
 /** One step for each event that changed the value in effect. Empty if no step leads to the value of the later report. */
 function tracedSteps(interval: ReportInterval, events: readonly LevelEvent[]): UndatedStep[] {
-  const { earlier, later } = interval;
+  const { key, earlier, later } = interval;
   const steps: UndatedStep[] = [];
   // Null while the value in effect is unknown.
   let currentValue: ConfigValue | null = earlier.state;
@@ -121,14 +122,14 @@ function tracedSteps(interval: ReportInterval, events: readonly LevelEvent[]): U
     } else if (nextValue === null) {
       // A change of a lower level doesn't affect the current value.
       if (rankOf(cause.level.source) <= rankOf(currentValue.source ?? 0)) currentValue = null;
-    } else if (!isSameInEffect(currentValue, nextValue) && leadsTo(cause, currentValue, nextValue)) {
+    } else if (!isSameInEffect(key, currentValue, nextValue) && leadsTo(cause, currentValue, nextValue)) {
       steps.push({ from: currentValue, to: nextValue, cause });
       currentValue = nextValue;
     }
   }
 
   // The later report may not show the last changes yet.
-  return steps.slice(0, steps.findLastIndex(({ to }) => isSameInEffect(to, later.state)) + 1);
+  return steps.slice(0, steps.findLastIndex(({ to }) => isSameInEffect(key, to, later.state)) + 1);
 }
 
 /** The value in effect after an event; null if it is unknown. */
@@ -156,7 +157,7 @@ function directStep(interval: ReportInterval, recentEvents: readonly LevelEvent[
 
 /** Adds the time in which each step happened. The last step ends with the later report, and takes its value from there. */
 function datedSteps(interval: ReportInterval, steps: readonly UndatedStep[], events: readonly LevelEvent[]): ValueStep[] {
-  const { resource, chain, earlier, later, isNewTopic } = interval;
+  const { resource, key, chain, earlier, later, isNewTopic } = interval;
   const hasEventWithoutStep = events.length > steps.length;
   let previousStepAt = earlier.at;
 
@@ -167,7 +168,7 @@ function datedSteps(interval: ReportInterval, steps: readonly UndatedStep[], eve
 
     const valueBeforeRequest = valueIn(chain, justBefore(sentAt));
     if (valueBeforeRequest === null) return !hasEventWithoutStep;
-    return isSameInEffect(reported(resource, valueBeforeRequest.value, valueBeforeRequest.source), oldValue);
+    return isSameInEffect(key, reported(resource, valueBeforeRequest.value, valueBeforeRequest.source), oldValue);
   };
 
   return steps.map(({ from, to, cause }, index) => {
@@ -186,10 +187,12 @@ function datedSteps(interval: ReportInterval, steps: readonly UndatedStep[], eve
 function leadsTo({ level, change }: LevelEvent, from: ConfigValue, to: ConfigValue): boolean {
   const [rank = 0, oldRank = 0, newRank = 0] = [level.source, from.source, to.source].map((source) => rankOf(source ?? 0));
   if (rank !== Math.min(oldRank, newRank)) return false;
-  return change.to.isSet === false ? newRank > rank : newRank === rank && !differ({ ...change.to, source: to.source }, to);
+  return change.to.isSet === false ? newRank > rank : newRank === rank && !differ(change.key, { ...change.to, source: to.source }, to);
 }
 
 /** Loggers, and configs in DescribeConfigs v0, don't say which level their value is from. A request may have caused the value that it set. */
-function givesValue({ change: { madeBy, to, notAfter } }: LevelEvent, earlier: LevelReport, { state }: LevelReport): boolean {
-  return madeBy !== null && (to.isSet === false ? isAfter(notAfter, earlier.at) : to.value === null || isSameValue(to.value, state.value));
+function givesValue({ change: { key, madeBy, to, notAfter } }: LevelEvent, earlier: LevelReport, { state }: LevelReport): boolean {
+  return (
+    madeBy !== null && (to.isSet === false ? isAfter(notAfter, earlier.at) : to.value === null || isSameValue(key, to.value, state.value))
+  );
 }

@@ -1,7 +1,7 @@
 import { groupBy } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { configKey, configKeys } from '../../protocol/schema/config-keys.ts';
-import { isSameValue, type ReportedConfig } from '../../protocol/schema/config-verdicts.ts';
+import { isSameOrNull, isSameValue, type ReportedConfig } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, DYNAMIC_BROKER_CONFIG, DYNAMIC_DEFAULT_BROKER_CONFIG, STATIC_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import { isSecretConfig } from '../../protocol/schema/secret-keys.ts';
 import {
@@ -16,7 +16,7 @@ import {
 } from '../../request/instants.ts';
 import type { Server } from '../../request/server.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
-import { type ConfigChange, effectiveFrom, isOnlyDescribed, mayHaveEffect } from '../levels/change.ts';
+import { type ConfigChange, effectiveFrom, isOnlyDescribed, isUnknownListEdit, mayHaveEffect } from '../levels/change.ts';
 import { CONTROLLER } from '../levels/inferred-reports.ts';
 import type { InheritedLevels } from '../levels/inherited-levels.ts';
 import { eventsBetween, type Level } from '../levels/level.ts';
@@ -121,7 +121,8 @@ function addOwnChanges({ resource, isPast }: Query, values: Map<string, LastConf
 function describedAfterChange(described: LastConfig, change: ConfigChange, isPast: IsBeforeMoment): LastConfig {
   const isReplaced = replaces(change, described);
   if (isReadDespite(change, described)) return { ...described, conflictsWith: 'change', isOutdated: isReplaced };
-  return isReplaced ? resultOf(change, isPast) : described;
+  if (!isReplaced) return described;
+  return isUnknownListEdit(change) ? { ...described, isOutdated: true } : resultOf(change, isPast);
 }
 
 function resultOf(change: ConfigChange, isPast: IsBeforeMoment): LastConfig {
@@ -161,7 +162,7 @@ function withDefaultOfBrokers({ resource, levels, isPast }: Query, { server }: C
   if (known.isSet !== false) return known;
   const actual = levels.defaultOfBrokers(resource, known.key, server, isPast);
   if (actual === null) return { ...known, defaultOf: 'controller' };
-  return agree(actual, known) ? known : { ...known, ...actual, isDescribed: false, defaultOf: 'brokers' };
+  return agree(known.key, actual, known) ? known : { ...known, ...actual, isDescribed: false, defaultOf: 'brokers' };
 }
 
 /** An entry, with what it lacks taken from the one before it; null if its value isn't known. */
@@ -171,7 +172,7 @@ function completedEntry(entry: ConfigEntry, before: ReportedConfig | undefined):
     return entry.value === null ? null : entry;
   }
   // DescribeConfigs v0 gives no source, so that of an earlier response is kept while the value stays.
-  return !entry.source && before && (before.value === entry.value || isSameValue(before.value, entry.value)) ? before : entry;
+  return !entry.source && before && isSameOrNull(entry.key, before.value, entry.value) ? before : entry;
 }
 
 /** Whether a value was described after a change whose result no response has. */
@@ -190,7 +191,7 @@ function readBackOf(change: ConfigChange | undefined, isPast: IsBeforeMoment): P
 function replaces(change: ConfigChange, described: LastConfig): boolean {
   if (isOnlyDescribed(change)) return false;
   const { to, at } = change;
-  const isApplied = to.isSet === false ? !described.isSet : agree(to, described);
+  const isApplied = to.isSet === false ? !described.isSet : agree(change.key, to, described);
   return !isAfter(described.at, at) || (!isApplied && elapsed(at, described.at) < PROPAGATION_MILLIS);
 }
 
@@ -207,7 +208,7 @@ function mayReplace(write: ConfigWrite, last: LastConfig): boolean {
   if (edit === null || (last.broker === null ? isAfter(last.at, write.sentAt) : elapsed(write.sentAt, last.at) >= PROPAGATION_MILLIS))
     return false;
   const { isSet, value } = afterEdit(write.resource, edit, last);
-  return isSet ? last.isSet === false || !isSameValue(value, last.value) : last.isSet !== false;
+  return isSet ? last.isSet === false || !isSameValue(last.key, value, last.value) : last.isSet !== false;
 }
 
 /** Whether the response for another resource has shown a broker's level since a request whose outcome is unknown. */
@@ -293,6 +294,6 @@ function withParentChanges({ resource, levels, isPast }: Query, config: LastConf
 
 /** Whether a config already has the inherited value. A null agrees with any value, so it confirms only a secret or another null. */
 function confirms(inherited: ConfigValue, config: LastConfig): boolean {
-  if (config.source === null || !agree(inherited, config)) return false;
+  if (config.source === null || !agree(config.key, inherited, config)) return false;
   return inherited.value !== null || config.isSecret || config.value === null;
 }

@@ -55,7 +55,8 @@ export function applyReport(level: LevelHistory, report: LevelReport): boolean {
 function detectNewTopic(level: LevelHistory, report: LevelReport): void {
   if (level.deletedAt === null || showsJustReplacedOverride(level.changes, report)) return;
 
-  if (!mayBeSameState(level.state, report.state)) level.addChange(level.state, level.deletedAt, report, 'described', null).op = 'CREATE';
+  if (!mayBeSameState(level.key, level.state, report.state))
+    level.addChange(level.state, level.deletedAt, report, 'described', null).op = 'CREATE';
   else if (elapsed(level.deletedAt, report.at) >= PROPAGATION_MILLIS) level.deletedAt = null;
 }
 
@@ -81,10 +82,10 @@ function applyUnambiguous(level: LevelHistory, report: LevelReport, view: Broker
   noteLastRead(level, report);
 
   if (latest !== undefined && isEarlyContradiction(level, report, latest)) leaveUndecided(level, report, latest.at);
-  else if (mayBeSameState(level.state, report.state)) noteAgreement(level, report);
+  else if (mayBeSameState(level.key, level.state, report.state)) noteAgreement(level, report);
 
   const isOverrideWithoutValue = report.state.isSet === true && report.state.value === null;
-  if (!view.lastReport || !isOverrideWithoutValue || !repeatsLastReport(report, view)) return { lastReport: report, applied };
+  if (!view.lastReport || !isOverrideWithoutValue || !repeatsLastReport(level.key, report, view)) return { lastReport: report, applied };
   return { lastReport: { ...report, state: view.lastReport.state }, applied };
 }
 
@@ -127,7 +128,7 @@ function applyComparison(level: LevelHistory, report: LevelReport, view: BrokerV
   const comparison = comparisonOf(level, report, view);
   switch (comparison.kind) {
     case 'same':
-      if (mayBeSameState(level.state, report.state)) level.current = { ...report, state: merged(report.state, level.state) };
+      if (mayBeSameState(level.key, level.state, report.state)) level.current = { ...report, state: merged(report.state, level.state) };
       break;
     case 'not-comparable':
       break;
@@ -153,7 +154,7 @@ function addDescribedChange(level: LevelHistory, baseline: LevelReport, report: 
 
   // Another broker of the cluster may have shown the old state later than this one did.
   if (current === null || !level.servers.isOneCluster(current.server, report.server)) return;
-  if (mayBeSameState(current.state, baseline.state) && isAfter(current.at, baseline.at)) change.oldStateAt = current.at;
+  if (mayBeSameState(level.key, current.state, baseline.state) && isAfter(current.at, baseline.at)) change.oldStateAt = current.at;
 }
 
 function confirm(level: LevelHistory, index: number, report: LevelReport): void {
@@ -180,13 +181,13 @@ function confirm(level: LevelHistory, index: number, report: LevelReport): void 
 
 /** Marks an accepted change as not applied. A server that isn't known to be in its cluster is no evidence, nor is it a source of the old state. */
 function contradict(level: LevelHistory, change: LevelChange, report: LevelReport): void {
-  if (isSameValue(change.to.value, report.state.value)) return;
+  if (isSameValue(level.key, change.to.value, report.state.value)) return;
 
   if (level.servers.isOneCluster(change.server, report.server)) {
     change.contradictedAt = report.at;
     change.contradiction = report.state;
     level.current = report;
-  } else if (mayBeSameState(change.from, report.state)) {
+  } else if (mayBeSameState(level.key, change.from, report.state)) {
     change.from = UNKNOWN;
   }
 }
@@ -219,12 +220,12 @@ function leaveUndecided(level: LevelHistory, report: LevelReport, since: PacketP
   level.beginDoubt(since);
 }
 
-function swapLastTwo({ changes, resource }: LevelHistory, reportedState: ConfigValue): void {
+function swapLastTwo({ changes, resource, key }: LevelHistory, reportedState: ConfigValue): void {
   const [earlier, later] = changes.splice(-2) as [LevelChange, LevelChange];
   later.from = earlier.from;
   later.to = resultAfter(resource, later, later.from);
   earlier.from = later.to;
-  if (!mayBeSameState(earlier.to, reportedState)) earlier.to = resultAfter(resource, earlier, earlier.from);
+  if (!mayBeSameState(key, earlier.to, reportedState)) earlier.to = resultAfter(resource, earlier, earlier.from);
   changes.push(later, earlier);
 }
 

@@ -18,7 +18,8 @@ type Comparison =
 export function comparisonOf(level: LevelHistory, report: LevelReport, view: BrokerView): Comparison {
   const isFirstReport = view.lastReport === null;
   const baseline = hasOwnBaseline(level, report, view) ? view.lastReport : lastReportInCluster(level, report);
-  if (baseline === null || repeatsLastReport(report, view) || mayBeSameState(baseline.state, report.state)) return { kind: 'same' };
+  if (baseline === null || repeatsLastReport(level.key, report, view) || mayBeSameState(level.key, baseline.state, report.state))
+    return { kind: 'same' };
 
   // A server's first report shows a change only if it should have the earlier state too, or if a request without a response explains it.
   if (isFirstReport && level.unconfirmedCauseOf(report.state, baseline.at) === null) {
@@ -38,7 +39,7 @@ function hasOwnBaseline(level: LevelHistory, report: LevelReport, { lastReport, 
   const { changes, current, servers } = level;
   if (lastReport === null) return false;
   if (applied === changes.length) return true;
-  if (current === null || mayBeSameState(current.state, report.state)) return false;
+  if (current === null || mayBeSameState(level.key, current.state, report.state)) return false;
   if (!servers.isOneCluster(current.server, report.server)) return true;
 
   const wasStale = hasPropagated(changes.at(-1) as LevelChange, lastReport.at);
@@ -65,11 +66,11 @@ function isKeptByOtherBroker(level: LevelHistory, oldState: ConfigValue, report:
   let hasOutlastedPropagation = false;
 
   for (const { server, state, at, isWrite, isOfController } of level.reportsAfter(report.at, MAX_COMPARED_RUNS)) {
-    if (isWrite && mayBeSameState(state, oldState)) break;
+    if (isWrite && mayBeSameState(level.key, state, oldState)) break;
     if (isWrite || isOfController) continue;
 
     const broker = servers.of(server).id;
-    if (mayBeSameState(state, report.state) || !mayBeSameState(state, oldState)) {
+    if (mayBeSameState(level.key, state, report.state) || !mayBeSameState(level.key, state, oldState)) {
       if (hasOutlastedPropagation) return true;
       withOtherState.add(broker);
       lagging.delete(broker);

@@ -19,7 +19,7 @@ const CLOCK_ERROR_MILLIS = 100;
 export function showsJustReplacedOverride(changes: readonly LevelChange[], { state, at }: LevelReport): boolean {
   const recent = changes.slice(-MAX_SEARCHED_ITEMS);
   const isJustReplaced = (index: number) => elapsed(recent[index + 1]?.notAfter ?? at, at) < PROPAGATION_MILLIS;
-  return state.isSet === true && recent.slice(0, -1).some(({ to }, index) => isJustReplaced(index) && mayBeSameState(to, state));
+  return state.isSet === true && recent.slice(0, -1).some(({ key, to }, index) => isJustReplaced(index) && mayBeSameState(key, to, state));
 }
 
 /** Why a report can neither confirm nor contradict the latest change. */
@@ -44,18 +44,18 @@ export function ambiguityOf(level: LevelHistory, report: LevelReport, { applied 
 /** Whether a report may show the unknown state before a request: the change should have reached its broker, but that may still lag. */
 function mayBeUnknownOldState({ state, at }: LevelReport, change: ConfigChange): boolean {
   if (change.madeBy === null || change.op === 'CREATE' || change.from.isSet !== null) return false;
-  return hasPropagated(change, at) && elapsed(change.notAfter, at) <= MAX_LAG_MILLIS && !mayBeSameState(change.to, state);
+  return hasPropagated(change, at) && elapsed(change.notAfter, at) <= MAX_LAG_MILLIS && !mayBeSameState(change.key, change.to, state);
 }
 
 /**
  * Whether a report and the undecided one before it can't both be of a lagging broker. Two brokers hardly lag that far behind at once, and
  * one that lags keeps its state.
  */
-function rulesOutLag({ undecidedReport, servers }: LevelHistory, { state, server }: LevelReport, { notAfter }: ConfigChange): boolean {
+function rulesOutLag({ key, undecidedReport, servers }: LevelHistory, { state, server }: LevelReport, { notAfter }: ConfigChange): boolean {
   if (undecidedReport === null || !isAfter(undecidedReport.at, notAfter)) return false;
 
   const isSameBroker = servers.of(undecidedReport.server).id === servers.of(server).id;
-  const isSameState = mayBeSameState(undecidedReport.state, state);
+  const isSameState = mayBeSameState(key, undecidedReport.state, state);
   return isSameBroker ? !isSameState : isSameState;
 }
 
@@ -63,7 +63,9 @@ function rulesOutLag({ undecidedReport, servers }: LevelHistory, { state, server
 function isOfUnknownOrder({ changes }: LevelHistory, { state, at, server }: LevelReport, latest: ConfigChange): boolean {
   const hasTwoClocks = latest.madeBy !== null && latest.server !== server && latest.notAfter.capture !== at.capture;
   if (!hasTwoClocks || !(elapsed(latest.notAfter, at) <= CLOCK_ERROR_MILLIS)) return false;
-  return !changes.slice(-MAX_SEARCHED_ITEMS).some(({ from, to }) => mayBeSameState(from, state) || mayBeSameState(to, state));
+  return !changes
+    .slice(-MAX_SEARCHED_ITEMS)
+    .some(({ from, to }) => mayBeSameState(latest.key, from, state) || mayBeSameState(latest.key, to, state));
 }
 
 /** Whether the last two requests were in flight together, and the earlier one took effect last. The order of the metadata log stands. */
@@ -72,7 +74,7 @@ export function showsReversedOrder({ changes, resource }: LevelHistory, { state,
   const later = changes.at(-1);
   if (!earlier?.madeBy || !later?.madeBy || !hasPropagated(later, at) || !mayOverlap(earlier, later)) return false;
   if (earlier.evidence.includes('metadata-log') && later.evidence.includes('metadata-log')) return false;
-  if (mayBeSameState(later.to, state)) return false;
+  if (mayBeSameState(later.key, later.to, state)) return false;
   if (mayHaveProduced(earlier, state)) return true;
 
   // In the other order, APPEND and SUBTRACT give another list. But once the later result was seen, that list may be a third change.
@@ -86,9 +88,9 @@ export function resultAfter(resource: Resource, { edit, evidence, to }: LevelCha
   return evidence.every((each) => each === 'accepted') ? afterEdit(resource, edit, before) : to;
 }
 
-/** Even if the result of an APPEND or SUBTRACT is unknown, it must have or lack the items of that request. */
-function mayHaveProduced({ to, edit }: LevelChange, state: ConfigValue): boolean {
-  return mayBeSameState(to, state) && (edit === null || mayResultFrom(edit, state.value));
+/** If the result of an APPEND or SUBTRACT is unknown, only a list that has or lacks the items of that request counts as it. */
+function mayHaveProduced({ key, to, edit }: LevelChange, state: ConfigValue): boolean {
+  return mayBeSameState(key, to, state) && (edit === null || to.value !== null || mayResultFrom(edit, state.value));
 }
 
 /** Whether the later of two writes may have been sent before the response to the earlier one. */
@@ -108,23 +110,23 @@ type Match =
   | { readonly kind: 'new-state' };
 
 /** What a report shows of the changes that its broker isn't known to have applied. */
-export function matchOf({ changes }: LevelHistory, report: LevelReport, view: BrokerView, latest: LevelChange): Match {
+export function matchOf({ key, changes }: LevelHistory, report: LevelReport, view: BrokerView, latest: LevelChange): Match {
   const isSettled = hasPropagated(latest, report.at);
   const index = indexOfResult(changes, report, view.applied, isSettled);
   if (index !== null) {
     // After changes from A to B to A in quick succession, a broker that reports A may not have applied B yet.
     const pending = changes.slice(Math.max(view.applied, index - MAX_SEARCHED_ITEMS), index + 1);
-    const mayBeBefore = !isSettled && pending.some(({ from }) => from.isSet !== null && agree(from, report.state));
+    const mayBeBefore = !isSettled && pending.some(({ from }) => from.isSet !== null && agree(key, from, report.state));
     return { kind: 'result', index, applied: mayBeBefore ? view.applied : index + 1 };
   }
 
-  if (repeatsLastReport(report, view)) return { kind: 'old-state', replacedBy: null };
+  if (repeatsLastReport(key, report, view)) return { kind: 'old-state', replacedBy: null };
 
   const unapplied = changes.slice(Math.max(view.applied, changes.length - MAX_SEARCHED_ITEMS));
   const firstPending = unapplied.find((change) => !hasPropagated(change, report.at)) ?? latest;
   // For a moment after a creation, a broker may still describe the deleted topic of that name.
   const hadOldState = firstPending.op !== 'CREATE' || (firstPending.from.isSet === true && !isSettled);
-  if (mayLagBehind(latest, report) && hadOldState && mayBeSameState(firstPending.from, report.state)) {
+  if (mayLagBehind(latest, report) && hadOldState && mayBeSameState(key, firstPending.from, report.state)) {
     const isOldStateKnown = firstPending.from.value !== null || firstPending.from.isSet === false;
     if (isOldStateKnown) return { kind: 'old-state', replacedBy: firstPending };
 
@@ -141,7 +143,7 @@ function indexOfResult(changes: readonly LevelChange[], { state, at }: LevelRepo
   for (let index = changes.length - 1; index >= Math.max(applied, changes.length - MAX_SEARCHED_ITEMS); index--) {
     const change = changes[index] as LevelChange;
     const { from, to, notAfter } = change;
-    const isOldValue = !isSettled && isPlaceholder(to.value) && isSameValue(from.value, state.value);
+    const isOldValue = !isSettled && isPlaceholder(to.value) && isSameValue(change.key, from.value, state.value);
     if (mayHaveProduced(change, state) && !isOldValue) return index;
     if (elapsed(notAfter, at) > MAX_LAG_MILLIS) break;
   }
@@ -158,7 +160,7 @@ function mayLagBehind({ firstShownAt, madeBy, notAfter }: ConfigChange, { at, is
 
 function isOnlyRequestedAtCreation({ op, key, to, madeBy, evidence }: ConfigChange): boolean {
   if (op !== 'CREATE' || !to.isSet || evidence.length > 1) return false;
-  return !isSameValue(madeBy?.createdConfigs?.get(key)?.value ?? null, to.value);
+  return !isSameValue(key, madeBy?.createdConfigs?.get(key)?.value ?? null, to.value);
 }
 
 /**
@@ -174,7 +176,7 @@ type OldStateVerdict = 'lagging' | 'undone' | 'not-applied' | 'stuck-or-undone';
 export function oldStateVerdict(level: LevelHistory, { state, at, isInferred }: LevelReport, latest: LevelChange): OldStateVerdict {
   const isSettled = hasPropagated(latest, at);
   const awaitsReadBack = latest.madeBy !== null && !latest.evidence.includes('described');
-  const differs = !mayBeSameState(level.state, state);
+  const differs = !mayBeSameState(level.key, level.state, state);
 
   // No broker lags this long. Another resource's response proves the level's state, but not that the request had no effect.
   if (differs && awaitsReadBack && isInferred && elapsed(latest.notAfter, at) > MAX_LAG_MILLIS) return 'undone';

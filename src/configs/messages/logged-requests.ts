@@ -90,7 +90,7 @@ function around<Item extends Source>(record: LogRecord, sources: readonly Item[]
 
 function mayGive(edit: ConfigEdit, value: string | null): boolean {
   if (edit.op === 'DELETE' || edit.value === null || value === null) return value === null && (edit.op === 'DELETE' || edit.value === null);
-  return edit.op === 'APPEND' || edit.op === 'SUBTRACT' ? mayResultFrom(edit, value) : isSameValue(edit.value, value);
+  return edit.op === 'APPEND' || edit.op === 'SUBTRACT' ? mayResultFrom(edit, value) : isSameValue(edit.key, edit.value, value);
 }
 
 /**

@@ -113,7 +113,7 @@ function moveBeforeConcurrentWrite(updates: Update[], index: number): void {
   const { write } = update;
   if (write === null || update.kind !== 'alteration' || update.records.length > 0 || !isAccepted(write)) return;
   const states = new Map<string | null, ConfigValue>(write.edits.map((edit) => [edit.key, afterEdit(write.resource, edit, UNKNOWN)]));
-  const differs = ({ key, value }: LogRecord) => !agree(states.get(key) ?? UNKNOWN, stored(write.resource, value));
+  const differs = ({ key, value }: LogRecord) => key !== null && !agree(key, states.get(key) ?? UNKNOWN, stored(write.resource, value));
   const [concurrent, older] = updates
     .slice(Math.max(0, index - MAX_SEARCHED_ITEMS), index)
     .filter(({ records }) => records.some(({ key }) => states.has(key)))

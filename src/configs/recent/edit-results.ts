@@ -2,10 +2,10 @@
 
 import type { Resource } from '../../protocol/decode/resources.ts';
 import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
-import { isPseudonym, isSameValue, listItems } from '../../protocol/schema/config-verdicts.ts';
+import { isPseudonym, mayBeDescribedAs } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER_LOGGER, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import { rankOf } from '../semantics/precedence.ts';
-import { isPlaceholder, ownSource } from '../semantics/values.ts';
+import { isPlaceholder, mayResultFrom, ownSource } from '../semantics/values.ts';
 import { actualValue, type ShownConfig, type ShownEdit, type ShownValue } from './shown-config.ts';
 
 /** Whether a config is set on the resource or on one broker, so that the defaults of all brokers don't affect it. */
@@ -21,9 +21,8 @@ export function isBelow(config: ShownValue | null, source: number): boolean {
 export function resultsIn(edit: ShownEdit, config: ShownValue): boolean {
   const value = actualValue(config) ?? null;
   if (value === null) return config.isSensitive;
-  if (edit.operation === 'set') return edit.checksum === config.checksum && isSameValue(edit.value, value);
-  const items = new Set(listItems(value));
-  return listItems(edit.value ?? '').every((item) => items.has(item) === (edit.operation === 'append'));
+  if (edit.operation !== 'set') return mayResultFrom({ op: edit.operation === 'append' ? 'APPEND' : 'SUBTRACT', value: edit.value }, value);
+  return edit.checksum === config.checksum && edit.value !== null && mayBeDescribedAs(edit.key, edit.value, value);
 }
 
 /** Whether a config is known not to have the result of an edit of the resource `written`. A null edit is a deletion. */

@@ -1,6 +1,6 @@
 import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
 import { configKey } from '../../protocol/schema/config-keys.ts';
-import { type OtherEntry, parentLoggers } from '../../protocol/schema/config-verdicts.ts';
+import { isSameValue, type OtherEntry, parentLoggers } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER, BROKER_LOGGER, GROUP, STATIC_BROKER_CONFIG, TOPIC } from '../../protocol/schema/enums.ts';
 import { isSetOnBrokers } from './values.ts';
 
@@ -66,7 +66,8 @@ export function maskedValue(
   const known = resourceType === BROKER && source === STATIC_BROKER_CONFIG ? configKey(BROKER, key) : undefined;
   if (known === undefined || known.fallbacks.indexOf(key) < 1 || value !== known.default) return null;
   const [first] = synonyms;
-  if (first?.key === key && first.value !== null) return first.value === value ? null : { value: first.value, isCertain: true };
+  if (first?.key === key && first.value !== null)
+    return isSameValue(key, first.value, value) ? null : { value: first.value, isCertain: true };
   const preferred = otherEntry(known.fallbacks[0] as string);
   if (preferred === undefined) return { value: null, isCertain: value === null };
   return isSetOnBrokers(preferred) ? { value: null, isCertain: true } : null;

@@ -6,6 +6,7 @@ import { isStaticChange, ownSource } from '../../configs/semantics/values.ts';
 import { conflictMessage, editMessage, effectMessage, MAY_STILL_APPLY, readBackMessage } from '../../configs/wording/changes.ts';
 import type { CauseMembers, HistoryRow, HistoryValue, PacketRef } from '../../contract/rows.ts';
 import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
+import { isSameOrNull, isSameValue } from '../../protocol/schema/config-verdicts.ts';
 import { periodText } from '../../wording/change-time.ts';
 import { NO_OVERRIDE, sourceText } from '../../wording/config-source.ts';
 import { literal, messageText } from '../../wording/message.ts';
@@ -32,13 +33,13 @@ export function originText(row: HistoryRow, { source, isDefault, value, isSet }:
 }
 
 /** Whether the value has a new source, other than the one that is implied by a request that set it. */
-export function hasNewSource({ by, inherited, from, to, effect, conflictingRead }: HistoryRow): boolean {
+export function hasNewSource({ key, by, inherited, from, to, effect, conflictingRead }: HistoryRow): boolean {
   if (effect !== 'changed' || conflictingRead || to.sourceName === null || from.source === to.source) return false;
-  return from.value === to.value || [...by, ...inherited].every(isRemoval);
+  return isSameOrNull(key, from.value, to.value) || [...by, ...inherited].every(isRemoval);
 }
 
-export function hasSameValue({ from, to }: HistoryRow): boolean {
-  return to.value !== null && from.value === to.value;
+export function hasSameValue({ key, from, to }: HistoryRow): boolean {
+  return isSameValue(key, from.value, to.value);
 }
 
 /** What a reader must know before relying on the new value. */

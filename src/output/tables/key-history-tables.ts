@@ -3,6 +3,7 @@
 import { groupByFields, type NonEmpty } from '../../base/collections.ts';
 import { configText } from '../../base/text/config-values.ts';
 import type { HistoryRow } from '../../contract/rows.ts';
+import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
 import type { TopicEventRow } from '../../wording/table-rows/topic-event-row.ts';
 import type { Cells } from './cells.ts';
 import {
@@ -52,7 +53,7 @@ function historyTable({ key, resources, steps, events }: KeyHistory, namesOf: Na
   const [first] = steps;
   const { from } = first;
   const origin = originText(first, from);
-  const equalsDefault = from.isSet && from.value !== null && steps.some(({ to }) => to.isDefault && to.value === from.value);
+  const equalsDefault = from.isSet && steps.some(({ to }) => to.isDefault && isSameValue(key, to.value, from.value));
   const originCell = cells.muted(equalsDefault ? `${origin}, although the default is the same` : origin);
   const before = isOfFirstCreation(first) ? [] : [[cells.muted('before'), cells.plain(valueText(first, from)), originCell]];
 

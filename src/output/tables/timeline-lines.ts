@@ -241,6 +241,8 @@ function missingRequestText(rows: NonEmpty<EntryRow>, cells: Cells): string {
 }
 
 function verbOf({ by: [cause], to }: HistoryRow): string {
+  if (cause?.op === 'APPEND') return 'appended to';
+  if (cause?.op === 'SUBTRACT') return 'subtracted from';
   return cause?.op === 'DELETE' || to.isSet === false ? 'deleted' : 'set';
 }
 

@@ -42,6 +42,14 @@ export const SETTINGS = {
     values: { file: 'compact', high: 'compact', low: 'compact,delete' },
     safetyOf: (value) => (value.includes('delete') ? 0 : 1),
   },
+  emptyPolicy: {
+    topicKey: 'cleanup.policy',
+    brokerKey: 'log.cleanup.policy',
+    code: 'safety-lowered',
+    // Without any policy, records are kept for ever.
+    values: { file: '', high: '', low: 'delete' },
+    safetyOf: (value) => (value === '' ? 1 : 0),
+  },
 } as const satisfies Record<string, Setting>;
 
 /** A request that sets the value of a resource, such as `topic:orders` or `broker:1`, or deletes it. */

@@ -104,7 +104,8 @@ class Checker {
     if (!brokers.some((broker) => this.#isCredible(row.to, step + 1, config, broker))) return 'wrong new value';
     if (!isCreation && row.from.value === null && this.#isKnownEverywhere(step, config)) return 'the old value is known';
     if (row.to.value === null && this.#isKnownEverywhere(step + 1, config)) return 'the new value is known';
-    return !isCreation && row.effect === 'unknown' && evidence.isLevelKnown(step, level) ? 'the effect is known' : null;
+    const isEffectKnown = evidence.isLevelKnown(step, level) && evidence.isLevelKnown(step + 1, level);
+    return !isCreation && row.effect === 'unknown' && isEffectKnown ? 'the effect is known' : null;
   }
 
   /** Checks a row about a change that responses show, or that a resource inherits. */

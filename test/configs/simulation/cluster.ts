@@ -91,8 +91,17 @@ export function valueAfter(write: Write, config: Config, old: string | null): st
   if (edit.operation === 'SET') return edit.value;
   // Without an override, the list starts from Kafka's default and not from the inherited value (ConfigurationControlManager).
   const items = (old ?? settingOf(config).default ?? '').split(',').filter((item) => item !== '');
-  return (edit.operation === 'APPEND' ? [...new Set([...items, edit.value])] : items.filter((item) => item !== edit.value)).join(',');
+  // Items are not trimmed, and SUBTRACT removes only the first match.
+  for (const item of edit.value.split(',')) {
+    const index = items.indexOf(item);
+    if (edit.operation === 'APPEND' && index < 0) items.push(item);
+    if (edit.operation === 'SUBTRACT' && index >= 0) items.splice(index, 1);
+  }
+  return items.join(',');
 }
+
+/** A stored list as a broker describes it: without spaces and duplicates. */
+export const describedText = (list: string): string => [...new Set(list.split(',').map((item) => item.trim()))].join(',');
 
 export function stateAfter(state: State, request: Read | Write): State {
   if (request.api === 'DescribeConfigs' || !isApplied(state, request)) return state;
@@ -123,6 +132,7 @@ export function entryOf(state: State, config: Config, broker: BrokerId): Entry |
   const synonyms = [...dynamic, ...(listsStatic && resource !== ALL_BROKERS ? staticValues(setting, broker) : [])];
   const entry = { name: key, value: effectiveValue(state, config, broker).value, source: synonyms[0]?.source ?? Source.default, synonyms };
   if (entry.value === null) return null;
+  if (setting.isList && resource !== ALL_BROKERS) return { ...entry, value: describedText(entry.value) };
   if (key === RETENTION_MS && dynamic.length === 0) return { ...entry, value: null };
   // While the key in milliseconds is set, the key in hours has Kafka's default as its value, whatever the source says.
   if (key === RETENTION_HOURS && effectiveValue(state, { resource, key: RETENTION_MS }, broker).source < Source.file)

@@ -8,7 +8,11 @@ interface Belief {
   readonly values: readonly (string | null)[];
   /** The capture has shown the value, and gives no reason to doubt it. */
   readonly isShown: boolean;
+  /** The items of a list that captured requests wrote. Any other may be stored with spaces, so that SUBTRACT doesn't match it. */
+  readonly writtenItems?: readonly string[];
 }
+
+const itemsOf = (list: string | null): string[] => (list ? list.split(',') : []);
 
 /**
  * What the capture of a series shows. This decides where "unknown" is a fair answer, and which wrong values a missing write excuses.
@@ -106,7 +110,8 @@ export class Evidence {
         this.#mayLagBehindRefusedWrite(index, level) ||
         this.#mayBeStuck(index, level) ||
         this.#followsUnseenValue(index, level);
-      return { values: [value], isShown: !mayBeOld };
+      const isAsExpected = before.values.every((each) => each === value);
+      return { values: [value], isShown: !mayBeOld, writtenItems: isAsExpected ? (before.writtenItems ?? []) : [] };
     }
     if (!level.id.startsWith(`${request.resource} `)) return before;
     if (missing !== 'nothing') return adding(value, before.isShown && missing === 'connection');
@@ -114,11 +119,17 @@ export class Evidence {
     if (truth.appliedWrite(index)?.api === 'DeleteTopics') return { ...before, isShown: false };
     if (!truth.writesLevel(index, level)) return before;
     const config = { resource: request.resource, key: level.id.slice(request.resource.length + 1) };
-    const operation = request.edits.find(({ key }) => key === config.key)?.operation;
-    const needsOldValue = operation === 'APPEND' || operation === 'SUBTRACT';
+    const edit = request.edits.find(({ key }) => key === config.key);
+    const values = [...new Set(before.values.map((old) => valueAfter(request, config, old)))];
+    if (edit?.operation !== 'APPEND' && edit?.operation !== 'SUBTRACT') return { values, isShown: true, writtenItems: itemsOf(value) };
+    if (!before.isShown) return { values, isShown: false };
+
+    const describedItems = before.values.flatMap(itemsOf).filter((item) => !before.writtenItems?.includes(item));
+    const mayNotMatch = edit.operation === 'SUBTRACT' && describedItems.includes(edit.value ?? '');
     return {
-      values: [...new Set(before.values.map((old) => valueAfter(request, config, old)))],
-      isShown: before.isShown || !needsOldValue,
+      values,
+      isShown: !mayNotMatch,
+      writtenItems: mayNotMatch ? [] : itemsOf(value).filter((item) => !describedItems.includes(item)),
     };
   }
 

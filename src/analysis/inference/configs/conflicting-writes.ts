@@ -50,6 +50,6 @@ function restoresOwnValue(series: Changes): boolean {
     if (ownPreviousChange === undefined) return false;
 
     const deletesOverride = to.isSet === false;
-    return deletesOverride || isSameValue(to.value, ownPreviousChange.to.value);
+    return deletesOverride || isSameValue(ownPreviousChange.key, to.value, ownPreviousChange.to.value);
   });
 }

@@ -71,7 +71,7 @@ function overridesHiding(change: ConfigChange, resourceType: number, key: string
     if (isClusterDefault(resource) || KAFKA_TOPICS.has(resource.name)) continue;
 
     const stateAtEnd = configs.valueAt(resource, key, CAPTURE_END, server);
-    if (!stateAtEnd?.isSet || isSameValue(stateAtEnd.value, to.value)) continue;
+    if (!stateAtEnd?.isSet || isSameValue(key, stateAtEnd.value, to.value)) continue;
 
     const stateAtChange = configs.valueAt(resource, key, changedAt, server);
     if (stateAtChange?.isSet) overrides.push({ resource, server, key, value: stateAtEnd.value });

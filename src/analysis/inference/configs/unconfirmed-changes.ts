@@ -46,7 +46,7 @@ export function mayHaveApplied(model: Model, change: ConfigChange, broker: Broke
   const descriptions = model.configs.get(resource.type, resource.name, server)?.descriptions ?? [];
   return !descriptions.some((description) => {
     const isAtThatTime = isInSpan(description.first) || isInSpan(description.last);
-    const hasOldValue = isSameValue(description.configs.get(key)?.value ?? null, from.value);
+    const hasOldValue = isSameValue(key, description.configs.get(key)?.value ?? null, from.value);
     return isAtThatTime && hasOldValue && brokerAt(model, description.server) === broker;
   });
 }

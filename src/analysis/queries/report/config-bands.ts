@@ -33,7 +33,7 @@ export function bandsOf(context: ReportContext, history: Changes, harmful: Reado
   const originalLook = lookOf(context, config, firstChange.from, 'original');
   const bandStarts: BandStart[] = [{ ...originalLook, start: creationMillis(context, firstChange) ?? span.start }];
   for (const change of history.slice(0, MAX_CHANGES_PER_LANE)) {
-    const tone = isBackToOriginal(change.to, firstChange.from) ? 'original' : 'changed';
+    const tone = isBackToOriginal(change.key, change.to, firstChange.from) ? 'original' : 'changed';
     const look = lookOf(context, config, change.to, harmful.has(change) ? 'harmful' : tone);
     const isUnconfirmed = change.conflictingRead !== undefined;
     bandStarts.push(...uncertainBands(change, bandStarts.at(-1), look));
@@ -74,8 +74,8 @@ function creationMillis({ model }: ReportContext, { resource, server, at }: Conf
   return creation ? millisOf(creation.sentAt) : null;
 }
 
-function isBackToOriginal(current: ConfigValue, original: ConfigValue): boolean {
-  if (current.value !== null) return isSameValue(current.value, original.value);
+function isBackToOriginal(key: string, current: ConfigValue, original: ConfigValue): boolean {
+  if (current.value !== null) return isSameValue(key, current.value, original.value);
 
   const isBackToDefault = overrideOf(current) === 'absent';
   const mayHaveBegunWithDefault = overrideOf(original) !== 'present';

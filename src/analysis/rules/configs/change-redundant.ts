@@ -1,4 +1,5 @@
 import { isReload, readBackMessage } from '../../../configs/wording/changes.ts';
+import { isSameOrNull } from '../../../protocol/schema/config-verdicts.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
 import type { Changes } from '../../inference/configs/batches.ts';
@@ -51,6 +52,8 @@ function reasonOf(changes: Changes): Message {
   const repeatsUnconfirmedChange = changes.some(({ previous }) => previous?.conflictingRead);
   if (repeatsUnconfirmedChange) return literal('an earlier request had asked for the same, and no response confirms that it took effect');
 
+  if (changes.every(({ op }) => op === 'SUBTRACT'))
+    return literal('SUBTRACT removes only an item that matches exactly, including its spaces, and there was none');
   if (changes.every(({ op }) => op === 'DELETE')) return nothingToDeleteSentence(changes);
   if (changes.some(({ op }) => op === 'DELETE'))
     return literal('each config already had the requested value, or had no override to delete');
@@ -61,7 +64,7 @@ function reasonOf(changes: Changes): Message {
 
 function nothingToDeleteSentence(changes: Changes): Message {
   const [{ resource, key, to, isSecret }] = changes;
-  const isOneValue = changes.every((change) => change.key === key && change.to.value === to.value);
+  const isOneValue = changes.every((change) => change.key === key && isSameOrNull(key, change.to.value, to.value));
   if (!isOneValue || to.value === null || isSecret) return message`there was no override to delete`;
   return message`there was no override to delete, so the value is still ${valueWithSourceMessage(resource, key, to)}`;
 }

@@ -73,5 +73,5 @@ function overwritesIn(series: Changes) {
 function isAlwaysSetBack(series: Changes): boolean {
   const originalValue = series[0].from;
   const [first, ...others] = overwritesIn(series);
-  return first === undefined || (agree(first.to, originalValue) && others.every(({ to }) => agree(to, first.to)));
+  return first === undefined || (agree(first.key, first.to, originalValue) && others.every(({ to }) => agree(first.key, to, first.to)));
 }

@@ -2,7 +2,7 @@ import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { isClusterDefault } from '../../../configs/semantics/values.ts';
 import { valueMessage } from '../../../configs/wording/changes.ts';
-import { listItems } from '../../../protocol/schema/config-verdicts.ts';
+import { isSameOrNull, isSameValue, listItems } from '../../../protocol/schema/config-verdicts.ts';
 import { BROKER } from '../../../protocol/schema/enums.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { clusterIdOf } from '../../entities/brokers/brokers.ts';
@@ -41,7 +41,9 @@ export const configOverridden: Rule = {
 
     for (const [first, ...others] of changesPerDefault) {
       // A client may set the same value on one broker after the other.
-      const sameOnOtherBrokers = others.filter(({ to, madeBy }) => to.value === first.to.value && madeBy?.client === first.madeBy?.client);
+      const sameOnOtherBrokers = others.filter(
+        ({ to, madeBy }) => isSameOrNull(first.key, to.value, first.to.value) && madeBy?.client === first.madeBy?.client,
+      );
       for (const overrides of overridesOf(first, model)) yield findingOf(model, [first, ...sameOnOtherBrokers], overrides);
     }
   },
@@ -65,7 +67,7 @@ function findingOf(model: Model, changes: Changes, overrides: NonEmpty<Override>
   const newDefault = change.to.value ?? '';
 
   const defaultDeletesRecords = overrideKey === 'cleanup.policy' && listItems(newDefault).includes('delete');
-  const protectsCompactedTopic = defaultDeletesRecords && overrides.some(({ value }) => value === 'compact');
+  const protectsCompactedTopic = defaultDeletesRecords && overrides.some(({ value }) => isSameValue(overrideKey, value, 'compact'));
 
   const write = isDeleted
     ? message`deleted ${configsMessage(changes)}`

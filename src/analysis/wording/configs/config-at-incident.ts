@@ -79,8 +79,8 @@ function observationRemark({ type, name }: Resource, key: string, value: string,
   if (start === undefined || resource === undefined) return null;
 
   // The value was observed whenever a DescribeConfigs response had it, or a change set it.
-  const descriptions = allDescriptions(resource).filter(({ configs }) => isSameValue(configs.get(key)?.value ?? null, value));
-  const changesToValue = model.configs.history.changesOf(resource, key, server).filter(({ to }) => isSameValue(to.value, value));
+  const descriptions = allDescriptions(resource).filter(({ configs }) => isSameValue(key, configs.get(key)?.value ?? null, value));
+  const changesToValue = model.configs.history.changesOf(resource, key, server).filter(({ to }) => isSameValue(key, to.value, value));
   const observations: Span[] = [...descriptions, ...changesToValue.map(({ at, notAfter }) => ({ first: at, last: notAfter }))];
   const millisSinceEarlier = millisSinceLastObservation(observations, start);
   const millisUntilLater = millisUntilNextObservation(observations, start);

@@ -37,8 +37,8 @@ export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange)
 
 /** Null unless it is a number or one of Kafka's keywords. */
 function oldDynamicValue({ key, from }: ConfigChange): string | null {
-  const value = canonical(from.value ?? '');
-  if (!isShortValue(value)) return null;
+  const value = canonical(key, from.value ?? '');
+  if (!isShortValue(key, value)) return null;
 
   // A time in hours or minutes, as in log.retention.hours, can be set dynamically only in milliseconds.
   return inMillis({ key, value, source: null });

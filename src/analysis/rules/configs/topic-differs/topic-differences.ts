@@ -5,7 +5,7 @@ import type { ConfigResource, ConfigWrite, ResourceDescription } from '../../../
 import { allDescriptions, isAccepted } from '../../../../configs/messages/writes.ts';
 import type { ConfigEdit } from '../../../../configs/semantics/values.ts';
 import { valueMessage } from '../../../../configs/wording/changes.ts';
-import { isSameValue, listItems } from '../../../../protocol/schema/config-verdicts.ts';
+import { isSameValue, listItems, mayBeDescribedAs } from '../../../../protocol/schema/config-verdicts.ts';
 import { TOPIC } from '../../../../protocol/schema/enums.ts';
 import { isSecretConfig } from '../../../../protocol/schema/secret-keys.ts';
 import { elapsed, isAfter } from '../../../../request/instants.ts';
@@ -39,7 +39,7 @@ function configDifference(write: ConfigWrite, { key, value: requested }: ConfigE
 
   const laterDescription = descriptionInsteadOfResponse(write, key, model);
   const actual = laterDescription ? laterDescription.configs.get(key) : valueAtResponse(write, key, model);
-  if (!actual?.value || isSameValue(actual.value, requested)) return null;
+  if (!actual?.value || mayBeDescribedAs(key, requested, actual.value)) return null;
   if (wasAlteredByRequester(write, key, model)) return null;
 
   const isDescribedLater = laterDescription !== null;
@@ -93,7 +93,7 @@ function wasAlteredByRequester(write: ConfigWrite, key: string, model: Model): b
 
 function wasCorrectedLater(write: ConfigWrite, key: string, requested: string, model: Model): boolean {
   const change = lastChangeOf(write, key, model);
-  return change !== undefined && isAfter(change.at, write.answeredAt) && isSameValue(change.to.value, requested);
+  return change !== undefined && isAfter(change.at, write.answeredAt) && isSameValue(key, change.to.value, requested);
 }
 
 /** Whether no change of the key was captured, but the topic was first described so long after the request that there may have been one. */
