@@ -1,4 +1,4 @@
-/** A filter is invalid, or can never match. The message says how to correct it. */
+/** A filter is invalid, or can never match, or the sides of `diff` can't be compared. The message says how to correct it. */
 export class FilterError extends Error {
   override readonly name = 'FilterError';
 }

@@ -20,11 +20,11 @@ test('summary, describe, timeline and diff give the rows that the commands print
     [await describe(INCIDENT, { filter }), ['describe', ...options]],
     [await describe(INCIDENT, { filter: { topic: 'orders' }, redact: 'k' }), ['describe', 'topic', 'orders', '--redact=k']],
     [await diff(INCIDENT, { ...sides, filter }), ['diff', '--left', sides.left, '--right', sides.right, ...options]],
-    [await diff([INCIDENT, INCIDENT]), ['diff', INCIDENT]],
+    [await diff([INCIDENT, INCIDENT], { onUnseen: () => {} }), ['diff', INCIDENT]],
   ];
   for (const [rows, words] of cases) {
     const { stdout } = await runCli([...words, '-q', INCIDENT]);
-    // Only the command `diff` says why an empty answer may be incomplete, and not the function.
+    // The function `diff` gives its `unseen` rows to the callback.
     t.is(lines(rows), words[0] === 'diff' ? stdout.replace(/^\{"type":"unseen".*\n/gm, '') : stdout, words.join(' '));
   }
   t.true((cases[1]?.[0].length ?? 0) > 0);

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import { diff, timeline, type UnseenRow } from '../../src/index.ts';
+import { diff, FilterError, timeline, type UnseenRow } from '../../src/index.ts';
 import { alter, captureOf, describeConfigs, type ScriptedExchange } from '../helpers/lab.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
@@ -67,4 +67,25 @@ test('a masked value that the filter leaves out raises no doubt', async (t) => {
   const file = fileOf(t, read(1, URL_KEY, 'https://app:hunter2@one.example'), read(2, 'num.io.threads', '8'));
   const { reasons } = await answerOf((onUnseen) => timeline(file, { filter: { key: 'num.io.threads' }, onUnseen }));
   t.deepEqual(reasons, []);
+});
+
+test('diff rejects instead of returning no rows, if a response is missing', async (t) => {
+  const key = 'num.io.threads';
+  const unanswered = { ...read(20, key, '16'), response: null };
+  const file = fileOf(t, read(1, key, '8'), unanswered);
+
+  await t.throwsAsync(diff(file, SIDES), { instanceOf: FilterError, message: /No response was seen to 1 DescribeConfigs request/ });
+  t.deepEqual(await answerOf((onUnseen) => diff(file, { ...SIDES, onUnseen })), { types: [], reasons: ['lost'] });
+  for (const format of ['ndjson', 'csv']) t.regex((await runCli(['diff', ...SIDE_OPTIONS, '-f', format, file])).stdout, /lost/);
+
+  t.deepEqual(await diff(file, { left: '@+5s', right: '@+10s' }), []);
+  t.deepEqual(await diff(fileOf(t, read(1, key, '8'), unanswered, read(30, key, '8')), SIDES), []);
+});
+
+test('diff returns the differences that it found, even if it may have missed others', async (t) => {
+  const key = 'num.io.threads';
+  const file = fileOf(t, read(1, key, '8'), read(20, key, '16'), alter(30, 'broker:1', [[key, 0, '8']]));
+
+  t.is((await diff(file, SIDES)).length, 1);
+  await t.throwsAsync(diff(file, { ...SIDES, left: '@+25s' }), { instanceOf: FilterError, message: /altered and not read again/ });
 });

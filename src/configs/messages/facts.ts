@@ -63,6 +63,14 @@ export interface ResourceDescription extends AtCluster {
   otherClients: Map<string | null, number> | null;
 }
 
+/** One resource of a DescribeConfigs request whose response is not in the capture. */
+export interface UnansweredRead {
+  readonly resource: Resource;
+  /** The first selected key that it named; null if it asked for all keys. */
+  readonly key: string | null;
+  readonly request: RequestInfo;
+}
+
 /** One resource of an AlterConfigs, IncrementalAlterConfigs, CreateTopics or DeleteTopics request. */
 export interface ConfigWrite extends RequestInfo, AtCluster {
   server: Server;
