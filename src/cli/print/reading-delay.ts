@@ -1,12 +1,10 @@
 import type { SummaryRecord } from '../../contract/records.ts';
+import { Liveness, type SteadyPace } from '../../dissection/time/liveness.ts';
 
 /** A smaller delay is not reported. libpcap holds packets back for up to a second, and so may a redraw. */
 const NOTABLE_MILLIS = 3000;
-/** A pipe is live if its first packet is at most this old when it is first seen. */
-const FRESH_MILLIS = 10_000;
-/** An older one is live too once the age of its latest packet has stayed within the tolerance for this long. */
-const STEADY_MILLIS = 5000;
-const STEADY_TOLERANCE_MILLIS = 2000;
+/** How steadily a pipe with old packets must deliver them to count as live. */
+const LIVE_PACE: SteadyPace = { toleranceMillis: 2000, forMillis: 5000 };
 /** Two clocks may drift apart by 500 ppm, the frequency tolerance of NTP (MAXFREQ in RFC 5905). */
 const MAX_DRIFT = 0.0005;
 
@@ -26,21 +24,20 @@ export interface ReadingSample extends Pick<SummaryRecord, 'packets' | 'firstTim
 export class ReadingDelay {
   /** A lower bound of the delay, or null if reading keeps up. */
   behindMillis: number | null = null;
-  #isLive: boolean;
+  readonly #liveness = new Liveness(LIVE_PACE);
   /** How far this host's clock is ahead of the capture's, at most. */
   #clockOffsetMillis: number;
   #previous: ReadingSample | null = null;
   #wasLate = false;
-  #steady: { readonly since: number; readonly ageMillis: number } | null = null;
 
   constructor(isPiped: boolean) {
-    this.#isLive = !isPiped;
+    this.#liveness.isLive = !isPiped;
     this.#clockOffsetMillis = isPiped ? Number.POSITIVE_INFINITY : 0;
   }
 
   add(sample: ReadingSample): void {
     const delayMillis = this.#delayMillis(sample, this.#previous ?? { ...sample, packets: 0, lastTime: null });
-    const isLate = this.#isLive && delayMillis >= NOTABLE_MILLIS;
+    const isLate = this.#liveness.isLive && delayMillis >= NOTABLE_MILLIS;
 
     // A single late sample is no backlog: without -U, tcpdump writes the packets of a quiet network in rare batches.
     this.behindMillis = isLate && this.#wasLate ? delayMillis : null;
@@ -50,7 +47,7 @@ export class ReadingDelay {
 
   /** If reading keeps up, the latest packet that was read since the previous sample was also captured since then. */
   #delayMillis(sample: ReadingSample, previous: ReadingSample): number {
-    const { now, packets, firstTime, lastTime } = sample;
+    const { now, packets, firstTime, lastTime, hasWaited } = sample;
     if (firstTime === null || lastTime === null || packets === previous.packets) return 0;
 
     const wasClockSetBack = lastTime === previous.lastTime;
@@ -60,18 +57,9 @@ export class ReadingDelay {
     }
 
     const capturedAt = Date.parse(lastTime);
-    const isFresh = previous.lastTime === null && now - Date.parse(firstTime) <= FRESH_MILLIS;
-    this.#isLive ||= isFresh || this.#trackPace(sample, now - capturedAt) >= STEADY_MILLIS;
+    this.#liveness.add({ now, firstPacketAt: Date.parse(firstTime), latestPacketAt: capturedAt, hasWaited });
 
     this.#clockOffsetMillis = Math.min(this.#clockOffsetMillis + (now - previous.now) * MAX_DRIFT, now - capturedAt);
     return previous.now - capturedAt - this.#clockOffsetMillis;
-  }
-
-  /** Returns for how long packets have come at the pace of their timestamps. A file is read without waiting, at any pace. */
-  #trackPace({ now, hasWaited }: ReadingSample, ageMillis: number): number {
-    if (this.#steady === null || !hasWaited || Math.abs(ageMillis - this.#steady.ageMillis) > STEADY_TOLERANCE_MILLIS) {
-      this.#steady = { since: now, ageMillis };
-    }
-    return now - this.#steady.since;
   }
 }

@@ -2,8 +2,6 @@ import { bytesText, pluralize } from '../../base/text/quantities.ts';
 import type { Totals } from '../../dissection/interfaces.ts';
 import type { Inputs } from './inputs.ts';
 
-export const LEFT_PIPE_TEXT = 'the pipe was not read beyond --until; if its packets may be out of time order, read them from a file';
-
 /** Says that a signal ended a pass, and how far it had come. `isRepeat`: an earlier pass has read the captures to their end. */
 export function interruptionText(
   totals: Pick<Totals, 'packets' | 'inputBytes'>,

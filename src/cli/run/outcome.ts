@@ -40,7 +40,7 @@ export class Outcome {
   hasPrintedNote = false;
   /** The exit code of the signal that interrupted the run. */
   signalCode: ExitCode | null = null;
-  /** Says how far the captures were read, if a signal or `--until` ended the reading early. */
+  /** Says how far the captures were read, if a signal ended the reading early. */
   interruption: string | null = null;
 
   get records(): SummaryRecord[] {

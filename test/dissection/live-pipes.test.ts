@@ -1,0 +1,39 @@
+import test from 'ava';
+import { WindowTracker } from '../../src/dissection/time/window-tracker.ts';
+import { TimeWindow } from '../../src/filters/time-window.ts';
+import type { Packet } from '../../src/pipeline/capture/packet.ts';
+
+const NOW_SECONDS = 1_700_000_000;
+const HOUR = 3600;
+
+/** The second in which a pipe first counts as live; null if it doesn't within a minute. `timeAt` gives the latest packet's time. */
+function liveFrom(timeAt: (second: number) => number): number | null {
+  const tracker = new WindowTracker(TimeWindow.of({ until: '+1s' }) as TimeWindow, () => ({ requests: 0, responses: 0 }));
+  const packetAt = (second: number) => ({ seconds: NOW_SECONDS + timeAt(second), nanos: 0, start: 0, end: 0 }) as Packet;
+
+  for (let second = 0; second < 60; second++) {
+    tracker.packet(packetAt(second), packetAt(0));
+    tracker.recordWait((NOW_SECONDS + second) * 1000);
+    if (tracker.isLive) return second;
+  }
+  return null;
+}
+
+const CASES: [source: string, timeAt: (second: number) => number, expected: number | null][] = [
+  ['a capture on this host', (second) => second - 1, 0],
+  ['a host whose clock is behind', (second) => second - HOUR, 10],
+  ['a host whose clock is ahead', (second) => second + HOUR, 10],
+  ['a host with another clock, whose packets are held back at times', (second) => second - HOUR - (second % 2), 10],
+  ['a growing file, once reading has caught up', (second) => Math.min(second, 1000 * second - HOUR), 14],
+  ['an old file', (second) => 30 * second - HOUR, null],
+  ['a file with times in the future', (second) => 30 * second + HOUR, null],
+  ['a file that comes a little faster than it was captured', (second) => 1.25 * second - HOUR, null],
+  ['a file that comes slower than it was captured', (second) => 0.75 * second - HOUR, null],
+  ['a file that ends just now', (second) => Math.min(0, 30 * second - 60), null],
+  ['a file without times', () => Number.NaN, null],
+];
+
+for (const [source, timeAt, expected] of CASES)
+  test(`a pipe from ${source} ${expected === null ? 'is not live' : `is live from second ${expected}`}`, (t) => {
+    t.is(liveFrom(timeAt), expected);
+  });
