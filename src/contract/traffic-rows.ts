@@ -129,14 +129,14 @@ export interface PartitionRow extends TopicMembers, PartitionStateMembers {
 /** How far a group is behind. */
 export interface LagMembers {
   /**
-   * The high watermark minus the committed offset, at the end of the capture. Where a partition has no commit in the capture, or none since
-   * packets were lost, only the offsets that are certainly uncommitted count. Null if no partition's lag is known. For a share group, see
-   * `isShareGroup`.
+   * The high watermark minus the committed offset, at the end of the capture, or at the time of `lastKnown` if that is set. Where a
+   * partition has no commit in the capture, or none since packets were lost, only the offsets that are certainly uncommitted count. Null
+   * if no partition's lag is known. For a share group, see `isShareGroup`.
    */
   readonly lag: Count | null;
   /**
    * The real lag is at least `lag`, and may be far higher: the capture lacks a commit, a recent high watermark, or some of the partitions.
-   * False if `lag` may also be too high, because a consumer group has `lastKnown` or its latest commit may be in lost packets. @added
+   * False if a consumer group has `lastKnown`, since its lag may have fallen after that time. @added
    */
   readonly isLagLowerBound: boolean;
   /** How many offsets of `lag` a Fetch showed to be transaction markers. Null if no committed offset is known, and for a share group. @added */
@@ -154,10 +154,15 @@ export interface LagMembers {
    */
   readonly lagSecondsAtLeast: number | null;
   /**
-   * Set if the capture would not show the group's later commits: the last time at which the lag is known, and the lag at that time.
+   * Set if the capture may lack the group's later commits: the last time at which the lag is known, and the lag at that time.
    * Otherwise null. @added
    */
-  readonly lastKnown: { readonly time: Time; readonly lag: Count } | null;
+  readonly lastKnown: {
+    readonly time: Time;
+    readonly lag: Count;
+    /** The offsets that were written later. The group may have committed any of them. Null for a share group. @added */
+    readonly writtenSince: Count | null;
+  } | null;
   /**
    * A share group commits no offsets. Its `firstLag` and `lag` are from the first and the last DescribeShareGroupOffsets response,
    * `lastKnown` has the time of the last, and `committed` is the start offset that it reports. @added

@@ -38,7 +38,7 @@ export interface ShownLag {
   readonly writtenSince: number;
 }
 
-export function shownLag({ lag, measuredLag, lagSeconds, lagSecondsAtLeast, withoutCommit }: LagMembers): ShownLag {
+export function shownLag({ lag, measuredLag, lagSeconds, lagSecondsAtLeast, lastKnown, withoutCommit }: LagMembers): ShownLag {
   const timeLag = { seconds: lagSecondsAtLeast, areSecondsLowerBound: lagSeconds === null };
   if (lag === null) return { lag, isLagLowerBound: false, firstLag: null, writtenSince: 0, ...timeLag };
 
@@ -46,5 +46,6 @@ export function shownLag({ lag, measuredLag, lagSeconds, lagSecondsAtLeast, with
   const isLagLowerBound = withoutCommit !== null || Boolean(measuredLag?.isLowerBound);
   // A lower bound shows no trend.
   const firstLag = isLagLowerBound ? null : (measuredLag?.first ?? null);
-  return { lag: measured, isLagLowerBound, firstLag, writtenSince: lag - measured, ...timeLag };
+  const writtenSince = lag - measured + (lastKnown?.writtenSince ?? 0);
+  return { lag: measured, isLagLowerBound, firstLag, writtenSince, ...timeLag };
 }

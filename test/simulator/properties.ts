@@ -116,10 +116,10 @@ function falseAlarm({ summary }: Answers): string | null {
 }
 
 function excessiveLag({ summary, traffic }: Answers, truth: Truth): string | null {
-  for (const { topic, measuredLag, withoutCommit, lastKnown } of [...summary.groupRows, ...traffic.groupRows]) {
-    const shownLag = (measuredLag?.latest ?? 0) + (withoutCommit?.lagAtLeast ?? 0);
+  for (const { topic, lag, measuredLag, withoutCommit, lastKnown } of [...summary.groupRows, ...traffic.groupRows]) {
+    const highestLag = Math.max(lag ?? 0, (measuredLag?.latest ?? 0) + (withoutCommit?.lagAtLeast ?? 0));
     const maxLag = truth.maxLagSince(topic, lastKnown ? storyTimeOf(lastKnown.time) : truth.end);
-    if (shownLag > maxLag + MARGIN_RECORDS) return `lag ${shownLag} in ${topic}, but truly at most ${maxLag}`;
+    if (highestLag > maxLag + MARGIN_RECORDS) return `lag ${highestLag} in ${topic}, but truly at most ${maxLag}`;
   }
   return null;
 }

@@ -12,7 +12,7 @@ import { cutsAllConnections, gapPeriods } from './interruption-signs.ts';
 import { interruptions } from './interruptions.ts';
 
 /** The periods in which traffic flowed but nothing was captured, in order of time. */
-const drops = memoized((model) => {
+export const drops = memoized((model) => {
   const gaps = new IntervalIndex(gapPeriods(model), (period) => period);
   const interrupted = new Set(interruptions(model).map(({ period }) => period));
   const isDrop = (pause: Period) => interrupted.has(pause) || gaps.hasOverlap(atMiddleOf(pause)) || cutsAllConnections(model, pause);

@@ -10,7 +10,8 @@ import { STORE_NAMES } from '../memory/store-names.ts';
 import type { Resolution } from '../statistics/resolution.ts';
 import type { Fetched } from '../traffic/traffic-events.ts';
 import { StoredFetchPosition } from './fetch-position.ts';
-import { Fetcher, type FetchRound } from './fetcher.ts';
+import type { FetchRound } from './fetch-round.ts';
+import { Fetcher } from './fetcher.ts';
 
 /** The estimated heap sizes of a fetcher (the state of one connection that fetches) and of its position in one partition. */
 const FETCHER_BYTES = 1500;

@@ -41,7 +41,7 @@ function checkTable(t: ExecutionContext, rows: readonly (GroupRow | LagRow)[], t
     const lagText = textIn(table, index, lagHeading);
     const shownLag = numberIn(lagText);
     const writtenSince = numberIn(textIn(table, index, 'written since')) ?? 0;
-    t.is(row.lag, shownLag === null ? null : shownLag + writtenSince, rowText);
+    t.is(row.lag, shownLag === null ? null : shownLag + writtenSince - (row.lastKnown?.writtenSince ?? 0), rowText);
 
     const mayBeTooHigh = row.lastKnown !== null && !row.isShareGroup;
     if (lagText.startsWith('≥')) t.is(row.isLagLowerBound, !mayBeTooHigh, rowText);

@@ -99,8 +99,9 @@ for (const [name, [connections, until]] of Object.entries(cases))
     const group = rows.find((row) => row.type === 'group');
     const lag = rows.find((row) => row.type === 'lag');
     for (const row of [group, lag]) {
-      t.is(row?.lag, 910);
-      t.deepEqual(row?.lastKnown, until === null ? null : { time: timeAt(until + 0.001), lag: 10 * Math.floor(until) - 90 });
+      const knownLag = until === null ? 910 : 10 * Math.floor(until) - 90;
+      t.is(row?.lag, knownLag);
+      t.deepEqual(row?.lastKnown, until === null ? null : { time: timeAt(until + 0.001), lag: knownLag, writtenSince: 910 - knownLag });
       t.is(row?.lagSeconds, until === null ? 90 : null);
       t.is(row?.lagSecondsAtLeast, Math.max(0, Math.round(10 * (until ?? 100) - 100) / 10));
     }

@@ -66,7 +66,12 @@ test('after a lost commit, the lag counts only the records that are certainly un
   t.like(await groupWithLostCommit(3, 20), { lag: 480, isLagLowerBound: true, measuredLag: { latest: 480, isLowerBound: true } });
 });
 
-test('a lag is no lower bound if the commit after the measured one was lost', async (t) => {
-  // The true lag is 40.
-  t.like(await groupWithLostCommit(13, 65), { lag: 90, isLagLowerBound: false, measuredLag: { latest: 0, isAtCommits: true } });
+test('a lag is that of the measured commit if the one after it was lost', async (t) => {
+  // The true lag is 40. The last captured commit would give 90.
+  t.like(await groupWithLostCommit(13, 65), {
+    lag: 0,
+    isLagLowerBound: false,
+    lastKnown: { lag: 0, writtenSince: 90 },
+    measuredLag: { latest: 0, isAtCommits: true },
+  });
 });

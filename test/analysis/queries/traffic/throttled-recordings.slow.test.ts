@@ -27,7 +27,7 @@ test('the lag of throttled consumers behind writes with acks=1 is the one that t
     analytics: exactly(TRUE_LAG.analytics, 'falls-behind'),
     mailer: exactly(TRUE_LAG.mailer, 'keeps-up'),
     // Without a commit, only the records that were written during the capture count.
-    refunds: { lag: 4040, isLagLowerBound: true, progress: 'unknown' },
+    refunds: { lag: 4040, isLagLowerBound: true, progress: 'no-progress' },
   });
 });
 
@@ -45,9 +45,9 @@ test('the stall or the growing lag of a throttled group is a problem that the qu
   ]);
 });
 
-test('without the writes, a group that gets only throttled responses neither keeps up nor is idle', async (t) => {
-  const lowerBound = { progress: 'unknown', lag: 0, isLagLowerBound: true };
-  const unknown = { progress: 'unknown', lag: null };
+test('without the writes, a group that gets only throttled responses makes no progress', async (t) => {
+  const lowerBound = { progress: 'no-progress', lag: 0, isLagLowerBound: true };
+  const unknown = { progress: 'no-progress', lag: null };
 
   t.like(await groupsIn(WITHOUT_WRITES), {
     billing: lowerBound,
@@ -60,7 +60,14 @@ test('without the writes, a group that gets only throttled responses neither kee
   });
 });
 
-test('without the writes, the lag is a lower bound as soon as the throttling begins, and the progress is unknown after 10 s', async (t) => {
+test('without the writes, the throttling of each group that gets no records is a problem that is still going on', async (t) => {
+  const findings = (await summary(WITHOUT_WRITES)).filter((row) => row.type === 'finding');
+  const problems = findings.filter(({ code, severity, isOngoing }) => code === 'throttled' && severity === 'problem' && isOngoing);
+
+  t.deepEqual(problems.map(({ clientId }) => clientId).sort(), ['analytics', 'billing', 'ledger', 'refunds', 'search', 'tracking']);
+});
+
+test('without the writes, the lag is a lower bound as soon as the throttling begins, and the progress is unknown from 10 s to 30 s', async (t) => {
   const whole = await Recording.open(WITHOUT_WRITES);
   const billingAt = async (seconds: number) => {
     const part = whole.until(seconds);
@@ -71,9 +78,10 @@ test('without the writes, the lag is a lower bound as soon as the throttling beg
   t.like(await billingAt(15), { progress: 'keeps-up', isLagLowerBound: false });
   t.like(await billingAt(25), { progress: 'keeps-up', lag: 0, isLagLowerBound: true });
   t.like(await billingAt(33), { progress: 'unknown', lag: 0, isLagLowerBound: true });
+  t.like(await billingAt(55), { progress: 'no-progress', lag: 0, isLagLowerBound: true });
 });
 
-test.serial('summary says that a quota hides the progress of a group', async (t) => {
+test.serial('summary says that a quota stops a group', async (t) => {
   const { stdout } = await runCli(['summary', '-q', '-f', 'table', '--group', 'billing', WITHOUT_WRITES]);
-  t.regex(stdout, /group +billing +progress unknown \(a quota throttles.* lag ≥ 0/);
+  t.regex(stdout, /group +billing +makes no progress \(a quota leaves.* lag ≥ 0/);
 });

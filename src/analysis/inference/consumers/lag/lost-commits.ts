@@ -30,7 +30,12 @@ export function maxLostCommit(model: Model, offset: CommittedOffset, until: numb
   const lostAt = lastLossOfCommitter(model, offset, until);
   if (lostAt <= secondsAt(offset.committed.lastSeenAt)) return null;
 
-  const logEnd = offset.log?.highWatermark.points().find(({ time }) => time >= lostAt);
+  return maxCommitAt(offset, lostAt);
+}
+
+/** The highest offset that can have been committed by a time: the next log end that was seen. It is infinite if there is none. */
+export function maxCommitAt({ log }: CommittedOffset, seconds: number): number {
+  const logEnd = log?.highWatermark.points().find(({ time }) => time >= seconds);
   return logEnd?.value ?? Number.POSITIVE_INFINITY;
 }
 

@@ -7,6 +7,7 @@ import type { MeasuredLag } from '../../../../contract/traffic-rows.ts';
 import { type CommittedOffset, commitTimes, lagAt } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import { memberships } from '../../../entities/groups/memberships.ts';
+import { isLogEndTooLate } from '../../../inference/consumers/lag/lag-coverage.ts';
 import { isLogEndOld } from '../../../inference/consumers/lag/log-end-age.ts';
 import { maxLostCommit } from '../../../inference/consumers/lag/lost-commits.ts';
 import { isGone } from '../../../inference/groups/presence.ts';
@@ -17,8 +18,20 @@ import { hasLag, lagOf } from './offset-lag.ts';
 
 interface PartitionMeasurement extends MeasuredLag {
   readonly first: number;
+  /** The time of `latest`. */
+  readonly measuredAt: number;
+  readonly hasCutoff: boolean;
   /** The offsets that `latest` leaves out, because a commit in lost packets may have covered them. */
   readonly possiblyCommitted: number;
+}
+
+/** A partition's lag at the end of the window, or at the last time at which it is known. */
+export interface KnownLag {
+  readonly lag: number;
+  /** Null if the lag is that at the end of the window. */
+  readonly knownUntil: number | null;
+  /** The offsets that were written after `knownUntil`. */
+  readonly writtenSince: number;
 }
 
 /** Measures a group's lag at its first and at its last commit in a time window. */
@@ -48,9 +61,22 @@ export class LagTrend {
     return { first, latest, isAtCommits, isLowerBound };
   }
 
-  /** How many offsets after the last captured commit may have been committed in lost packets. */
-  possiblyCommitted(offset: CommittedOffset): number {
-    return this.#measurePartition(offset).possiblyCommitted;
+  /** A later log end is never compared with a commit after which others may have been missed: the group may well have kept up. */
+  knownLagOf(offset: CommittedOffset): KnownLag {
+    const { latest, measuredAt, hasCutoff, possiblyCommitted } = this.#measurePartition(offset);
+    const lagAtEnd = Math.max(0, (lagOf(offset) ?? 0) - possiblyCommitted);
+    if (!hasCutoff && !this.#mayLackLastCommit(offset, lagAtEnd)) return { lag: lagAtEnd, knownUntil: null, writtenSince: 0 };
+
+    return { lag: latest, knownUntil: measuredAt, writtenSince: Math.max(0, lagAtEnd - latest) };
+  }
+
+  /** Whether a commit that would lower the lag may have been lost after the measurement, which allows only for earlier losses. */
+  #mayLackLastCommit(offset: CommittedOffset, lagAtEnd: number): boolean {
+    const lostCommit = maxLostCommit(this.#model, offset, this.#window.to);
+    if (lostCommit === null) return false;
+
+    const certainLag = Math.max(0, (offset.log?.highWatermark.value ?? 0) - lostCommit);
+    return lagAtEnd > certainLag;
   }
 
   /**
@@ -61,27 +87,28 @@ export class LagTrend {
     const window = this.#window;
     const commitPeriod = this.#commitPeriods.get(groupAndTopic(offset)) ?? null;
     const { from: start, to: end } = commitPeriod ?? window;
-    const measuredAt = lagKnownUntil(this.#model, offset, window) ?? end;
+    const cutoff = lagKnownUntil(this.#model, offset, window);
+    const measuredAt = cutoff ?? end;
     const isMeasuredAtWindowEnd = measuredAt === window.to;
     // `lagOf` uses the last offsets seen, and is null if they are in doubt. `lagAt` looks a time up in their history, without that check.
     const finalLag = lagOf(offset) ?? 0;
 
     const first = lagAt(offset, start);
     const latest = isMeasuredAtWindowEnd ? finalLag : lagAt(offset, measuredAt);
-    const isAtCommits = commitPeriod !== null;
+    const common = { first, measuredAt, hasCutoff: cutoff !== null, isAtCommits: commitPeriod !== null };
+    if (cutoff !== null && isLogEndTooLate(offset, cutoff)) return { ...common, latest: 0, possiblyCommitted: latest, isLowerBound: true };
 
     const lostCommit = latest > 0 ? maxLostCommit(this.#model, offset, measuredAt) : null;
     if (lostCommit !== null) {
       const writtenSinceLoss = Math.max(0, (offset.log?.highWatermark.at(measuredAt) ?? 0) - lostCommit);
       const possiblyCommitted = latest - writtenSinceLoss;
-      if (possiblyCommitted > 0) return { first, latest: writtenSinceLoss, possiblyCommitted, isAtCommits, isLowerBound: true };
+      if (possiblyCommitted > 0) return { ...common, latest: writtenSinceLoss, possiblyCommitted, isLowerBound: true };
     }
 
     return {
-      first,
+      ...common,
       latest,
       possiblyCommitted: 0,
-      isAtCommits,
       // If the high watermark was last seen long before `measuredAt`, the log may have grown in between.
       isLowerBound: offset.log ? isLogEndOld(this.#model, offset.log, measuredAt, offset.committed) : false,
     };

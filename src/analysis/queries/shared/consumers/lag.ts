@@ -2,7 +2,7 @@
 //
 // - `firstLag` and `lag`: at the start and at the end of the time window.
 // - `lastKnown`: at the cutoff, if there is one. That is the time after which the capture would not show the group's commits, for example
-//   because its coordinator has moved to a broker that isn't captured.
+//   because its coordinator has moved to a broker that isn't captured. `lag` is then that of the cutoff too.
 // - `measuredLag`: at the group's first and last commit, which shows the trend.
 //
 // `withoutCommit` has a lower bound for the lag of the partitions without a commit. Of the three sums, only `lag` includes it.
@@ -15,7 +15,7 @@ import { isoTime } from '../../../../contract/time.ts';
 import { type LagMembers, type LagWithoutCommit, type MeasuredLag, TIME_PARTS } from '../../../../contract/traffic-rows.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import { isTrouble } from '../../../../wording/progress.ts';
-import { type CommittedOffset, firstUncommittedOffset, lagAt } from '../../../entities/consumers/offsets.ts';
+import { type CommittedOffset, firstUncommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { type ShareOffset, shareOffsetsIn } from '../../../entities/consumers/shares.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { PartitionLog, Topic } from '../../../entities/topics/topics.ts';
@@ -34,11 +34,9 @@ import { GroupProgress, type ProgressResult } from '../../../inference/consumers
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/statistics/series.ts';
 import type { Scope } from '../../../scope/scope.ts';
-import { LagTrend } from './lag-trend.ts';
+import { type KnownLag, LagTrend } from './lag-trend.ts';
 import { firstLagOf, lagKnownUntil, lagsAt } from './lag-window.ts';
 import { hasLag, isCommittedOffset, isShareOffset, lagOf, lagSum, type Offset } from './offset-lag.ts';
-
-const AFTER_ALL_EVENTS = Number.POSITIVE_INFINITY;
 
 const UNKNOWN_LAG: LagMembers = {
   lag: null,
@@ -90,8 +88,7 @@ export class LagQuery {
     if (!mayBeTooLow) return total;
 
     // A lag that unseen commits may have lowered is no lower bound.
-    const mayBeTooHigh = total.lastKnown !== null || committedOffsets.some((offset) => this.#mayLackLastCommit(offset));
-    return { ...total, isLagLowerBound: !mayBeTooHigh };
+    return { ...total, isLagLowerBound: total.lastKnown === null };
   }
 
   /** The member `lag` of {@link rowMembers} alone. */
@@ -129,17 +126,13 @@ export class LagQuery {
     if (isWithoutCommit(offset)) return uncommittedCount(offset);
 
     const lag = lagOf(offset);
-    if (lag === null || isShareOffset(offset) || this.#window === null) return lag;
-    return Math.max(0, lag - this.#trendIn(this.#window).possiblyCommitted(offset));
+    if (lag === null || isShareOffset(offset)) return lag;
+    return this.#knownLagOf(offset).lag;
   }
 
-  /** Whether a commit may have been lost after the one at which the lag was measured. {@link lagAtEnd} allows only for earlier losses. */
-  #mayLackLastCommit(offset: CommittedOffset): boolean {
-    const lostCommit = this.#window && maxLostCommit(this.#model, offset, this.#window.to);
-    if (lostCommit === null) return false;
-
-    const certainLag = Math.max(0, (offset.log?.highWatermark.value ?? 0) - lostCommit);
-    return (this.#partitionLagAtEnd(offset) ?? 0) > certainLag;
+  #knownLagOf(offset: CommittedOffset): KnownLag {
+    if (this.#window === null) return { lag: lagOf(offset) ?? 0, knownUntil: null, writtenSince: 0 };
+    return this.#trendIn(this.#window).knownLagOf(offset);
   }
 
   #trendIn(window: Period): LagTrend {
@@ -149,10 +142,11 @@ export class LagQuery {
 
   /** The lag in the partitions whose committed offset is known. */
   #lagSinceCommits(offsets: readonly CommittedOffset[]): LagMembers {
-    const lag = this.lagAtEnd(offsets);
-    if (lag === null) return UNKNOWN_LAG;
+    if (offsets.length === 0) return UNKNOWN_LAG;
 
-    const markers = sumOf(offsets, (offset) => markersAtEnd(offset.log, this.#partitionLagAtEnd(offset) ?? 0));
+    const knownLags = offsets.map((offset) => ({ log: offset.log, ...this.#knownLagOf(offset) }));
+    const lag = sumOf(knownLags, (each) => each.lag);
+    const markers = sumOf(knownLags, (each) => markersIn(each.log, each));
     const window = this.#window;
     if (window === null) return { ...UNKNOWN_LAG, lag, markers, measuredLag: measuredWithoutCommits({ first: null, latest: lag }) };
 
@@ -164,7 +158,7 @@ export class LagQuery {
       markers,
       firstLag: firstLagOf(offsets, window.from),
       ...this.#lagInSeconds(offsets, window),
-      lastKnown: this.#lagAtCutoff(offsets, window),
+      lastKnown: lastKnownOf(knownLags),
       isShareGroup: false,
       measuredLag,
       withoutCommit: null,
@@ -207,19 +201,18 @@ export class LagQuery {
     const longest = rounded(maxOf(waits, ({ seconds }) => seconds));
     return { lagSeconds: waits.every(({ isExact }) => isExact) ? longest : null, lagSecondsAtLeast: longest };
   }
+}
 
-  /** The sum of each partition's last known lag, dated at the earliest cutoff. Null if no partition has a cutoff. */
-  #lagAtCutoff(offsets: readonly CommittedOffset[], window: Period): LagMembers['lastKnown'] {
-    const cutoffTimes = offsets.flatMap((offset) => lagKnownUntil(this.#model, offset, window) ?? []);
-    if (cutoffTimes.length === 0) return null;
+/** The sum of each partition's last known lag, dated at the earliest cutoff. Null if no partition has a cutoff. */
+function lastKnownOf(lags: readonly KnownLag[]): LagMembers['lastKnown'] {
+  const cutoffTimes = lags.flatMap(({ knownUntil }) => knownUntil ?? []);
+  if (cutoffTimes.length === 0) return null;
 
-    const earliestCutoff = cutoffTimes.reduce((one, other) => Math.min(one, other));
-    const time = isoTime(instantAt(earliestCutoff));
-    if (time === null) return null;
+  const earliestCutoff = cutoffTimes.reduce((one, other) => Math.min(one, other));
+  const time = isoTime(instantAt(earliestCutoff));
+  if (time === null) return null;
 
-    const lag = sumOf(offsets, (offset) => lagAt(offset, lagKnownUntil(this.#model, offset, window) ?? AFTER_ALL_EVENTS));
-    return { time, lag };
-  }
+  return { time, lag: sumOf(lags, ({ lag }) => lag), writtenSince: sumOf(lags, ({ writtenSince }) => writtenSince) };
 }
 
 /** A partition without a commit may have had any lag before the capture, so the lag and the time lag are only lower bounds. */
@@ -258,12 +251,12 @@ function measuredWithoutCommits({ first, latest }: Pick<MeasuredLag, 'first' | '
   return { first, latest, isAtCommits: false, isLowerBound: false };
 }
 
-/** How many of the last `lag` offsets of a log are transaction markers, and not records. */
-function markersAtEnd(log: PartitionLog | undefined, lag: number): number {
+/** How many offsets of a lag are transaction markers, and not records. */
+function markersIn(log: PartitionLog | undefined, { lag, writtenSince }: KnownLag): number {
   if (!log?.markers) return 0;
 
-  const highWatermark = log.highWatermark.value ?? 0;
-  return log.markers.filter((offset) => offset >= highWatermark - lag && offset < highWatermark).length;
+  const logEnd = (log.highWatermark.value ?? 0) - writtenSince;
+  return log.markers.filter((offset) => offset >= logEnd - lag && offset < logEnd).length;
 }
 
 /** The broker reports a share group's lag for each partition. The sum gets the time of the least recent of these reports. */
@@ -273,7 +266,7 @@ function shareGroupLag(offsets: readonly ShareOffset[], lacksPartitions: boolean
 
   const reportTimes = offsets.map(({ latest }) => latest.request.answeredAt);
   const time = isoTime(spanOf(reportTimes).first);
-  const lastKnown = time === null ? null : { time, lag };
+  const lastKnown = time === null ? null : { time, lag, writtenSince: null };
 
   const firstLag = offsets.every(({ first }) => first.lag !== null) ? sumOf(offsets, ({ first }) => first.lag ?? 0) : null;
   const measuredLag = measuredWithoutCommits({ first: firstLag, latest: lag });

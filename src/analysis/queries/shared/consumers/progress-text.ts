@@ -47,6 +47,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
 export function progressText(progress: ProgressResult): Message {
   const state = literal(stateText(progress.state));
   if (progress.state === 'unknown') return message`${state} (${literal(OBSTACLE_TEXTS[progress.obstacle])})`;
+  if ('isHaltedByQuota' in progress) return message`${state} (a quota leaves its Fetch responses empty, although records are waiting)`;
   if (progress.state === 'no-progress') return message`${state} ${stallText(progress.stalls, progress.topicCount > 1)}`;
 
   const coverage = coverageText(progress);
