@@ -26,3 +26,14 @@ test('the lag over time has no peak between a break and the next commit', async 
   t.like(row, { lastKnown: null });
   t.true(Math.max(...(row?.lagOverTime ?? []).map((lag) => lag ?? 0)) <= MAX_LAG, `${row?.lagOverTime}`);
 });
+test('a recorded group that keeps up gets no high lag from a break', async (t) => {
+  const whole = await Recording.open('test/data/progress/stalled-across-a-break.pcap.gz');
+  const lossy = whole.until(26).without([{ from: 9, to: 24.5 }]);
+  const { rows } = await lossy.readFile(lossy.lastPacket);
+
+  // The last captured commit would give 170.
+  t.like(
+    rows.find((row) => row.type === 'group' && row.group === 'mailer'),
+    { lag: 20, lastKnown: { lag: 20, writtenSince: 150 } },
+  );
+});
