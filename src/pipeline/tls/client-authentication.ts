@@ -34,14 +34,14 @@ export class ClientAuthentication {
     }
     if (type === MessageType.clientKeyExchange) this.#isFullHandshake = true;
 
-    const followsCertificate = type === (isTls13 ? MessageType.finished : MessageType.clientKeyExchange);
-    if (followsCertificate && previousType === MessageType.clientHello) this.#clientOmitsCertificate = true;
+    const wouldFollowCertificate = type === (isTls13 ? MessageType.finished : MessageType.clientKeyExchange);
+    if (wouldFollowCertificate && previousType === MessageType.clientHello) this.#clientOmitsCertificate = true;
   }
 
   readServerMessage(type: number, previousType: number | null, isTls13: boolean): void {
     if (type === MessageType.certificate || type === MessageType.certificateVerify) this.#isFullHandshake = true;
 
-    const followsRequest = type === (isTls13 ? MessageType.certificate : MessageType.serverHelloDone);
-    if (followsRequest && previousType !== null && previousType !== MessageType.certificateRequest) this.#serverOmitsRequest = true;
+    const wouldFollowRequest = type === (isTls13 ? MessageType.certificate : MessageType.serverHelloDone);
+    if (wouldFollowRequest && previousType !== null && previousType !== MessageType.certificateRequest) this.#serverOmitsRequest = true;
   }
 }

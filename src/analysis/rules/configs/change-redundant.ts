@@ -1,3 +1,4 @@
+import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { isReload, readBackMessage } from '../../../configs/wording/changes.ts';
 import { isSameOrNull } from '../../../protocol/schema/config-verdicts.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
@@ -29,10 +30,7 @@ export const changeRedundant: Rule = {
 
       yield {
         ...finding,
-        title:
-          reloads.length > 0
-            ? message`config ${configsInShort(reloads)} was set again, which reloads the file if it changed`
-            : message`writing ${configsInShort(changes)} changed nothing`,
+        title: titleOf(changes, reloads),
         text: [
           message`${authorMessage(changes[0])} ${repeatsAction(changes)}`,
           reasonOf(changes),
@@ -45,6 +43,13 @@ export const changeRedundant: Rule = {
     }
   },
 };
+
+function titleOf(changes: Changes, reloads: readonly ConfigChange[]): Message {
+  if (reloads.length > 0) return message`config ${configsInShort(reloads)} was set again, which reloads the file if it changed`;
+  if (changes.every(({ op }) => op === 'SUBTRACT'))
+    return message`an attempt to remove an item from ${configsInShort(changes)} changed nothing`;
+  return message`writing ${configsInShort(changes)} changed nothing`;
+}
 
 /** Why the writes changed nothing. */
 function reasonOf(changes: Changes): Message {

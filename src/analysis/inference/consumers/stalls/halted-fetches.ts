@@ -11,8 +11,8 @@ import type { Model } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 
 /**
- * The bytes of a throttled Fetch don't count towards the quota, and a broker forgets the others after 11 s (`quota.window.num`). So a
- * consumer whose fetches fit its quota gets records at least once in two such windows.
+ * Only the bytes that a broker delivered count towards the quota, and they do so for 11 s (`quota.window.num`). So a consumer whose fetches
+ * fit its quota gets records at least once in two such windows. The rest is a margin.
  */
 const MIN_HALT_SECONDS = 30;
 
