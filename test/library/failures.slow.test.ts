@@ -68,7 +68,9 @@ for (const call of [dissect, records, summary, describe, timeline, trace, traffi
   test(`${call.name} keeps the output of a child process that exits while it waits for another capture`, async (t) => {
     async function countPackets(captures: GivenCapture[]) {
       let count = 0;
-      await countRows(call(captures, { onSummary: ({ packets }) => (count += packets) }));
+      // The two captures have no config in common, for which `diff` would reject.
+      const settings = call === diff ? { onUnseen() {} } : {};
+      await countRows(call(captures, { ...settings, onSummary: ({ packets }) => (count += packets) }));
       return count;
     }
     const [first, second] = [readFileSync(CAPTURE), sampleCapture(3)];
