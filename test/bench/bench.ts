@@ -68,13 +68,14 @@ else {
 async function measureAndCompare<Name extends string>(commands: Readonly<Record<Name, Command | ReadCommand>>, runs: number) {
   const costs = await measure(commands, runs);
 
-  for (const [name, job] of Object.entries<Command | ReadCommand>(commands)) {
+  for (const job of Object.values<Command | ReadCommand>(commands)) {
     const [program, ...words] = commandOf(job);
     if (program !== process.execPath) continue;
 
     const ratio = await confirmedRatio(() => pairedRatio(job, builtRelease()));
-    console.log(`${''.padEnd(10)} ${`${name}, CPU / last release`.padEnd(48)} ${amount(ratio, '×').padStart(10)}`);
-    if (isSlowdown(ratio)) fail(`node ${words.join(' ')} takes ${ratio.toFixed(2)} times the CPU time of the last release`);
+    const result = `${amount(ratio, '×')} the CPU time of the last release: node ${words.join(' ')}`;
+    if (isSlowdown(ratio)) fail(result);
+    else console.log(`  ${result}`);
   }
   return costs;
 }
