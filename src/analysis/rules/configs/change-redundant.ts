@@ -37,18 +37,25 @@ export const changeRedundant: Rule = {
           spellingDifference,
           spellingDifference && literal('a tool that compares them as text always sees a difference'),
         ],
-        action: reloads.length > 0 ? 'Nothing needs to be done if the reload was intended.' : undefined,
+        action: actionOf(changes, reloads),
         evidence: { ...finding.evidence, clients: finding.about.clients },
       };
     }
   },
 };
 
+const areSubtractions = (changes: Changes) => changes.every(({ op }) => op === 'SUBTRACT');
+
 function titleOf(changes: Changes, reloads: readonly ConfigChange[]): Message {
   if (reloads.length > 0) return message`config ${configsInShort(reloads)} was set again, which reloads the file if it changed`;
-  if (changes.every(({ op }) => op === 'SUBTRACT'))
-    return message`an attempt to remove an item from ${configsInShort(changes)} changed nothing`;
+  if (areSubtractions(changes)) return message`an attempt to remove an item from ${configsInShort(changes)} changed nothing`;
   return message`writing ${configsInShort(changes)} changed nothing`;
+}
+
+/** Undefined for the general advice. */
+function actionOf(changes: Changes, reloads: readonly ConfigChange[]) {
+  if (reloads.length > 0) return 'Nothing needs to be done if the reload was intended.';
+  return areSubtractions(changes) ? 'If the list still has the item, set the whole list without it.' : undefined;
 }
 
 /** Why the writes changed nothing. */
@@ -57,7 +64,7 @@ function reasonOf(changes: Changes): Message {
   const repeatsUnconfirmedChange = changes.some(({ previous }) => previous?.conflictingRead);
   if (repeatsUnconfirmedChange) return literal('an earlier request had asked for the same, and no response confirms that it took effect');
 
-  if (changes.every(({ op }) => op === 'SUBTRACT'))
+  if (areSubtractions(changes))
     return literal('SUBTRACT removes only an item that matches exactly, including its spaces, and there was none');
   if (changes.every(({ op }) => op === 'DELETE')) return nothingToDeleteSentence(changes);
   if (changes.some(({ op }) => op === 'DELETE'))

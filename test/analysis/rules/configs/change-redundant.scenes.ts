@@ -1,5 +1,13 @@
+import { alter } from '../../../helpers/lab.ts';
 import type { Scene } from '../scene.ts';
 import { changing, ops, remove, retention, week } from './config-lab.ts';
+
+const [SET, SUBTRACT] = [0, 3];
+
+function subtractingDeleteFrom(list: string) {
+  const edit = (at: number, op: number, value: string) => alter(at, 'topic:orders', [['cleanup.policy', op, value]]);
+  return [ops(edit(1, SET, list), edit(2, SUBTRACT, 'delete'))];
+}
 
 export const scenes: readonly Scene[] = [
   {
@@ -20,5 +28,16 @@ export const scenes: readonly Scene[] = [
       'Client "ops" deleted retention.ms of topic "orders", but nothing changed. ' +
       "There was no override to delete, so the value is still 604800000 (7 days, Kafka's default).",
     nearMiss: [ops(remove(2, 'retention.ms'))],
+  },
+  {
+    code: 'change-redundant',
+    about: 'a SUBTRACT of an item that was written with a space',
+    trigger: subtractingDeleteFrom('compact, delete'),
+    expected:
+      'notice: An attempt to remove an item from cleanup.policy of topic "orders" changed nothing | ' +
+      'Client "ops" subtracted from cleanup.policy of topic "orders", but nothing changed. ' +
+      'SUBTRACT removes only an item that matches exactly, including its spaces, and there was none.',
+    also: ['config-changed'],
+    nearMiss: subtractingDeleteFrom('compact,delete'),
   },
 ];
