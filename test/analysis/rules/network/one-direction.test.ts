@@ -104,7 +104,7 @@ for (const lacking of ['requests', 'responses'] as const) {
 }
 
 test('beside encrypted connections, responses in plain text without their requests need another filter and no key log', async (t) => {
-  const tlsApplicationData = rawText(1.1, 'server', '\x17\x03\x03\x00\x02ab');
+  const tlsApplicationData = rawText(1.1, 'client', `\x17\x03\x03\x00\x40${'a'.repeat(0x40)}`);
   const encryptedConnection = { script: [clientHello, tlsApplicationData] };
   const capture = captureFrom(await segmentsWithout('requests', [encryptedConnection, oneWayConnection()]));
   t.deepEqual((await summaryOf(capture)).findings, ['notice: Only one direction of 1 connection was captured']);
