@@ -1,4 +1,5 @@
 import test from 'ava';
+import { sweep } from '../helpers/sweep.ts';
 import { assertSeedsPass, firstSeeds } from './assert-seeds.ts';
 import { describeWriting, OTHER_WRITINGS } from './story.ts';
 
@@ -7,8 +8,8 @@ test('the judgement of 100 simulated groups agrees with the truth', async (t) =>
 });
 
 for (const writing of OTHER_WRITINGS) {
-  test(`the judgement of 50 simulated groups agrees with the truth, for ${describeWriting(writing)}`, async (t) => {
-    await assertSeedsPass(t, firstSeeds(50), writing);
+  test(`the judgement of simulated groups agrees with the truth, for ${describeWriting(writing)}`, async (t) => {
+    await assertSeedsPass(t, sweep(firstSeeds(50)), writing);
   });
 }
 
