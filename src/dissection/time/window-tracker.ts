@@ -1,6 +1,6 @@
 import type { Diagnostic, DiagnosticSink } from '../../diagnostics.ts';
 import { LATE_NANOS, LATE_PACKETS } from '../../limits.ts';
-import type { Packet, PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
+import { epochMillis, type Packet, type PacketPosition, type PacketTime } from '../../pipeline/capture/packet.ts';
 import type { RequestedTimeRange, Totals } from '../interfaces.ts';
 import { Liveness, type SteadyPace } from './liveness.ts';
 
@@ -35,7 +35,7 @@ export class WindowTracker {
   /** Call this for each packet before the stages see it. Returns whether it lies in the range. `start` is the first packet with a time. */
   packet(packet: Packet, start: PacketPosition | null): boolean {
     this.#start = start;
-    this.#latestMillis = millisOf(packet);
+    this.#latestMillis = epochMillis(packet);
     this.#late = this.#range.nanosAfterEnd(packet, start) >= LATE_NANOS ? this.#late + 1 : 0;
     const isInside = this.has(packet);
     if (isInside !== this.#isInside) {
@@ -55,7 +55,7 @@ export class WindowTracker {
   recordWait(now: number): void {
     if (this.#start === null || Number.isNaN(this.#latestMillis)) return;
 
-    this.#liveness.add({ now, firstPacketAt: millisOf(this.#start), latestPacketAt: this.#latestMillis, hasWaited: true });
+    this.#liveness.add({ now, firstPacketAt: epochMillis(this.#start), latestPacketAt: this.#latestMillis, hasWaited: true });
     this.#latestMillis = Number.NaN;
   }
 
@@ -87,8 +87,4 @@ export class WindowTracker {
   diagnostics(sink: DiagnosticSink): DiagnosticSink {
     return { report: (diagnostic: Diagnostic) => (diagnostic.time === undefined || this.has(diagnostic.time)) && sink.report(diagnostic) };
   }
-}
-
-function millisOf({ seconds, nanos }: PacketTime): number {
-  return seconds * 1000 + nanos / 1e6;
 }
