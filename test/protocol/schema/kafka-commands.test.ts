@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import test from 'ava';
-import { allowCommand, commandLine } from '../../../src/protocol/schema/kafka-commands.ts';
+import { allowCommand } from '../../../src/protocol/schema/acl-commands.ts';
+import { commandLine } from '../../../src/protocol/schema/kafka-commands.ts';
 
 /** The name of one of Kafka's tools, followed by an option or a subcommand. */
 const COMMAND_LINE = /\bkafka-(?!dissect|ui\b)[a-z-]+(?:\.sh)? (?:--[a-z]|describe\b|list\b|format\b|find-hanging\b)/;
