@@ -43,7 +43,7 @@ export function commandText(words: readonly string[], isWindows = IS_WINDOWS): s
 
 /** Keeps each value on the line of its option, as {@link commandText} does. The words of `command` must be quoted already. */
 export function withValuesAtOptions(command: string): string {
-  return command.replace(/(?<= )--[\w-]+ (?!--)/g, nonBreaking);
+  return command.replace(/(?<= )--[\w-]+ (?!--)(?:'[^']*')?/g, nonBreaking);
 }
 
 /** PowerShell reads words with commas as an array, which npm's launcher passes on with spaces instead. It also splits `-a.b` into `-a` and `.b`. */

@@ -15,6 +15,8 @@ const CONFIGS_BY_KEY = 'configs';
 const SOFTWARE = 'software';
 /** The arguments of a command. */
 const ARGUMENTS = 'see';
+/** Command lines of Kafka's tools. The list has the message of each line under its index. */
+const KAFKA_COMMANDS = 'commands';
 /** These members of the `capture` row are redacted when they are made. */
 const PROVENANCE_MEMBERS: ReadonlySet<string> = new Set(['files', 'filter']);
 /** Matches the placeholder of a secret, which reveals only its length. */
@@ -45,6 +47,7 @@ function redactMember(member: string, value: Json, parent: JsonObject, pseudonym
     const command = commandOf(parent);
     return command === null ? [] : argumentsOf(redactedCommand(command));
   }
+  if (member === KAFKA_COMMANDS) return Object.keys(value).map((index) => redactedText(messageOf(value, index) ?? [], pseudonyms));
   if (isList(value)) return value.map((element) => redactMember(member, element, parent, pseudonyms));
   if (member === COUNTS_BY_CLIENT) {
     return Object.fromEntries(Object.entries(value).map(([id, count]) => [id === '(null)' ? id : pseudonyms.of('client', id), count]));

@@ -109,7 +109,7 @@ export interface FindingSpan extends TimeSpan {
 
 export interface ReportFinding
   extends Pick<Claim, 'at'>,
-    Pick<LabelledFindingRow, 'code' | 'severity' | 'see' | 'routine' | 'isPossibleProblem' | 'isOngoing' | 'isOnlySymptomOngoing'> {
+    Pick<LabelledFindingRow, 'code' | 'severity' | 'see' | 'routine' | 'isPossibleProblem' | 'endState'> {
   /** It says that TLS connections were not decrypted, and what to do. */
   readonly isAboutKeys?: true;
   /** It is a notice of config changes that their lanes show, so it needs no bar. */

@@ -1,10 +1,10 @@
-// The only place that decides whether a problem is still going on at the end of the capture. A missing recovery doesn't show that: the
-// client may have exited, or moved to a broker outside the capture. So a problem is marked only if the fault itself was seen
-// recently, or keeps recurring and its next occurrence isn't overdue.
+// The only place that decides whether a problem is still going on at the end of the capture, or has ended. Silence shows neither: the
+// client may have exited, or moved to a broker outside the capture. So a problem is still going on only if the fault itself was seen
+// recently, or keeps recurring and its next occurrence isn't overdue. It has ended only if its rule saw a recovery.
 
 import type { Instant } from '../../contract/time.ts';
 import { elapsed } from '../../request/instants.ts';
-import type { Ongoing } from '../../wording/finding-lines.ts';
+import { type EndState, isOngoing } from '../../wording/finding-lines.ts';
 import type { Fold } from './fold.ts';
 import { type LinkedFinding, rootCauseOf } from './link.ts';
 import type { Finding, RepeatedFailure } from './rule.ts';
@@ -20,15 +20,27 @@ const MAX_ALLOWED_QUIET_MILLIS = 60_000;
 /** librdkafka's default `reconnect.backoff.max.ms` is 10 s, and the attempt itself takes time too. */
 const MAX_BACKOFF_MILLIS = 12_000;
 
-/** Null if the finding is over, if the capture can't tell, or if it is neither a problem nor a symptom of one. */
-export function ongoingOf(linked: LinkedFinding | Fold, end: Instant | null): Ongoing | null {
+/** Null if the capture can't tell, and for most notices that are no symptom of a problem. */
+export function endStateOf(linked: LinkedFinding | Fold, end: Instant | null): EndState | null {
   // The members of a fold have all their symptoms, including those that people are not shown.
   const members = 'members' in linked ? linked.members : [linked];
-  const inProblems = members.filter((member) => rootCauseOf(member).finding.harm);
+  const marked = members.filter(getsMark);
 
-  if (inProblems.some(({ finding }) => lastsUntil(finding, end))) return 'itself';
-  const hasOngoingSymptom = inProblems.some(({ symptoms }) => symptoms.some((symptom) => ongoingOf(symptom, end) !== null));
-  return hasOngoingSymptom ? 'symptom' : null;
+  if (marked.some(({ finding }) => lastsUntil(finding, end))) return 'ongoing';
+
+  const symptoms = marked.flatMap((member) => member.symptoms);
+  if (symptoms.some((symptom) => isOngoing(endStateOf(symptom, end)))) return 'symptom-ongoing';
+
+  return marked.length > 0 && members.every(hasEndedWithSymptoms) ? 'ended' : null;
+}
+
+function getsMark(linked: LinkedFinding): boolean {
+  const { rule, finding } = rootCauseOf(linked);
+  return Boolean(finding.harm || rule.isMarkedAsNotice);
+}
+
+function hasEndedWithSymptoms({ finding, symptoms }: LinkedFinding): boolean {
+  return finding.hasEnded === true && symptoms.filter(({ rule }) => rule.outlastsCause).every(hasEndedWithSymptoms);
 }
 
 function lastsUntil({ unresolved = [], doubt, harm }: Finding, end: Instant | null): boolean {

@@ -30,7 +30,7 @@ function rank({ rule, cause }: LinkedFinding): number {
   return cause ? 2 : 1;
 }
 
-function findingOf(context: ReportContext, { linked, wording, ongoing, row }: RenderedFinding): ReportFinding {
+function findingOf(context: ReportContext, { linked, wording, endState, row }: RenderedFinding): ReportFinding {
   const { finding } = linked;
   const { id, causedBy, code, severity, see } = row;
   const isAboutLostRecords = finding.harm?.kind === 'records-lost' || LOSSES_WITHOUT_HARM.has(code);
@@ -47,7 +47,7 @@ function findingOf(context: ReportContext, { linked, wording, ongoing, row }: Re
     ...(isPossibleProblem(linked) && { isPossibleProblem: true }),
     ...(finding.isAboutKeys && { isAboutKeys: true }),
     ...(isAboutLostRecords && { isAboutLostRecords }),
-    ...(ongoing && { isOngoing: true, isOnlySymptomOngoing: ongoing === 'symptom' }),
+    ...(endState && { endState }),
     at: evidencePacket(finding),
     span: timeSpanOf(finding),
     subjects: [...new Set(subjectsOf(context, finding.about))],

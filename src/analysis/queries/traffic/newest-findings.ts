@@ -1,6 +1,6 @@
 import { maxOf } from '../../../base/collections.ts';
 import { PacketNames } from '../../../request/instants.ts';
-import type { LabelledFindingRow } from '../../../wording/finding-lines.ts';
+import { isOngoing, type LabelledFindingRow } from '../../../wording/finding-lines.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
 import { secondsAt } from '../../model/statistics/series.ts';
 import type { Scope } from '../../scope/scope.ts';
@@ -19,13 +19,13 @@ export function newestFindingRows(scope: Scope): LabelledFindingRow[] {
 
 function compareUrgency(one: RenderedFinding, other: RenderedFinding): number {
   // Ongoing findings keep their order of harm, so that they don't change places at each redraw.
-  if (one.ongoing !== null && other.ongoing !== null) return 0;
+  if (isOngoing(one.endState) && isOngoing(other.endState)) return 0;
   return rankOf(one) - rankOf(other) || lastSeenAt(other.linked) - lastSeenAt(one.linked);
 }
 
-function rankOf({ row, ongoing }: RenderedFinding): number {
+function rankOf({ row, endState }: RenderedFinding): number {
   if (row.code === 'check-failed') return 0;
-  return ongoing === null ? 2 : 1;
+  return isOngoing(endState) ? 1 : 2;
 }
 
 /** In seconds since 1970. A finding is seen for as long as any of its symptoms is. */
