@@ -93,8 +93,8 @@ test('the report has the ongoing problem first, and marks no other problem', asy
 
   t.regex(problems[0]?.title ?? '', /exports-worker/);
   t.deepEqual(
-    problems.map(({ isOngoing }) => isOngoing),
-    [true, undefined],
+    problems.map(({ endState }) => endState),
+    ['ongoing', 'ended'],
   );
 });
 

@@ -61,6 +61,7 @@ function findingOf(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>):
     count: sumOf(dirs, ({ count }) => count),
     ...spanOf(dirs.map((dir) => ({ first: dir.request.answeredAt, last: dir.last }))),
     unresolved: dirs.filter(({ recoveredAt }) => recoveredAt === null).map(({ last }) => ({ confirmedAt: last })),
+    hasEnded: isRepaired,
     server: request.server,
     evidence: { view: 'lines', apis: apiKeysOf('DescribeLogDirs'), server: request.server },
     // The directory counts as one partition if the capture doesn't show which partitions it holds.

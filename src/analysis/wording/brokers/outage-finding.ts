@@ -57,6 +57,7 @@ export function describeOutage(model: Model, outage: Outage) {
       // A broker that stays down can cause other findings until it has been removed from the ISR.
       until: recoveredAt ?? isrRemovalAt,
       unresolved: signsOfUnendedOutage(model, outage, waits),
+      hasEnded: recoveredAt !== null,
       proof: provingPacket(outage, waits),
       ...(server && { server }),
       about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: harmedClients },

@@ -31,6 +31,7 @@ function findingOfSilence(model: Model, stalls: NonEmpty<TcpStall>): Finding {
   // The snapshot length may have truncated a client id, which is then null.
   const clients = clientsOf(model, stalls).filter(({ id }) => id !== null);
   const millis = maxOf(stalls, (stall) => stall.millis);
+  const hasRecovered = stalls.some(({ outcome }) => outcome === 'recovered');
 
   const listeners = say.list(servers.map((each) => say.listener(model, each)));
   const senders = clients.length > 0 ? say.clients(clients) : say.hosts(clientHosts);
@@ -41,13 +42,14 @@ function findingOfSilence(model: Model, stalls: NonEmpty<TcpStall>): Finding {
       message`${listeners} sent no data to anybody in the capture; this is inferred from TCP packets alone`,
       message`the server's kernel acknowledged data on ${say.pluralize(stalls.length, 'connection')} of ${senders}, so the network was up`,
     ],
-    outcome: stalls.some(({ outcome }) => outcome === 'recovered') && message`the server recovered`,
+    outcome: hasRecovered && message`the server recovered`,
     action: freezeAdvice(subject),
     probableCause: causeOf(stalls),
     about: { ...aboutServers(model, servers), clients, hosts: clientHosts },
     count: 1,
     ...spanOf(stalls),
-    unresolved: stalls.some(({ outcome }) => outcome === 'recovered') ? [] : openStalls(stalls),
+    unresolved: hasRecovered ? [] : openStalls(stalls),
+    hasEnded: hasRecovered,
     server,
     evidence: { view: 'trace', server },
     // Not all clients are known by their id, but each host has at least one.

@@ -78,6 +78,7 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
     beganBy: instantAt(from + START_TOLERANCE_SECONDS),
     last: instantAt(to),
     unresolved: stalls.filter(lastsToTheEnd).map((each) => ({ confirmedAt: instantAt(each.to) })),
+    hasEnded: stall.state === 'resumed',
     proof,
     ...resourceFields(group),
     evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },

@@ -67,6 +67,7 @@ export function findingOfRetriedRecords(loops: NonEmpty<RereadLoop>): Finding {
     count: maxCount,
     ...spanOf(loops),
     unresolved: [],
+    hasEnded: true,
     resource: topic,
     evidence: { view: 'record', partition, offset: longest.offset, clients: [request.client] },
     harm: harmOfLoop(longest),

@@ -37,6 +37,7 @@ export function findingOfLoops(membership: Membership, loops: NonEmpty<RejoinLoo
     about: { groups: [group], clients },
     ...span,
     unresolved: [span],
+    hasEnded: outcome !== null,
     ...groupFields(membership, evidenceStart),
     harm: loops.every(isHarmless) ? null : { kind: 'blocked', clients: loops.length, millis, effect },
     subjects: [group, ...clients],

@@ -109,6 +109,7 @@ function findingOf(model: Model, membership: Membership, departures: NonEmpty<De
     outcome: nextAssignment
       ? message`a later rebalance completed after ${say.duration(elapsed(last.at, nextAssignment.answeredAt))}`
       : message`the capture shows no later assignment`,
+    hasEnded: nextAssignment !== undefined,
     action: joinSentences(
       message`read the application's log for an exception at that time`,
       streamsTopics.length > 0 &&

@@ -68,6 +68,7 @@ function findingOf(backlogs: NonEmpty<Backlog>): Finding {
     beganBy: instantAt(onset.time),
     last: instantAt((end ?? latest).time),
     unresolved: didAgeComeDown ? [] : [{ confirmedAt: instantAt(peak.time) }],
+    hasEnded: haveAllCleared,
     proof: request.sentAt,
     evidence: { view: 'lines', apis: [PRODUCE], clients, since: instantAt(onset.time) },
     harm: isHarmless ? null : { kind: 'blocked', clients: backlogs.length, millis: growthMillis, effect },

@@ -75,6 +75,7 @@ function findingOf(model: Model, periods: NonEmpty<OutOfSyncPeriod>): Finding {
     unresolved: unendedPeriods
       .filter(({ lastSeen }) => !isKnownBefore(lastSeen, outage?.recoveredAt ?? null))
       .map(({ lastSeen }) => ({ confirmedAt: lastSeen })),
+    hasEnded: stillOutCount === 0,
     ...resourceFields(partition.topic),
     evidence: { view: 'lines', apis: apiKeysOf('AlterPartition', 'Metadata', 'DescribeTopicPartitions') },
     subjects: states,

@@ -30,7 +30,7 @@ export function describeOffline(
   periods: readonly OfflinePeriod[],
   brokers: readonly Broker[],
   states: readonly ReplicationState[],
-): Slots & Pick<Finding, 'about' | 'harm' | 'action' | 'subjects'> & Required<Pick<Finding, 'unresolved'>> {
+): Slots & Pick<Finding, 'about' | 'harm' | 'action' | 'subjects' | 'hasEnded'> & Required<Pick<Finding, 'unresolved'>> {
   const partitions = unique(periods, ({ partition }) => partition);
   const millis = maxOf(periods, ({ first, recoveredAt }) => elapsed(first, recoveredAt ?? model.capture.end));
   const partitionNames = say.partitions(partitions);
@@ -44,6 +44,7 @@ export function describeOffline(
     // These errors only repeat that there is no leader. With them as its subjects, this finding is shown as their cause.
     subjects: periods.flatMap((period) => errorsDuring(model, period)),
     unresolved: periods.filter(({ recoveredAt }) => recoveredAt === undefined).map((period) => ({ confirmedAt: lastSeenOffline(period) })),
+    hasEnded: isOver,
     action: offlineAdvice(model, brokers, states, isOver),
     about: { brokers, topics: unique(partitions, ({ topic }) => topic) },
     // Harm is ranked by clients times duration. The affected clients are not counted here, so with 1 the duration alone decides.
