@@ -1,4 +1,7 @@
+import { execFileSync } from 'node:child_process';
 import test from 'ava';
+import { withValuesAtOptions } from '../../../src/output/shell.ts';
+import { wrapCommand } from '../../../src/output/wrap.ts';
 import { kafkaCommand } from '../../../src/protocol/schema/kafka-commands.ts';
 import { type CommandValues, fillPlaceholders } from '../../../src/wording/filled-commands.ts';
 import { message, messageText, typed } from '../../../src/wording/message.ts';
@@ -12,7 +15,6 @@ import { findingsIn } from '../rules/scene.ts';
 const HUNG = 'test/data/findings/hung-before-the-capture.pcap.gz';
 const DENIED = 'captures/incident-orders-retention.pcap.gz';
 const HOSTILE = [
-  'a b',
   '$(id)',
   '`id`',
   'a;id',
@@ -23,13 +25,15 @@ const HOSTILE = [
   'a\n',
   '-x',
   '--delete',
-  '*',
   '~',
-  'a/b',
+  'a&b',
+  'a\\',
   'é',
   '\u001b[2J',
   '%PATH%',
 ];
+/** These are safe only between quotes. */
+const QUOTABLE = ['a b', '*', 'a/b', 'CN=app,OU=Order Team', 'a+b@example.com'];
 const COMMAND = 'tool --allow-principal User:NAME --topic TOPIC --group GROUP --transactional-id TRANSACTIONAL_ID';
 
 function filled(name: string): string {
@@ -57,6 +61,14 @@ test('plain names are filled in', (t) => {
   t.is(filled('a.B_1-c'), 'tool --allow-principal User:a.B_1-c --topic a.B_1-c --group a.B_1-c --transactional-id a.B_1-c');
 });
 
+test('a name with spaces or signs is quoted, and a shell reads it unchanged, also if the command is wrapped', (t) => {
+  for (const name of QUOTABLE) {
+    const wrapped = wrapCommand(withValuesAtOptions(filled(name)), 20, false).join('\n');
+    const words = execFileSync('sh', ['-c', `printf '%s\\n' ${wrapped}`], { encoding: 'utf8' }).trimEnd();
+    t.is(words, ['tool', '--allow-principal', `User:${name}`, '--topic', name, '--group', name, '--transactional-id', name].join('\n'));
+  }
+});
+
 test('any other name keeps its placeholder', (t) => {
   for (const name of [...HOSTILE, '']) t.is(filled(name), COMMAND, name);
 });
@@ -73,7 +85,7 @@ test('ids, numbers and configs are filled in', (t) => {
 });
 
 test('an id or a config that a shell would interpret keeps a placeholder', (t) => {
-  for (const text of HOSTILE.filter((each) => !each.startsWith('-'))) {
+  for (const text of [...HOSTILE, ...QUOTABLE].filter((each) => !each.startsWith('-'))) {
     const settings = [{ key: text, value: '1' }];
     t.is(filledConfigCommand({ topicId: text, nodeId: text, deletedKeys: ['a', text], settings }), CONFIG_COMMAND, text);
     t.regex(filledConfigCommand({ settings: [{ key: 'a', value: text }] }), / --add-config a=OLD_VALUE$/, text);
@@ -88,7 +100,7 @@ test('a placeholder inside a value from the capture stays', (t) => {
 });
 
 test('advice names the group, the topic and the user', async (t) => {
-  t.regex(await adviceIn(HUNG), /kafka-consumer-groups --describe --group claims-readers /);
+  t.regex(await adviceIn(HUNG), /kafka-consumer-groups --bootstrap-server BROKER --describe --group claims-readers /);
   t.regex(await adviceIn(DENIED), /kafka-acls --add --allow-principal User:bob --operation DescribeConfigs --topic orders/);
   t.regex(await adviceIn([refusedGroup('billing')]), /--allow-principal User:alice --operation READ --group billing to add/);
 });
@@ -105,3 +117,15 @@ for (const format of ['table', 'ndjson'])
     t.regex(stdout, /--allow-principal User:user-\w+ --operation READ --group group-\w+/);
     t.notRegex(stdout, /alice|billing/);
   });
+
+test('`commands` lists the commands of the advice, also with --redact', async (t) => {
+  const path = scratchFile(t, 'refused.pcap', captureOf(refusedGroup('billing')));
+  for (const options of [[], ['--redact']]) {
+    const { stdout } = await runCli(['summary', '--rows', 'finding', '-f', 'ndjson', ...options, path]);
+    const rows = stdout.split('\n').flatMap((line) => (line ? JSON.parse(line) : []));
+    const { commands, advice } = rows.find(({ code }) => code === 'right-missing');
+
+    t.regex(commands[0], /^kafka-acls --bootstrap-server BROKER --add .* --group (billing|group-\w+)$/);
+    t.deepEqual(commands, advice.match(/kafka-acls( --[\w-]+( (?!--)[^ ;)]+)?)+/g));
+  }
+});

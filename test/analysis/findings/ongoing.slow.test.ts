@@ -51,6 +51,23 @@ for (const [name, file, shareDuringFault, code] of [
     t.deepEqual(await ongoingProblems(file), []);
   });
 
+for (const [name, file, shareDuringFault, code] of [
+  ['a frozen broker', FROZEN, 0.45, 'broker-unresponsive'],
+  ['a lowered size limit', recording('limit-of-all-brokers'), 0.5, 'change-broke-requests'],
+] as const)
+  test(`${name} has ended only in a capture that shows the recovery`, async (t) => {
+    const hasEnded = async (capture: string | Uint8Array) => (await findingsIn(capture)).some((row) => row.code === code && row.hasEnded);
+
+    t.true(await hasEnded(file));
+    t.false(await hasEnded(await worsened(file, ({ share }) => share < shareDuringFault)));
+  });
+
+test('of two stalled groups, the one that commits again is marked as ended', async (t) => {
+  const { stdout } = await runInProcess(['summary', '-f', 'table', TWO_GROUPS]);
+
+  t.deepEqual(stdout.match(/\[(still going on|ended)\]/g), ['[still going on]', '[ended]']);
+});
+
 const answer = (name: string) => `test/data/answers/${name}.pcap.gz`;
 
 // biome-ignore format: a table

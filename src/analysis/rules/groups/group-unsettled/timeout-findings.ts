@@ -74,6 +74,7 @@ export function timeoutFields(
     // Without a commit, the group's lag goes on growing. So this finding can cause others until the capture ends.
     ...(isConsumerWithoutCommits && { until: model.capture.end }),
     unresolved: [...nextTimeouts(model, membership, timeouts), ...(rejoinLoop ? [rejoinLoop.span] : [])],
+    hasEnded: rejoinLoop !== null && rejoinLoop.outcome !== null && !isAfter(span.last, rejoinLoop.span.last),
     ...groupFields(membership),
     subjects: [group, ...clients],
   };
