@@ -82,6 +82,7 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
     smallestBatchBytes: failure.smallestBatchBytes,
     largestBatchBytes: failure.largestBatchBytes,
     longestThrottleMillis: failure.longestThrottleMillis,
+    throttleTimes: failure.throttleTimes,
     longestRunMillis: failure.longestRunMillis,
     mostErrorsInRun: failure.mostErrorsInRun,
     longestRunStart: failure.longestRunStart,

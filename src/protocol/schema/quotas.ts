@@ -33,16 +33,18 @@ interface QuotaKey {
   readonly apis: ReadonlySet<number> | 'all';
 }
 
+export const REQUEST_PERCENTAGE = 'request_percentage';
+
 /** `QuotaConfig` */
 export const quotaKeys: ReadonlyMap<string, QuotaKey> = new Map<string, QuotaKey>([
   ['producer_byte_rate', { unit: 'bytes per second', apis: apiKeysOf('Produce') }],
   ['consumer_byte_rate', { unit: 'bytes per second', apis: apiKeysOf('Fetch', 'ShareFetch') }],
   ['controller_mutation_rate', { unit: 'partitions per second', apis: apiKeysOf('CreateTopics', 'CreatePartitions', 'DeleteTopics') }],
-  ['request_percentage', { unit: 'percent of a thread', apis: 'all' }],
+  [REQUEST_PERCENTAGE, { unit: 'percent of a thread', apis: 'all' }],
   ['connection_creation_rate', { unit: 'connections per second', apis: apiKeysOf() }],
 ]);
 
-/** The keys of the quotas that can throttle an API. */
+/** The keys of the quotas that can throttle an API. request_percentage, which can throttle any API, comes last. */
 export function quotaKeysOf(apiKey: number): string[] {
   return [...quotaKeys].filter(([, { apis }]) => apis === 'all' || apis.has(apiKey)).map(([key]) => key);
 }

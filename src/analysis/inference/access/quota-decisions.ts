@@ -1,5 +1,12 @@
 import { unique } from '../../../base/collections.ts';
-import { type Quota, type QuotaClient, quotaEntitiesOf, quotaKeysOf, quotasInOrder } from '../../../protocol/schema/quotas.ts';
+import {
+  type Quota,
+  type QuotaClient,
+  type QuotaEntity,
+  quotaEntitiesOf,
+  quotaKeysOf,
+  quotasInOrder,
+} from '../../../protocol/schema/quotas.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { accessControlAt, principalOf } from '../../entities/access/access.ts';
 import type { Model } from '../../model/model.ts';
@@ -51,13 +58,16 @@ export function userOfQuota({ entity }: Pick<Quota, 'entity'>): string | null {
  * all entities that match the client are checked.
  */
 export function showsAllOverridingQuotas(model: Model, request: RequestInfo, key: string, quota: Quota | undefined): boolean {
+  return model.operations.hasAllChanges && unknownOverridingEntities(model, request, key, quota).length === 0;
+}
+
+/** The entities for which {@link showsAllOverridingQuotas} lacks that knowledge. */
+export function unknownOverridingEntities(model: Model, request: RequestInfo, key: string, quota: Quota | undefined): QuotaEntity[] {
   const { quotas } = accessControlAt(model, request.server);
   const { user, clientId } = quotaClientOf(model, request);
-  const entriesByPrecedence = quotaEntitiesOf({ user: user ?? UNKNOWN_USER, clientId }).map((entity) =>
-    quotas.entryAt({ entity, key }, { at: request.answeredAt }),
-  );
+  const entities = quotaEntitiesOf({ user: user ?? UNKNOWN_USER, clientId });
+  const entries = entities.map((entity) => quotas.entryAt({ entity, key }, { at: request.answeredAt }));
 
-  const overridingEntries = quota === undefined ? entriesByPrecedence : entriesByPrecedence.slice(0, entriesByPrecedence.indexOf(quota));
-  const areAllKnown = overridingEntries.every((entry) => entry !== undefined);
-  return model.operations.hasAllChanges && areAllKnown;
+  const overridingEntities = quota === undefined ? entities : entities.slice(0, entries.indexOf(quota));
+  return overridingEntities.filter((_, index) => entries[index] === undefined);
 }

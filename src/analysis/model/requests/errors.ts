@@ -11,6 +11,7 @@ import { PerClusterStore } from '../memory/per-cluster.ts';
 import { SmallMap } from '../memory/small-map.ts';
 import { MESSAGE_TOO_LARGE } from '../producers/splits.ts';
 import { type ErrorDetails, type NamedResource, StoredFailure, type Success, sizeErrors } from './stored-failure.ts';
+import { ThrottleTimes } from './throttle-times.ts';
 
 /** A response that throttled its client is stored like an error, under this code. It is Kafka's code for "no error", so no error has it. */
 export const THROTTLED = 0;
@@ -33,6 +34,9 @@ export class Errors extends PerClusterStore {
   /** For each client, the size of the smallest batch that was refused as too large. */
   readonly #tooLargeBytes = new WeakMap<Client, number>();
 
+  /** For each client, the throttle times of its latest episode, by API key. */
+  readonly #throttleTimes = new WeakMap<Client, SmallMap<number, ThrottleTimes>>();
+
   /** Records an error in one response, and returns its episode. */
   recordError(
     request: RequestInfo,
@@ -46,6 +50,19 @@ export class Errors extends PerClusterStore {
     if (beginsToFail && code !== THROTTLED) this.#countUnrecovered(request, 1);
     failure.recordError(request, partitions);
     return failure;
+  }
+
+  /** Adds the throttle time of a response to the episode that {@link recordError} returned for it. */
+  recordThrottleTime(failure: StoredFailure, request: RequestInfo, millis: number): void {
+    failure.longestThrottleMillis = Math.max(failure.longestThrottleMillis, millis);
+    failure.throttleTimes ??= new ThrottleTimes(request);
+    failure.throttleTimes.recordThrottle(request, millis);
+    this.#throttleTimes.getOrInsertComputed(request.client, () => new SmallMap()).set(request.apiKey, failure.throttleTimes);
+  }
+
+  /** Records a response without a throttle time. */
+  recordUnthrottled(request: RequestInfo): void {
+    this.#throttleTimes.get(request.client)?.get(request.apiKey)?.recordUnthrottled(request);
   }
 
   /** The episode that an error continues, or else a new one. */

@@ -7,6 +7,7 @@ import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isOlderThanKnown } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
+import type { ThrottleTimes } from './throttle-times.ts';
 
 export const sizeErrors = errorCodesOf('MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE');
 /** An error that names no resource is about the broker itself in these APIs: its fetch session (KIP-227), its disks or its coordinators. */
@@ -84,6 +85,8 @@ export class StoredFailure {
   smallestBatchBytes = 0;
   largestBatchBytes = 0;
   longestThrottleMillis = 0;
+  /** Null for an error. */
+  throttleTimes: ThrottleTimes | null = null;
   longestRunMillis = 0;
   /** The most errors in one run, which need not be the longest run. */
   mostErrorsInRun = 0;

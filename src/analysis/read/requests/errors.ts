@@ -26,6 +26,7 @@ export const errors: Handler = {
     // The field has the same name in all APIs, so the view of any response can read it.
     const throttleMillis = exchange.responseOutline?.throttleTimeMs ?? partialViewOf<'MetadataResponse'>(response).throttleTimeMs ?? 0;
     if (throttleMillis > 0) readThrottle(exchange, throttleMillis, counts);
+    else counts.errors.recordUnthrottled(request);
 
     const hasError = firstError(response) !== NO_ENTRY;
     if (!hasError && !mayShowRecovery(exchange, counts)) return;
@@ -73,5 +74,5 @@ function readThrottle({ request }: ReadExchange, millis: number, counts: Countin
   const resource = null;
   const partitions: number[] = [];
   const failure = counts.errors.recordError(request, THROTTLED, resource, partitions, NO_DETAILS);
-  failure.longestThrottleMillis = Math.max(failure.longestThrottleMillis, millis);
+  counts.errors.recordThrottleTime(failure, request, millis);
 }

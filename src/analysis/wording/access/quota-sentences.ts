@@ -7,6 +7,7 @@ import { accessControlAt } from '../../entities/access/access.ts';
 import type { Failure } from '../../entities/failures.ts';
 import type { Finding, Sentences } from '../../findings/rule.ts';
 import { nearestBy } from '../../inference/access/nearest-entry.ts';
+import { lastChangeTimeOf } from '../../inference/access/quota-changes.ts';
 import {
   quotaClientOf,
   quotasFor,
@@ -14,12 +15,16 @@ import {
   showsAllOverridingQuotas,
   userOfQuota,
 } from '../../inference/access/quota-decisions.ts';
-import { heavierUserOf, isFarBelowQuota, mayBeRequestThrottle } from '../../inference/access/quota-usage.ts';
+import { limitOf, type QuotaLimit } from '../../inference/access/quota-limits.ts';
+import { isFarBelowQuota } from '../../inference/access/quota-usage.ts';
+import type { ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
+import type { Throttling } from '../../inference/access/throttlings.ts';
 import type { Model } from '../../model/model.ts';
+import { secondsOf } from '../../model/statistics/series.ts';
 import * as say from '../../names/say.ts';
 import { UNKNOWN_USER } from './acl-sentences.ts';
 
-interface Explanation extends Pick<Finding, 'probableCause' | 'action'> {
+interface Explanation extends Pick<Finding, 'probableCause'> {
   readonly sentences: Sentences;
   /** The quotas that the sentences name. */
   readonly quotas: readonly Quota[];
@@ -27,70 +32,94 @@ interface Explanation extends Pick<Finding, 'probableCause' | 'action'> {
   readonly heavierUser?: Client | null;
 }
 
+/** The verbs for quotas that still hold at the end of the capture, and for those that may not. */
+const PRESENT = { is: 'is', applies: 'applies', takes: 'takes', has: 'has' } as const;
+const PAST = { is: 'was', applies: 'applied', takes: 'took', has: 'had' } as const;
+type Tense = typeof PRESENT | typeof PAST;
+
 const SOME_QUOTAS = literal('the capture shows only some of the quotas');
+const NO_EXPLANATION: Explanation = { sentences: [], quotas: [] };
 
 /** The quota that applied to a throttled client, or else the closest one. No sentences if the capture shows no quotas. */
-export function explainThrottle(model: Model, failure: Failure): Explanation {
-  const { request } = failure;
-  const keys = quotaKeysOf(request.apiKey);
-  // For each key that limits this API, the quotas that match the client, in order of precedence.
-  const matchesPerKey = keys.map((key) => quotasFor(model, request, key)).filter((matches) => matches.length > 0);
-  const [matchesOfFirstKey, matchesOfOtherKey] = matchesPerKey;
-  const [quota, overridden] = matchesOfFirstKey ?? [];
-  const quotaOfOtherKey = matchesOfOtherKey?.[0];
+export function explainThrottling(model: Model, outcome: ThrottlingOutcome): Explanation {
+  const { throttling, state } = outcome;
+  const limit = limitOf(model, outcome);
+  const isOver = state === 'ended' || state === 'changed';
+  const tense = isOver || lastChangeTimeOf(model, throttling) > secondsOf(limit.request.answeredAt) ? PAST : PRESENT;
 
   // If the capture doesn't show the client's user, the quota of any user may be the one that applied.
-  const userQuotas = quotasOfPossibleUsers(model, request);
-  if (isNonEmpty(userQuotas)) return explainUnknownUser(model, failure, userQuotas, quota);
-  if (quota === undefined) return explainNoQuota(model, failure, keys);
+  const userQuotas = quotasOfPossibleUsers(model, limit.request);
+  const explanation = isNonEmpty(userQuotas)
+    ? explainUnknownUser(model, limit, userQuotas, tense)
+    : explainLimit(model, throttling, limit, tense);
 
-  const isFarBelow = isFarBelowQuota(model, quota, failure);
-  const heavierUser = heavierUserOf(model, quota, failure);
-  // A quota of higher precedence may exist that the capture doesn't show.
-  const isCertain = showsAllOverridingQuotas(model, request, quota.key, quota);
+  // Something ended the throttling, so a listing from after that says nothing about the quotas before.
+  const { quotas } = accessControlAt(model, limit.request.server);
+  const wasSeenInTime = (quota: Quota) =>
+    quotas.periodsOf(quota).some(({ entry, first }) => entry === quota && secondsOf(first) <= secondsOf(throttling.latest.last));
+  const isSupported = explanation.quotas.every(wasSeenInTime) && (limit.quota !== undefined || userQuotas.length > 0);
+  return isOver && !isSupported ? NO_EXPLANATION : explanation;
+}
+
+function explainLimit(model: Model, throttling: Throttling, limit: QuotaLimit, tense: Tense): Explanation {
+  const { request, quota, heavierUser } = limit;
+  if (quota === undefined) return explainNoQuota(model, limit);
+  if (limit.isUnused) return explainUnusedQuota(quota, throttling, limit, tense);
+
+  const { is, applies, takes, has } = tense;
+  const [, overridden] = quotasFor(model, request, quota.key);
+  const keys = unique(throttling.failures, (failure) => failure.request.apiKey).flatMap(quotaKeysOf);
+  const [otherQuota] = keys.filter((key) => key !== quota.key).flatMap((key) => quotasFor(model, request, key));
+  const isOtherUnused =
+    otherQuota !== undefined &&
+    throttling.failures.some((failure) => limitsApi(otherQuota, failure) && isFarBelowQuota(model, otherQuota, failure));
+
   return {
     sentences: [
-      message`${quotaMessage(quota)} applies to the client, and is ${quotaValueMessage(quota)}`,
+      message`${quotaMessage(quota)} ${applies} to the client, and ${is} ${quotaValueMessage(quota)}`,
       overridden &&
-        message`it takes precedence over the quota of ${quotaEntityMessage(overridden.entity)} (${quotaValueMessage(overridden)}), which has no effect on this client`,
-      quotaOfOtherKey && message`${quotaMessage(quotaOfOtherKey)} also applies, and is ${quotaValueMessage(quotaOfOtherKey)}`,
-      isFarBelow &&
-        message`in the capture, the client ${quota.key === 'producer_byte_rate' ? 'sent' : 'fetched'} far less than its ${literal(quota.key)}`,
+        message`it ${takes} precedence over the quota of ${quotaEntityMessage(overridden.entity)} (${quotaValueMessage(overridden)}), which ${has} no effect on this client`,
+      otherQuota && message`${quotaMessage(otherQuota)} also ${applies}, and ${is} ${quotaValueMessage(otherQuota)}`,
+      isOtherUnused && message`in the capture, the client ${transferVerb(otherQuota)} far less than its ${literal(otherQuota.key)}`,
       heavierUser && message`${say.client(heavierUser)} has the same user, and used far more of the ${literal(quota.key)} that they share`,
-      !isCertain && SOME_QUOTAS,
+      // A quota of higher precedence may exist that the capture doesn't show.
+      !showsAllOverridingQuotas(model, request, quota.key, quota) && SOME_QUOTAS,
     ],
-    ...(isFarBelow ? explainUnusedQuota(failure, quota, quotaOfOtherKey) : { action: raiseAdvice(quota, heavierUser) }),
-    quotas: [quota, overridden, quotaOfOtherKey].filter((each) => each !== undefined),
+    probableCause: isOtherUnused && message`the client's requests took more of the broker's time than request_percentage allows`,
+    quotas: [quota, overridden, otherQuota].filter((each) => each !== undefined),
     heavierUser,
   };
 }
 
-function raiseAdvice(quota: Quota, heavierUser: Client | null): Message {
-  if (heavierUser === null)
-    return message`if the client needs this rate and the brokers can take it, raise ${quotaMessage(quota)}. Otherwise slow down the client`;
-
-  const raise = message`if the clients need this rate and the brokers can take it, raise ${quotaMessage(quota)}`;
-  return message`${raise}. Otherwise slow down ${say.clientsInBrief([heavierUser])}, or give it a quota of its own, for the user together with its client id`;
+function limitsApi({ key }: Quota, { request }: Failure): boolean {
+  return quotaKeysOf(request.apiKey).includes(key);
 }
 
-/** For a client that stayed far below its byte rate quota. `requestQuota` is its request_percentage, if the capture shows that. */
-function explainUnusedQuota(
-  failure: Failure,
-  byteQuota: Quota,
-  requestQuota: Quota | undefined,
-): Pick<Finding, 'probableCause' | 'action'> {
-  const checkSharing = message`before you raise ${quotaMessage(byteQuota)}, check whether other clients share it`;
-  if (!mayBeRequestThrottle(failure)) return { action: message`${checkSharing}, or whether another quota limits this client` };
-  if (requestQuota === undefined) return { action: message`${checkSharing}, or whether a request_percentage quota limits this client` };
+function transferVerb({ key }: Quota): 'sent' | 'fetched' {
+  return key === 'producer_byte_rate' ? 'sent' : 'fetched';
+}
 
+/** For a client that was throttled far below the byte rate quota that the capture shows. */
+function explainUnusedQuota(
+  quota: Quota,
+  { isKeyCertain }: Throttling,
+  { unknownEntities }: QuotaLimit,
+  { is, takes }: Tense,
+): Explanation {
+  const mayBeOverridden = unknownEntities.length > 0;
   return {
-    probableCause: message`the client's requests took more of the broker's time than request_percentage allows`,
-    action: message`if the client needs this rate and the brokers can take it, raise ${quotaMessage(requestQuota)}. Otherwise make the client send fewer requests`,
+    sentences: [
+      message`${quotaMessage(quota)} ${is} ${quotaValueMessage(quota)}, but in the capture the client ${transferVerb(quota)} far less`,
+      mayBeOverridden && SOME_QUOTAS,
+    ],
+    probableCause: mayBeOverridden && isKeyCertain && message`a more specific quota ${takes} precedence`,
+    quotas: [quota],
   };
 }
 
-/** `userQuotas` are those of the users that the client may be. They take precedence over `fallback`, which applies to other users. */
-function explainUnknownUser(model: Model, { request }: Failure, userQuotas: NonEmpty<Quota>, fallback: Quota | undefined): Explanation {
+/** `userQuotas` are those of the users that the client may be. They take precedence over the quota that applies to other users. */
+function explainUnknownUser(model: Model, limit: QuotaLimit, userQuotas: NonEmpty<Quota>, { is, applies }: Tense): Explanation {
+  const { request, quota: fallback } = limit;
   const [first] = userQuotas;
   const otherUsers = unique(userQuotas, userOfQuota)
     .slice(1)
@@ -100,33 +129,38 @@ function explainUnknownUser(model: Model, { request }: Failure, userQuotas: NonE
   return {
     sentences: [
       UNKNOWN_USER,
-      message`${quotaMessage(first)} is ${quotaValueMessage(first)}, and applies if the client is that user`,
+      message`${quotaMessage(first)} ${is} ${quotaValueMessage(first)}, and ${applies} if the client is that user`,
       otherUsers.length > 0 && message`there are also quotas for ${say.plural(otherUsers.length, 'user')} ${say.list(otherUsers)}`,
-      fallback && message`for a user without such a quota, ${quotaMessage(fallback)} applies, which is ${quotaValueMessage(fallback)}`,
+      fallback &&
+        message`for a user without such a quota, ${quotaMessage(fallback)} ${applies}, which ${is} ${quotaValueMessage(fallback)}`,
       !isCertain && SOME_QUOTAS,
     ],
     quotas: fallback ? [first, fallback] : [first],
   };
 }
 
-function explainNoQuota(model: Model, { request }: Failure, keys: readonly string[]): Explanation {
+function explainNoQuota(model: Model, { request, hasNoQuota }: QuotaLimit): Explanation {
   const { quotas } = accessControlAt(model, request.server);
   const showsNoQuotas = quotas.targets.length === 0 && quotas.listings.length === 0;
-  if (showsNoQuotas) return { sentences: [], quotas: [] };
+  if (showsNoQuotas) return NO_EXPLANATION;
 
+  const keys = quotaKeysOf(request.apiKey);
   const client = quotaClientOf(model, request);
   const mismatchesOf = ({ entity, key }: Quota) => [
     ...(keys.includes(key) ? [] : [message`it does not limit ${say.api(request.apiKey)}`]),
     ...entity.flatMap((part) => entityMismatch(part, client)),
   ];
   // Find the quota that comes closest to applying: it has the fewest mismatches, and then the names most similar to the client's.
-  const nearest = nearestBy(quotas.entriesAt({ at: request.answeredAt }), (quota) => ({
-    mismatches: mismatchesOf(quota).length,
-    names: quota.entity.map(({ type, name }) => [name, type === 'user' ? client.user : client.clientId]),
-  }));
+  const nearest = nearestBy(
+    quotas.entriesAt({ at: request.answeredAt }).filter((quota) => mismatchesOf(quota).length > 0),
+    (quota) => ({
+      mismatches: mismatchesOf(quota).length,
+      names: quota.entity.map(({ type, name }) => [name, type === 'user' ? client.user : client.clientId]),
+    }),
+  );
 
   const noMatchingQuota = undefined;
-  const isCertain = keys.every((key) => showsAllOverridingQuotas(model, request, key, noMatchingQuota));
+  const isCertain = hasNoQuota && keys.every((key) => showsAllOverridingQuotas(model, request, key, noMatchingQuota));
   return {
     sentences: [
       isCertain
@@ -135,7 +169,6 @@ function explainNoQuota(model: Model, { request }: Failure, keys: readonly strin
       nearest && message`the most similar one is ${quotaMessage(nearest)}, but ${say.list(mismatchesOf(nearest))}`,
     ],
     probableCause: isCertain && message`the limit comes from a quota plugin, such as that of a managed service`,
-    action: isCertain ? message`slow down the client, or ask the cluster's provider for a higher limit` : undefined,
     quotas: nearest ? [nearest] : [],
   };
 }

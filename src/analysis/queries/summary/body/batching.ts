@@ -2,9 +2,12 @@
 
 import { millisText } from '../../../../base/text/quantities.ts';
 import { literal, message } from '../../../../wording/message.ts';
+import { failuresByClient } from '../../../entities/failures.ts';
 import type { ClientTopicTraffic } from '../../../entities/topics/topics.ts';
 import { RequestIntervals } from '../../../model/details/request-intervals.ts';
 import { TopicWriter } from '../../../model/details/writers.ts';
+import type { Model } from '../../../model/model.ts';
+import { THROTTLED } from '../../../model/requests/errors.ts';
 import { roughly } from '../../shared/tables/figures.ts';
 import { type Clauses, clause } from './clauses.ts';
 
@@ -17,7 +20,13 @@ const WAIT_RATIO = 10;
 const MIN_REQUESTS_FOR_STEADY = 10;
 
 /** The records in each request, and the time between requests: `1 per request, about 100 ms apart`. */
-export function batchingClauses(writers: readonly TopicWriter[], total: ClientTopicTraffic, instanceCount: number): Clauses {
+export function batchingClauses(
+  model: Model,
+  writers: readonly TopicWriter[],
+  traffic: readonly ClientTopicTraffic[],
+  total: ClientTopicTraffic,
+): Clauses {
+  const instanceCount = traffic.length;
   const sentRecords = total.records + total.recordsInRefusedAttempts + total.recordsDeduplicated;
   const hasUnreadableBatches = total.uncounted > 0;
   if (total.requests < 2 || sentRecords === 0 || hasUnreadableBatches) return [];
@@ -35,11 +44,17 @@ export function batchingClauses(writers: readonly TopicWriter[], total: ClientTo
 
   const sendsSingleRecords = sentRecords === total.requests;
   const medianLatencyMillis = total.latency.percentiles()?.p50 ?? 0;
-  const isPacedByClient = sendsSingleRecords && intervals.p50 > WAIT_RATIO * medianLatencyMillis;
+  const isPacedByClient =
+    sendsSingleRecords && intervals.p50 > WAIT_RATIO * medianLatencyMillis && !traffic.some((each) => wasThrottled(model, each));
   return [
     clause(message`${size}, about ${literal(millisText(intervals.p50))} apart${perInstance}`),
     isPacedByClient && clause(literal('the client sets this pace, not the broker')),
   ];
+}
+
+/** A client waits out a throttle time before its next request (KIP-219), so the latency doesn't show that wait. */
+function wasThrottled(model: Model, { request }: ClientTopicTraffic): boolean {
+  return (failuresByClient(model).get(request.client) ?? []).some(({ code }) => code === THROTTLED);
 }
 
 /** Whether the intervals between requests are all about as long as their median. */

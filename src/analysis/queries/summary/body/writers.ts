@@ -48,7 +48,7 @@ export function writerOf(facts: ScopeFacts, service: ClientService<ClientTopicTr
     ...volumeClauses(facts, traffic, total),
     refusalClause(total),
     keyClause(traffic.flatMap(keySamplesOf(facts)), total.records),
-    ...batchingClauses(writers, total, traffic.length),
+    ...batchingClauses(facts.model, writers, traffic, total),
     acksClause(total),
     ...ageClauses(facts, writers),
   ];

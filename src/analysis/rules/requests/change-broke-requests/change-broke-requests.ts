@@ -15,6 +15,7 @@ import { joinSentences } from '../../../wording/sentences.ts';
 import { adviceAfterUndo, changeAdvice } from './change-advice.ts';
 import { type ChangeDescription, describeChange } from './change-description.ts';
 import { changeOutcome } from './change-outcome.ts';
+import { withQuotaOutcome } from './quota-change.ts';
 
 export const changeBrokeRequests: Rule = {
   code: 'change-broke-requests',
@@ -24,10 +25,15 @@ export const changeBrokeRequests: Rule = {
     routineWhen: 'The change was meant to stop those clients.',
     action: 'Ask why the change was made. Then undo it, or adapt the clients.',
   },
+  isMarkedAsNotice: true,
   causedBy: ['topic-replaced'],
   *find(model) {
-    for (const [causingChange, errors] of groupBy(reportedErrors(model), ({ failure }) => causingChanges(model).get(failure)))
-      if (causingChange !== undefined) yield findingOf(model, causingChange, summarize(errors));
+    for (const [causingChange, errors] of groupBy(reportedErrors(model), ({ failure }) => causingChanges(model).get(failure))) {
+      if (causingChange === undefined) continue;
+
+      const summary = summarize(errors);
+      yield withQuotaOutcome(model, causingChange, summary, findingOf(model, causingChange, summary));
+    }
   },
 };
 

@@ -1,0 +1,96 @@
+// Compares the rate of a throttled client with its rates before and after. Times are seconds since 1970, and rates are per second.
+
+import { maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { lengthOf, type Period } from '../../../base/period.ts';
+import { quotaKeysOf } from '../../../protocol/schema/quotas.ts';
+import { type ClientTopicTraffic, trafficByClient } from '../../entities/topics/topics.ts';
+import type { Model } from '../../model/model.ts';
+import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
+import { roleByKey, WINDOW_SECONDS } from './quota-usage.ts';
+import { QUIET_SECONDS, type Throttling } from './throttlings.ts';
+
+// These limits are heuristics.
+
+/** A client that is throttled sooner than this sends as fast as it may, or was throttled before the capture. That shows no demand. */
+const MIN_UNTHROTTLED_SECONDS = 1;
+/** A quota is meant to spread out a burst, so a shorter throttling is not judged. */
+const MIN_THROTTLED_SECONDS = 20;
+/** A client that waits for less than this part of the time has slowed down by itself. */
+const MIN_HELD_FRACTION = 0.5;
+const FAR_BELOW_FRACTION = 0.4;
+const NEAR_FRACTION = 0.6;
+
+/** In bytes per second. */
+export interface Slowdown {
+  readonly before: number;
+  readonly during: number;
+  /** Null if the rates lie between the two verdicts, or if the quota may not be why they differ. */
+  readonly verdict: 'far-below-demand' | 'near-demand' | null;
+}
+
+/**
+ * Takes a client's rate just before the throttling as its demand; null if the capture doesn't show that. The share of time that it waits
+ * is no measure by itself: a client that exceeds its quota by a little also waits after nearly every response.
+ */
+export function slowdownOf(model: Model, throttling: Throttling): Slowdown | null {
+  const traffic = trafficOf(model, throttling);
+  const { from, failures } = throttling;
+  const to = Math.min(throttling.to, secondsAt(model.capture.end));
+  const activeSeconds = maxOf(traffic, ({ first }) => from - secondsOf(first));
+  if (activeSeconds < MIN_UNTHROTTLED_SECONDS || to - from < MIN_THROTTLED_SECONDS) return null;
+
+  const before = byteRateIn(traffic, { from: from - Math.min(activeSeconds, WINDOW_SECONDS), to: from });
+  if (before === 0) return null;
+
+  // The quota may have been changed meanwhile, so the end of the throttling counts too.
+  const finalPeriod = { from: Math.max(from, to - QUIET_SECONDS), to };
+  const during = Math.min(byteRateIn(traffic, { from, to }), byteRateIn(traffic, finalPeriod));
+  if (during >= NEAR_FRACTION * before) return { before, during, verdict: 'near-demand' };
+
+  const clientCount = unique(failures, ({ request }) => request.client).length;
+  const heldSeconds = sumOf(failures, ({ throttleTimes }) => throttleTimes?.heldSeconds ?? 0) / clientCount;
+  const isFarBelow = during < FAR_BELOW_FRACTION * before && heldSeconds >= MIN_HELD_FRACTION * (to - from);
+  return { before, during, verdict: isFarBelow ? 'far-below-demand' : null };
+}
+
+/** The client's rate from the end of the throttling until a time, divided by its rate at that end. 0 if it has been idle since. */
+export function relativeRateSince(model: Model, throttling: Throttling, until: number): number {
+  const traffic = trafficOf(model, throttling);
+  const since = { from: throttling.to, to: until };
+  if (!roleByKey.has(throttling.key)) return relativeRequestRate(throttling, since);
+
+  const rateSince = byteRateIn(traffic, since);
+  if (rateSince === 0) return 0;
+
+  const lastThrottledAt = secondsOf(throttling.latest.last);
+  return rateSince / byteRateIn(traffic, { from: lastThrottledAt - WINDOW_SECONDS, to: throttling.to });
+}
+
+/** Heartbeats go on while a client is idle, so the API that was throttled most often decides. */
+function relativeRequestRate({ failures }: Throttling, since: Period): number {
+  const mostThrottled = failures.reduce((one, other) => (other.count > one.count ? other : one));
+  const { client, apiKey } = mostThrottled.request;
+  const times = failures.findLast(({ request }) => request.client === client && request.apiKey === apiKey)?.throttleTimes;
+  if (!times || !mostThrottled.throttleTimes) return 0;
+
+  const { until, unthrottledBetween } = mostThrottled.throttleTimes;
+  const rateDuring = (mostThrottled.count + unthrottledBetween) / Math.max(until - secondsOf(mostThrottled.first), WINDOW_SECONDS);
+  return times.unthrottledSince / (since.to - times.until) / rateDuring;
+}
+
+/** What the throttled clients produced, if Produce was throttled, and what they fetched, if Fetch was. */
+function trafficOf(model: Model, { failures }: Throttling): ClientTopicTraffic[] {
+  const roles = unique(failures, ({ request }) => request.apiKey).flatMap((apiKey) => quotaKeysOf(apiKey).map((key) => roleByKey.get(key)));
+  const clients = unique(failures, ({ request }) => request.client);
+  return clients.flatMap((client) => trafficByClient(model).get(client) ?? []).filter(({ role }) => roles.includes(role));
+}
+
+/** The mean over the time buckets that a period touches. */
+function byteRateIn(traffic: readonly ClientTopicTraffic[], period: Period): number {
+  return sumOf(traffic, ({ volume }) => {
+    const { resolution } = volume;
+    const covered = { from: resolution.bucketStartOf(period.from), to: resolution.bucketStartOf(period.to) + resolution.bucketSeconds };
+    const buckets = [...volume.buckets()].filter(({ time }) => time >= covered.from && time < covered.to);
+    return sumOf(buckets, ({ bytes }) => bytes) / lengthOf(covered);
+  });
+}

@@ -1,0 +1,51 @@
+// Decides what had become of a throttling at the end of the capture. Times are seconds since 1970.
+
+import { maxOf } from '../../../base/collections.ts';
+import { elapsed } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { secondsAt } from '../../model/statistics/series.ts';
+import { type QuotaChange, raiseOf } from './quota-changes.ts';
+import { WINDOW_SECONDS } from './quota-usage.ts';
+import { relativeRateSince } from './throttled-rates.ts';
+import { QUIET_SECONDS, type Throttling } from './throttlings.ts';
+
+/** A client that goes on at less than this part of its throttled rate may simply be below the same quota. This is a heuristic. */
+const MIN_RELATIVE_RATE = 0.75;
+
+export interface ThrottlingOutcome {
+  readonly throttling: Throttling;
+  /**
+   * - `ended`: the client went on at about the same rate or faster, and was not throttled.
+   * - `changed`: its quota was changed in its favour, but the capture doesn't show whether that is enough.
+   * - `slowed`: it was not throttled any more, but had less traffic.
+   * - `unresolved`: it was throttled until its last requests, or nearly so.
+   */
+  readonly state: 'ended' | 'changed' | 'slowed' | 'unresolved';
+  /** For `ended` and `changed`, the change after which the throttling stopped. For the others, one that did not stop it. */
+  readonly raise: QuotaChange | null;
+  /** For how long the client got only responses without a throttle time. */
+  readonly unthrottledSeconds: number;
+}
+
+const outcomes = memoized(() => new Map<Throttling, ThrottlingOutcome>());
+
+/** The outcome of the last throttling with the same sender and key, since only that tells what is still wrong. */
+export function finalOutcomeOf(model: Model, throttling: Throttling): ThrottlingOutcome {
+  return outcomes(model).getOrInsertComputed(throttling.last ?? throttling, (last) => outcomeOf(model, last));
+}
+
+function outcomeOf(model: Model, throttling: Throttling): ThrottlingOutcome {
+  const raise = raiseOf(model, throttling);
+  const mayBeFixed = raise !== null && elapsed(raise.first, throttling.latest.last) < PROPAGATION_MILLIS;
+
+  const lastUnthrottledAt = maxOf(throttling.failures, ({ throttleTimes }) => secondsAt(throttleTimes?.lastUnthrottledAt));
+  const unthrottledSeconds = Math.max(0, lastUnthrottledAt - throttling.to);
+  const isQuiet = unthrottledSeconds >= (mayBeFixed ? WINDOW_SECONDS : QUIET_SECONDS);
+  const facts = { throttling, raise, unthrottledSeconds };
+
+  const hasEnded = isQuiet && relativeRateSince(model, throttling, lastUnthrottledAt) >= MIN_RELATIVE_RATE;
+  if (hasEnded) return { ...facts, state: 'ended', raise: mayBeFixed ? raise : null };
+  if (mayBeFixed) return { ...facts, state: 'changed' };
+  return { ...facts, state: isQuiet ? 'slowed' : 'unresolved' };
+}

@@ -1,0 +1,143 @@
+// What to do about throttling, given the quotas at the end of the capture.
+
+import { groupByFields, isNonEmpty, type NonEmpty, unique } from '../../../base/collections.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import type { KafkaCommand } from '../../../protocol/schema/kafka-commands.ts';
+import { deleteQuotaCommand, listQuotasCommand, setQuotaCommand } from '../../../protocol/schema/quota-commands.ts';
+import { type QuotaEntity, type QuotaTarget, quotaId, quotaKeys, REQUEST_PERCENTAGE } from '../../../protocol/schema/quotas.ts';
+import { quotaMessage, quotaValueMessage } from '../../../wording/access.ts';
+import { fillPlaceholders } from '../../../wording/filled-commands.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { type QuotaChange, undoableChangeOf } from '../../inference/access/quota-changes.ts';
+import { quotaClientOf } from '../../inference/access/quota-decisions.ts';
+import { limitOf, type QuotaLimit } from '../../inference/access/quota-limits.ts';
+import type { ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
+import type { Throttling } from '../../inference/access/throttlings.ts';
+import { haltedFetchesOf } from '../../inference/consumers/stalls/halted-fetches.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../names/say.ts';
+import { joinSentences } from '../sentences.ts';
+
+/** Further clients get no command of their own. */
+const MAX_COMMANDS = 3;
+
+/** For throttlings that the capture doesn't show to be cured. */
+export function quotaAdvice(model: Model, outcomes: NonEmpty<ThrottlingOutcome>): Message {
+  const [first] = outcomes;
+  const throttlings = outcomes.map(({ throttling }) => throttling);
+  const limit = limitOf(model, first);
+
+  const change = commonUndoableChange(model, throttlings);
+  // Removing a quota that the client is far below would not help.
+  if (change !== null && !(limit.isUnused && change.entry !== null)) return undoAdvice(model, change, throttlings);
+  if (outcomes.length > 1) return ownQuotaAdvice(model, throttlings);
+
+  const { throttling } = first;
+  if (limit.hasNoQuota) return message`slow down ${clientsOf(throttlings)}, or ask the cluster's provider for a higher limit`;
+  if (limit.isUnused) return unusedQuotaAdvice(model, throttling, limit);
+
+  return joinSentences(
+    ownQuotaAdvice(model, throttlings),
+    isHalted(model, throttling) && message`the quota must allow the largest record batch within 10 s`,
+    !throttling.isKeyCertain && message`if that does not help, do the same for ${literal(REQUEST_PERCENTAGE)}`,
+    slowDownAdvice(throttling, limit),
+  );
+}
+
+/** The change that began all of these throttlings, if it can be undone. */
+function commonUndoableChange(model: Model, throttlings: readonly Throttling[]): QuotaChange | null {
+  const changes = throttlings.map((throttling) => undoableChangeOf(model, throttling));
+  const areSame = unique(changes, (change) => change && quotaId(change.target)).length === 1;
+  return areSame ? (changes[0] ?? null) : null;
+}
+
+function undoAdvice(model: Model, { target, oldEntry }: QuotaChange, throttlings: readonly Throttling[]): Message {
+  const who = clientsOf(throttlings);
+  const undo = oldEntry
+    ? message`restore ${quotaMessage(target)} to ${quotaValueMessage(oldEntry)} (${filled(setQuotaCommand(target, oldEntry.value), target)})`
+    : message`remove ${quotaMessage(target)} (${filled(deleteQuotaCommand(target), target)})`;
+  const isDefault = target.entity.some(({ name }) => name === null);
+
+  return joinSentences(
+    message`unless the change was meant to slow down ${who}, ${undo}`,
+    isDefault && message`to keep that default for all other clients, instead ${ownQuotaInstruction(model, throttlings)}`,
+  );
+}
+
+function ownQuotaAdvice(model: Model, throttlings: readonly Throttling[]): Message {
+  const need = isOneSender(throttlings) ? message`${clientsOf(throttlings)} needs` : message`the clients need`;
+  return message`if ${need} a higher rate and the brokers can take it, ${ownQuotaInstruction(model, throttlings)}`;
+}
+
+/** A quota for a user together with a client id takes precedence over all others, and applies to nobody else (`ClientQuotaManager`). */
+function ownQuotaInstruction(model: Model, throttlings: readonly Throttling[]): Message {
+  const allTargets = groupByFields(
+    throttlings.map((throttling) => ownTargetOf(model, throttling)),
+    quotaId,
+  ).map(([target]) => target);
+  const targets = allTargets.slice(0, MAX_COMMANDS);
+  const commands = targets.map((target) => filled(setQuotaCommand(target, 'RATE'), target));
+  const units = unique(targets, ({ key }) => quotaKeys.get(key)?.unit).join(' or ');
+  const lacksUser = targets.some(({ entity }) => nameIn(entity, 'user') === '');
+
+  return joinSentences(
+    message`give ${isOneSender(throttlings) ? 'it' : 'each'} a quota of its own, with RATE in ${literal(units)} (${commandList(commands)})`,
+    allTargets.length > targets.length && message`do the same for the other clients`,
+    lacksUser && message`USER is the name with which the client logs in, or ANONYMOUS without a login`,
+    targets.some(({ entity }) => entity.length === 1) && message`without a client id, a client shares that quota with others of its user`,
+  );
+}
+
+/** An unknown user has the empty name, for which a command keeps its placeholder. */
+function ownTargetOf(model: Model, { key, latest }: Throttling): QuotaTarget {
+  const { user, clientId } = quotaClientOf(model, latest.request);
+  const userPart = { type: 'user', name: user ?? '' };
+  return { key, entity: clientId ? [userPart, { type: 'client-id', name: clientId }] : [userPart] };
+}
+
+/** For a client that is throttled although it stays far below the quota that the capture shows. */
+function unusedQuotaAdvice(model: Model, throttling: Throttling, { quota, unknownEntities }: QuotaLimit): Message {
+  const ownTarget = ownTargetOf(model, throttling);
+  const isOwnQuota = quota !== undefined && quotaId(quota) === quotaId(ownTarget);
+  const listings = unique([...unknownEntities], listQuotasCommand).map((command): Message => [command]);
+  const checkSharing = message`check whether other clients share it`;
+  const unused = quota === undefined ? message`that quota` : quotaMessage(quota);
+
+  return joinSentences(
+    isNonEmpty(listings)
+      ? message`list the quotas that take precedence over ${unused} (${commandList(listings)}). If there is none, ${checkSharing}`
+      : message`list ${unused} again (${[listQuotasCommand((quota ?? ownTarget).entity)]}), and ${checkSharing}`,
+    !throttling.isKeyCertain && message`also look for a ${literal(REQUEST_PERCENTAGE)} quota`,
+    !isOwnQuota && ownQuotaAdvice(model, [throttling]),
+  );
+}
+
+function slowDownAdvice({ key }: Throttling, { heavierUser }: QuotaLimit): Message {
+  if (heavierUser) return message`otherwise slow down ${say.clientsInBrief([heavierUser])}, or give that client a quota of its own`;
+  return key === REQUEST_PERCENTAGE ? message`otherwise make the client send fewer requests` : message`otherwise slow down the client`;
+}
+
+function isHalted(model: Model, { latest: { request } }: Throttling): boolean {
+  return request.apiKey === FETCH && haltedFetchesOf(model, request.client).some(({ isLatest }) => isLatest);
+}
+
+function isOneSender(throttlings: readonly Throttling[]): boolean {
+  return unique(throttlings, ({ latest }) => latest.request.client.id).length === 1;
+}
+
+export function clientsOf(throttlings: readonly Throttling[]): Message {
+  const failures = throttlings.flatMap((throttling) => throttling.failures);
+  return say.clientsInBrief(unique(failures, ({ request }) => request.client));
+}
+
+function filled(command: KafkaCommand, { entity }: QuotaTarget): Message {
+  return fillPlaceholders([command], { user: nameIn(entity, 'user'), clientId: nameIn(entity, 'client-id') });
+}
+
+function nameIn(entity: QuotaEntity, wanted: 'user' | 'client-id'): string | null | undefined {
+  return entity.find(({ type }) => type === wanted)?.name;
+}
+
+function commandList(commands: readonly Message[]): Message {
+  return commands.flatMap((command, index) => (index === 0 ? command : ['; ', ...command]));
+}

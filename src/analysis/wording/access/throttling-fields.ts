@@ -1,0 +1,126 @@
+// The fields that the findings about throttling share: how it ended, whether it is harmful, and what to do.
+
+import { isNonEmpty, maxBy, type NonEmpty, unique } from '../../../base/collections.ts';
+import { lengthOf } from '../../../base/period.ts';
+import { bytesText } from '../../../base/text/quantities.ts';
+import { quotaMessage, quotaValueMessage } from '../../../wording/access.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import type { Failure } from '../../entities/failures.ts';
+import { countClients, type Harm } from '../../findings/harm.ts';
+import type { FaultSign } from '../../findings/rule.ts';
+import type { QuotaChange } from '../../inference/access/quota-changes.ts';
+import { slowdownOf } from '../../inference/access/throttled-rates.ts';
+import { finalOutcomeOf, type ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
+import { type Throttling, throttlingsOf } from '../../inference/access/throttlings.ts';
+import type { Model } from '../../model/model.ts';
+import { secondsAt } from '../../model/statistics/series.ts';
+import * as say from '../../names/say.ts';
+import { unresolvedFailures } from '../requests/error-signs.ts';
+import { clientsOf, quotaAdvice } from './quota-advice.ts';
+
+export interface ThrottlingFields {
+  readonly outcome: Message | null;
+  readonly action: Message;
+  readonly hasEnded: boolean;
+  readonly unresolved: readonly FaultSign[];
+  /** The changes that `outcome` names. */
+  readonly raises: readonly QuotaChange[];
+}
+
+/** Null if none of the failures is a throttled response. */
+export function throttlingFields(model: Model, failures: readonly Failure[]): ThrottlingFields | null {
+  const throttlings = throttlingsOf(model, failures);
+  const outcomes = unique(throttlings, (throttling) => finalOutcomeOf(model, throttling));
+  if (!isNonEmpty(outcomes)) return null;
+
+  // Of the findings about one client, the one with its last throttled response has the advice.
+  const ownFailures = new Set(failures);
+  const uncured = outcomes.filter(({ state }) => state === 'unresolved' || state === 'slowed');
+  const ownUncured = uncured.filter(({ throttling }) => ownFailures.has(throttling.latest));
+  if (isNonEmpty(ownUncured)) return uncuredFields(model, ownUncured);
+
+  const who = clientsOf(throttlings);
+  const settled = { hasEnded: false, unresolved: [], raises: [] };
+  if (uncured.length > 0)
+    return { ...settled, outcome: null, action: message`follow the advice of the later finding about the throttling of ${who}` };
+
+  const changed = outcomes.find(({ state }) => state === 'changed');
+  if (changed?.raise)
+    return {
+      ...settled,
+      outcome: message`${changeClause(changed.raise)}, but the capture shows too little traffic after that to tell whether it is enough`,
+      action: message`capture again while ${who} is busy, to see whether the throttling is over`,
+      raises: [changed.raise],
+    };
+  return endedFields(outcomes);
+}
+
+function endedFields(outcomes: NonEmpty<ThrottlingOutcome>): ThrottlingFields {
+  const { raise, unthrottledSeconds } = maxBy(outcomes, (each) => -each.unthrottledSeconds);
+  const isCommonRaise = raise !== null && outcomes.every((each) => each.raise?.request === raise.request);
+  const ended = isCommonRaise ? message`the throttling ended after ${changeClause(raise)}` : message`the throttling ended`;
+  const subject = outcomes.length === 1 ? 'The client' : 'The clients';
+
+  return {
+    outcome: message`${ended}. ${subject} then went on for ${say.duration(unthrottledSeconds * 1000)} without being throttled`,
+    action: message`no quota needs to change`,
+    hasEnded: true,
+    unresolved: [],
+    raises: isCommonRaise ? [raise] : [],
+  };
+}
+
+function uncuredFields(model: Model, outcomes: NonEmpty<ThrottlingOutcome>): ThrottlingFields {
+  const unresolved = outcomes.filter(({ state }) => state === 'unresolved');
+  const fields = {
+    action: quotaAdvice(model, outcomes),
+    hasEnded: false,
+    unresolved: unresolved.flatMap(({ throttling }) => unresolvedFailures(model, throttling.failures)),
+  };
+
+  const [{ raise, unthrottledSeconds }] = outcomes;
+  if (outcomes.length > 1) return { ...fields, outcome: null, raises: [] };
+  if (unresolved.length === 0) {
+    const duration = say.duration(unthrottledSeconds * 1000);
+    return { ...fields, outcome: message`the client then had less traffic for ${duration}, which was not throttled`, raises: [] };
+  }
+  if (raise === null) return { ...fields, outcome: null, raises: [] };
+  return { ...fields, outcome: message`the throttling went on after ${changeClause(raise)}`, raises: [raise] };
+}
+
+/** `the quota producer_byte_rate of user "ann" was raised to 1024 bytes per second` */
+function changeClause({ target, entry, oldEntry }: QuotaChange): Message {
+  if (entry === null) return message`${quotaMessage(target)} was removed`;
+  return message`${quotaMessage(target)} was ${oldEntry ? 'raised' : 'set'} to ${quotaValueMessage(entry)}`;
+}
+
+/** The harm to clients that a quota held far below their demand; null if the capture shows none. */
+export function harmOfSlowdown(model: Model, failures: readonly Failure[]): Harm | null {
+  const slowdowns = throttlingsOf(model, failures).flatMap((throttling) => {
+    const slowdown = slowdownOf(model, throttling);
+    return slowdown?.verdict === 'far-below-demand' ? { ...slowdown, throttling } : [];
+  });
+  if (!isNonEmpty(slowdowns)) return null;
+
+  const { throttling, before, during } = maxBy(slowdowns, (each) => lengthOf(each.throttling));
+  const requests = slowdowns.flatMap((each) => each.throttling.failures.map(({ request }) => request));
+  return {
+    kind: 'blocked',
+    clients: countClients(requests),
+    millis: observedSeconds(model, throttling) * 1000,
+    effect: message`the rate of ${clientsOf([throttling])} fell from about ${byteRate(before)} to ${byteRate(during)}`,
+  };
+}
+
+/** Whether the capture shows that all these clients kept most of their earlier rate. */
+export function isNearDemand(model: Model, failures: readonly Failure[]): boolean {
+  return throttlingsOf(model, failures).every((throttling) => slowdownOf(model, throttling)?.verdict === 'near-demand');
+}
+
+function observedSeconds(model: Model, { from, to }: Throttling): number {
+  return Math.min(to, secondsAt(model.capture.end)) - from;
+}
+
+function byteRate(bytesPerSecond: number): Message {
+  return message`${literal(bytesText(Number(bytesPerSecond.toPrecision(2))))}/s`;
+}
