@@ -67,9 +67,10 @@ export function raiseOf(model: Model, throttling: Throttling): QuotaChange | nul
 
     const oldLimit = levels.effectiveAt(moment, change)?.value;
     const newLimit = levels.effectiveAt(moment)?.value ?? Number.POSITIVE_INFINITY;
-    // The client was throttled, so it had a limit even if the capture shows none.
-    if (oldLimit === undefined || change.oldEntry === undefined || newLimit > oldLimit) return change;
-    if (newLimit < oldLimit) break;
+    const areComparable = oldLimit !== undefined && change.oldEntry !== undefined;
+    // The client was throttled, so it had a limit even if the capture doesn't show which.
+    if (areComparable ? newLimit > oldLimit : change.isSetByRequest) return change;
+    if (!areComparable || newLimit < oldLimit) break;
   }
   return null;
 }

@@ -7,7 +7,7 @@ import { accessControlAt } from '../../entities/access/access.ts';
 import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/statistics/series.ts';
 import { lastChangeTimeOf } from './quota-changes.ts';
-import { quotaClientOf, quotasFor, showsAllOverridingQuotas, unknownOverridingEntities } from './quota-decisions.ts';
+import { quotaClientOf, quotasFor, quotasOfPossibleUsers, showsAllOverridingQuotas, unknownOverridingEntities } from './quota-decisions.ts';
 import { heavierUserOf, isFarBelowQuota, isFarBelowQuotaDuring, WINDOW_SECONDS } from './quota-usage.ts';
 import type { ThrottlingOutcome } from './throttling-outcomes.ts';
 import { QUIET_SECONDS, type Throttling } from './throttlings.ts';
@@ -33,13 +33,15 @@ export function limitOf(model: Model, { throttling, state, raise }: ThrottlingOu
   const mayHaveNewValue = isRaised && secondsOf(raise.first) < secondsOf(latest.last);
   const request = mayHaveNewValue ? failures[0].request : latest.lastRequest;
   const [quota] = quotasFor(model, request, key);
+  const mayHaveUserQuota = quotasOfPossibleUsers(model, request).length > 0;
+  const showsNoQuota = quota === undefined && !mayHaveUserQuota && showsAllOverridingQuotas(model, request, key, quota);
 
   return {
     request,
     quota,
-    isUnused: quota !== undefined && !mayHaveNewValue && isUnused(model, quota, throttling),
+    isUnused: quota !== undefined && !mayHaveNewValue && !mayHaveUserQuota && isUnused(model, quota, throttling),
     unknownEntities: unknownOverridingEntities(model, request, key, quota),
-    hasNoQuota: quota === undefined && showsAllOverridingQuotas(model, request, key, quota) && isListedRecently(model, throttling),
+    hasNoQuota: showsNoQuota && isListedRecently(model, throttling),
     heavierUser: quota === undefined ? null : heavierUserOf(model, quota, latest),
   };
 }

@@ -20,7 +20,7 @@ const MIN_HELD_FRACTION = 0.5;
 const FAR_BELOW_FRACTION = 0.4;
 const NEAR_FRACTION = 0.6;
 
-/** In bytes per second. */
+/** In records per second. Bytes would mislead, because a producer that has to wait sends larger batches, which compress better. */
 export interface Slowdown {
   readonly before: number;
   readonly during: number;
@@ -34,17 +34,17 @@ export interface Slowdown {
  */
 export function slowdownOf(model: Model, throttling: Throttling): Slowdown | null {
   const traffic = trafficOf(model, throttling);
-  const { from, failures } = throttling;
+  const { from, failures, latest } = throttling;
   const to = Math.min(throttling.to, secondsAt(model.capture.end));
   const activeSeconds = maxOf(traffic, ({ first }) => from - secondsOf(first));
   if (activeSeconds < MIN_UNTHROTTLED_SECONDS || to - from < MIN_THROTTLED_SECONDS) return null;
 
-  const before = byteRateIn(traffic, { from: from - Math.min(activeSeconds, WINDOW_SECONDS), to: from });
+  const before = rateIn(traffic, 'records', { from: from - Math.min(activeSeconds, WINDOW_SECONDS), to: from });
   if (before === 0) return null;
 
   // The quota may have been changed meanwhile, so the end of the throttling counts too.
-  const finalPeriod = { from: Math.max(from, to - QUIET_SECONDS), to };
-  const during = Math.min(byteRateIn(traffic, { from, to }), byteRateIn(traffic, finalPeriod));
+  const finalPeriod = { from: Math.max(from, secondsOf(latest.last) - QUIET_SECONDS), to };
+  const during = Math.min(rateIn(traffic, 'records', { from, to }), rateIn(traffic, 'records', finalPeriod));
   if (during >= NEAR_FRACTION * before) return { before, during, verdict: 'near-demand' };
 
   const clientCount = unique(failures, ({ request }) => request.client).length;
@@ -59,11 +59,11 @@ export function relativeRateSince(model: Model, throttling: Throttling, until: n
   const since = { from: throttling.to, to: until };
   if (!roleByKey.has(throttling.key)) return relativeRequestRate(throttling, since);
 
-  const rateSince = byteRateIn(traffic, since);
+  const rateSince = rateIn(traffic, 'bytes', since);
   if (rateSince === 0) return 0;
 
   const lastThrottledAt = secondsOf(throttling.latest.last);
-  return rateSince / byteRateIn(traffic, { from: lastThrottledAt - WINDOW_SECONDS, to: throttling.to });
+  return rateSince / rateIn(traffic, 'bytes', { from: lastThrottledAt - WINDOW_SECONDS, to: throttling.to });
 }
 
 /** Heartbeats go on while a client is idle, so the API that was throttled most often decides. */
@@ -86,11 +86,11 @@ function trafficOf(model: Model, { failures }: Throttling): ClientTopicTraffic[]
 }
 
 /** The mean over the time buckets that a period touches. */
-function byteRateIn(traffic: readonly ClientTopicTraffic[], period: Period): number {
+function rateIn(traffic: readonly ClientTopicTraffic[], unit: 'records' | 'bytes', period: Period): number {
   return sumOf(traffic, ({ volume }) => {
     const { resolution } = volume;
     const covered = { from: resolution.bucketStartOf(period.from), to: resolution.bucketStartOf(period.to) + resolution.bucketSeconds };
     const buckets = [...volume.buckets()].filter(({ time }) => time >= covered.from && time < covered.to);
-    return sumOf(buckets, ({ bytes }) => bytes) / lengthOf(covered);
+    return sumOf(buckets, (bucket) => bucket[unit]) / lengthOf(covered);
   });
 }

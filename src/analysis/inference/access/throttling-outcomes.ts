@@ -1,10 +1,10 @@
 // Decides what had become of a throttling at the end of the capture. Times are seconds since 1970.
 
 import { maxOf } from '../../../base/collections.ts';
-import { elapsed } from '../../../request/instants.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { secondsAt } from '../../model/statistics/series.ts';
+import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
 import { type QuotaChange, raiseOf } from './quota-changes.ts';
 import { WINDOW_SECONDS } from './quota-usage.ts';
 import { relativeRateSince } from './throttled-rates.ts';
@@ -37,7 +37,7 @@ export function finalOutcomeOf(model: Model, throttling: Throttling): Throttling
 
 function outcomeOf(model: Model, throttling: Throttling): ThrottlingOutcome {
   const raise = raiseOf(model, throttling);
-  const mayBeFixed = raise !== null && elapsed(raise.first, throttling.latest.last) < PROPAGATION_MILLIS;
+  const mayBeFixed = raise !== null && hasStoppedAfter(raise, throttling);
 
   const lastUnthrottledAt = maxOf(throttling.failures, ({ throttleTimes }) => secondsAt(throttleTimes?.lastUnthrottledAt));
   const unthrottledSeconds = Math.max(0, lastUnthrottledAt - throttling.to);
@@ -47,5 +47,14 @@ function outcomeOf(model: Model, throttling: Throttling): ThrottlingOutcome {
   const hasEnded = isQuiet && relativeRateSince(model, throttling, lastUnthrottledAt) >= MIN_RELATIVE_RATE;
   if (hasEnded) return { ...facts, state: 'ended', raise: mayBeFixed ? raise : null };
   if (mayBeFixed) return { ...facts, state: 'changed' };
-  return { ...facts, state: isQuiet ? 'slowed' : 'unresolved' };
+
+  const wasThrottledAfterRaise = raise !== null && isAfter(throttling.latest.last, raise.first);
+  return { ...facts, state: isQuiet ? 'slowed' : 'unresolved', raise: wasThrottledAfterRaise ? raise : null };
+}
+
+function hasStoppedAfter({ first, isSetByRequest }: QuotaChange, { latest, to }: Throttling): boolean {
+  if (isSetByRequest) return elapsed(first, latest.last) < PROPAGATION_MILLIS;
+
+  // A change that only a listing shows may have been made long before it.
+  return to < secondsOf(first);
 }

@@ -14,6 +14,7 @@ import { limitOf, type QuotaLimit } from '../../inference/access/quota-limits.ts
 import type { ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
 import type { Throttling } from '../../inference/access/throttlings.ts';
 import { haltedFetchesOf } from '../../inference/consumers/stalls/halted-fetches.ts';
+import { causingChanges } from '../../inference/requests/blame.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { joinSentences } from '../sentences.ts';
@@ -40,7 +41,7 @@ export function quotaAdvice(model: Model, outcomes: NonEmpty<ThrottlingOutcome>)
     ownQuotaAdvice(model, throttlings),
     isHalted(model, throttling) && message`the quota must allow the largest record batch within 10 s`,
     !throttling.isKeyCertain && message`if that does not help, do the same for ${literal(REQUEST_PERCENTAGE)}`,
-    slowDownAdvice(throttling, limit),
+    slowDownAdvice(model, throttling, limit),
   );
 }
 
@@ -60,17 +61,20 @@ function undoAdvice(model: Model, { target, oldEntry }: QuotaChange, throttlings
 
   return joinSentences(
     message`unless the change was meant to slow down ${who}, ${undo}`,
-    isDefault && message`to keep that default for all other clients, instead ${ownQuotaInstruction(model, throttlings)}`,
+    isDefault && ownQuotaInstruction(model, throttlings, message`to exempt only ${who} from that default, instead`),
   );
 }
 
 function ownQuotaAdvice(model: Model, throttlings: readonly Throttling[]): Message {
+  if (throttlings.every((throttling) => followsChange(model, throttling)))
+    return ownQuotaInstruction(model, throttlings, message`unless the change was meant to slow down ${clientsOf(throttlings)},`);
+
   const need = isOneSender(throttlings) ? message`${clientsOf(throttlings)} needs` : message`the clients need`;
-  return message`if ${need} a higher rate and the brokers can take it, ${ownQuotaInstruction(model, throttlings)}`;
+  return ownQuotaInstruction(model, throttlings, message`if ${need} a higher rate and the brokers can take it,`);
 }
 
 /** A quota for a user together with a client id takes precedence over all others, and applies to nobody else (`ClientQuotaManager`). */
-function ownQuotaInstruction(model: Model, throttlings: readonly Throttling[]): Message {
+function ownQuotaInstruction(model: Model, throttlings: readonly Throttling[], opening: Message): Message {
   const allTargets = groupByFields(
     throttlings.map((throttling) => ownTargetOf(model, throttling)),
     quotaId,
@@ -81,7 +85,7 @@ function ownQuotaInstruction(model: Model, throttlings: readonly Throttling[]): 
   const lacksUser = targets.some(({ entity }) => nameIn(entity, 'user') === '');
 
   return joinSentences(
-    message`give ${isOneSender(throttlings) ? 'it' : 'each'} a quota of its own, with RATE in ${literal(units)} (${commandList(commands)})`,
+    message`${opening} give ${isOneSender(throttlings) ? 'it' : 'each'} a quota of its own, with RATE in ${literal(units)} (${commandList(commands)})`,
     allTargets.length > targets.length && message`do the same for the other clients`,
     lacksUser && message`USER is the name with which the client logs in, or ANONYMOUS without a login`,
     targets.some(({ entity }) => entity.length === 1) && message`without a client id, a client shares that quota with others of its user`,
@@ -100,21 +104,27 @@ function unusedQuotaAdvice(model: Model, throttling: Throttling, { quota, unknow
   const ownTarget = ownTargetOf(model, throttling);
   const isOwnQuota = quota !== undefined && quotaId(quota) === quotaId(ownTarget);
   const listings = unique([...unknownEntities], listQuotasCommand).map((command): Message => [command]);
-  const checkSharing = message`check whether other clients share it`;
-  const unused = quota === undefined ? message`that quota` : quotaMessage(quota);
+  const checkSharing = message`check whether other clients share ${quota === undefined ? 'it' : quotaMessage(quota)}`;
 
   return joinSentences(
     isNonEmpty(listings)
-      ? message`list the quotas that take precedence over ${unused} (${commandList(listings)}). If there is none, ${checkSharing}`
-      : message`list ${unused} again (${[listQuotasCommand((quota ?? ownTarget).entity)]}), and ${checkSharing}`,
+      ? message`list the more specific quotas (${commandList(listings)}). If none applies, ${checkSharing}`
+      : message`list the quotas again (${[listQuotasCommand((quota ?? ownTarget).entity)]}), and ${checkSharing}`,
     !throttling.isKeyCertain && message`also look for a ${literal(REQUEST_PERCENTAGE)} quota`,
     !isOwnQuota && ownQuotaAdvice(model, [throttling]),
   );
 }
 
-function slowDownAdvice({ key }: Throttling, { heavierUser }: QuotaLimit): Message {
-  if (heavierUser) return message`otherwise slow down ${say.clientsInBrief([heavierUser])}, or give that client a quota of its own`;
-  return key === REQUEST_PERCENTAGE ? message`otherwise make the client send fewer requests` : message`otherwise slow down the client`;
+function slowDownAdvice(model: Model, throttling: Throttling, { heavierUser }: QuotaLimit): Message | null {
+  if (heavierUser) return message`alternatively, slow down ${say.clientsInBrief([heavierUser])}, which uses up the shared quota`;
+  if (followsChange(model, throttling) || isHalted(model, throttling)) return null;
+  return throttling.key === REQUEST_PERCENTAGE
+    ? message`if it needs no more, make it send fewer requests`
+    : message`if it needs no more, slow it down`;
+}
+
+function followsChange(model: Model, { latest }: Throttling): boolean {
+  return causingChanges(model).has(latest);
 }
 
 function isHalted(model: Model, { latest: { request } }: Throttling): boolean {

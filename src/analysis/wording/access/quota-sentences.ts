@@ -42,7 +42,7 @@ const NO_EXPLANATION: Explanation = { sentences: [], quotas: [] };
 
 /** The quota that applied to a throttled client, or else the closest one. No sentences if the capture shows no quotas. */
 export function explainThrottling(model: Model, outcome: ThrottlingOutcome): Explanation {
-  const { throttling, state } = outcome;
+  const { throttling, state, raise } = outcome;
   const limit = limitOf(model, outcome);
   const isOver = state === 'ended' || state === 'changed';
   const tense = isOver || lastChangeTimeOf(model, throttling) > secondsOf(limit.request.answeredAt) ? PAST : PRESENT;
@@ -53,10 +53,10 @@ export function explainThrottling(model: Model, outcome: ThrottlingOutcome): Exp
     ? explainUnknownUser(model, limit, userQuotas, tense)
     : explainLimit(model, throttling, limit, tense);
 
-  // Something ended the throttling, so a listing from after that says nothing about the quotas before.
+  // Something ended the throttling, so a later listing says nothing about the quotas before, unless it precedes the raise.
   const { quotas } = accessControlAt(model, limit.request.server);
-  const wasSeenInTime = (quota: Quota) =>
-    quotas.periodsOf(quota).some(({ entry, first }) => entry === quota && secondsOf(first) <= secondsOf(throttling.latest.last));
+  const seenBy = Math.max(secondsOf(throttling.latest.last), raise?.isSetByRequest ? secondsOf(raise.first) : 0);
+  const wasSeenInTime = (quota: Quota) => quotas.periodsOf(quota).some(({ entry, first }) => entry === quota && secondsOf(first) <= seenBy);
   const isSupported = explanation.quotas.every(wasSeenInTime) && (limit.quota !== undefined || userQuotas.length > 0);
   return isOver && !isSupported ? NO_EXPLANATION : explanation;
 }

@@ -1,21 +1,21 @@
 // The fields that the findings about throttling share: how it ended, whether it is harmful, and what to do.
 
-import { isNonEmpty, maxBy, type NonEmpty, unique } from '../../../base/collections.ts';
+import { isNonEmpty, maxBy, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { lengthOf } from '../../../base/period.ts';
-import { bytesText } from '../../../base/text/quantities.ts';
 import { quotaMessage, quotaValueMessage } from '../../../wording/access.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
+import { connectionOf } from '../../entities/connections/connections.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { countClients, type Harm } from '../../findings/harm.ts';
 import type { FaultSign } from '../../findings/rule.ts';
 import type { QuotaChange } from '../../inference/access/quota-changes.ts';
+import { WINDOW_SECONDS } from '../../inference/access/quota-usage.ts';
 import { slowdownOf } from '../../inference/access/throttled-rates.ts';
 import { finalOutcomeOf, type ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
 import { type Throttling, throttlingsOf } from '../../inference/access/throttlings.ts';
 import type { Model } from '../../model/model.ts';
-import { secondsAt } from '../../model/statistics/series.ts';
+import { instantAt, secondsAt } from '../../model/statistics/series.ts';
 import * as say from '../../names/say.ts';
-import { unresolvedFailures } from '../requests/error-signs.ts';
 import { clientsOf, quotaAdvice } from './quota-advice.ts';
 
 export interface ThrottlingFields {
@@ -48,7 +48,7 @@ export function throttlingFields(model: Model, failures: readonly Failure[]): Th
   if (changed?.raise)
     return {
       ...settled,
-      outcome: message`${changeClause(changed.raise)}, but the capture shows too little traffic after that to tell whether it is enough`,
+      outcome: message`${changeClause(changed.raise)}, but too little traffic followed to show that the throttling is over`,
       action: message`capture again while ${who} is busy, to see whether the throttling is over`,
       raises: [changed.raise],
     };
@@ -75,7 +75,7 @@ function uncuredFields(model: Model, outcomes: NonEmpty<ThrottlingOutcome>): Thr
   const fields = {
     action: quotaAdvice(model, outcomes),
     hasEnded: false,
-    unresolved: unresolved.flatMap(({ throttling }) => unresolvedFailures(model, throttling.failures)),
+    unresolved: unresolved.flatMap(({ throttling }) => signsOf(model, throttling)),
   };
 
   const [{ raise, unthrottledSeconds }] = outcomes;
@@ -86,6 +86,17 @@ function uncuredFields(model: Model, outcomes: NonEmpty<ThrottlingOutcome>): Thr
   }
   if (raise === null) return { ...fields, outcome: null, raises: [] };
   return { ...fields, outcome: message`the throttling went on after ${changeClause(raise)}`, raises: [raise] };
+}
+
+/** A client sends nothing during a throttle time, so the throttling is known to last until that is over or the connection is closed. */
+function signsOf(model: Model, throttling: Throttling): FaultSign[] {
+  const { failures, latest, to } = throttling;
+  const isClosed = Boolean(connectionOf(model, latest.lastRequest)?.ended);
+  const last = isClosed ? latest.last : instantAt(to);
+  const repetitions = { first: failures[0].first, last, count: sumOf(failures, ({ count }) => count) };
+
+  const isHeldAtEnd = !isClosed && to >= secondsAt(model.capture.end) && lengthOf(throttling) >= WINDOW_SECONDS;
+  return isHeldAtEnd ? [{ confirmedAt: last }] : [repetitions];
 }
 
 /** `the quota producer_byte_rate of user "ann" was raised to 1024 bytes per second` */
@@ -108,7 +119,7 @@ export function harmOfSlowdown(model: Model, failures: readonly Failure[]): Harm
     kind: 'blocked',
     clients: countClients(requests),
     millis: observedSeconds(model, throttling) * 1000,
-    effect: message`the rate of ${clientsOf([throttling])} fell from about ${byteRate(before)} to ${byteRate(during)}`,
+    effect: message`the rate of ${clientsOf([throttling])} fell from about ${roughly(before)} to ${roughly(during)} records per second`,
   };
 }
 
@@ -117,10 +128,10 @@ export function isNearDemand(model: Model, failures: readonly Failure[]): boolea
   return throttlingsOf(model, failures).every((throttling) => slowdownOf(model, throttling)?.verdict === 'near-demand');
 }
 
-function observedSeconds(model: Model, { from, to }: Throttling): number {
-  return Math.min(to, secondsAt(model.capture.end)) - from;
+function roughly(rate: number): Message {
+  return literal(Number(rate.toPrecision(2)).toLocaleString('en-US', { maximumSignificantDigits: 2 }));
 }
 
-function byteRate(bytesPerSecond: number): Message {
-  return message`${literal(bytesText(Number(bytesPerSecond.toPrecision(2))))}/s`;
+function observedSeconds(model: Model, { from, to }: Throttling): number {
+  return Math.min(to, secondsAt(model.capture.end)) - from;
 }
