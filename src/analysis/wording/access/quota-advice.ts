@@ -1,10 +1,10 @@
 // What to do about throttling, given the quotas at the end of the capture.
 
-import { groupByFields, isNonEmpty, type NonEmpty, unique } from '../../../base/collections.ts';
+import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import type { KafkaCommand } from '../../../protocol/schema/kafka-commands.ts';
 import { deleteQuotaCommand, listQuotasCommand, setQuotaCommand } from '../../../protocol/schema/quota-commands.ts';
-import { type QuotaEntity, type QuotaTarget, quotaId, quotaKeys, REQUEST_PERCENTAGE } from '../../../protocol/schema/quotas.ts';
+import { type Quota, type QuotaEntity, quotaEntitiesOf, type QuotaTarget, quotaId, quotaKeys, REQUEST_PERCENTAGE } from '../../../protocol/schema/quotas.ts';
 import { quotaMessage, quotaValueMessage } from '../../../wording/access.ts';
 import { fillPlaceholders } from '../../../wording/filled-commands.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
@@ -35,7 +35,7 @@ export function quotaAdvice(model: Model, outcomes: NonEmpty<ThrottlingOutcome>)
 
   const { throttling } = first;
   if (limit.hasNoQuota) return message`slow down ${clientsOf(throttlings)}, or ask the cluster's provider for a higher limit`;
-  if (limit.isUnused) return unusedQuotaAdvice(model, throttling, limit);
+  if (limit.quota && limit.isUnused) return unusedQuotaAdvice(model, throttling, limit.quota, limit);
 
   return joinSentences(
     ownQuotaAdvice(model, throttlings),
@@ -100,19 +100,22 @@ function ownTargetOf(model: Model, { key, latest }: Throttling): QuotaTarget {
 }
 
 /** For a client that is throttled although it stays far below the quota that the capture shows. */
-function unusedQuotaAdvice(model: Model, throttling: Throttling, { quota, unknownEntities }: QuotaLimit): Message {
-  const ownTarget = ownTargetOf(model, throttling);
-  const isOwnQuota = quota !== undefined && quotaId(quota) === quotaId(ownTarget);
-  const listings = unique([...unknownEntities], listQuotasCommand).map((command): Message => [command]);
-  const checkSharing = message`check whether other clients share ${quota === undefined ? 'it' : quotaMessage(quota)}`;
+function unusedQuotaAdvice(model: Model, throttling: Throttling, quota: Quota, { unknownEntities }: QuotaLimit): Message {
+  const isOwnQuota = quotaId(quota) === quotaId(ownTargetOf(model, throttling));
+  const sharing = message`check whether other clients share ${quotaMessage(quota)}`;
+  const allEntities = quotaEntitiesOf({ user: null, clientId: quotaClientOf(model, throttling.latest.request).clientId });
 
   return joinSentences(
-    isNonEmpty(listings)
-      ? message`list the more specific quotas (${commandList(listings)}). If none applies, ${checkSharing}`
-      : message`list the quotas again (${[listQuotasCommand((quota ?? ownTarget).entity)]}), and ${checkSharing}`,
+    unknownEntities.length > 0
+      ? message`list the more specific quotas (${listings(unknownEntities)}). If none applies, ${sharing}`
+      : message`list the quotas again (${listings(allEntities)}). If they are unchanged, ${sharing}`,
     !throttling.isKeyCertain && message`also look for a ${literal(REQUEST_PERCENTAGE)} quota`,
     !isOwnQuota && ownQuotaAdvice(model, [throttling]),
   );
+}
+
+function listings(entities: readonly QuotaEntity[]): Message {
+  return commandList(unique(entities, listQuotasCommand).map((command) => [command]));
 }
 
 function slowDownAdvice(model: Model, throttling: Throttling, { heavierUser }: QuotaLimit): Message | null {

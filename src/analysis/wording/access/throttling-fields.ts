@@ -3,7 +3,7 @@
 import { isNonEmpty, maxBy, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { lengthOf } from '../../../base/period.ts';
 import { quotaMessage, quotaValueMessage } from '../../../wording/access.ts';
-import { literal, type Message, message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections/connections.ts';
 import type { Failure } from '../../entities/failures.ts';
 import { countClients, type Harm } from '../../findings/harm.ts';
@@ -129,7 +129,7 @@ export function isNearDemand(model: Model, failures: readonly Failure[]): boolea
 }
 
 function roughly(rate: number): Message {
-  return literal(Number(rate.toPrecision(2)).toLocaleString('en-US', { maximumSignificantDigits: 2 }));
+  return say.number(Number(rate.toPrecision(2)));
 }
 
 function observedSeconds(model: Model, { from, to }: Throttling): number {
