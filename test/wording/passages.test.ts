@@ -4,7 +4,7 @@ import { fillPlaceholders } from '../../src/wording/filled-commands.ts';
 import { type Message, message, messageText, typed } from '../../src/wording/message.ts';
 import { passagesOf, withoutMarksAtCommands } from '../../src/wording/passages.ts';
 
-const GROUP = 'kafka-consumer-groups --describe --group a.b.';
+const GROUP = 'kafka-consumer-groups --bootstrap-server BROKER --describe --group a.b.';
 const describeGroup = fillPlaceholders([KAFKA_COMMANDS.describeGroup], { group: 'a.b.' });
 
 /** Commands are in brackets. */
@@ -41,7 +41,10 @@ test('a quoted list is part of its command', (t) => {
 test('each command of a series gets a passage of its own', (t) => {
   const { listGroups, describeTopics } = KAFKA_COMMANDS;
   const advice = message`List them (${listGroups}; ${describeTopics}). Wait.`;
-  t.is(shown(advice), 'List them:|[kafka-groups --list]|[kafka-topics --describe]|Wait.');
+  t.is(
+    shown(advice),
+    'List them:|[kafka-groups --bootstrap-server BROKER --list]|[kafka-topics --bootstrap-server BROKER --describe]|Wait.',
+  );
   t.is(messageText(withoutMarksAtCommands(advice)), messageText(advice));
 });
 

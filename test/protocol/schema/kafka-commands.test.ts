@@ -8,7 +8,7 @@ import { commandLine } from '../../../src/protocol/schema/kafka-commands.ts';
 const COMMAND_LINE = /\bkafka-(?!dissect|ui\b)[a-z-]+(?:\.sh)? (?:--[a-z]|describe\b|list\b|format\b|find-hanging\b)/;
 const COMMENT = /^\s*(?:\/\/|\/?\*)/;
 
-test("command lines of Kafka's tools are written only in the module whose lines the live test runs", (t) => {
+test("command lines of Kafka's tools are written only in the modules whose lines the live test runs", (t) => {
   const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((file) => /\.tsx?$/.test(file));
   const hasCommandLine = (file: string) =>
     readFileSync(join('src', file), 'utf8')
@@ -17,7 +17,7 @@ test("command lines of Kafka's tools are written only in the module whose lines 
 
   t.deepEqual(
     files.filter(hasCommandLine).map((file) => basename(file)),
-    ['kafka-commands.ts'],
+    ['acl-commands.ts', 'kafka-commands.ts', 'quota-commands.ts'],
   );
 });
 
@@ -27,5 +27,8 @@ for (const [operation, argument] of [
   ['TWO_PHASE_COMMIT', 'TwoPhaseCommit'],
 ] as const)
   test(`kafka-acls is given the operation ${operation} as ${argument}`, (t) => {
-    t.is(commandLine(allowCommand(operation, 'CLUSTER')), `kafka-acls --add --allow-principal User:NAME --operation ${argument} --cluster`);
+    t.is(
+      commandLine(allowCommand(operation, 'CLUSTER')),
+      `kafka-acls --bootstrap-server BROKER --add --allow-principal User:NAME --operation ${argument} --cluster`,
+    );
   });

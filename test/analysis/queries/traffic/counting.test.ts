@@ -374,7 +374,7 @@ test("a group's row says of how many partitions the lag is known", async (t) => 
 const byId = [produce(1, { 'orders-0': { records: [plain] }, 'audit-0': { records: [plain] } }, { version: 13 }), topicNames(2, 'orders')];
 
 for (const [resource, topics, expected] of [
-  ['topic:*', ['orders', idOf('audit')], /1 topic is shown by its id .*kafka-topics --describe/],
+  ['topic:*', ['orders', idOf('audit')], /1 topic is shown by its id .*kafka-topics --bootstrap-server BROKER --describe/],
   ['topic:orders', ['orders'], /could not judge 1 exchange,/],
   [`topic:${idOf('orders')}`, ['orders'], /^$/],
   [idOf('audit'), [idOf('audit')], /shown by its id/],

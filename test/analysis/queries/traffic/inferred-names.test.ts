@@ -101,6 +101,6 @@ test('a topic name that is not found leads to the ids without a name, and to the
   ]) {
     const { stdout, stderr } = await runCli([...args, '-f', 'table', file]);
     t.true((stdout + stderr).includes(`topic id "${idOf('orders')}": read by client "reader"`), stdout + stderr);
-    t.regex(stdout + stderr, /kafka-topics --describe/);
+    t.regex(stdout + stderr, /kafka-topics --bootstrap-server BROKER --describe/);
   }
 });

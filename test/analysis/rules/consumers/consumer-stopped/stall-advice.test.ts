@@ -45,6 +45,6 @@ for (const [about, last] of [
 
 test('a stall at the end of a long capture is not to be checked with a shorter one', async (t) => {
   const advice = await adviceFor({ stopsAt: 360, last: heartbeatsFrom(360) });
-  t.regex(advice, /kafka-consumer-groups --describe/);
+  t.regex(advice, /kafka-consumer-groups --bootstrap-server BROKER --describe/);
   t.notRegex(advice, /capture/);
 });
