@@ -101,7 +101,10 @@ test('a placeholder inside a value from the capture stays', (t) => {
 
 test('advice names the group, the topic and the user', async (t) => {
   t.regex(await adviceIn(HUNG), /kafka-consumer-groups --bootstrap-server BROKER --describe --group claims-readers /);
-  t.regex(await adviceIn(DENIED), /kafka-acls --add --allow-principal User:bob --operation DescribeConfigs --topic orders/);
+  t.regex(
+    await adviceIn(DENIED),
+    /kafka-acls --bootstrap-server BROKER --add --allow-principal User:bob --operation DescribeConfigs --topic orders/,
+  );
   t.regex(await adviceIn([refusedGroup('billing')]), /--allow-principal User:alice --operation READ --group billing to add/);
 });
 
