@@ -1,6 +1,6 @@
 // Compares the rate of a throttled client with its rates before and after. Times are seconds since 1970, and rates are per second.
 
-import { maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { maxBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { lengthOf, type Period } from '../../../base/period.ts';
 import { quotaKeysOf } from '../../../protocol/schema/quotas.ts';
 import { type ClientTopicTraffic, trafficByClient } from '../../entities/topics/topics.ts';
@@ -36,10 +36,11 @@ export function slowdownOf(model: Model, throttling: Throttling): Slowdown | nul
   const traffic = trafficOf(model, throttling);
   const { from, failures, latest } = throttling;
   const to = Math.min(throttling.to, secondsAt(model.capture.end));
-  const activeSeconds = maxOf(traffic, ({ first }) => from - secondsOf(first));
+  const unthrottledUntil = from - bucketSecondsOf(traffic);
+  const activeSeconds = maxOf(traffic, ({ first }) => unthrottledUntil - secondsOf(first));
   if (activeSeconds < MIN_UNTHROTTLED_SECONDS || to - from < MIN_THROTTLED_SECONDS) return null;
 
-  const before = rateIn(traffic, 'records', { from: from - Math.min(activeSeconds, WINDOW_SECONDS), to: from });
+  const before = rateIn(traffic, 'records', { from: unthrottledUntil - Math.min(activeSeconds, WINDOW_SECONDS), to: unthrottledUntil });
   if (before === 0) return null;
 
   // The quota may have been changed meanwhile, so the end of the throttling counts too.
@@ -55,11 +56,11 @@ export function slowdownOf(model: Model, throttling: Throttling): Slowdown | nul
 
 /** The client's rate from the end of the throttling until a time, divided by its rate at that end. 0 if it has been idle since. */
 export function relativeRateSince(model: Model, throttling: Throttling, until: number): number {
-  const traffic = trafficOf(model, throttling);
-  const since = { from: throttling.to, to: until };
-  if (!roleByKey.has(throttling.key)) return relativeRequestRate(throttling, since);
+  if (!roleByKey.has(throttling.key)) return relativeRequestRate(throttling, until);
 
-  const rateSince = rateIn(traffic, 'bytes', since);
+  const traffic = trafficOf(model, throttling);
+  const since = { from: throttling.to + bucketSecondsOf(traffic), to: until };
+  const rateSince = lengthOf(since) > 0 ? rateIn(traffic, 'bytes', since) : 0;
   if (rateSince === 0) return 0;
 
   const lastThrottledAt = secondsOf(throttling.latest.last);
@@ -67,15 +68,15 @@ export function relativeRateSince(model: Model, throttling: Throttling, until: n
 }
 
 /** Heartbeats go on while a client is idle, so the API that was throttled most often decides. */
-function relativeRequestRate({ failures }: Throttling, since: Period): number {
-  const mostThrottled = failures.reduce((one, other) => (other.count > one.count ? other : one));
+function relativeRequestRate({ failures }: Throttling, time: number): number {
+  const mostThrottled = maxBy(failures, ({ count }) => count);
   const { client, apiKey } = mostThrottled.request;
   const times = failures.findLast(({ request }) => request.client === client && request.apiKey === apiKey)?.throttleTimes;
   if (!times || !mostThrottled.throttleTimes) return 0;
 
   const { until, unthrottledBetween } = mostThrottled.throttleTimes;
   const rateDuring = (mostThrottled.count + unthrottledBetween) / Math.max(until - secondsOf(mostThrottled.first), WINDOW_SECONDS);
-  return times.unthrottledSince / (since.to - times.until) / rateDuring;
+  return times.unthrottledSince / (time - times.until) / rateDuring;
 }
 
 /** What the throttled clients produced, if Produce was throttled, and what they fetched, if Fetch was. */
@@ -83,6 +84,11 @@ function trafficOf(model: Model, { failures }: Throttling): ClientTopicTraffic[]
   const roles = unique(failures, ({ request }) => request.apiKey).flatMap((apiKey) => quotaKeysOf(apiKey).map((key) => roleByKey.get(key)));
   const clients = unique(failures, ({ request }) => request.client);
   return clients.flatMap((client) => trafficByClient(model).get(client) ?? []).filter(({ role }) => roles.includes(role));
+}
+
+/** The buckets in which a throttling begins and ends mix two rates. In a long capture, they are minutes wide. */
+function bucketSecondsOf(traffic: readonly ClientTopicTraffic[]): number {
+  return maxOf(traffic, ({ volume }) => volume.resolution.bucketSeconds);
 }
 
 /** The mean over the time buckets that a period touches. */

@@ -4,7 +4,15 @@ import { groupByFields, type NonEmpty, unique } from '../../../base/collections.
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import type { KafkaCommand } from '../../../protocol/schema/kafka-commands.ts';
 import { deleteQuotaCommand, listQuotasCommand, setQuotaCommand } from '../../../protocol/schema/quota-commands.ts';
-import { type Quota, type QuotaEntity, quotaEntitiesOf, type QuotaTarget, quotaId, quotaKeys, REQUEST_PERCENTAGE } from '../../../protocol/schema/quotas.ts';
+import {
+  type Quota,
+  type QuotaEntity,
+  type QuotaTarget,
+  quotaEntitiesOf,
+  quotaId,
+  quotaKeys,
+  REQUEST_PERCENTAGE,
+} from '../../../protocol/schema/quotas.ts';
 import { quotaMessage, quotaValueMessage } from '../../../wording/access.ts';
 import { fillPlaceholders } from '../../../wording/filled-commands.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';

@@ -334,10 +334,15 @@ testAdvice([
   ['right-missing', 'grants nothing after a success', [connectionFrom('shop', [write(3, DENIED), write(5)])], /no further ACL/],
   [
     'throttled',
-    'names the quota that applies',
+    'gives the client a quota that takes precedence over the one that applies',
     [ops(listedQuota(0, 'client-id', 'shop', 1024)), throttled],
-    /^If .* raise .* producer_byte_rate of client-id "shop"/,
+    /^If .* --user ANONYMOUS --client shop --add-config producer_byte_rate=RATE/,
   ],
-  ['throttled', 'doubts a quota far above the rate', [ops(quota(2, KEY, 10_000_000)), throttled], /other clients share it/],
+  [
+    'throttled',
+    'doubts a quota far above the rate',
+    [ops(quota(2, KEY, 10_000_000)), throttled],
+    /^List the more specific quotas .* other clients share the quota/,
+  ],
   ['throttled', 'names the provider if no quota applies', [ops(listedQuota(0, 'client-id', 'Shop', 1024)), throttled], /provider/],
 ]);

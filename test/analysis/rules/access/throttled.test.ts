@@ -13,10 +13,10 @@ async function throttleOf(capture: Captures, clientId: string) {
 
 test('throttling is blamed on request_percentage only for the consumer that got no records', async (t) => {
   const poller = await throttleOf(recording('two-quotas'), 'poller');
-  t.regex(poller?.advice ?? '', /raise the quota request_percentage/);
+  t.regex(poller?.advice ?? '', /--client poller --add-config request_percentage=RATE/);
 
   const replayer = await throttleOf(recording('two-quotas'), 'replayer');
-  t.regex(replayer?.advice ?? '', /raise the quota consumer_byte_rate/);
+  t.regex(replayer?.advice ?? '', /--client replayer --add-config consumer_byte_rate=RATE/);
   t.notRegex(replayer?.text ?? '', /can be lost/);
 });
 
@@ -36,7 +36,7 @@ test("the client that uses up a user's quota is named to the other client, and n
   t.regex(checkout?.advice ?? '', /slow down client "loader"/);
 
   const loader = await throttleOf(recording('user-quota'), 'loader');
-  t.regex(loader?.advice ?? '', /slow down the client/);
+  t.regex(loader?.advice ?? '', /slow it down/);
   t.notRegex(loader?.text ?? '', /checkout/);
 });
 

@@ -45,7 +45,7 @@ testAdvice([
     /Run kafka-acls --add --allow-principal User:console --operation DescribeConfigs --cluster to add the first ACL\.$/,
     /DESCRIBE_CONFIGS/,
   ],
-  ['throttled', 'names the user who logged in', recording('quota-of-a-user'), /user "loader" together with the id of client "bulk-loader"/],
+  ['throttled', 'names the user who logged in', recording('quota-of-a-user'), /--user loader --client bulk-loader /],
   [
     'request-refused',
     'names the dynamic synonym of a static key',
@@ -144,7 +144,7 @@ testAdvice([
   ['change-broke-requests', 'keeps the first ACL of a topic', /^the first ACL/, /add an ACL/, /delete/],
   ['change-broke-requests', 'does not restore a password', /^a password, unlike/, /leaked.* new password/],
   ['change-broke-requests', "says that a deleted topic's records are gone", /^a deleted topic/, /create it again.* cannot be restored/],
-  ['change-broke-requests', 'names the quota', recording('muted-by-quota'), /request_percentage of client-id "greedy"/],
+  ['change-broke-requests', 'names the quota', recording('muted-by-quota'), /--client greedy --add-config request_percentage=RATE/],
   ['login-refused', 'names the SCRAM credential', /^with user and/, /password in client "shop".* SCRAM-SHA-256/],
   ['login-refused', 'fits PLAIN', rejected('PLAIN'), /password/, /SCRAM/],
   ['login-refused', 'fits a token', rejected('OAUTHBEARER'), /expired/, /password/],
@@ -186,5 +186,5 @@ testAdvice([
   ],
   ['right-missing', 'grants what the next request needs', [deniedGroup], /READ on group "billing".* includes DESCRIBE/, /grant DESCRIBE/],
   ['right-missing', 'is to create a topic before granting CREATE', /^CREATE, for a/, /create topic "orders".* CREATE only if/],
-  ['throttled', 'names the quotas of the API', /^by a quota/, /producer_byte_rate.* "shop"/, /consumer_byte_rate/],
+  ['throttled', 'names the quotas of the API', /^by a quota/, /--client shop --add-config producer_byte_rate=/, /consumer_byte_rate/],
 ]);
