@@ -28,6 +28,8 @@ interface Case extends Scenario, Simulation {
   readonly quotas: Quotas;
   readonly findings: readonly FindingRow[];
   readonly advice: Advice;
+  readonly hasGrowingLag: boolean;
+  readonly hasUnexplainedLag: boolean;
 }
 
 export function brokenLaws(scenario: Scenario, simulation: Simulation, allFindings: readonly FindingRow[]): string[] {
@@ -42,7 +44,9 @@ export function brokenLaws(scenario: Scenario, simulation: Simulation, allFindin
   if (unfilled) return [`command: it has a placeholder: ${unfilled}`];
 
   const quotas = simulation.phases.at(-1) as Quotas;
-  const facts = { ...scenario, ...simulation, quotas, findings, advice: adviceOf(commands) };
+  const lags = allFindings.filter(({ code }) => code === 'lag-growing');
+  const lagFacts = { hasGrowingLag: lags.length > 0, hasUnexplainedLag: lags.some(({ causedBy }) => causedBy === null) };
+  const facts = { ...scenario, ...simulation, ...lagFacts, quotas, findings, advice: adviceOf(commands) };
   if (!isLimited(quotas, scenario)) return [...lawsAfterCure(facts)];
   return [...(scenario.becomesIdle ? lawsWhileIdle(facts) : lawsWhileThrottled(facts)), ...leastLaws(facts)];
 }
@@ -73,7 +77,9 @@ function* lawsWhileThrottled(facts: Case) {
 
   const isProblem = findings.some(({ severity }) => severity === 'problem');
   if (limitOf(quotas, CLIENT) === RATES.severe && !isProblem) yield 'severity: a client far below its demand is no problem';
-  if (phases.every((each) => limitOf(each, CLIENT) >= RATES.mild) && isProblem) yield 'severity: a client near its demand is a problem';
+  // A lag that keeps growing is a problem at any rate.
+  const isNearDemand = phases.every((each) => limitOf(each, CLIENT) >= RATES.mild) && !facts.hasGrowingLag;
+  if (isNearDemand && isProblem) yield 'severity: a client near its demand is a problem';
 
   // A change that the capture lacks can make any command useless. The advice must then lead to the quota that applies.
   const isCured = advice.alterations.length > 0 && !isLimited(applied(quotas, advice.alterations), facts);
@@ -81,6 +87,7 @@ function* lawsWhileThrottled(facts: Case) {
   if (advice.alterations.length + advice.listedTypes.length === 0) yield 'command: there is none';
   else if (!isCured && !isListed && facts.changes.every(({ seenAs }) => seenAs !== 'nothing')) yield 'cures: the client is still throttled';
 
+  if (facts.hasUnexplainedLag) yield 'cause: a growing lag is not linked to the throttling';
   if (advice.alterations.some(({ entity, rate }) => rate === (quotas.get(entityId(entity)) ?? null)) && showsAllChanges(facts))
     yield 'not stale: a command changes nothing';
   if (isUndoKnown(facts) && advice.alterations.every(({ hasOpenRate }) => hasOpenRate)) yield 'command: the undo is missing';

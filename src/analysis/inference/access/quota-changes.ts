@@ -93,6 +93,9 @@ export function undoableChangeOf(model: Model, throttling: Throttling): QuotaCha
 
     const limit = levels.effectiveAt(atEnd)?.value ?? Number.POSITIVE_INFINITY;
     const restoredLimit = levels.effectiveAt(atEnd, change)?.value ?? Number.POSITIVE_INFINITY;
+    // Another quota may have been lowered since, which would then apply instead.
+    const oldLimit = levels.effectiveAt({ at: first }, change)?.value ?? Number.POSITIVE_INFINITY;
+    if (restoredLimit < oldLimit) return false;
     if (restoredLimit > limit) return true;
 
     // A removal may have left the client with a quota that the capture doesn't show.

@@ -54,21 +54,21 @@ export function slowdownOf(model: Model, throttling: Throttling): Slowdown | nul
   return { before, during, verdict: isFarBelow ? 'far-below-demand' : null };
 }
 
-/** The client's rate from the end of the throttling until a time, divided by its rate at that end. 0 if it has been idle since. */
-export function relativeRateSince(model: Model, throttling: Throttling, until: number): number {
-  if (!roleByKey.has(throttling.key)) return relativeRequestRate(throttling, until);
+/** The client's rate in a period right after the throttling, divided by its rate at the end of the throttling. 0 if it was idle. */
+export function relativeRateIn(model: Model, throttling: Throttling, period: Period): number {
+  if (!roleByKey.has(throttling.key)) return relativeRequestRate(throttling, period);
 
   const traffic = trafficOf(model, throttling);
-  const since = { from: throttling.to + bucketSecondsOf(traffic), to: until };
-  const rateSince = lengthOf(since) > 0 ? rateIn(traffic, 'bytes', since) : 0;
-  if (rateSince === 0) return 0;
+  const after = { from: period.from + bucketSecondsOf(traffic), to: period.to };
+  const rateAfter = lengthOf(after) > 0 ? rateIn(traffic, 'bytes', after) : 0;
+  if (rateAfter === 0) return 0;
 
   const lastThrottledAt = secondsOf(throttling.latest.last);
-  return rateSince / rateIn(traffic, 'bytes', { from: lastThrottledAt - WINDOW_SECONDS, to: throttling.to });
+  return rateAfter / rateIn(traffic, 'bytes', { from: lastThrottledAt - WINDOW_SECONDS, to: period.from });
 }
 
 /** Heartbeats go on while a client is idle, so the API that was throttled most often decides. */
-function relativeRequestRate({ failures }: Throttling, time: number): number {
+function relativeRequestRate({ failures }: Throttling, period: Period): number {
   const mostThrottled = maxBy(failures, ({ count }) => count);
   const { client, apiKey } = mostThrottled.request;
   const times = failures.findLast(({ request }) => request.client === client && request.apiKey === apiKey)?.throttleTimes;
@@ -76,7 +76,7 @@ function relativeRequestRate({ failures }: Throttling, time: number): number {
 
   const { until, unthrottledBetween } = mostThrottled.throttleTimes;
   const rateDuring = (mostThrottled.count + unthrottledBetween) / Math.max(until - secondsOf(mostThrottled.first), WINDOW_SECONDS);
-  return times.unthrottledSince / (time - times.until) / rateDuring;
+  return times.unthrottledSince / (period.to - Math.min(times.until, period.from)) / rateDuring;
 }
 
 /** What the throttled clients produced, if Produce was throttled, and what they fetched, if Fetch was. */

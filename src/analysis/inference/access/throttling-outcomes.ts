@@ -1,13 +1,14 @@
 // Decides what had become of a throttling at the end of the capture. Times are seconds since 1970.
 
 import { maxOf } from '../../../base/collections.ts';
+import { lengthOf, type Period } from '../../../base/period.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
 import { type QuotaChange, raiseOf } from './quota-changes.ts';
 import { WINDOW_SECONDS } from './quota-usage.ts';
-import { relativeRateSince } from './throttled-rates.ts';
+import { relativeRateIn } from './throttled-rates.ts';
 import { QUIET_SECONDS, type Throttling } from './throttlings.ts';
 
 /** A client that goes on at less than this part of its throttled rate may simply be below the same quota. This is a heuristic. */
@@ -39,17 +40,27 @@ function outcomeOf(model: Model, throttling: Throttling): ThrottlingOutcome {
   const raise = raiseOf(model, throttling);
   const mayBeFixed = raise !== null && hasStoppedAfter(raise, throttling);
 
-  const lastUnthrottledAt = maxOf(throttling.failures, ({ throttleTimes }) => secondsAt(throttleTimes?.lastUnthrottledAt));
-  const unthrottledSeconds = Math.max(0, lastUnthrottledAt - throttling.to);
+  const unthrottled = unthrottledPeriodOf(throttling, mayBeFixed);
+  const unthrottledSeconds = Math.max(0, lengthOf(unthrottled));
   const isQuiet = unthrottledSeconds >= (mayBeFixed ? WINDOW_SECONDS : QUIET_SECONDS);
+  const relativeRate = unthrottledSeconds > 0 ? relativeRateIn(model, throttling, unthrottled) : 0;
   const facts = { throttling, raise, unthrottledSeconds };
 
-  const hasEnded = isQuiet && relativeRateSince(model, throttling, lastUnthrottledAt) >= MIN_RELATIVE_RATE;
+  // After a raise, a short burst is proof enough if the old quota would have needed two windows for it.
+  const exceedsOldQuota = mayBeFixed && Number.isFinite(relativeRate) && relativeRate * unthrottledSeconds >= QUIET_SECONDS;
+  const hasEnded = exceedsOldQuota || (isQuiet && relativeRate >= MIN_RELATIVE_RATE);
   if (hasEnded) return { ...facts, state: 'ended', raise: mayBeFixed ? raise : null };
   if (mayBeFixed) return { ...facts, state: 'changed' };
 
   const wasThrottledAfterRaise = raise !== null && isAfter(throttling.latest.last, raise.first);
   return { ...facts, state: isQuiet ? 'slowed' : 'unresolved', raise: wasThrottledAfterRaise ? raise : null };
+}
+
+/** A throttle time mutes only its connection. So after a raise, a client that reconnects need not wait for it to run out. */
+function unthrottledPeriodOf({ failures, latest, to }: Throttling, mayBeFixed: boolean): Period {
+  const lastUnthrottledAt = maxOf(failures, ({ throttleTimes }) => secondsAt(throttleTimes?.lastUnthrottledAt));
+  const resumedAt = latest.throttleTimes?.firstUnthrottledAt;
+  return { from: mayBeFixed && resumedAt ? Math.min(to, secondsOf(resumedAt)) : to, to: lastUnthrottledAt };
 }
 
 function hasStoppedAfter({ first, isSetByRequest }: QuotaChange, { latest, to }: Throttling): boolean {

@@ -13,6 +13,7 @@ export class ThrottleTimes {
   unthrottledBetween = 0;
   /** Responses without a throttle time since the last one with it, from the same broker. */
   unthrottledSince = 0;
+  firstUnthrottledAt: PacketPosition | null = null;
   lastUnthrottledAt: PacketPosition | null = null;
   #lastThrottled: RequestInfo;
 
@@ -32,6 +33,7 @@ export class ThrottleTimes {
     this.#lastThrottled = request;
     this.unthrottledBetween += this.unthrottledSince;
     this.unthrottledSince = 0;
+    this.firstUnthrottledAt = null;
     this.lastUnthrottledAt = null;
   }
 
@@ -42,6 +44,7 @@ export class ThrottleTimes {
     if (server !== throttled.server || !mayBeSameUser || !isAfter(answeredAt, throttled.answeredAt)) return;
 
     this.unthrottledSince++;
+    this.firstUnthrottledAt ??= answeredAt;
     if (this.lastUnthrottledAt === null || isAfter(answeredAt, this.lastUnthrottledAt)) this.lastUnthrottledAt = answeredAt;
   }
 }

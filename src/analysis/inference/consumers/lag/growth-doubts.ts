@@ -1,9 +1,9 @@
 // Decides whether a growth of lag may be harmless. During one burst of writes, a healthy group sends the same requests as one that is too
 // slow, so only the duration and the size of the growth tell them apart. Times are seconds since 1970.
 
-import { unique } from '../../../../base/collections.ts';
+import { sumOf, unique } from '../../../../base/collections.ts';
 import { overlaps } from '../../../../base/period.ts';
-import { failuresByClient } from '../../../entities/failures.ts';
+import { type Failure, failuresByClient } from '../../../entities/failures.ts';
 import type { Model } from '../../../model/model.ts';
 import { THROTTLED } from '../../../model/requests/errors.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
@@ -17,6 +17,11 @@ import type { TopicLag } from './topic-lag.ts';
 const MAX_BURST_SECONDS = 120;
 const MAX_BURST_BACKLOG_SECONDS = 60;
 
+import { WINDOW_SECONDS } from '../../access/quota-usage.ts';
+import { throttlingsOf } from '../../access/throttlings.ts';
+
+/** A lag that has made at most this part of its rise still counts as level. This is a heuristic. */
+const LEVEL_FRACTION = 0.1;
 /**
  * - `burst`: one burst of writes can explain the growth.
  * - `repeated-burst`: the consumers worked off the growth, and may do the same with the smaller one that followed.
@@ -44,11 +49,27 @@ export function doubtAboutGrowth(model: Model, topicLag: TopicLag, growth: LagGr
 }
 
 /** Whether a quota held the consumers back in the middle of the rise. */
-export function wasThrottled(model: Model, { requests }: TopicLag, { from, peak }: LagGrowth): boolean {
+function wasThrottled(model: Model, topicLag: TopicLag, growth: LagGrowth): boolean {
+  return throttlesDuring(model, topicLag, growth).length > 0;
+}
+
+/** The latest time at which the rise may have begun. A lag that was level until a throttling began to grow only with that. */
+export function latestStartOf(model: Model, topicLag: TopicLag, growth: LagGrowth): number {
+  const { from, peak, partitions } = growth;
+  const [throttling] = throttlingsOf(model, throttlesDuring(model, topicLag, growth));
+  if (throttling === undefined) return from.time;
+
+  const lagAtStart = sumOf(partitions, ({ measurements }) => measurements.findLast(({ time }) => time <= throttling.from)?.value ?? 0);
+  const wasLevel = lagAtStart - from.value <= LEVEL_FRACTION * (peak.value - from.value);
+  // A broker measures a rate over its quota window, so throttling may begin that long after the writes rose.
+  return Math.max(from.time + WINDOW_SECONDS, wasLevel ? throttling.from : 0);
+}
+
+function throttlesDuring(model: Model, { requests }: TopicLag, { from, peak }: LagGrowth): Failure[] {
   const middleThird = middleThirdOf({ from: from.time, to: peak.time });
   return unique(requests, ({ client }) => client)
     .flatMap((client) => failuresByClient(model).get(client) ?? [])
-    .some(({ code, first, last }) => code === THROTTLED && overlaps({ from: secondsOf(first), to: secondsOf(last) }, middleThird));
+    .filter(({ code, first, last }) => code === THROTTLED && overlaps({ from: secondsOf(first), to: secondsOf(last) }, middleThird));
 }
 
 /** For how long the lag has stayed above the bottom of a growth that has ended. */
