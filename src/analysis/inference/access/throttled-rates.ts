@@ -40,13 +40,17 @@ export function slowdownOf(model: Model, throttling: Throttling): Slowdown | nul
   const activeSeconds = maxOf(traffic, ({ first }) => unthrottledUntil - secondsOf(first));
   if (activeSeconds < MIN_UNTHROTTLED_SECONDS || to - from < MIN_THROTTLED_SECONDS) return null;
 
-  const before = rateIn(traffic, 'records', { from: unthrottledUntil - Math.min(activeSeconds, WINDOW_SECONDS), to: unthrottledUntil });
+  const rateInLast = (seconds: number) =>
+    rateIn(traffic, 'records', { from: unthrottledUntil - Math.min(activeSeconds, seconds), to: unthrottledUntil });
+  const before = rateInLast(WINDOW_SECONDS);
   if (before === 0) return null;
 
   // The quota may have been changed meanwhile, so the end of the throttling counts too.
   const finalPeriod = { from: Math.max(from, secondsOf(latest.last) - QUIET_SECONDS), to };
   const during = Math.min(rateIn(traffic, 'records', { from, to }), rateIn(traffic, 'records', finalPeriod));
-  if (during >= NEAR_FRACTION * before) return { before, during, verdict: 'near-demand' };
+  // If the client had only just become busy, the mean over a whole window understates its demand.
+  const isNear = during >= NEAR_FRACTION * Math.max(before, rateInLast(WINDOW_SECONDS / 2));
+  if (isNear) return { before, during, verdict: 'near-demand' };
 
   const clientCount = unique(failures, ({ request }) => request.client).length;
   const heldSeconds = sumOf(failures, ({ throttleTimes }) => throttleTimes?.heldSeconds ?? 0) / clientCount;

@@ -7,6 +7,8 @@ import { type Failure, failuresByClient } from '../../../entities/failures.ts';
 import type { Model } from '../../../model/model.ts';
 import { THROTTLED } from '../../../model/requests/errors.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
+import { WINDOW_SECONDS } from '../../access/quota-usage.ts';
+import { throttlingsOf } from '../../access/throttlings.ts';
 import { bottomOf, sumOfSeries } from '../../statistics/trend.ts';
 import { middleThirdOf } from '../commit-rhythm.ts';
 import type { LagGrowth } from './lag-growth.ts';
@@ -17,11 +19,9 @@ import type { TopicLag } from './topic-lag.ts';
 const MAX_BURST_SECONDS = 120;
 const MAX_BURST_BACKLOG_SECONDS = 60;
 
-import { WINDOW_SECONDS } from '../../access/quota-usage.ts';
-import { throttlingsOf } from '../../access/throttlings.ts';
-
 /** A lag that has made at most this part of its rise still counts as level. This is a heuristic. */
 const LEVEL_FRACTION = 0.1;
+
 /**
  * - `burst`: one burst of writes can explain the growth.
  * - `repeated-burst`: the consumers worked off the growth, and may do the same with the smaller one that followed.
