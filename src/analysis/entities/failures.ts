@@ -81,6 +81,7 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
     isResent: failure.isResent,
     smallestBatchBytes: failure.smallestBatchBytes,
     largestBatchBytes: failure.largestBatchBytes,
+    hasCompressedBatch: failure.hasCompressedBatch,
     longestThrottleMillis: failure.longestThrottleMillis,
     longestRunMillis: failure.longestRunMillis,
     mostErrorsInRun: failure.mostErrorsInRun,

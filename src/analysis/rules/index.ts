@@ -53,7 +53,7 @@ import { beganAtEnd } from './consumers/began-at-end/began-at-end.ts';
 import { commitTooLow } from './consumers/commit-too-low.ts';
 import { consumerStopped } from './consumers/consumer-stopped/consumer-stopped.ts';
 import { consumerStuck } from './consumers/consumer-stuck/consumer-stuck.ts';
-import { deliveryLimitReached } from './consumers/delivery-limit-reached/delivery-limit-reached.ts';
+import { deliveryLimitReached } from './consumers/delivery-limit-reached.ts';
 import { fetchBusyLoop } from './consumers/fetch-busy-loop.ts';
 import { fetchSessionsLost } from './consumers/fetch-sessions-lost.ts';
 import { fetchingStopped } from './consumers/fetching-stopped/fetching-stopped.ts';

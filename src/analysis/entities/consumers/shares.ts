@@ -1,4 +1,7 @@
 import { maxOf, sumOf } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { GROUP } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { StoredSharePartition } from '../../model/consumers/share-groups/share-partitions.ts';
 import type { DeliveryCounts, ShareEvent, StoredShareDelivery, StoredShareOffset } from '../../model/consumers/share-groups/shares.ts';
@@ -52,3 +55,10 @@ export function totalDeliveries(deliveries: readonly DeliveryCounts[]): Delivery
 export const sharePartitionsOf = memoized((model): SharePartition[] =>
   Array.from(model.sharePartitions.all(), (partition) => inShareGroup(model, partition)),
 );
+
+export const shareApis = apiKeysOf('ShareFetch', 'ShareAcknowledge');
+
+/** The value of a group config at a time; null if the capture doesn't show it. */
+export function groupConfigAt({ configs }: Model, { group, request }: SharePartition, key: string, at: PacketPosition): string | null {
+  return configs.undisputedValueAt({ type: GROUP, name: group.id }, key, at, request.server)?.value ?? null;
+}

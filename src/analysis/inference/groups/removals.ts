@@ -3,11 +3,12 @@ import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isAfter, type Span } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Failure } from '../../entities/failures.ts';
+import type { Membership } from '../../entities/groups/memberships.ts';
 import type { Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { wouldShowTraffic } from '../capture/coverage.ts';
 import { successorOf } from './successors.ts';
-import { sessionTimeoutOf, shortestSessionMillis, type Timeout } from './timeouts.ts';
+import { groupSessionTimeout, sessionTimeoutOf, shortestSessionMillis, type Timeout } from './timeouts.ts';
 
 /** What a consumer gets for requests that it sends under a membership that has ended. */
 export const formerMemberErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH', 'STALE_MEMBER_EPOCH');
@@ -35,11 +36,16 @@ export function removalOf(model: Model, member: Member): Removal | null {
 
   const { request, first, last } = silence;
   const millis = elapsed(first, last);
-  const timeout = sessionTimeoutOf(model, member);
+  const timeout = sessionTimeoutOf(model, member) ?? groupSessionTimeout(model, member, first);
   const isExpired = millis >= (timeout?.millis ?? shortestSessionMillis(model, member));
   if (!isExpired || !wouldShowTraffic(model, request, first, last)) return null;
 
   return { member, ...silence, millis, timeout, wasAlreadyRemoved: isRemovedAt(member, first) };
+}
+
+/** The removals of a group's members, in the order in which those appeared. */
+export function removalsIn(model: Model, { members }: Membership): Removal[] {
+  return members.flatMap((member) => removalOf(model, member) ?? []);
 }
 
 /** Whether a member is known to have been removed by `at`: the request that revealed its removal was sent no later than that. */

@@ -1,4 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { BROKER, GROUP } from '../../../protocol/schema/enums.ts';
 import { brokerAt } from '../../entities/brokers/brokers.ts';
 import { groupOfMember, memberships } from '../../entities/groups/memberships.ts';
@@ -76,17 +77,25 @@ export function shortestSessionMillis(model: Model, member: Member): number {
   return hasBrokerLoweredMinimums ? shortestPlausibleMillis : MIN_NEW_PROTOCOL_SESSION_MILLIS;
 }
 
-/** The group's session timeout or else its coordinator's minimum, if the capture has that config. */
-function configuredSessionMillis(model: Model, { protocol, groupId, lastRequest }: Member): number | null {
-  const { server, sentAt } = lastRequest;
-  const numericConfig = (type: number, name: string, key: string) => {
-    const config = model.configs.undisputedValueAt({ type, name }, key, sentAt, server);
-    return Number(config?.value) || null;
-  };
+/** The session timeout that a group config sets for a member at a time; null for a classic member, or if the capture lacks the config. */
+export function groupSessionTimeout(model: Model, member: Member, at: PacketPosition): Timeout | null {
+  if (mayBeClassic(member)) return null;
 
-  const groupTimeout = numericConfig(GROUP, groupId, `${protocol}.session.timeout.ms`);
-  if (groupTimeout !== null) return groupTimeout;
-  return numericConfig(BROKER, String(brokerAt(model, server).nodeId), `group.${protocol}.min.session.timeout.ms`);
+  const { protocol, groupId, lastRequest } = member;
+  const config = model.configs.undisputedValueAt({ type: GROUP, name: groupId }, `${protocol}.session.timeout.ms`, at, lastRequest.server);
+  const millis = Number(config?.value);
+  return millis > 0 ? { millis, isOwn: true } : null;
+}
+
+/** The group's session timeout or else its coordinator's minimum, if the capture has that config. */
+function configuredSessionMillis(model: Model, member: Member): number | null {
+  const { server, sentAt } = member.lastRequest;
+  const groupTimeout = groupSessionTimeout(model, member, sentAt);
+  if (groupTimeout !== null) return groupTimeout.millis;
+
+  const coordinator = { type: BROKER, name: String(brokerAt(model, server).nodeId) };
+  const minimum = model.configs.undisputedValueAt(coordinator, `group.${member.protocol}.min.session.timeout.ms`, sentAt, server);
+  return Number(minimum?.value) || null;
 }
 
 /** Whether a member is a consumer, a Connect worker or something else. */

@@ -1,7 +1,7 @@
 import type { ConfigChange } from '../../../configs/levels/change.ts';
 import { isPseudonym } from '../../../contract/pseudonym.ts';
-import { DELETE_TOPICS } from '../../../protocol/schema/api-keys.ts';
-import { topicKeyOf } from '../../../protocol/schema/config-keys.ts';
+import { apiKeysOf, DELETE_TOPICS } from '../../../protocol/schema/api-keys.ts';
+import { configKey, topicKeyOf } from '../../../protocol/schema/config-keys.ts';
 import { BROKER, DYNAMIC_TOPIC_CONFIG, TOPIC } from '../../../protocol/schema/enums.ts';
 import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed } from '../../../request/instants.ts';
@@ -20,7 +20,10 @@ export const ONSET_MILLIS = 15_000;
 const MIN_UNKNOWN_TOPIC_ERRORS = 3;
 const DEFAULT_MIN_ISR = 1;
 
+export const DECOMPRESSED_LIMIT_KEY = 'max.decompressed.message.bytes';
+
 export const minIsrErrors = errorCodesOf('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS_AFTER_APPEND');
+const [LIST_OFFSETS] = apiKeysOf('ListOffsets');
 const loginErrors = errorCodesOf('SASL_AUTHENTICATION_FAILED');
 export const unknownTopicErrors = errorCodesOf('UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID', 'INCONSISTENT_TOPIC_ID');
 
@@ -36,6 +39,7 @@ const timestampLimit: Mechanism = { errors: errorCodesOf('INVALID_TIMESTAMP'), b
 /** By the key of the topic config. Kafka makes these checks in its classes `UnifiedLog`, `LogValidator` and `Partition`. */
 const mechanisms = new Map<string, Mechanism>([
   ['max.message.bytes', { errors: errorCodesOf('MESSAGE_TOO_LARGE'), breaks: newLimitExcludesBatch }],
+  [DECOMPRESSED_LIMIT_KEY, { errors: errorCodesOf('INVALID_RECORD'), breaks: decompressedLimitRefusesRecord }],
   ['segment.bytes', { errors: errorCodesOf('RECORD_LIST_TOO_LARGE'), breaks: newLimitExcludesBatch }],
   ['min.insync.replicas', { errors: minIsrErrors, breaks: (oldValue, newValue) => Number(newValue) > Number(oldValue ?? DEFAULT_MIN_ISR) }],
   ['cleanup.policy', { errors: errorCodesOf('INVALID_RECORD'), breaks: compactionRefusesRecord }],
@@ -53,6 +57,23 @@ function newLimitExcludesBatch(oldLimit: string | null, newLimit: string, { smal
   const mayFitOldLimit = oldLimit === null || smallestBatchBytes <= Number(oldLimit);
   const mayExceedNewLimit = isSizeUnknown || smallestBatchBytes > Number(newLimit);
   return mayBeLowered(oldLimit, newLimit) && mayFitOldLimit && mayExceedNewLimit;
+}
+
+function decompressedLimitRefusesRecord(oldLimit: string | null, newLimit: string, failure: Failure): boolean {
+  return mayBeLowered(oldLimit, newLimit) && mayExceedDecompressedLimit(newLimit, failure);
+}
+
+/**
+ * Whether an INVALID_RECORD may be for a record that is too large once decompressed. Kafka 4.4 gives no message for that, unlike for its
+ * other checks of a record. The size of the record is unknown, since the analysis doesn't decompress batches.
+ */
+export function mayExceedDecompressedLimit(limit: string, { request, details, hasCompressedBatch }: Failure): boolean {
+  const isHighestLimit = limit === configKey(TOPIC, DECOMPRESSED_LIMIT_KEY)?.default;
+  if (isHighestLimit || details.hasPartialBatch) return false;
+  if (details.message !== null && !/decompress/i.test(details.message)) return false;
+
+  // A lookup by timestamp decompresses stored batches (`UnifiedLog.fetchOffsetByTimestamp`).
+  return hasCompressedBatch || request.apiKey === LIST_OFFSETS;
 }
 
 /** A compacted topic refuses records without a key. */
@@ -77,11 +98,7 @@ function topicKeyIn({ resource, key }: ConfigChange): string | null {
 /** Whether a config change produces the error of a failure. The caller checks that they concern the same topic and time. */
 export function configCauses(model: Model, change: ConfigChange, failure: Failure): boolean {
   const key = topicKeyIn(change);
-  if (key === null || !newValueCauses(change, key, failure)) return false;
-
-  const { type, name } = change.resource;
-  if (type === BROKER) return brokerValueApplies(model, name, key, failure);
-  return type === TOPIC;
+  return key !== null && newValueCauses(change, key, failure) && configApplies(model, change, key, failure);
 }
 
 function newValueCauses({ from, to, at, isUndo }: ConfigChange, key: string, failure: Failure): boolean {
@@ -93,6 +110,15 @@ function newValueCauses({ from, to, at, isUndo }: ConfigChange, key: string, fai
   // the errors began right after it, unless it only restored an earlier value.
   if (isPseudonym(to.value, 'value')) return !isUndo && elapsed(at, failure.first) < ONSET_MILLIS;
   return mechanism.breaks(from.value, to.value, failure);
+}
+
+/** Whether a change is of the config `topicKey`, on a level that governed the failed request. */
+export function configApplies(model: Model, change: ConfigChange, topicKey: string, failure: Failure): boolean {
+  if (topicKeyIn(change) !== topicKey) return false;
+
+  const { type, name } = change.resource;
+  if (type === BROKER) return brokerValueApplies(model, name, topicKey, failure);
+  return type === TOPIC;
 }
 
 /** Whether a broker config governed the failed request. `brokerName` is a node id, or empty for the default of all brokers. */

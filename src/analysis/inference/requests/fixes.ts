@@ -6,6 +6,7 @@ import { mayBeOneCluster } from '../../entities/brokers/brokers.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { EPISODE_GAP_MILLIS } from '../../model/requests/errors.ts';
+import { showsHigherMinIsr } from '../configs/min-isr-bounds.ts';
 import { causingChanges } from './blame.ts';
 import { configCauses } from './change-effects.ts';
 import { allSuspects, isConfigChange, type SuspectChange, suspectsForTopicOf } from './suspects.ts';
@@ -65,6 +66,8 @@ function wasEndedBy(model: Model, failure: Failure, { change, request, server, a
   const isDuringFailure = isAfter(at, failure.first) && isKnownBefore(at, failure.recoveredAt);
   const isNearLastError = Math.abs(elapsed(at, failure.last)) < EPISODE_GAP_MILLIS;
   if (!isDuringFailure || !isNearLastError) return false;
+
+  if (showsHigherMinIsr(model, change, failure)) return true;
 
   // The change removed the cause of the error if the opposite change would produce that error.
   const reversedChange = { ...change, from: change.to, to: change.from };

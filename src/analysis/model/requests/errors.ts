@@ -2,7 +2,9 @@ import { sumOf } from '../../../base/collections.ts';
 import { MAX_SUMMARY_ROWS } from '../../../limits.ts';
 import type { SaslFacts } from '../../../pipeline/kafka/decoded-exchange.ts';
 import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
+import type { Batches } from '../../../protocol/decode/records/batch-headers.ts';
 import { effectiveErrorCode } from '../../../protocol/schema/effective-error.ts';
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed } from '../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { senderTextLength } from '../clients/clients.ts';
@@ -16,6 +18,13 @@ import { type ErrorDetails, type NamedResource, StoredFailure, type Success, siz
 export const THROTTLED = 0;
 /** Clients retry within a second (`retry.backoff.max.ms`), so an error after a pause of this length begins a new episode. */
 export const EPISODE_GAP_MILLIS = 10_000;
+/** `Batches.codecs` has a bit for each compression type, and the lowest is for none. */
+const UNCOMPRESSED_ONLY = 1;
+/** Each of these stands for many checks of a request, and only the broker's message says which one failed. */
+const validationErrors = errorCodesOf(
+  ...['INVALID_CONFIG', 'INVALID_REQUEST', 'POLICY_VIOLATION'],
+  ...['INVALID_PARTITIONS', 'INVALID_REPLICATION_FACTOR', 'INVALID_REPLICA_ASSIGNMENT'],
+);
 
 /**
  * The errors and throttles in responses of all APIs, and whether clients recovered from them. Repetitions of an error are stored together
@@ -60,7 +69,8 @@ export class Errors extends PerClusterStore {
 
     if (previous !== undefined) {
       const hasEnded = elapsed(previous.last, request.sentAt) >= EPISODE_GAP_MILLIS;
-      if (!hasEnded) return previous;
+      const hasOtherReason = validationErrors.has(code) && previous.details.message !== details.message;
+      if (!hasEnded && !hasOtherReason) return previous;
       this.#past.push(previous);
     }
 
@@ -79,11 +89,12 @@ export class Errors extends PerClusterStore {
     return requestBytes >= (this.#tooLargeBytes.get(client) ?? Number.POSITIVE_INFINITY);
   }
 
-  recordRefusedBatch(failure: StoredFailure, { records, bytes }: { readonly records: number; readonly bytes: number }): void {
+  recordRefusedBatch(failure: StoredFailure, { records, bytes, codecs }: Pick<Batches, 'records' | 'bytes' | 'codecs'>): void {
     const { client } = failure.request;
     failure.records += records;
     if (failure.smallestBatchBytes === 0 || bytes < failure.smallestBatchBytes) failure.smallestBatchBytes = bytes;
     failure.largestBatchBytes = Math.max(failure.largestBatchBytes, bytes);
+    failure.hasCompressedBatch ||= codecs > UNCOMPRESSED_ONLY;
     if (sizeErrors.has(failure.code)) this.#tooLargeBytes.set(client, Math.min(this.#tooLargeBytes.get(client) ?? bytes, bytes));
   }
 

@@ -56,7 +56,8 @@ export interface ErrorDetails {
 
 /**
  * A "failure" is one episode of an error: the same error code, repeated to one client by one API for one resource of one cluster. An
- * episode ends after 10 seconds (see errors.ts) without the error. Successes don't end it, but divide it into "runs" of consecutive errors.
+ * episode ends after 10 seconds (see errors.ts) without the error, or when the broker gives another reason for an invalid request.
+ * Successes don't end it, but divide it into "runs" of consecutive errors.
  * For example, "error, error, success, error" is one episode with two runs.
  */
 export class StoredFailure {
@@ -83,6 +84,8 @@ export class StoredFailure {
   /** The sizes of the refused batches; 0 if there were none. */
   smallestBatchBytes = 0;
   largestBatchBytes = 0;
+  /** One of the refused batches was compressed. */
+  hasCompressedBatch = false;
   longestThrottleMillis = 0;
   longestRunMillis = 0;
   /** The most errors in one run, which need not be the longest run. */

@@ -11,14 +11,13 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { topicOfConfig } from '../../entities/resources.ts';
 import { logsOf, type Topic } from '../../entities/topics/topics.ts';
 import { type Finding, type Rule, resourceFields } from '../../findings/rule.ts';
+import { MIN_ISR_KEY } from '../../inference/configs/min-isr-bounds.ts';
 import type { Model } from '../../model/model.ts';
 import { ACKS_ALL } from '../../model/traffic/traffic.ts';
 import * as say from '../../names/say.ts';
 import { valueWithSourceMessage } from '../../wording/configs/config-at-incident.ts';
 import { conflictSentence } from '../../wording/configs/config-changes.ts';
 import { configsMessage, resourcesInShort } from '../../wording/configs/config-names.ts';
-
-const MIN_ISR_KEY = 'min.insync.replicas';
 
 /** A topic with fewer replicas than it requires. Partition 0 stands for the whole topic. */
 interface Shortfall {

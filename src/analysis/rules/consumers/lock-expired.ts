@@ -1,26 +1,25 @@
-import { groupBy, groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { compareTimes, elapsed, spanOf } from '../../../request/instants.ts';
+import { groupBy, groupByFields, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
-import { type Message, message } from '../../../wording/message.ts';
-import { type SharePartition, sharePartitionsOf } from '../../entities/consumers/shares.ts';
+import { literal, type Message, message } from '../../../wording/message.ts';
+import { groupConfigAt, shareApis } from '../../entities/consumers/shares.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
-import type { Group } from '../../entities/groups/groups.ts';
 import { type Finding, findingFromRequests, type LastingState, type Rule } from '../../findings/rule.ts';
-import type { ExpiredLocks } from '../../model/consumers/share-groups/share-locks.ts';
+import { changeBehindExpiry } from '../../inference/configs/group-changes.ts';
+import { allLockExpiries, hasComeBack, LOCK_KEY, type PartitionExpiry, RENEW_KEY } from '../../inference/consumers/lock-expiries.ts';
 import { INVALID_RECORD_STATE } from '../../model/consumers/share-groups/share-partitions.ts';
 import type { Model } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/statistics/series.ts';
 import * as say from '../../names/say.ts';
-import { groupConfigAt, offsetsIn, shareApis } from '../../wording/consumers/share-groups.ts';
+import { setGroupConfigCommand } from '../../wording/configs/config-commands.ts';
+import { groupChangeFields, lastGroupValue, longestDurationClause } from '../../wording/configs/group-changes.ts';
+import { offsetsIn } from '../../wording/consumers/share-groups.ts';
 import { joinSentences } from '../../wording/sentences.ts';
 
-const LOCK_KEY = 'share.record.lock.duration.ms';
-const RENEW_KEY = 'share.renew.acknowledge.enable';
 const LOCK_LIMIT_NOTE =
   'Brokers limit a lock to group.share.max.record.lock.duration.ms (60 s by default), and raising that needs restarts';
+const TAKE_FEWER_RECORDS = message`take fewer records at a time (max.poll.records with share.acquire.mode=record_limit, or your library's equivalent)`;
 const RENEWAL_IS_DISABLED = message`${say.configKey(RENEW_KEY)} is false for the group`;
-
-type PartitionExpiry = ExpiredLocks & { readonly share: SharePartition };
 
 export const lockExpired: Rule = {
   code: 'lock-expired',
@@ -32,6 +31,7 @@ export const lockExpired: Rule = {
     causes: [
       'A member takes more records than it can process while the lock lasts.',
       'A member hangs.',
+      `Somebody lowered ${LOCK_KEY} of the group.`,
       `The application renews its locks, but the group has ${RENEW_KEY}=false.`,
     ],
     routineWhen: 'A member hung once, and processing a record twice does no harm.',
@@ -41,21 +41,13 @@ export const lockExpired: Rule = {
       `${LOCK_LIMIT_NOTE}.`,
   },
   *find(model) {
-    const allExpiries = sharePartitionsOf(model)
-      .flatMap(expiriesIn)
-      .sort((one, other) => compareTimes(one.first.request.sentAt, other.first.request.sentAt));
     const lateAcknowledgementErrors = failuresOf(model).filter(({ code }) => code === INVALID_RECORD_STATE);
     const errorsByTopic = groupBy(lateAcknowledgementErrors, ({ topic }) => topic);
 
-    for (const expiries of groupByFields(allExpiries, ({ share }) => [share.group.serial, share.topic.serial]))
+    for (const expiries of groupByFields(allLockExpiries(model), ({ share }) => [share.group.serial, share.topic.serial]))
       yield findingOf(model, expiries, errorsByTopic.get(expiries[0].share.topic) ?? []);
   },
 };
-
-function expiriesIn(share: SharePartition): PartitionExpiry[] {
-  if (!share.expiredLocks) return [];
-  return [...share.expiredLocks.values()].map((locks) => ({ ...locks, share }));
-}
 
 /** If a member's locks have kept expiring, the next expiry can't show until another lock has run out. */
 function repeatedExpiries({ first: { request, lockMillis }, lastRequest, hasRepeats }: PartitionExpiry): LastingState[] {
@@ -84,6 +76,9 @@ function findingOf(model: Model, expiries: NonEmpty<PartitionExpiry>, errors: re
   const hasRefusals = refusedCount > 0 || wasRenewalRefused;
   const relatedErrors = hasRefusals ? errors.filter(({ request }) => clients.includes(request.client)) : [];
 
+  const cause = changeBehindExpiry(model, expiries[0]);
+  const change = cause && groupChangeFields(model, cause, { otherwise: TAKE_FEWER_RECORDS });
+
   return findingFromRequests(requests, {
     title: message`locks of share ${say.group(group)} on ${say.topic(topic)} expired`,
     text: [
@@ -94,8 +89,10 @@ function findingOf(model: Model, expiries: NonEmpty<PartitionExpiry>, errors: re
       wasRenewalRefused && refusedRenewalSentence(renewalConfig),
     ],
     probableCause: wasRenewalRefused && isRenewalConfigUnknown ? RENEWAL_IS_DISABLED : null,
-    action: mayRenewalBeDisabled ? enableRenewalAdvice(group) : expiryAdvice(group, expiries),
+    action: mayRenewalBeDisabled ? enableRenewalAdvice(model, expiries[0]) : expiryAdvice(model, expiries),
+    ...change?.slots,
     about: {
+      clients: [...clients, ...(change?.clients ?? [])],
       groups: [group],
       topics: [topic],
       errors: relatedErrors.length > 0 ? [INVALID_RECORD_STATE] : [],
@@ -117,24 +114,14 @@ function refusedRenewalSentence(renewalConfig: string | null): Message {
   return renewalConfig === 'false' ? message`${refusal}, because ${RENEWAL_IS_DISABLED}` : refusal;
 }
 
-function enableRenewalAdvice(group: Group): Message {
-  const enableRenewal = message`if the application should renew its locks, set ${say.configKey(RENEW_KEY)}=true for ${say.group(group)}`;
-  return message`${enableRenewal}. Otherwise raise its ${say.configKey(LOCK_KEY)}. ${LOCK_LIMIT_NOTE}`;
-}
-
-/** Only a member that came back shows that more time would have been enough. */
-function hasComeBack({ first: { session, lockedUntil }, refused }: PartitionExpiry): boolean {
-  return refused > 0 || secondsOf(session.lastRequest.sentAt) >= lockedUntil;
-}
-
-function expiryAdvice(group: Group, expiries: readonly PartitionExpiry[]): Message {
+function expiryAdvice(model: Model, expiries: NonEmpty<PartitionExpiry>): Message {
   const clientOf = ({ first }: PartitionExpiry) => first.request.client;
   const slowClients = new Set(expiries.filter(hasComeBack).map(clientOf));
   const silentClients = unique(expiries, clientOf).filter((client) => !slowClients.has(client));
-  if (silentClients.length === 0) return longerLockAdvice(group);
+  if (silentClients.length === 0) return longerLockAdvice(model, expiries);
 
   const check = hangAdvice(silentClients);
-  if (slowClients.size > 0) return joinSentences(check, message`for the members that were only slow, ${longerLockAdvice(group)}`);
+  if (slowClients.size > 0) return joinSentences(check, message`for the members that were only slow, ${longerLockAdvice(model, expiries)}`);
   return joinSentences(check, message`a longer lock helps only a slow member. If a member hangs, its records would just wait longer`);
 }
 
@@ -143,8 +130,24 @@ function hangAdvice(clients: readonly Client[]): Message {
   return message`${check}. Restart a member that hangs`;
 }
 
-function longerLockAdvice(group: Group): Message {
-  const raiseDuration = message`raise ${say.configKey(LOCK_KEY)} of ${say.group(group)} above the processing time`;
-  const settings = message`max.poll.records with share.acquire.mode=record_limit, or your library's equivalent`;
-  return message`${raiseDuration}, or take fewer records at a time (${settings}). ${LOCK_LIMIT_NOTE}`;
+function longerLockAdvice(model: Model, expiries: NonEmpty<PartitionExpiry>): Message {
+  const { group, request } = expiries[0].share;
+  const config = message`${say.configKey(LOCK_KEY)} of ${say.group(group)}`;
+  const tooShortMillis = maxOf(expiries, ({ first, shortestHoldMillis }) => shortestHoldMillis ?? (first.lockMillis || 0));
+
+  const lastMillis = Number(lastGroupValue(model, group, LOCK_KEY, request.server));
+  const wasRaised = lastMillis > tooShortMillis && expiries.every(({ first }) => lastMillis > first.lockMillis);
+  if (wasRaised) return message`${config} was later raised to ${say.duration(lastMillis)}. Check that this is above the processing time`;
+
+  const raise = message`raise ${config} above the processing time${longestDurationClause(group, LOCK_KEY, tooShortMillis)}`;
+  return joinSentences(raise, message`or ${TAKE_FEWER_RECORDS}`, literal(LOCK_LIMIT_NOTE));
+}
+
+function enableRenewalAdvice(model: Model, { share: { group, request } }: PartitionExpiry): Message {
+  const key = say.configKey(RENEW_KEY);
+  if (lastGroupValue(model, group, RENEW_KEY, request.server) === 'true')
+    return message`${key} of ${say.group(group)} is now true. Check that the renewals succeed`;
+
+  const enableRenewal = message`if the application should renew its locks, set ${key}=true for ${say.group(group)} (${setGroupConfigCommand(group.id, RENEW_KEY, 'true')})`;
+  return message`${enableRenewal}. Otherwise raise its ${say.configKey(LOCK_KEY)}. ${LOCK_LIMIT_NOTE}`;
 }

@@ -1,9 +1,12 @@
 import { groupBy } from '../../../base/collections.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { Outage } from '../../inference/brokers/outages/outage.ts';
 import { outageAtStateChange } from '../../inference/brokers/outages/outages.ts';
+import { MIN_ISR_KEY } from '../../inference/configs/min-isr-bounds.ts';
 import type { OutOfSyncPeriod } from '../../inference/replication/isr.ts';
 import { shortIsrs } from '../../inference/replication/short-isrs.ts';
+import { CAPTURE_END } from '../../model/configs/configs.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 
@@ -19,9 +22,15 @@ export function underMinIsrPeriodsIn(model: Model, outage: Outage): readonly Out
 }
 
 /** Extends the advice about an out-of-sync broker: how the topics that refused records can accept them without that broker. */
-export function withMinIsrAdvice(brokerAdvice: Message, periods: readonly OutOfSyncPeriod[]): Message {
-  const advice = minIsrAdvice(periods);
+export function withMinIsrAdvice(model: Model, brokerAdvice: Message, periods: readonly OutOfSyncPeriod[]): Message {
+  const advice = minIsrAdvice(periods.filter((period) => !meetsLastMinIsr(model, period)));
   return advice === null ? brokerAdvice : message`${brokerAdvice}. ${advice}`;
+}
+
+/** Whether min.insync.replicas has been lowered to the size of this ISR by the end of the capture. */
+function meetsLastMinIsr({ configs }: Model, { partition, state }: OutOfSyncPeriod): boolean {
+  const minIsr = configs.undisputedValueAt({ type: TOPIC, name: partition.topic.name }, MIN_ISR_KEY, CAPTURE_END, state.server);
+  return minIsr !== null && Number(minIsr.value) <= state.isr.length;
 }
 
 /** The advice is for the topics with the shortest ISR. If some replicas are still out of sync, only their topics are considered. */

@@ -54,7 +54,7 @@ function minRelapseCount(series: readonly Failure[]): number {
   return withinEpisodes + betweenEpisodes;
 }
 
-function isFixed(model: Model, failure: Failure): boolean {
+export function isFixed(model: Model, failure: Failure): boolean {
   const cause = causingChanges(model).get(failure);
   return cause === undefined ? fixesOfUnblamedFailures(model).has(failure) : fixOf(cause, [failure]) !== undefined;
 }

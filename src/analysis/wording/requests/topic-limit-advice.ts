@@ -58,7 +58,8 @@ export function minIsrAdvice(model: Model, { failure, failures, resources, hasRe
 
   const outOfSync = failures.flatMap((each) => shortIsrs(model).get(each) ?? []);
   const brokers = outOfSync.map(({ broker }) => broker);
-  if (brokers.length > 0) return withMinIsrAdvice(withStartOrder(model, brokers, message`bring back ${say.brokers(brokers)}`), outOfSync);
+  if (brokers.length > 0)
+    return withMinIsrAdvice(model, withStartOrder(model, brokers, message`bring back ${say.brokers(brokers)}`), outOfSync);
 
   const replicationFactor = topic.stateOf(0)?.replicas.length ?? 0;
   const isFactorKnown = replicationFactor > 0;

@@ -51,6 +51,8 @@ export interface ExpiredLocks {
   /** How many of them were then delivered again, and how many were acknowledged too late. */
   deliveredAgain: number;
   refused: number;
+  /** The shortest time from an acquisition to its late acknowledgement; null if there was none. */
+  shortestHoldMillis: number | null;
 }
 
 /**

@@ -205,7 +205,15 @@ export class SharePartitions extends PerClusterStore {
     let locks = partition.expiredLocks.get(client);
     if (locks === undefined) {
       if (!this.#budget.take()) return;
-      locks = { first: acquisition, lastRequest: request, records: 0, hasRepeats: false, deliveredAgain: 0, refused: 0 };
+      locks = {
+        first: acquisition,
+        lastRequest: request,
+        records: 0,
+        hasRepeats: false,
+        deliveredAgain: 0,
+        refused: 0,
+        shortestHoldMillis: null,
+      };
       partition.expiredLocks.set(client, locks);
     }
 
@@ -215,6 +223,11 @@ export class SharePartitions extends PerClusterStore {
     // Records in the state `expired` were counted when their acknowledgement was refused.
     const isNewExpiry = acquisition.state === 'acquired';
     if (isNewExpiry) locks.records += sizeOf(acquisition);
+    if (effect !== 'refused') return;
+
+    // A renewal moves `lockedUntil`, so this counts from the last one.
+    const holdMillis = (secondsOf(request.sentAt) - acquisition.lockedUntil) * 1000 + acquisition.lockMillis;
+    locks.shortestHoldMillis = Math.min(locks.shortestHoldMillis ?? holdMillis, holdMillis);
   }
 
   #ensure(event: ShareEvent): StoredSharePartition | null {

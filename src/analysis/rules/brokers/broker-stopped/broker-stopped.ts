@@ -56,6 +56,7 @@ function findingOf(model: Model, outage: Outage): Finding {
     ...impactOf(model, outage, description),
     outcome: joinSentences(returnSentence(outage, description, isGone), description.newAddressSentence, description.successorSentence),
     action: withMinIsrAdvice(
+      model,
       isGone ? withStartOrder(model, description.fields.about.brokers, advice) : advice,
       underMinIsrPeriodsIn(model, outage),
     ),

@@ -41,7 +41,7 @@ export function findingOfRollingRestart(findings: NonEmpty<Finding>, model: Mode
     ),
     more: [message`"summary --full" lists each stop`],
     evidence: longestWait ? { view: 'trace', clients: [longestWait.request.client] } : worstFinding.evidence,
-    action: withMinIsrAdvice(withTimeoutAdvice(advice, longestWait), periodsBelowMinIsr),
+    action: withMinIsrAdvice(model, withTimeoutAdvice(advice, longestWait), periodsBelowMinIsr),
   };
 }
 

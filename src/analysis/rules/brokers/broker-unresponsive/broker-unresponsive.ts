@@ -54,7 +54,7 @@ function silentFollower(model: Model, outage: Outage, { broker, listener, theNod
     title: message`${broker} did not replicate ${durationClause(outage, millis)}`,
     seen: [message`${listener} was silent, and did not fetch from its leader`],
     outcome: isOver ? message`${theNode} then fetched again` : null,
-    action: withMinIsrAdvice(advice, underMinIsrPeriodsIn(model, outage)),
+    action: withMinIsrAdvice(model, advice, underMinIsrPeriodsIn(model, outage)),
     evidence: { view: 'lines', outcome: 'late' },
   };
 }
@@ -80,7 +80,7 @@ function silentListener(model: Model, outage: Outage, description: OutageDescrip
       : [message`${listener} sent no response, although requests were waiting`],
     outcome: joinSentences(successorSentence, newAddressSentence ?? recoverySentence),
     probableCause: seemsFrozen && message`${theNode} was frozen`,
-    action: withMinIsrAdvice(advice, underMinIsrPeriodsIn(model, outage)),
+    action: withMinIsrAdvice(model, advice, underMinIsrPeriodsIn(model, outage)),
     evidence: { view: 'trace', server },
   };
 }

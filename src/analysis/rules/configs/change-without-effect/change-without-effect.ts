@@ -7,6 +7,7 @@ import { replicasAfter } from '../../../inference/configs/read-back.ts';
 import type { Model } from '../../../model/model.ts';
 import { changeFinding } from '../../../wording/configs/change-finding.ts';
 import { findingOfContradicted, mayBeUndoneUnseen } from './contradicted-changes.ts';
+import { ignoredGroupConfigFindings } from './ignored-group-configs.ts';
 import { findingOfIgnored, findingOfMissing, misplacementOf } from './ignored-keys.ts';
 import { ignoredValueFindings } from './ignored-values.ts';
 
@@ -20,6 +21,7 @@ export const changeWithoutEffect: Rule = {
     causes: [
       'The key belongs to topics or clients, and was set on brokers.',
       'The value is set where brokers do not read it, such as a throttle in server.properties.',
+      'A group config is for another protocol, such as consumer.session.timeout.ms on a group with the classic protocol.',
       'A request outside the capture undid the change.',
       'The broker lags behind the controller.',
       'A managed service or another implementation of Kafka ignores the key.',
@@ -38,6 +40,7 @@ export const changeWithoutEffect: Rule = {
     yield* notAppliedFindings(model, notApplied);
     yield* missingKeyFindings(model);
     yield* ignoredValueFindings(model, reportedKeys);
+    yield* ignoredGroupConfigFindings(model);
   },
 };
 

@@ -91,7 +91,7 @@ function describeWithIsrExits(model: Model, refusals: Refusals, exits: readonly 
   return {
     seen: [message`the broker also left the ISR`],
     probableCause: !isListening && message`the broker was down`,
-    action: withMinIsrAdvice(advice, periodsBelowMinIsr),
+    action: withMinIsrAdvice(model, advice, periodsBelowMinIsr),
     subjects: exits,
   };
 }

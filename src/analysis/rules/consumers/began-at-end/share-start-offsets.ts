@@ -1,12 +1,12 @@
 import { elapsed } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import type { SharePartition } from '../../../entities/consumers/shares.ts';
+import { groupConfigAt } from '../../../entities/consumers/shares.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
 import { mayLackExchange } from '../../../inference/capture/coverage.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
-import { groupConfigAt } from '../../../wording/consumers/share-groups.ts';
 
 // Infers where a share group began. The broker decides that, so no request of a member states it.
 

@@ -9,7 +9,7 @@ import { pollTimeoutsOf } from '../../../inference/groups/poll-timeouts.ts';
 import { isGone } from '../../../inference/groups/presence.ts';
 import { finalRequestOf, type Rejoin } from '../../../inference/groups/rejoin-chains.ts';
 import { mostly, type RejoinLoop, rejoinLoops } from '../../../inference/groups/rejoins.ts';
-import { removalOf } from '../../../inference/groups/removals.ts';
+import { removalsIn } from '../../../inference/groups/removals.ts';
 import { networkFindingCodes } from '../../../inference/network/path-faults.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import { PENDING_GENERATION } from '../../../model/groups/participants.ts';
@@ -56,7 +56,7 @@ function* findingsOfGroup(model: Model, membership: Membership): Generator<Findi
   // A scheduled job leaves and rejoins by design.
   const loops = (rejoinLoops(model).get(membership) ?? []).filter(({ isJob }) => !isJob);
 
-  const removals = membership.members.flatMap((member) => removalOf(model, member) ?? []);
+  const removals = removalsIn(model, membership);
   const removalLoops = loopsCausedBy(removals, loops);
   if (isNonEmpty(removals)) yield findingOfRemovals(model, membership, removals, rebalancesIn(model, membership, removalLoops));
 

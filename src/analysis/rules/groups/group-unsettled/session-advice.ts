@@ -1,10 +1,12 @@
 import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
+import { groupOfMember } from '../../../entities/groups/memberships.ts';
 import type { Removal } from '../../../inference/groups/removals.ts';
 import { timeoutSourceOf } from '../../../inference/groups/timeouts.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { clientSetting, commonLibrary } from '../../../wording/client-settings.ts';
+import { lastGroupValue, longestDurationClause } from '../../../wording/configs/group-changes.ts';
 
 // What to do about members that were removed because a gap between their heartbeats exceeded the session timeout.
 
@@ -35,5 +37,11 @@ function longerSessionAdvice(model: Model, clients: readonly Client[], { member,
   const gap = message`the longest gap (${say.duration(millis)})`;
   if (protocol === 'classic') return message`raise ${clientSetting(model, clients, 'session.timeout.ms')} above ${gap}`;
 
-  return message`raise the group config ${protocol}.session.timeout.ms above ${gap} with kafka-configs. Brokers limit it to group.${protocol}.max.session.timeout.ms (60 s by default)`;
+  const key = `${protocol}.session.timeout.ms` as const;
+  const group = groupOfMember(model, member);
+  const lastMillis = Number(lastGroupValue(model, group, key, member.lastRequest.server));
+  if (lastMillis > millis)
+    return message`keep the group config ${key} at its last value, ${say.duration(lastMillis)}, which is above ${gap}`;
+
+  return message`raise the group config ${key} above ${gap}${longestDurationClause(group, key, millis)}. Brokers limit it to group.${protocol}.max.session.timeout.ms (60 s by default)`;
 }

@@ -5,11 +5,13 @@ import { type Message, message } from '../../../../wording/message.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { Membership } from '../../../entities/groups/memberships.ts';
 import type { Finding, PartialFinding } from '../../../findings/rule.ts';
+import { changeBehindRemoval } from '../../../inference/configs/group-changes.ts';
 import { pollIntervalCausingRemoval } from '../../../inference/groups/poll-intervals.ts';
 import type { Removal } from '../../../inference/groups/removals.ts';
 import { successorOf } from '../../../inference/groups/successors.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
+import { groupChangeFields } from '../../../wording/configs/group-changes.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { sessionAdvice } from './session-advice.ts';
 import { howOften, type LoopRebalances, latePollAdvice, timeoutFields } from './timeout-findings.ts';
@@ -41,9 +43,20 @@ export function findingOfRemovals(model: Model, membership: Membership, removals
 
   const millisPerClient = unreadMillis(removals) / clients.length;
 
+  const cause = changeBehindRemoval(model, removals[0]);
+  const change =
+    cause &&
+    groupChangeFields(model, cause, { otherwise: message`look for what keeps ${say.clientsInBrief(clients)} from sending heartbeats` });
+
   return {
     ...explanation,
     ...fields,
+    ...(change && {
+      ...change.slots,
+      cause: joinSentences(change.slots.cause, explanation.cause),
+      outcome: joinSentences(fields.outcome, change.slots.outcome),
+      about: { ...fields.about, clients: [...clients, ...change.clients], configKeys: [cause.change.key] },
+    }),
     more: [...(explanation.more ?? []), rejoinSentence, ...fields.more],
     harm: millisPerClient > 0 ? { kind: 'blocked', clients: clients.length, millis: millisPerClient, effect: explanation.title } : null,
   };

@@ -5,10 +5,14 @@ import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { isKnownBefore, spanOf } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { type Broker, isNeverListed } from '../../../entities/brokers/brokers.ts';
+import type { Failure } from '../../../entities/failures.ts';
 import { type Finding, type PartialFinding, type Rule, resourceFields } from '../../../findings/rule.ts';
 import type { Outage } from '../../../inference/brokers/outages/outage.ts';
 import { outageAtStateChange } from '../../../inference/brokers/outages/outages.ts';
 import { type OutOfSyncPeriod, outOfSyncPeriods } from '../../../inference/replication/isr.ts';
+import { shortIsrs } from '../../../inference/replication/short-isrs.ts';
+import { causingChanges } from '../../../inference/requests/blame.ts';
+import { isConfigChange } from '../../../inference/requests/suspects.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { underMinIsrPeriods, withMinIsrAdvice } from '../../../wording/replication/min-isr-advice.ts';
@@ -67,7 +71,7 @@ function findingOf(model: Model, periods: NonEmpty<OutOfSyncPeriod>): Finding {
     ...titleAndObservations(model, periods, periodsBelowMinIsr),
     cause: isDown && message`${name} is down or fenced (no Metadata response lists it)`,
     outcome: rejoinSentence(stillOutCount, partitions.length),
-    action: withMinIsrAdvice(stillOutCount > 0 ? withStartOrder(model, [broker], advice) : advice, periodsBelowMinIsr),
+    action: withMinIsrAdvice(model, stillOutCount > 0 ? withStartOrder(model, [broker], advice) : advice, periodsBelowMinIsr),
     about: { brokers: [broker], topics: unique(partitions, ({ topic }) => topic) },
     count: periods.length,
     ...spanOf(periods.map(({ state, lastSeen, rejoinedAt }) => ({ first: state.since, last: rejoinedAt ?? lastSeen }))),
@@ -102,15 +106,31 @@ function titleAndObservations(model: Model, periods: NonEmpty<OutOfSyncPeriod>, 
     ? message`${broker} had left the ISR of ${say.partitions(partitions)} by the time shown`
     : message`${broker} was missing from the ISR of ${say.partitions(partitions)}`;
 
-  if (isNonEmpty(periodsBelowMinIsr)) {
+  const periodsThatFellBelow = periodsBelowMinIsr.filter((period) => !periodsBeforeRaise(model).has(period));
+  if (isNonEmpty(periodsThatFellBelow)) {
     return {
-      title: message`${belowMinIsr(periodsBelowMinIsr)} while ${broker} was out of sync`,
-      seen: [shortIsrSentence(periodsBelowMinIsr), underReplicated],
+      title: message`${belowMinIsr(periodsThatFellBelow)} while ${broker} was out of sync`,
+      seen: [shortIsrSentence(periodsThatFellBelow), underReplicated],
       more: [absence],
     };
   }
-  return { title: message`${underReplicated} while ${broker} was out of sync`, seen: [absence] };
+
+  const laterRaise =
+    periodsBelowMinIsr.length > 0 && message`writes failed only after min.insync.replicas was raised above the size of the ISR`;
+  return { title: message`${underReplicated} while ${broker} was out of sync`, seen: [absence, laterRaise] };
 }
+
+/** The periods whose ISR may have been large enough, until a later change of min.insync.replicas made writes fail. */
+const periodsBeforeRaise = memoized((model) => {
+  const periodsOf = ([failure, periods]: [Failure, OutOfSyncPeriod[]]) => {
+    const cause = causingChanges(model).get(failure);
+    if (cause === undefined || !isConfigChange(cause.change)) return [];
+
+    const oldMinIsr = Number(cause.change.from.value ?? 1);
+    return periods.filter(({ state }) => isKnownBefore(state.since, cause.at) && state.isr.length >= oldMinIsr);
+  };
+  return new Set([...shortIsrs(model)].flatMap(periodsOf));
+});
 
 /** The number of all partitions; null unless a Metadata response listed all topics. */
 const clusterPartitionCount = memoized(({ topics }) => {

@@ -12,9 +12,9 @@ import { impactSentence } from '../../../wording/requests/error-impact.ts';
 import { unresolvedFailures } from '../../../wording/requests/error-signs.ts';
 import { type ErrorSummary, summarize } from '../../../wording/requests/error-summary.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
-import { adviceAfterUndo, changeAdvice } from './change-advice.ts';
+import { adviceAfterRecovery, adviceAfterUndo, changeAdvice } from './change-advice.ts';
 import { type ChangeDescription, describeChange } from './change-description.ts';
-import { changeOutcome } from './change-outcome.ts';
+import { type ChangeOutcome, changeOutcome } from './change-outcome.ts';
 
 export const changeBrokeRequests: Rule = {
   code: 'change-broke-requests',
@@ -61,11 +61,12 @@ function findingOf(model: Model, causingChange: SuspectChange, summary: ErrorSum
       clients: [...summary.clients, ...author, ...outcome.clients],
       errors: summary.codes,
     },
-    action: outcome.isUndone ? adviceAfterUndo(summary) : changeAdvice(model, causingChange, summary),
+    action: adviceOf(model, causingChange, summary, outcome),
     count: summary.count,
     first: at,
     last: summary.last,
     unresolved: unresolvedFailures(model, summary.failures),
+    hasEnded: outcome.hasEnded,
     ...(request && senderFields(request)),
     ...description.resourceFields,
     evidence: description.evidence,
@@ -76,6 +77,11 @@ function findingOf(model: Model, causingChange: SuspectChange, summary: ErrorSum
     // In the other direction, these let other findings be linked to this one as its symptoms.
     subjects: [causingChange, change, ...summary.clients],
   };
+}
+
+function adviceOf(model: Model, causingChange: SuspectChange, summary: ErrorSummary, { isUndone, hasEnded }: ChangeOutcome): Message {
+  if (isUndone) return adviceAfterUndo(summary);
+  return hasEnded ? adviceAfterRecovery(summary) : changeAdvice(model, causingChange, summary);
 }
 
 /** The words before "after" in a title such as `Produce failed 3 times after max.message.bytes of topic "a" was changed`. */

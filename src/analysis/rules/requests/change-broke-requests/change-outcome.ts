@@ -13,6 +13,7 @@ import { EPISODE_GAP_MILLIS } from '../../../model/requests/errors.ts';
 import * as say from '../../../names/say.ts';
 import { accessOutcomeSentence } from '../../../wording/access/access-outcome.ts';
 import { finalValueSentences, laterAuthors, outcomeSentences } from '../../../wording/configs/config-outcomes.ts';
+import { haveErrorsEnded } from '../../../wording/requests/error-endings.ts';
 import type { ErrorSummary } from '../../../wording/requests/error-summary.ts';
 import { successSentence } from '../../../wording/requests/recoveries.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
@@ -27,6 +28,8 @@ export interface ChangeOutcome {
   /** The clients that these sentences name. */
   readonly clients: readonly Client[];
   readonly isUndone: boolean;
+  /** See `Finding.hasEnded`. An undo alone doesn't prove it. */
+  readonly hasEnded: boolean;
 }
 
 export function changeOutcome(model: Model, cause: SuspectChange, summary: ErrorSummary): ChangeOutcome {
@@ -36,7 +39,11 @@ export function changeOutcome(model: Model, cause: SuspectChange, summary: Error
 
   const fixAuthors = fix?.request ? [fix.request.client] : [];
   const configAuthors = isConfigChange(cause.change) ? laterAuthors(model, [cause.change]) : [];
-  const facts = { clients: [...fixAuthors, ...configAuthors], isUndone: isUndone(model, cause, summary.failures) };
+  const facts = {
+    clients: [...fixAuthors, ...configAuthors],
+    isUndone: isUndone(model, cause, summary.failures),
+    hasEnded: haveErrorsEnded(model, summary.failures),
+  };
 
   if (endOfFailures) return { sentence: endOfFailures, furtherSentences: laterHistory, ...facts };
   return { sentence: joinSentences(...laterHistory), furtherSentences: [], ...facts };

@@ -1,16 +1,18 @@
-import { groupByFields, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
-import { sizeOf } from '../../../../protocol/decode/shares.ts';
-import { compareTimes } from '../../../../request/instants.ts';
-import { type Message, message } from '../../../../wording/message.ts';
-import { type SharePartition, sharePartitionsOf } from '../../../entities/consumers/shares.ts';
-import { recurrences } from '../../../findings/repetitions.ts';
-import { type Finding, findingFromRequests, type Rule } from '../../../findings/rule.ts';
-import type { Model } from '../../../model/model.ts';
-import * as say from '../../../names/say.ts';
-import { offsetsIn, shareApis } from '../../../wording/consumers/share-groups.ts';
-import { type Discard, discardOf, LIMIT_KEY, wasThrottled } from './share-discards.ts';
+import { groupByFields, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { sizeOf } from '../../../protocol/decode/shares.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import { type SharePartition, shareApis } from '../../entities/consumers/shares.ts';
+import { recurrences } from '../../findings/repetitions.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
+import { changeBehindDiscard } from '../../inference/configs/group-changes.ts';
+import { allDiscards, type Discard, LIMIT_KEY, wasThrottled } from '../../inference/consumers/share-discards.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../names/say.ts';
+import { groupChangeFields } from '../../wording/configs/group-changes.ts';
+import { offsetsIn } from '../../wording/consumers/share-groups.ts';
 
 const THROTTLED_FETCHES = message`a quota kept the records from the application: a throttled ShareFetch acquires records, but returns none`;
+const READ_RECORDS = message`read the records at these offsets with an ordinary consumer, as long as the topic retains them`;
 const QUOTA_ADVICE =
   "Raise the quota that throttles the group's members, or let them fetch less at a time. " +
   'Then read the records at these offsets with an ordinary consumer, as long as the topic retains them.';
@@ -27,6 +29,7 @@ export const deliveryLimitReached: Rule = {
       'The application fails on the record, and releases it.',
       'The record crashes each member that gets it. The broker releases the records of a member whose connection closes.',
       'Processing takes longer than share.record.lock.duration.ms.',
+      'Somebody lowered share.delivery.count.limit of the group.',
       'A quota throttles a member. A throttled ShareFetch acquires records but returns none, and that counts as a delivery.',
     ],
     routineWhen: 'The application relies on the limit to discard records that it cannot process.',
@@ -36,17 +39,13 @@ export const deliveryLimitReached: Rule = {
   },
   causedBy: ['lock-expired'],
   *find(model) {
-    const discards = sharePartitionsOf(model)
-      .flatMap((share) => share.acquisitions.flatMap((acquisition) => discardOf(model, share, acquisition) ?? []))
-      .sort((one, other) => compareTimes(one.acquisition.request.sentAt, other.acquisition.request.sentAt));
-
     const keyOf = ({ share, limitKnownFrom, outcome }: Discard) => [
       share.group.serial,
       share.topic.serial,
       limitKnownFrom === 'default',
       outcome === 'unseen',
     ];
-    for (const similarDiscards of groupByFields(discards, keyOf)) yield findingOf(model, similarDiscards);
+    for (const similarDiscards of groupByFields(allDiscards(model), keyOf)) yield findingOf(model, similarDiscards);
   },
 };
 
@@ -57,15 +56,19 @@ function findingOf(model: Model, discards: NonEmpty<Discard>): Finding {
   const isCertain = first.limitKnownFrom !== 'default';
   const haveAllLocksExpired = discards.every(({ outcome }) => outcome === 'expired');
   const requests = discards.flatMap(({ acquisition }) => [acquisition.request, acquisition.lastRequest]);
+  const clients = unique(requests, ({ client }) => client);
   const isUnseen = first.outcome === 'unseen';
   const isDueToQuota = isUnseen && discards.some((discard) => wasThrottled(model, discard));
+
+  const cause = changeBehindDiscard(model, first);
+  const change = cause && groupChangeFields(model, cause, { inAnyCase: READ_RECORDS });
 
   return findingFromRequests(requests, {
     title: message`${say.pluralize(records, 'record')} of ${say.topic(topic)} reached the ${isCertain ? '' : 'default '}delivery limit of share ${say.group(group)}`,
     text: [...(isUnseen ? unseenSentences(discards, records) : deliverySentences(discards, records)), ...limitSentences(first, records)],
-    probableCause: isDueToQuota && THROTTLED_FETCHES,
-    action: isDueToQuota ? QUOTA_ADVICE : undefined,
-    about: { groups: [group], topics: [topic], configKeys: [LIMIT_KEY] },
+    ...change?.slots,
+    ...(isDueToQuota && { probableCause: THROTTLED_FETCHES, action: QUOTA_ADVICE }),
+    about: { groups: [group], topics: [topic], clients: [...clients, ...(change?.clients ?? [])], configKeys: [LIMIT_KEY] },
     count: records,
     resource: group,
     evidence: { view: 'lines', apis: shareApis, resource: group },

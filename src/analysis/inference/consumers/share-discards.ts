@@ -1,16 +1,15 @@
-import { groupBy, maxOf, unique } from '../../../../base/collections.ts';
-import { isBefore } from '../../../../request/instants.ts';
-import type { Client } from '../../../../request/request-info.ts';
-import { type SharePartition, shareDeliveriesIn } from '../../../entities/consumers/shares.ts';
-import { failuresByClient } from '../../../entities/failures.ts';
-import { lacksPackets } from '../../../inference/capture/coverage.ts';
-import { showsAllMembers } from '../../../inference/consumers/lag/share-stops.ts';
-import { type Acquisition, hasExpired } from '../../../model/consumers/share-groups/share-locks.ts';
-import { MIN_DELIVERY_LIMIT } from '../../../model/consumers/share-groups/share-partitions.ts';
-import { type Model, memoized } from '../../../model/model.ts';
-import { THROTTLED } from '../../../model/requests/errors.ts';
-import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
-import { groupConfigAt, shareApis } from '../../../wording/consumers/share-groups.ts';
+import { groupBy, maxOf, unique } from '../../../base/collections.ts';
+import { compareTimes, isBefore } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
+import { groupConfigAt, type SharePartition, shareApis, shareDeliveriesIn, sharePartitionsOf } from '../../entities/consumers/shares.ts';
+import { failuresByClient } from '../../entities/failures.ts';
+import { type Acquisition, hasExpired } from '../../model/consumers/share-groups/share-locks.ts';
+import { MIN_DELIVERY_LIMIT } from '../../model/consumers/share-groups/share-partitions.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { THROTTLED } from '../../model/requests/errors.ts';
+import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
+import { lacksPackets } from '../capture/coverage.ts';
+import { showsAllMembers } from './lag/share-stops.ts';
 
 // An acquisition is one delivery of a range of records to a member of a share group. The broker archives records that it will not deliver
 // again, either because a member rejected them or because they reached the delivery limit.
@@ -35,8 +34,15 @@ export interface Discard {
 
 type Delivery = Omit<Discard, 'limitKnownFrom'>;
 
+/** The discards of all share groups, in the order of their last deliveries. */
+export const allDiscards = memoized((model) =>
+  sharePartitionsOf(model)
+    .flatMap((share) => share.acquisitions.flatMap((acquisition) => discardOf(model, share, acquisition) ?? []))
+    .sort((one, other) => compareTimes(one.acquisition.request.sentAt, other.acquisition.request.sentAt)),
+);
+
 /** Null unless the acquired records reached the delivery limit. */
-export function discardOf(model: Model, share: SharePartition, acquisition: Acquisition): Discard | null {
+function discardOf(model: Model, share: SharePartition, acquisition: Acquisition): Discard | null {
   const { deliveryCount, archivedBy, lastRequest } = acquisition;
   const isArchived = archivedBy !== null;
   const outcome = outcomeOf(acquisition);
