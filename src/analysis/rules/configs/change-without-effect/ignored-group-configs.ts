@@ -39,8 +39,8 @@ function findingOf(model: Model, change: ConfigChange, { ofKey, ofMembers }: Pro
   return {
     ...changeFinding(model, [change]),
     configChanges: [change],
-    title: message`setting ${keysInShort([change])} on ${resourcesInShort([change])} had no effect on the members seen`,
-    cause: message`they use the ${ofMembers} protocol, and this key is only for the ${ofKey} protocol`,
+    title: message`setting ${keysInShort([change])} on ${resourcesInShort([change])} had no effect on its members`,
+    cause: message`the members seen use the ${ofMembers} protocol, and this key is only for the ${ofKey} protocol`,
     seen: [changeMessage(change)],
     action: replacement === null ? remove : joinSentences(replacement, remove),
   };
