@@ -44,7 +44,7 @@ export function sizeAdvice(
 }
 
 /** Whether, after the last refusal, the topic accepted a batch from any client that was as large as the largest refused batch. */
-function isSizeAcceptedLater({ topic, largestBatchBytes, last }: Failure): boolean {
+export function isSizeAcceptedLater({ topic, largestBatchBytes, last }: Failure): boolean {
   const acceptedBatches = (topic?.traffic ?? []).flatMap(({ largestAccepted }) => largestAccepted ?? []);
   return largestBatchBytes > 0 && acceptedBatches.some(({ bytes, at }) => bytes >= largestBatchBytes && isAfter(at, last));
 }

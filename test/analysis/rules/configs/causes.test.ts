@@ -246,3 +246,12 @@ test('an accepted batch ends INVALID_RECORD only after its cause was removed', a
   t.false(await hasEnded(lowering));
   t.true(await hasEnded(lowering, set(5, DECOMPRESSED, '1000000')));
 });
+
+test('MESSAGE_TOO_LARGE has ended only once a batch as large as the largest refused one is accepted', async (t) => {
+  const sends = (at: number, valueBytes: number, errorCode = 0) =>
+    produce(at, { 'orders-0': { records: [batch(1, { valueBytes })], errorCode } });
+  const refusals = [sends(1, 2000, errorCodeOf('MESSAGE_TOO_LARGE')), sends(2, 5000, errorCodeOf('MESSAGE_TOO_LARGE'))];
+
+  t.like(await found('records-refused', shop(...refusals, sends(3, 2000))), { hasEnded: false });
+  t.like(await found('records-refused', shop(...refusals, sends(3, 5000))), { hasEnded: true });
+});

@@ -77,9 +77,13 @@ const silences: readonly [about: string, script: ScriptedExchange[], isExpired: 
   ['FENCED_MEMBER_EPOCH after 50 s', refusedAfter(50, FENCED_MEMBER_EPOCH), false],
   ['13 s with the default heartbeat interval', refusedAfter(13, UNKNOWN_MEMBER_ID), false],
   ['13 s with a lowered heartbeat interval', refusedAfter(13, UNKNOWN_MEMBER_ID, 2000), true],
-  ["13 s with a group's session timeout of 10 s", withTenSeconds('group:billing', 'consumer.session.timeout.ms'), true],
   ["13 s with a broker's minimum of 10 s", withTenSeconds('broker:1', 'group.consumer.min.session.timeout.ms'), true],
 ];
+
+test("in the consumer protocol, the finding has the session timeout of the group's config", async (t) => {
+  const script = withTenSeconds('group:billing', 'consumer.session.timeout.ms');
+  t.regex(await findingText('app', ...script), /^Session timeout \(10 s\) expired/);
+});
 
 for (const [about, script, isExpired] of silences) {
   test(`in the consumer protocol, ${about} is ${isExpired ? 'an' : 'no'} expired session`, async (t) => {
