@@ -10,8 +10,8 @@ import type { View } from './view.ts';
 /** Actions that are available only when the report runs in a browser. */
 export interface Browser {
   setView(change: Partial<View> | ((current: View) => Partial<View>)): void;
-  /** Like `setView`, but Back returns to the view before it, as after a link. */
-  navigate(change: Partial<View>): void;
+  /** Like `setView`, but Back returns to the view before it, as after a link. It undoes consecutive changes by one `control` together. */
+  navigate(change: Partial<View>, control?: string): void;
   read(files: readonly File[]): void;
   message(exchange: ListedExchange, side: MessageSide): Promise<MessageView>;
 }

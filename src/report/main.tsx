@@ -8,14 +8,15 @@
 // read by a Web Worker (worker.ts). The terminal and the report draw message trees from the same rows (output/tree/message-rows.ts).
 
 import { render } from 'preact';
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { Report, ReportData, StoredFrame } from '../output/report/report.ts';
 import type { Browser } from './context.ts';
 import { Dissector } from './dissector.ts';
 import { titleOf } from './format.ts';
 import { unpacked } from './unpacked.ts';
 import { useView } from './use-view.ts';
-import type { View } from './view.ts';
+import { blankView, type View } from './view.ts';
+import { awaitsCaptures } from './view-history.ts';
 import { FileButton } from './views/controls.tsx';
 import { ReportView } from './views/report-view.tsx';
 
@@ -45,6 +46,11 @@ function App({ embedded }: { readonly embedded: ReportData | null }) {
       void read([...(event.dataTransfer?.files ?? [])]);
     };
   });
+
+  // The status is at the top. After a failure, the previous report is rendered again, and has just scrolled to its last choice.
+  useLayoutEffect(() => {
+    if (status !== '') scrollTo(0, 0);
+  }, [status]);
 
   function content() {
     if (progress !== null) return <progress value={progress} aria-label="Reading the captures" />;
@@ -77,7 +83,21 @@ function ShownReport({ data, capture, dissector, read }: ShownReportProps) {
     document.documentElement.dataset['ready'] = titleOf(report);
   });
 
-  return <ReportView report={report} view={view} browser={{ setView, navigate, read, message }} />;
+  return (
+    <>
+      <AwaitedCaptures view={view} />
+      <ReportView report={report} view={view} browser={{ setView, navigate, read, message }} />
+    </>
+  );
+}
+
+function AwaitedCaptures({ view }: { readonly view: View }) {
+  if (!awaitsCaptures(view)) return null;
+  return (
+    <p id="awaited" class="banner">
+      This URL has a view of captures that are not in this file. Open or drop them again to restore the view.
+    </p>
+  );
 }
 
 /** It is the same if the same captures are dropped again, under any names. */
@@ -89,6 +109,7 @@ function Welcome({ onChoose }: { readonly onChoose: Browser['read'] }) {
   return (
     <div id="welcome">
       <h1>What happened in this Kafka cluster?</h1>
+      <AwaitedCaptures view={blankView('')} />
       <p>Drop captures here: pcap or pcapng, plain, compressed with gzip or zstd, or in a zip or tar archive. Several are read as one.</p>
       <FileButton label="Choose captures" onChoose={onChoose} />
       <p class="soft">They are read on this machine.</p>

@@ -188,6 +188,41 @@ inBrowser(`after a reload, a zoom applies to its own capture and to no other${wh
   t.is(await page.locator('.chip').count(), 0);
 });
 
+inBrowser(`a report with data keeps the view of a dropped capture over reloads${why}`, async (t) => {
+  const page = await opened('size.html');
+  t.is(await page.locator('#awaited').count(), 0);
+  await load(page, SMALL);
+  await search(page, 'Metadata');
+  await page.waitForURL(/search=Metadata/);
+
+  await page.clock.install();
+  for (const _ of range(2)) {
+    await page.reload();
+    await shown(page);
+    await page.clock.runFor(1000);
+    t.regex(await textOf(page, '#awaited'), /drop them again/);
+  }
+
+  await load(page, SMALL);
+  t.is(await page.locator('#search-search').inputValue(), 'Metadata');
+  t.is(await page.locator('#awaited').count(), 0);
+});
+
+inBrowser(`the error of a failed load is in sight, wherever the report was scrolled to${why}`, async (t) => {
+  const page = await opened('size.html');
+  await page.getByRole('link', { name: 'Show the exchange' }).first().click();
+  await page.locator('#exchange:focus').waitFor();
+
+  // The second failure has the same text as the first.
+  for (const _ of range(2)) {
+    await page.locator('input[type=file]').setInputFiles('LICENSE');
+    await awaitText(page, '[role=status]', /^LICENSE/);
+    await page.locator('#exchange').waitFor();
+    t.is(await scrollTop(page), 0);
+    await page.locator('#exchange').scrollIntoViewIfNeeded();
+  }
+});
+
 inBrowser(`neither Back nor a reload applies the view of one report to another${why}`, async (t) => {
   const page = await opened('size.html#search=Heartbeat');
   await page.locator('.sections').getByRole('link', { name: 'Topics' }).click();
@@ -249,6 +284,26 @@ inBrowser(`Back undoes the click on an exchange, and then the zoom${why}`, async
   await page.goForward();
   await page.locator('#list-3[aria-selected=true]').waitFor();
   t.is(await textOf(page, '#exchange dl'), clicked);
+});
+
+inBrowser(`Back undoes a zoom by keyboard in one step, also a second time${why}`, async (t) => {
+  const page = await opened('size.html');
+  const whole = await textOf(page, '#found');
+  for (const _ of range(2)) {
+    for (const key of ['PageUp', 'ArrowRight']) await page.getByLabel('Selected time, start').press(key);
+    await page.getByLabel('Selected time, end').press('PageDown');
+    t.not(await textOf(page, '#found'), whole);
+
+    await page.goBack();
+    await awaitText(page, '#found', whole);
+  }
+});
+
+inBrowser(`Escape in the search box below the charts clears it, and keeps the zoom${why}`, async (t) => {
+  const page = await opened('size.html#time=5-20&draw=orders');
+  await page.locator('#search-draw').press('Escape');
+  t.is(await page.locator('#search-draw').inputValue(), '');
+  t.is(await page.locator('#timeline .ruler .chip').count(), 1);
 });
 
 inBrowser(`typing, the arrow keys and a click that changes nothing add no step to the history${why}`, async (t) => {

@@ -62,8 +62,14 @@ export function Timeline() {
     setPointer(null);
   }
 
+  function zoomOutOnEscape({ key, target }: KeyboardEvent): void {
+    // In a search box, Escape clears the text.
+    const isInSearchBox = (target as Element).matches('[type=search]');
+    if (key === 'Escape' && !isInSearchBox) browser?.navigate({ time: '' });
+  }
+
   return (
-    <section id="timeline" aria-label="Charts" onKeyDown={({ key }) => key === 'Escape' && browser?.navigate({ time: '' })}>
+    <section id="timeline" aria-label="Charts" onKeyDown={zoomOutOnEscape}>
       <div class="axis">
         <Ruler pointed={pointed} />
       </div>
@@ -129,11 +135,13 @@ function Ruler({ pointed }: { readonly pointed: TimeSpan | null }) {
 
 /** Moves one end of the selection with the keyboard. Its range is the whole capture, also while the timeline is zoomed. */
 function Handle({ edge }: { readonly edge: keyof TimeSpan }) {
-  const { axis, selection, browser } = useReport();
+  const { view, axis, selection, browser } = useReport();
   const span = selection ?? { start: axis.start, end: axis.end };
   const move = (index: number) => {
     const moved = { ...span, [edge]: axis.edges[index] };
-    browser?.setView({ time: axis.format(moved.start < moved.end ? moved : span) });
+    // A refused move must render again too, which puts the handle back.
+    if (moved.start < moved.end) browser?.navigate({ time: axis.format(moved) }, 'time handles');
+    else browser?.setView({ time: view.time });
   };
   return (
     <input
