@@ -119,6 +119,28 @@ inBrowser(`the details follow a new search, and stay only while their exchange i
   t.is(await textOf(page, '#exchange'), '');
 });
 
+inBrowser(`a late reply of the worker doesn't replace the fields of the chosen exchange${why}`, async (t) => {
+  const page = await opened('size.html');
+  await awaitText(page, '#tree', 'IncrementalAlterConfigsRequest');
+  await page.evaluate(`{
+    const post = Worker.prototype.postMessage;
+    Worker.prototype.postMessage = function (request) {
+      Worker.prototype.postMessage = post;
+      window.sendLate = () => new Promise((resolve) => {
+        this.addEventListener('message', () => setTimeout(resolve, 50));
+        this.postMessage(request);
+      });
+    };
+  }`);
+  await search(page, 'Heartbeat');
+  await page.waitForFunction('"sendLate" in window');
+  await search(page, 'OffsetCommit');
+  await awaitText(page, '#tree', 'OffsetCommitRequest');
+
+  await page.evaluate('sendLate()');
+  t.regex(await textOf(page, '#tree'), /OffsetCommitRequest/);
+});
+
 inBrowser(`"failed only" and a zoom also replace the details of an exchange that they leave out${why}`, async (t) => {
   for (const restrict of [(page: Page) => page.getByLabel('failed only').check(), zoom]) {
     const page = await opened('size.html');

@@ -57,8 +57,13 @@ function useMessage(exchange: ListedExchange, side: Side): MessageView | Error |
   const [message, setMessage] = useState<MessageView | Error | null>(null);
   const read = useReport().browser?.message;
   useEffect(() => {
-    // The worker replies in order, so the last reply belongs to the latest selection.
-    read?.(exchange, side).then(setMessage, setMessage);
+    // The worker may reply out of order.
+    let isCurrent = true;
+    const show = (reply: MessageView | Error) => isCurrent && setMessage(reply);
+    read?.(exchange, side).then(show, show);
+    return () => {
+      isCurrent = false;
+    };
   }, [read, exchange, side]);
   return message;
 }
