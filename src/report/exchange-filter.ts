@@ -1,4 +1,5 @@
 import type { ListedExchange, Report } from '../output/report/report.ts';
+import { searchConfigs } from './config-search.ts';
 import { axisMillis, isSelected } from './context.ts';
 import { clock } from './format.ts';
 import { searchWords } from './search.ts';
@@ -15,7 +16,7 @@ type FilterChoices = Pick<View, (typeof FILTER_CHOICES)[number]>;
 /** Tests whether an exchange passes the search, the option "failed only" and the selected time. */
 export function exchangeFilter(report: Report, { search, failed, time }: FilterChoices): (exchange: ListedExchange) => boolean {
   const selection = new TimeAxis(report.edges).parse(time);
-  const words = searchWords(search).map((word) => ({ word, isInFrame: frameTest(report, word) }));
+  const words = searchWords(search).map((word, _, all) => ({ word, isInFrame: frameTest(report, word, all) }));
 
   return (exchange) => {
     if (failed && !exchange.isBad) return false;
@@ -46,15 +47,14 @@ function rowTest(exchange: ListedExchange): (word: string) => boolean {
   return (word) => text.includes(word) || (TIME_WORD.test(word) && clock(time, 6).includes(word));
 }
 
-/** Tests whether a word is among the config keys, topics and groups of the frame with an index. */
-function frameTest({ frames, keyLists, subjectLists }: Report, word: string): (index: number | null) => boolean {
+/** Tests whether the frame with an index has a word among its topics, groups and configs. `words` are all words of the search. */
+function frameTest(report: Report, word: string, words: readonly string[]): (index: number | null) => boolean {
   // A list may have thousands of names and belong to thousands of frames, so each is searched once.
-  const hasWord = (text: string) => text.toLowerCase().includes(word);
-  const isInKeyList = keyLists.map(hasWord);
-  const isInSubjectList = subjectLists.map((list) => list.some(hasWord));
+  const isInResourceList = searchConfigs(report, word, words);
+  const isInSubjectList = report.subjectLists.map((list) => list.some((subject) => subject.toLowerCase().includes(word)));
 
   return (index) => {
-    const frame = frames[index ?? -1];
-    return frame !== undefined && Boolean(isInKeyList[frame.keys ?? -1] || isInSubjectList[frame.subjectList]);
+    const frame = report.frames[index ?? -1];
+    return frame !== undefined && Boolean(isInResourceList[frame.resourceList ?? -1] || isInSubjectList[frame.subjectList]);
   };
 }

@@ -84,6 +84,27 @@ inBrowser(`the search finds a topic in an exchange whose row only counts its top
   t.regex(await textOf(page, '#found'), /^0 of/);
 });
 
+inBrowser(`the search finds a config's value in a response about several topics, for the topic that has it${why}`, async (t) => {
+  const page = await opened('retention.html');
+  const timesOf = async (words: string) => {
+    await search(page, `kminion DescribeConfigs ${words}`);
+    return textsOf(page, '#list .row > :first-child');
+  };
+  const all = await timesOf('orders');
+  const whileCut = all.filter((time) => time > '18:14:47' && time < '18:16:08');
+  const others = all.filter((time) => !whileCut.includes(time));
+  t.is(whileCut.length, 4);
+
+  t.deepEqual(await timesOf('orders retention.ms=3600000'), whileCut);
+  t.deepEqual(await timesOf('retention.ms=3600000'), whileCut);
+  t.deepEqual(await timesOf('orders retention.ms=604800000'), others);
+  t.deepEqual(await timesOf('orders retention.ms='), all);
+  t.deepEqual(await timesOf('orders cleanup.policy=[delete]'), all);
+  t.deepEqual(await timesOf('orders retention.ms=360000'), []);
+  // This is the value of delete.retention.ms.
+  t.deepEqual(await timesOf('orders retention.ms=86400000'), []);
+});
+
 inBrowser(`every search ignores the quotation marks around a name${why}`, async (t) => {
   const page = await opened('retention.html');
   for (const [box, results] of [

@@ -38,11 +38,18 @@ export interface Report extends ReportAnalysis, ReportSteps {
   /** The ids of the exchanges that findings and changes cite as evidence, by `packetKey`. */
   readonly proofs: Readonly<Record<string, string>>;
   readonly frames: readonly StoredFrame[];
-  /** For the search: each distinct list of the config keys in a frame, joined by spaces. */
-  readonly keyLists: readonly string[];
+  /** For the search: each distinct list of the configs of a resource, and of the resources of a frame with configs. */
+  readonly configLists: readonly (readonly IndexedConfig[])[];
+  readonly resourceLists: readonly (readonly IndexedResource[])[];
   /** Each distinct list of the topics and groups that a frame names. */
   readonly subjectLists: readonly (readonly SubjectKey[])[];
 }
+
+/** The value is absent if the message has none, or if it is secret or very long. */
+export type IndexedConfig = readonly [key: string, value?: string];
+
+/** `configList` is an index into {@link Report.configLists}. */
+export type IndexedResource = readonly [name: string, configList: number];
 
 /** A report, and the concatenated bytes of its frames. */
 export interface ReportData {
@@ -102,8 +109,8 @@ export type ByteRange = readonly [start: number, end: number];
 export interface StoredFrame extends StoredFrameFacts {
   /** Where its visible bytes are in {@link ReportData.bytes}. */
   readonly stored: ByteRange;
-  /** An index into {@link Report.keyLists}; absent for a frame without config keys. */
-  readonly keys?: number;
+  /** An index into {@link Report.resourceLists}; absent if the API has no configs. */
+  readonly resourceList?: number;
   /** An index into {@link Report.subjectLists}. */
   readonly subjectList: number;
 }

@@ -1,0 +1,33 @@
+import type { IndexedConfig, Report } from '../output/report/report.ts';
+
+/**
+ * For each of {@link Report.resourceLists}, whether its configs match a word: a part of a key, or `key=value`. If other `words` of the search
+ * name some of the resources, one of those must have that value. All words are in lower case.
+ */
+export function searchConfigs({ configLists, resourceLists }: Report, word: string, words: readonly string[]): boolean[] {
+  const isSetting = word.includes('=');
+  const matches = isSetting ? settingTest(word) : ([key]: IndexedConfig) => key.toLowerCase().includes(word);
+  const isInConfigList = configLists.map((configs) => configs.some(matches));
+
+  return resourceLists.map((resources) => {
+    const named = isSetting ? resources.filter(([name]) => words.includes(name.toLowerCase())) : [];
+    const candidates = named.length > 0 ? named : resources;
+    return candidates.some(([, configList]) => isInConfigList[configList]);
+  });
+}
+
+/**
+ * Key and value must match in full, or else `retention.ms=86400000` would find the default of `delete.retention.ms` in every response.
+ * One item of a list is enough, and `key=` matches any value.
+ */
+function settingTest(setting: string): (config: IndexedConfig) => boolean {
+  const separator = setting.indexOf('=');
+  const wantedKey = setting.slice(0, separator);
+  // The report prints a list in brackets.
+  const wantedValue = setting.slice(separator + 1).replace(/^\[(.*)\]$/, '$1');
+
+  return ([key, value]) => {
+    if (value === undefined || key.toLowerCase() !== wantedKey) return false;
+    return wantedValue === '' || `,${value.toLowerCase()},`.includes(`,${wantedValue},`);
+  };
+}
