@@ -39,6 +39,14 @@ for (const [line, expected] of [
   });
 }
 
+test('no all-clear stands beside a problem that the filter leaves out', async (t) => {
+  const withoutFindings = await screenOf('summary', '--no-color', '--topic', 'orders', SIZE_LIMIT);
+  t.regex(withoutFindings, /The capture has 1 problem outside the filter/);
+  t.notRegex(withoutFindings, /no known problem/);
+
+  t.is(await tallyOf('--since', '00:20:09.5', SIZE_LIMIT), '1 problem outside the filter, 1 notice');
+});
+
 test('describe marks a possible problem', async (t) => {
   t.regex(await screenOf('describe', '--no-color', POSSIBLY_HUNG), /• {2}\[possible problem\] Group "claims-readers" /);
 });

@@ -91,18 +91,17 @@ inBrowser(`the search finds a config's value in a response about several topics,
     return textsOf(page, '#list .row > :first-child');
   };
   const all = await timesOf('orders');
-  const whileCut = all.filter((time) => time > '18:14:47' && time < '18:16:08');
-  const others = all.filter((time) => !whileCut.includes(time));
-  t.is(whileCut.length, 4);
+  const between = (start: string, end: string) => all.filter((time) => time > start && time < end);
+  t.is(all.length, 12);
 
-  t.deepEqual(await timesOf('orders retention.ms=3600000'), whileCut);
-  t.deepEqual(await timesOf('retention.ms=3600000'), whileCut);
-  t.deepEqual(await timesOf('orders retention.ms=604800000'), others);
+  t.deepEqual(await timesOf('orders retention.ms=3600000'), between('18:14:46', '18:16:08'));
+  // Another topic has that value all the time.
+  t.deepEqual(await timesOf('retention.ms=3600000'), all);
   t.deepEqual(await timesOf('orders retention.ms='), all);
   t.deepEqual(await timesOf('orders cleanup.policy=[delete]'), all);
   t.deepEqual(await timesOf('orders retention.ms=360000'), []);
-  // This is the value of delete.retention.ms.
-  t.deepEqual(await timesOf('orders retention.ms=86400000'), []);
+  // This is also the value of delete.retention.ms.
+  t.deepEqual(await timesOf('orders retention.ms=86400000'), between('18:16:08', '18:17:08'));
 });
 
 inBrowser(`every search ignores the quotation marks around a name${why}`, async (t) => {

@@ -467,6 +467,7 @@ for (const [what, args, isClear] of [
   ['a capture of TLS alone', [`${TLS}.pcap`], false],
   ['a capture with a gap', ['captures/kafka2.8-gap-in-response-v4.pcap'], false],
   ['plain text beside TLS', [healthy, `${TLS}.pcap`], false],
+  ['a filtered capture without a problem', ['--since', '+0s', healthy], true],
   ['a filtered incident', ['--client-id', 'tracker', path], false],
 ] as const) {
   test(`${what} gets ${isClear ? 'an' : 'no'} all-clear`, async (t) => {
@@ -521,4 +522,13 @@ test('a report with only notices has the same verdict, unless one of them is uns
   const unsure = visibleText((await pageOf('test/data/findings/hung-before-the-capture.pcap.gz')).html);
   t.regex(unsure, /1 possible problem.*possible problem\s+Group .*claims-readers/s);
   t.notRegex(unsure, /no known problem/);
+});
+
+test('a filtered report counts the problem outside its filter in place of an all-clear, and has a page for each of its brokers', async (t) => {
+  const { report, html } = await pageOf('--topic', 'orders', 'captures/incident-max-message-bytes.pcap.gz');
+  t.regex(visibleText(html), /The capture has 1 problem outside the filter/);
+  t.notRegex(visibleText(html), /no known problem|could not be checked/);
+
+  const keys = report.pages.map(({ subjects: [own] }) => own);
+  t.deepEqual(keys.filter((key) => /^(broker|topic) /.test(key)).sort(), ['broker 1', 'broker 2', 'broker 3', 'topic orders']);
 });

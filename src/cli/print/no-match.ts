@@ -15,13 +15,14 @@ import { filterHints, filterText, undecryptedNote } from './filter-notes.ts';
 /** On standard error, the lines after the first are indented. */
 const NOTE_INDENT = 2;
 
-/** The message for a filter that matched nothing. Empty if something matched. */
-export function noMatchLines(scope: Scope, run: Run): string[] {
+/** The message for a filter that matched nothing. Empty if something matched. `columns` is the width of a hint with a command. */
+export function noMatchLines(scope: Scope, run: Run, columns = noteColumns(run)): string[] {
   const { filter, model } = scope;
   const { record } = model.capture;
   if (filter === null || !record?.packets || !scope.matchesNothing) return [];
   const isNameMissing = filter.misses.some(({ hasMatched }) => !hasMatched);
-  return nothingMatches(filter, record, run, isNameMissing ? missingNameHints(filter, model, scope.missingGroupHints()) : []);
+  const hints = isNameMissing ? missingNameHints(filter, model, scope.missingGroupHints()) : [];
+  return [...nothingMatches(filter, record, run, []), ...hintLines(hints, run, columns)];
 }
 
 /** `asked` is the filter as the user gave it. */
@@ -49,8 +50,11 @@ export function missingNameHints({ options }: Filter, model: Model, groupHints: 
 }
 
 /** Only a hint with a command is wrapped here, since the caller would break the command without a backslash. */
-export function hintLines(hints: readonly Message[], { redactor, streams }: Run): string[] {
-  const textOf = (words: Message) => redactor?.message(words) ?? messageText(words);
-  const columns = (terminalWidth(streams) ?? Number.POSITIVE_INFINITY) - NOTE_INDENT;
+export function hintLines(hints: readonly Message[], run: Run, columns = noteColumns(run)): string[] {
+  const textOf = (words: Message) => run.redactor?.message(words) ?? messageText(words);
   return hints.flatMap((hint) => (hasCommand(hint) ? wrapAdvice(hint, columns, textOf) : textOf(hint)));
+}
+
+function noteColumns({ streams }: Run): number {
+  return (terminalWidth(streams) ?? Number.POSITIVE_INFINITY) - NOTE_INDENT;
 }

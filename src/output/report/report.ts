@@ -7,6 +7,7 @@ import type { ReportSteps } from '../../contract/step-row.ts';
 import type { DecodeError } from '../../protocol/decode/decoded.ts';
 import type { Section } from '../../wording/description.ts';
 import type { LinkedText, PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../wording/report.ts';
+import type { HiddenProblems } from '../../wording/verdict.ts';
 import { safeText } from '../safe-text.ts';
 import type { BodySection } from './body-sections.ts';
 
@@ -25,7 +26,9 @@ export interface Report extends ReportAnalysis, ReportSteps {
   /** The arguments with which a command reads the same input. Null if the input can't be read again, or the report is redacted. */
   readonly inputArguments: readonly string[] | null;
   readonly isRedacted: boolean;
-  readonly isFiltered: boolean;
+  /** The filter's options, or that nothing matches them. Null without a filter. */
+  readonly filterNote: string | null;
+  readonly hiddenProblems: HiddenProblems;
   /** Reasons why the report doesn't cover the whole input. */
   readonly caveats: readonly string[];
   /** What could not be read, unless a finding says it. The advice depends on whether the command or the browser read the captures. */

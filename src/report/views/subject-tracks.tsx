@@ -68,7 +68,7 @@ function Charts({ page, pointed }: HoverState & { readonly page: SubjectPage }) 
   }
   return (
     <>
-      {report.isFiltered && (
+      {report.filterNote !== null && (
         <p class="soft">These charts count all exchanges of that time. The report's other filters don't apply to them.</p>
       )}
       {charts.map((chart) => (

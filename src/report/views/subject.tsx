@@ -92,7 +92,9 @@ function Content({ page, content }: { readonly page: SubjectPage; readonly conte
       <Title text={title} />
       <Paragraphs texts={[introduction, captureNote].filter(({ length }) => length > 0)} kind="soft" />
       {report.edges.length > 0 && <p class="soft">{`${day(axis.start)}, ${spanText(axis)} UTC`}</p>}
-      {report.isFiltered && <p class="soft">This page counts all exchanges of that time. The report's other filters don't apply to it.</p>}
+      {report.filterNote !== null && (
+        <p class="soft">This page counts all exchanges of that time. The report's other filters don't apply to it.</p>
+      )}
       <Paragraphs texts={caveats} kind="notable" />
       <SubjectLinks page={page} hasCharts={charts.length > 0} />
       {sections.map((section) =>

@@ -134,8 +134,8 @@ function TopicRow({ row }: { readonly row: Row }) {
 }
 
 function Clients({ clients, isConsumer = false }: { readonly clients: Row['producers']; readonly isConsumer?: boolean }) {
-  const { isFiltered } = useReport().report;
-  if (clients.length === 0) return <span class="soft">{isFiltered ? 'none match' : 'unknown'}</span>;
+  const { filterNote } = useReport().report;
+  if (clients.length === 0) return <span class="soft">{filterNote === null ? 'unknown' : 'none match'}</span>;
   return clients.map((client) => (
     <div key={`${client.subject} ${client.name}`} class="client">
       <Name {...client} />

@@ -3,6 +3,7 @@
 import type { NonEmpty } from '../../../base/collections.ts';
 import { MAX_REPORT_SUBJECTS } from '../../../limits.ts';
 import type { ReportAnalysis, SubjectKey } from '../../../wording/report.ts';
+import type { Scope } from '../../scope/scope.ts';
 import type { ScopeFacts } from '../shared/scope-facts.ts';
 import type { Labels, SubjectLabel } from './labels.ts';
 import { candidatesByKind, type PageCandidate } from './page-candidates.ts';
@@ -20,13 +21,17 @@ interface RankedCandidate {
 
 /**
  * The featured subjects come first: those that findings name, and then the unusual clients. The kinds of subjects then take turns: the
- * busiest broker, topic, group and so on, then the second busiest of each. Minor pages come last. With `isFiltered`, only the subjects
- * that the report names elsewhere are kept.
+ * busiest broker, topic, group and so on, then the second busiest of each. Minor pages come last. Only the subjects with one of
+ * `selectedKeys` are kept, unless that is null.
  */
-export function rankCandidates(facts: ScopeFacts, labels: Labels, analysis: ReportAnalysis, isFiltered: boolean): RankedCandidate[] {
+export function rankCandidates(
+  facts: ScopeFacts,
+  labels: Labels,
+  analysis: ReportAnalysis,
+  selectedKeys: ReadonlySet<SubjectKey> | null,
+): RankedCandidate[] {
   const featuredKeys = featuredKeysOf(analysis);
   const featuredRanks = new Map(Array.from(featuredKeys, (key, rank) => [key, rank]));
-  const keysInReport = new Set([...featuredKeys, ...keysInTables(analysis)]);
 
   const rankedCandidates: RankedCandidate[] = [];
   for (const candidates of candidatesByKind(facts, labels, featuredKeys)) {
@@ -34,7 +39,7 @@ export function rankCandidates(facts: ScopeFacts, labels: Labels, analysis: Repo
 
     for (const [rankInKind, candidate] of candidates.entries()) {
       const keys = [...new Set([candidate.label.subject, ...candidate.aliases])] as NonEmpty<SubjectKey>;
-      if (isFiltered && !keys.some((key) => keysInReport.has(key))) continue;
+      if (selectedKeys !== null && !keys.some((key) => selectedKeys.has(key))) continue;
 
       // The busiest subjects of all kinds share one rank, the second busiest share the next, and so on.
       const ordinaryRank = featuredKeys.size + rankInKind + (candidate.isMinor ? MINOR_PAGE_PENALTY : 0);
@@ -51,9 +56,15 @@ function featuredKeysOf({ findings, clients }: ReportAnalysis): Set<SubjectKey> 
   return new Set([...findings.flatMap(({ subjects }) => subjects), ...keysOf(unusualClients)]);
 }
 
-function keysInTables({ topics, clients, brokers }: ReportAnalysis): SubjectKey[] {
+/** The subjects that get a page in a filtered report: those that it names elsewhere, and the brokers of the matching exchanges. */
+export function keysInFilteredReport(analysis: ReportAnalysis, { matches }: Scope, labels: Labels): Set<SubjectKey> {
+  const { topics, clients, configs, brokers, groups, charts } = analysis;
   const topicsAndUsers = topics.flatMap((topic) => [topic, ...topic.producers, ...topic.consumers]);
-  return keysOf([...topicsAndUsers, ...clients, ...brokers]);
+  const lanesAndSeries = [...configs, ...brokers, ...groups, ...charts.flatMap(({ series }) => series)];
+  // The lanes don't have all of these, since brokers with equal states share one.
+  const matchingBrokers = Array.from(matches.servers.keys(), (server) => labels.brokerLabelAt(server));
+
+  return new Set([...featuredKeysOf(analysis), ...keysOf([...topicsAndUsers, ...clients, ...lanesAndSeries, ...matchingBrokers])]);
 }
 
 function keysOf(labels: readonly SubjectLabel[]): SubjectKey[] {

@@ -29,16 +29,16 @@ type Ranking = ReturnType<typeof rankCandidates>;
 
 /**
  * The pages of `describe` that the report includes. They are built in order of rank until the report has no more room, and the remaining
- * subjects are listed without content. With `isFiltered`, only the subjects that the report names elsewhere are listed.
+ * subjects are listed without content. Only the subjects with one of `selectedKeys` are listed, unless that is null.
  */
 export function subjectPages(
   facts: ScopeFacts,
   context: ReportContext,
   activity: ChartActivity,
   analysis: ReportAnalysis,
-  isFiltered: boolean,
+  selectedKeys: ReadonlySet<SubjectKey> | null,
 ): SubjectPage[] {
-  const ranking = rankCandidates(facts, context, analysis, isFiltered).slice(0, MAX_REPORT_SUBJECTS);
+  const ranking = rankCandidates(facts, context, analysis, selectedKeys).slice(0, MAX_REPORT_SUBJECTS);
   const contents = contentsWithinLimits(facts, context, activity, ranking);
   const filterOptions = filterWords(facts.scope.filter?.options ?? {});
 
