@@ -8,7 +8,8 @@ import type { FindingSpan } from '../wording/report.ts';
 const NAMED_FILES = 3;
 const fraction = new Intl.NumberFormat('en', { maximumSignificantDigits: 2 });
 
-export function titleOf({ files }: Report): string {
+export function titleOf({ files, isRedacted }: Report): string {
+  if (isRedacted) return files.length === 1 ? 'Redacted capture' : 'Redacted captures';
   return files.length > NAMED_FILES ? `${files[0]} and ${files.length - 1} more files` : files.join(', ');
 }
 

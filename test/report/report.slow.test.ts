@@ -437,14 +437,16 @@ const hasTshark = spawnSync('tshark', ['--version']).status === 0;
   }
 });
 
-test('a redacted page has no name, address, folder or command, and still connects findings to charts', async (t) => {
+test('a redacted page has no name, address, file name, folder or command, and still connects findings to charts', async (t) => {
   const { everything, html, report } = await pageOf('--redact', RECORDED, path);
   const names = ['kafka-ui', 'terraform', 'orders-projector', '127.0.0.21', '10.0.0.', 'documents', 'uploader', 'billing', dirname(path)];
+  names.push(basename(RECORDED), basename(path));
   t.deepEqual(
     names.filter((name) => everything.includes(name)),
     [],
   );
-  t.notRegex(html, /<code>kafka-dissect/);
+  t.notRegex(html, /<code[^>]*>kafka-dissect/);
+  t.deepEqual(report.files, ['capture 1', 'capture 2']);
   const cause = report.findings.find(({ title }) => title.includes('max.message.bytes'));
   const produced = report.charts.find(({ kind }) => kind === 'produced');
   t.true(produced?.series.some(({ subject }) => cause?.subjects.includes(subject)));

@@ -19,7 +19,7 @@ export interface Report extends ReportAnalysis, ReportSteps {
   readonly body: readonly BodySection[];
   /** The table of `describe`, if there are more resources than `body` lists. */
   readonly overrides: Section<LinkedText> | null;
-  /** The captures' names, without their folders. */
+  /** The captures' names, without their folders. In a redacted report they are `capture 1`, `capture 2` and so on. */
   readonly files: readonly string[];
   /** The SHA-256 of each of `files`, in hex. Null or missing where it was not calculated, as for a pipe or in the browser. */
   readonly checksums: readonly (string | null)[];
