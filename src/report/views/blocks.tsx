@@ -5,7 +5,7 @@ import { isBlank } from '../../wording/description.ts';
 import { type LinkedText, unlinked } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
 import { matcher } from '../search.ts';
-import { Linked } from './controls.tsx';
+import { HelpText, Linked } from './controls.tsx';
 import { PageSection } from './subject.tsx';
 import { DrawLink } from './subject-links.tsx';
 
@@ -61,7 +61,7 @@ export function Blocks({ section, search }: { readonly section: BodySection; rea
       {omitted > 0 && <p class="soft">Not shown: {pluralize(omitted, `more ${NOUNS[kind]}`)}.</p>}
       {remarks.map(({ text }) => (
         <p key={text} class="soft">
-          <Linked text={text} />
+          <HelpText text={text} />
         </p>
       ))}
     </>

@@ -2,9 +2,10 @@ import type { ComponentChildren } from 'preact';
 import { groupBy, type NonEmpty } from '../../base/collections.ts';
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import type { Claim, LinkedText, Series, SubjectKey, SubjectPage, TimeSpan } from '../../wording/report.ts';
-import { packetKey } from '../../wording/report.ts';
+import { packetKey, unlinked } from '../../wording/report.ts';
 import { useReport } from '../context.ts';
 import { spanText } from '../format.ts';
+import { helpPassages } from '../help-commands.ts';
 import { fragmentOf, type View } from '../view.ts';
 import { useUnfolded } from './use-unfolded.ts';
 
@@ -155,6 +156,19 @@ export function Linked({ text }: { readonly text: LinkedText }) {
         ),
       )}
     </bdi>
+  );
+}
+
+/** Like {@link Linked}, but one click selects a command of Kafka's tools. */
+export function HelpText({ text }: { readonly text: LinkedText }) {
+  return helpPassages(text).map((passage, index) =>
+    passage.isCommand ? (
+      <code key={index} class="command">
+        {unlinked(passage.text)}
+      </code>
+    ) : (
+      <Linked key={index} text={passage.text} />
+    ),
   );
 }
 

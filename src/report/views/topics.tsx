@@ -93,8 +93,13 @@ function Rates() {
         Rates are averages. The lag is the {LOG_END} minus the committed offset at the end of the selected time. It includes the records
         written since the last commit, so it can be higher than a lag that is measured at the commits. A dash means that the capture doesn't
         show the figure.
-        {report.topics.some(({ isUnnamed }) => isUnnamed) &&
-          ` Topics that the capture never names are shown by their ids: ${commandLine(KAFKA_COMMANDS.describeTopics)} lists both.`}
+        {report.topics.some(({ isUnnamed }) => isUnnamed) && (
+          <>
+            {' '}
+            Topics that the capture never names are shown by their ids:{' '}
+            <code class="command">{commandLine(KAFKA_COMMANDS.describeTopics)}</code> lists both.
+          </>
+        )}
       </p>
     </>
   );

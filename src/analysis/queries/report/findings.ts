@@ -4,9 +4,11 @@ import { notBeforeOf } from '../../../configs/levels/change.ts';
 import { type FindingCode, isCaveat } from '../../../contract/findings.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
-import { linesInForm } from '../../../wording/finding-lines.ts';
+import { type FindingLine, linesInForm } from '../../../wording/finding-lines.ts';
+import type { Message } from '../../../wording/message.ts';
 import { withSubjectWords } from '../../../wording/page-command.ts';
-import type { ReportFinding, SubjectKey } from '../../../wording/report.ts';
+import { hasCommand, passagesOf } from '../../../wording/passages.ts';
+import type { LinkedText, ReportFinding, SubjectKey } from '../../../wording/report.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
 import type { About, Finding } from '../../findings/rule.ts';
 import * as say from '../../names/say.ts';
@@ -42,7 +44,7 @@ function findingOf(context: ReportContext, { linked, wording, ongoing, row }: Re
     see: withSubjectWords(see),
     seeLabel: commandLabel(row),
     title: context.text(wording.title),
-    lines: linesInForm(wording.lines, 'long').map(({ label, text }) => ({ label, text: context.linked(text) })),
+    lines: linesInForm(wording.lines, 'long').flatMap((line) => linesOf(context, line)),
     ...(wording.routine && { routine: context.text(wording.routine) }),
     ...(isPossibleProblem(linked) && { isPossibleProblem: true }),
     ...(finding.isAboutKeys && { isAboutKeys: true }),
@@ -52,6 +54,17 @@ function findingOf(context: ReportContext, { linked, wording, ongoing, row }: Re
     span: timeSpanOf(finding),
     subjects: [...new Set(subjectsOf(context, finding.about))],
   };
+}
+
+/** Each command of Kafka's tools becomes a line of its own, as on a terminal. Only such a line has `passages`. */
+function linesOf(context: ReportContext, { label, text }: FindingLine<Message>): FindingLine<LinkedText>[] {
+  if (!hasCommand(text)) return [{ label, text: context.linked(text) }];
+
+  return passagesOf(text).map((passage) => {
+    const command = passage.isCommand ? context.command(passage.text) : null;
+    if (command === null) return { label, text: context.linked(passage.text) };
+    return { label, text: [command], passages: [{ text: command, isCommand: true }] };
+  });
 }
 
 /** The packet that proves a finding, or else its first packet. Null if the finding's start is only a time, without a packet number. */

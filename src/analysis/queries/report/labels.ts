@@ -1,3 +1,4 @@
+import { unwrapped } from '../../../base/text/no-break.ts';
 import type { Server } from '../../../request/server.ts';
 import { inferredMark } from '../../../wording/inferred-name.ts';
 import { type Message, type TextPart, textParts, typed } from '../../../wording/message.ts';
@@ -20,6 +21,8 @@ type NameKind = 'topic' | 'group' | 'client' | 'host';
 const LONGEST_VALUE = 256;
 /** The limit for the other parts of a message. */
 const LONGEST_TEXT = 4 * LONGEST_VALUE;
+/** A command is useless if it is cut, so it has a higher limit. */
+const LONGEST_COMMAND = 4 * LONGEST_TEXT;
 
 /** Formats the names and sentences of a report. */
 export class Labels {
@@ -33,6 +36,12 @@ export class Labels {
 
   text(message: Message): string {
     return this.#show(textParts(message).map(shortened));
+  }
+
+  /** A command with all its values in full, ready for pasting. Null if it is too long. */
+  command(message: Message): string | null {
+    const command = unwrapped(this.#show(message));
+    return command.length > LONGEST_COMMAND ? null : command;
   }
 
   /**
