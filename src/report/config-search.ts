@@ -1,10 +1,12 @@
 import type { IndexedConfig, Report } from '../output/report/report.ts';
 
+type IndexedConfigs = Pick<Report, 'configLists' | 'resourceLists'>;
+
 /**
  * For each of {@link Report.resourceLists}, whether its configs match a word: a part of a key, or `key=value`. If other `words` of the search
  * name some of the resources, one of those must have that value. All words are in lower case.
  */
-export function searchConfigs({ configLists, resourceLists }: Report, word: string, words: readonly string[]): boolean[] {
+export function searchConfigs({ configLists, resourceLists }: IndexedConfigs, word: string, words: readonly string[]): boolean[] {
   const isSetting = word.includes('=');
   const matches = isSetting ? settingTest(word) : ([key]: IndexedConfig) => key.toLowerCase().includes(word);
   const isInConfigList = configLists.map((configs) => configs.some(matches));

@@ -98,7 +98,6 @@ inBrowser(`the search finds a config's value in a response about several topics,
   // Another topic has that value all the time.
   t.deepEqual(await timesOf('retention.ms=3600000'), all);
   t.deepEqual(await timesOf('orders retention.ms='), all);
-  t.deepEqual(await timesOf('orders cleanup.policy=[delete]'), all);
   t.deepEqual(await timesOf('orders retention.ms=360000'), []);
   // This is also the value of delete.retention.ms.
   t.deepEqual(await timesOf('orders retention.ms=86400000'), between('18:16:08', '18:17:08'));

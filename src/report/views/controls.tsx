@@ -162,13 +162,7 @@ export function Linked({ text }: { readonly text: LinkedText }) {
 /** Like {@link Linked}, but one click selects a command of Kafka's tools. */
 export function HelpText({ text }: { readonly text: LinkedText }) {
   return helpPassages(text).map((passage, index) =>
-    passage.isCommand ? (
-      <code key={index} class="command">
-        {unlinked(passage.text)}
-      </code>
-    ) : (
-      <Linked key={index} text={passage.text} />
-    ),
+    passage.isCommand ? <code key={index}>{unlinked(passage.text)}</code> : <Linked key={index} text={passage.text} />,
   );
 }
 

@@ -78,7 +78,7 @@ function Command({ label, words }: { readonly label: string; readonly words: rea
   if (report.isRedacted) return null;
   return (
     <p class="advice">
-      {label}: <code class="command">{commandOf({ ...report, inputArguments: report.inputArguments ?? ['CAPTURE'] }, words)}</code>
+      {label}: <code>{commandOf({ ...report, inputArguments: report.inputArguments ?? ['CAPTURE'] }, words)}</code>
     </p>
   );
 }

@@ -96,8 +96,8 @@ function Rates() {
         {report.topics.some(({ isUnnamed }) => isUnnamed) && (
           <>
             {' '}
-            Topics that the capture never names are shown by their ids:{' '}
-            <code class="command">{commandLine(KAFKA_COMMANDS.describeTopics)}</code> lists both.
+            Topics that the capture never names are shown by their ids: <code>{commandLine(KAFKA_COMMANDS.describeTopics)}</code> lists
+            both.
           </>
         )}
       </p>
