@@ -84,6 +84,25 @@ inBrowser(`the search finds a topic in an exchange whose row only counts its top
   t.regex(await textOf(page, '#found'), /^0 of/);
 });
 
+inBrowser(`the search finds a config's value in a response about several topics, for the topic that has it${why}`, async (t) => {
+  const page = await opened('retention.html');
+  const timesOf = async (words: string) => {
+    await search(page, `kminion DescribeConfigs ${words}`);
+    return textsOf(page, '#list .row > :first-child');
+  };
+  const all = await timesOf('orders');
+  const between = (start: string, end: string) => all.filter((time) => time > start && time < end);
+  t.is(all.length, 12);
+
+  t.deepEqual(await timesOf('orders retention.ms=3600000'), between('18:14:46', '18:16:08'));
+  // Another topic has that value all the time.
+  t.deepEqual(await timesOf('retention.ms=3600000'), all);
+  t.deepEqual(await timesOf('orders retention.ms='), all);
+  t.deepEqual(await timesOf('orders retention.ms=360000'), []);
+  // This is also the value of delete.retention.ms.
+  t.deepEqual(await timesOf('orders retention.ms=86400000'), between('18:16:08', '18:17:08'));
+});
+
 inBrowser(`every search ignores the quotation marks around a name${why}`, async (t) => {
   const page = await opened('retention.html');
   for (const [box, results] of [
@@ -117,6 +136,28 @@ inBrowser(`the details follow a new search, and stay only while their exchange i
   await page.locator('#list .row').first().click();
   await search(page, 'no-such-word');
   t.is(await textOf(page, '#exchange'), '');
+});
+
+inBrowser(`a late reply of the worker doesn't replace the fields of the chosen exchange${why}`, async (t) => {
+  const page = await opened('size.html');
+  await awaitText(page, '#tree', 'IncrementalAlterConfigsRequest');
+  await page.evaluate(`{
+    const post = Worker.prototype.postMessage;
+    Worker.prototype.postMessage = function (request) {
+      Worker.prototype.postMessage = post;
+      window.sendLate = () => new Promise((resolve) => {
+        this.addEventListener('message', () => setTimeout(resolve, 50));
+        this.postMessage(request);
+      });
+    };
+  }`);
+  await search(page, 'Heartbeat');
+  await page.waitForFunction('"sendLate" in window');
+  await search(page, 'OffsetCommit');
+  await awaitText(page, '#tree', 'OffsetCommitRequest');
+
+  await page.evaluate('sendLate()');
+  t.regex(await textOf(page, '#tree'), /OffsetCommitRequest/);
 });
 
 inBrowser(`"failed only" and a zoom also replace the details of an exchange that they leave out${why}`, async (t) => {
@@ -188,6 +229,41 @@ inBrowser(`after a reload, a zoom applies to its own capture and to no other${wh
   t.is(await page.locator('.chip').count(), 0);
 });
 
+inBrowser(`a report with data keeps the view of a dropped capture over reloads${why}`, async (t) => {
+  const page = await opened('size.html');
+  t.is(await page.locator('#awaited').count(), 0);
+  await load(page, SMALL);
+  await search(page, 'Metadata');
+  await page.waitForURL(/search=Metadata/);
+
+  await page.clock.install();
+  for (const _ of range(2)) {
+    await page.reload();
+    await shown(page);
+    await page.clock.runFor(1000);
+    t.regex(await textOf(page, '#awaited'), /drop them again/);
+  }
+
+  await load(page, SMALL);
+  t.is(await page.locator('#search-search').inputValue(), 'Metadata');
+  t.is(await page.locator('#awaited').count(), 0);
+});
+
+inBrowser(`the error of a failed load is in sight, wherever the report was scrolled to${why}`, async (t) => {
+  const page = await opened('size.html');
+  await page.getByRole('link', { name: 'Show the exchange' }).first().click();
+  await page.locator('#exchange:focus').waitFor();
+
+  // The second failure has the same text as the first.
+  for (const _ of range(2)) {
+    await page.locator('input[type=file]').setInputFiles('LICENSE');
+    await awaitText(page, '[role=status]', /^LICENSE/);
+    await page.locator('#exchange').waitFor();
+    t.is(await scrollTop(page), 0);
+    await page.locator('#exchange').scrollIntoViewIfNeeded();
+  }
+});
+
 inBrowser(`neither Back nor a reload applies the view of one report to another${why}`, async (t) => {
   const page = await opened('size.html#search=Heartbeat');
   await page.locator('.sections').getByRole('link', { name: 'Topics' }).click();
@@ -249,6 +325,26 @@ inBrowser(`Back undoes the click on an exchange, and then the zoom${why}`, async
   await page.goForward();
   await page.locator('#list-3[aria-selected=true]').waitFor();
   t.is(await textOf(page, '#exchange dl'), clicked);
+});
+
+inBrowser(`Back undoes a zoom by keyboard in one step, also a second time${why}`, async (t) => {
+  const page = await opened('size.html');
+  const whole = await textOf(page, '#found');
+  for (const _ of range(2)) {
+    for (const key of ['PageUp', 'ArrowRight']) await page.getByLabel('Selected time, start').press(key);
+    await page.getByLabel('Selected time, end').press('PageDown');
+    t.not(await textOf(page, '#found'), whole);
+
+    await page.goBack();
+    await awaitText(page, '#found', whole);
+  }
+});
+
+inBrowser(`Escape in the search box below the charts clears it, and keeps the zoom${why}`, async (t) => {
+  const page = await opened('size.html#time=5-20&draw=orders');
+  await page.locator('#search-draw').press('Escape');
+  t.is(await page.locator('#search-draw').inputValue(), '');
+  t.is(await page.locator('#timeline .ruler .chip').count(), 1);
 });
 
 inBrowser(`typing, the arrow keys and a click that changes nothing add no step to the history${why}`, async (t) => {

@@ -5,6 +5,8 @@ import { endpointsFilter } from '../../src/contract/wireshark-filter.ts';
 import { summary } from '../../src/index.ts';
 import type { MessageView } from '../../src/output/report/message-view.ts';
 import type { Report } from '../../src/output/report/report.ts';
+import { messageOf, messageText } from '../../src/wording/message.ts';
+import { passagesOf } from '../../src/wording/passages.ts';
 import { type Chart, unlinked } from '../../src/wording/report.ts';
 import { aclChange } from '../helpers/cluster-lab.ts';
 import { connectionOnPort, join, range } from '../helpers/group-lab.ts';
@@ -318,9 +320,12 @@ test('the findings are those of summary, with notices by cost and plaintext pass
     ...withCodes(notices, 'config-storm', 'topic-differs', 'kafka4-refuses', 'config-changed', 'request-refused', 'not-a-kafka-client'),
     ...withCodes(problems, 'secrets-readable'),
   ];
+  // As on a terminal, the punctuation around a command is left out.
+  const passagesIn = (row: object) => passagesOf(messageOf(row, 'advice') ?? []).map(({ text }) => messageText(text));
+  const adviceOf = (row: object) => passagesIn(row).join(' ') || null;
   t.deepEqual(
     report.findings.map((each) => [each.id, each.title, textUnder('Cause', each), textUnder('Probably', each), textUnder('Do', each)]),
-    rows.map(({ id, title, cause, probableCause, advice }) => [id, title, cause, probableCause, advice]),
+    rows.map((row) => [row.id, row.title, row.cause, row.probableCause, adviceOf(row)]),
   );
   const apis = report.findings.map((finding) => proofOf(report, finding)?.api);
   for (const api of ['IncrementalAlterConfigs', 'SaslAuthenticate', 'DescribeConfigs']) t.true(apis.includes(api), api);
@@ -437,14 +442,16 @@ const hasTshark = spawnSync('tshark', ['--version']).status === 0;
   }
 });
 
-test('a redacted page has no name, address, folder or command, and still connects findings to charts', async (t) => {
+test('a redacted page has no name, address, file name, folder or command, and still connects findings to charts', async (t) => {
   const { everything, html, report } = await pageOf('--redact', RECORDED, path);
   const names = ['kafka-ui', 'terraform', 'orders-projector', '127.0.0.21', '10.0.0.', 'documents', 'uploader', 'billing', dirname(path)];
+  names.push(basename(RECORDED), basename(path));
   t.deepEqual(
     names.filter((name) => everything.includes(name)),
     [],
   );
-  t.notRegex(html, /<code>kafka-dissect/);
+  t.notRegex(html, /<code[^>]*>kafka-dissect/);
+  t.deepEqual(report.files, ['capture 1', 'capture 2']);
   const cause = report.findings.find(({ title }) => title.includes('max.message.bytes'));
   const produced = report.charts.find(({ kind }) => kind === 'produced');
   t.true(produced?.series.some(({ subject }) => cause?.subjects.includes(subject)));
@@ -467,6 +474,7 @@ for (const [what, args, isClear] of [
   ['a capture of TLS alone', [`${TLS}.pcap`], false],
   ['a capture with a gap', ['captures/kafka2.8-gap-in-response-v4.pcap'], false],
   ['plain text beside TLS', [healthy, `${TLS}.pcap`], false],
+  ['a filtered capture without a problem', ['--since', '+0s', healthy], true],
   ['a filtered incident', ['--client-id', 'tracker', path], false],
 ] as const) {
   test(`${what} gets ${isClear ? 'an' : 'no'} all-clear`, async (t) => {
@@ -521,4 +529,13 @@ test('a report with only notices has the same verdict, unless one of them is uns
   const unsure = visibleText((await pageOf('test/data/findings/hung-before-the-capture.pcap.gz')).html);
   t.regex(unsure, /1 possible problem.*possible problem\s+Group .*claims-readers/s);
   t.notRegex(unsure, /no known problem/);
+});
+
+test('a filtered report counts the problem outside its filter in place of an all-clear, and has a page for each of its brokers', async (t) => {
+  const { report, html } = await pageOf('--topic', 'orders', 'captures/incident-max-message-bytes.pcap.gz');
+  t.regex(visibleText(html), /The capture has 1 problem outside the filter/);
+  t.notRegex(visibleText(html), /no known problem|could not be checked/);
+
+  const keys = report.pages.map(({ subjects: [own] }) => own);
+  t.deepEqual(keys.filter((key) => /^(broker|topic) /.test(key)).sort(), ['broker 1', 'broker 2', 'broker 3', 'topic orders']);
 });
