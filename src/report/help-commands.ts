@@ -13,7 +13,7 @@ const COMMANDS = [
   KAFKA_COMMANDS.describeTopic,
   KAFKA_COMMANDS.describeTopics,
   KAFKA_COMMANDS.describeGroup,
-  KAFKA_COMMANDS.locateCoordinator,
+  KAFKA_COMMANDS.describeGroupState,
 ];
 const PLACEHOLDER = /^[A-Z_]+$/;
 /** A placeholder, or a value that wording/filled-commands.ts put in its place. */

@@ -52,10 +52,13 @@ async function pasted(page: Page, selector: string): Promise<string> {
 
 inBrowser(`a click selects exactly a command of a finding's advice, also in a redacted report${why}`, async (t) => {
   const plain = await pasted(await opened((await pageOf(DENIED)).html), '[data-label=Do] code');
-  t.regex(plain, /^kafka-acls --add --allow-principal User:\w+ --operation AlterConfigs --topic invoices$/);
+  t.regex(plain, /^kafka-acls --bootstrap-server BROKER --add --allow-principal User:\w+ --operation AlterConfigs --topic invoices$/);
 
   const redacted = await pasted(await opened((await pageOf('--redact', DENIED)).html), '[data-label=Do] code');
-  t.regex(redacted, /^kafka-acls --add --allow-principal User:[\w-]+ --operation AlterConfigs --topic topic-\w+$/);
+  t.regex(
+    redacted,
+    /^kafka-acls --bootstrap-server BROKER --add --allow-principal User:[\w-]+ --operation AlterConfigs --topic topic-\w+$/,
+  );
 });
 
 inBrowser(`a command in the hint of a filter is not wrapped for the terminal that wrote the report${why}`, async (t) => {
@@ -78,10 +81,16 @@ test('a long value in a command is not cut', async (t) => {
 
 test('a command in a help text has ordinary spaces and no link, and the other words keep their links', (t) => {
   const group = ['billing', 'group billing'] as const;
-  const text = ['Nothing from ', group, '. Run kafka-consumer-groups\u00a0--describe\u00a0--group\u00a0', group, ' twice.'];
+  const text = [
+    'Nothing from ',
+    group,
+    '. Run kafka-consumer-groups\u00a0--bootstrap-server\u00a0BROKER\u00a0--describe\u00a0--group\u00a0',
+    group,
+    ' twice.',
+  ];
   t.deepEqual(helpPassages(text), [
     { text: ['Nothing from ', group, '. Run '], isCommand: false },
-    { text: ['kafka-consumer-groups --describe --group billing'], isCommand: true },
+    { text: ['kafka-consumer-groups --bootstrap-server BROKER --describe --group billing'], isCommand: true },
     { text: [' twice.'], isCommand: false },
   ]);
 });
