@@ -6,10 +6,11 @@ import { isStaticChange } from '../../../configs/semantics/values.ts';
 import { hasChanged } from '../../../protocol/schema/config-verdicts.ts';
 import { isBefore } from '../../../request/instants.ts';
 import { chosenChanges } from '../../scope/chosen-changes.ts';
+import { isResourceSide } from './diff-side.ts';
 import { belongsToSide, type ComparedSide, descriptionsOf, snapshotOf } from './diff-snapshots.ts';
 
 // `diff` compares the values in the DescribeConfigs responses ("descriptions") of two "sides". A side is a capture, a capture up to some
-// time, one server's responses, one broker, or one topic. This file finds the compared values that a later change has made stale.
+// time, one server's responses, or one broker, topic or group. This file finds the compared values that a later change has made stale.
 
 /** A config that changed after a side of `diff` last described it, so that the compared value is out of date. */
 interface OutdatedConfig extends Pick<ConfigChange, 'resource' | 'key'> {
@@ -19,15 +20,13 @@ interface OutdatedConfig extends Pick<ConfigChange, 'resource' | 'key'> {
 
 /** `resources` are those that the side described. */
 export function outdatedConfigs(side: ComparedSide, resources: readonly ConfigResource[]): OutdatedConfig[] {
-  const { kind } = side.selector;
   const alteredConfigs = chosenChanges(side.scope)
     .filter((change) => isLastAlteration(side, change) && !isDescribedAfter(side, change))
     .map(({ resource, key, conflictingRead }) => ({ resource, key, hasConflictingRead: conflictingRead !== undefined }));
 
-  const isOneResource = kind === 'broker' || kind === 'topic';
-  if (!isOneResource) return alteredConfigs;
+  if (!isResourceSide(side.selector)) return alteredConfigs;
 
-  // If the side is one topic or broker, `alteredConfigs` has only that resource's own changes. A value also goes stale when the default
+  // If the side is one resource, `alteredConfigs` has only that resource's own changes. A value also goes stale when the default
   // that it inherits changes, such as `log.retention.ms` of the brokers for a topic's `retention.ms`.
   return [...alteredConfigs, ...resources.flatMap((resource) => outdatedInheritedConfigs(side, resource))];
 }
@@ -71,7 +70,7 @@ function isDescribedAfter(side: ComparedSide, { resource, key, firstShownAt }: C
   });
 }
 
-/** The configs of one broker or topic that inherit a value which has changed since they were described. */
+/** The configs of one broker, topic or group that inherit a value which has changed since they were described. */
 function outdatedInheritedConfigs(side: ComparedSide, resourceInAnyCluster: ConfigResource): OutdatedConfig[] {
   const { model, scope } = side;
   const descriptions = descriptionsOf(side, resourceInAnyCluster);

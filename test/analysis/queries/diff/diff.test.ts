@@ -89,6 +89,31 @@ test('servers are compared in the resources that both describe', async (t) => {
   t.like(comparison, { onlyLeft: 1, onlyRight: 0 });
 });
 
+test('a server is selected by its port or its host, as with --server', async (t) => {
+  const connections: readonly ScriptedConnection[] = [
+    { server: '10.0.0.1:19092', script: [describeConfigs(0, 'topic:a', [config('x', '1')])] },
+    { server: '10.0.0.2:19093', client: '10.0.0.9:40001', script: [describeConfigs(2, 'topic:a', [config('x', '2')])] },
+  ];
+  t.deepEqual(textsOf(await diffOf('server:19092', 'server::19093', connections)), ['a x: 1/5 2/5']);
+  t.deepEqual(textsOf(await diffOf('server:10.0.0.2', 'server:10.0.0.1', connections)), ['a x: 2/5 1/5']);
+  t.throws(() => parseSide('--left', 'server:kafka'), { message: /^--left server takes an address, a network or a port/ });
+});
+
+test('two groups are compared, also if an id has an @ or is that of a topic', async (t) => {
+  const script = [
+    metadata(0, [[1, '10.0.0.1', 9092]], 'east'),
+    describeConfigs(1, 'group:a', [config('x', '1', 8)]),
+    describeConfigs(2, 'group:b@host', [config('x', '2', 8)]),
+    describeConfigs(3, 'topic:a', [config('x', '3', 1)]),
+  ];
+
+  for (const right of ['group:b@host', 'group:b@host@east']) {
+    const comparison = await diffOf('group:a', right, [{ script }]);
+    t.deepEqual(textsOf(comparison), ['a x: 1/8 2/8']);
+    t.deepEqual(comparison.rows[0]?.groups, ['a', 'b@host']);
+  }
+});
+
 const history: readonly ScriptedConnection[] = [
   {
     script: [
