@@ -1,6 +1,6 @@
 // Records a Fetch request and its response. An "outline" has the topics, partitions and offsets of a message, without its records.
 
-import { fetcherRole, type TopicOutline } from '../../../protocol/decode/outline.ts';
+import { fetcherRole, type Outline, type TopicOutline } from '../../../protocol/decode/outline.ts';
 import type { Fetcher } from '../../model/consumers/fetcher.ts';
 import type { CountingStores } from '../../model/counts.ts';
 import type { Model } from '../../model/model.ts';
@@ -43,7 +43,23 @@ export function readFetch(
   for (const topic of requestOutline.topics) readRequestedTopic(context, topic);
   if (fetcher !== null && requestOutline.forgotten.length > 0) forgetPartitions(fetcher, requestOutline.forgotten);
   if (responseOutline !== null) for (const topic of responseOutline.topics) readFetchedTopic(context, topic);
-  fetcher?.endRound();
+  if (fetcher === null) return;
+
+  const isInBusyLoop = fetcher.endRound();
+  if (isInBusyLoop && responseOutline !== null && shouldHaveWaited(fetcher, requestOutline, responseOutline)) fetcher.countIfEarly();
+}
+
+/**
+ * Whether Kafka would hold a Fetch that found neither records nor errors, if its settings allow that. It responds at once if the Fetch has
+ * no partition, or if the response has a preferred read replica or a diverging epoch (`ReplicaManager.fetchMessages`).
+ */
+function shouldHaveWaited(fetcher: Fetcher, request: Outline, response: Outline): boolean {
+  const hasPartition = request.topics.some(({ partitions }) => partitions.length > 0) || fetcher.hasPartitionInSession();
+  // In the outline of a Fetch response, `offset` is the end offset of `divergingEpoch`.
+  const redirectsConsumer = response.topics.some(({ partitions }) =>
+    partitions.some(({ preferredReadReplica, offset }) => preferredReadReplica >= 0 || offset >= 0),
+  );
+  return hasPartition && !redirectsConsumer;
 }
 
 /**

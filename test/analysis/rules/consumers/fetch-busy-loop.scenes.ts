@@ -25,4 +25,11 @@ export const scenes: readonly Scene[] = [
     expected: /got 150 empty responses/,
     nearMiss: [emptyFetchesAt(range(150).map((n) => n * 0.05))],
   },
+  {
+    code: 'fetch-busy-loop',
+    about: 'a server that does not wait, unlike one that holds each request',
+    trigger: [consumerConnection(range(300).map((n) => reads(n * 0.02, { offset: 7, highWatermark: 7 })))],
+    expected: /^notice: Broker .* answered Fetch requests without waiting for records .* allowed a wait of 500 ms/,
+    nearMiss: [consumerConnection(range(300).map((n) => ({ ...reads(n * 0.51, { offset: 7, highWatermark: 7 }), takes: 0.5 })))],
+  },
 ];
