@@ -10,6 +10,11 @@ const podRecord = (pod: number, at: number) =>
     client: `10.0.1.${pod + 1}:${42_000 + 100 * pod + at}`,
   });
 const leaked = (at: number): ScriptedConnection => ({ ...oneRecord(at), closedBy: null });
+const besideOthers = (connections: readonly ScriptedConnection[]) => [
+  connectionFrom('monitor', [helloAt(0)]),
+  connectionFrom('nightly-job', [produce(0.5, { 'reports-0': { records: [batch(1)] } })]),
+  ...connections,
+];
 
 export const scenes: readonly Scene[] = [
   {
@@ -18,6 +23,13 @@ export const scenes: readonly Scene[] = [
     trigger: oneEachSecond(30, oneRecord),
     expected: /^notice: .* Client "shop" .* opened 30 connections .* Each was closed within .* 30 connections carried a single Produce/,
     nearMiss: oneEachSecond(29, oneRecord),
+  },
+  {
+    code: 'connection-churn',
+    about: 'one client among others on its host',
+    trigger: besideOthers(oneEachSecond(30, oneRecord)),
+    expected: /opened 32 connections .* Client "shop" opened 30 of the connections/,
+    nearMiss: besideOthers(oneEachSecond(27, oneRecord)),
   },
   {
     code: 'connection-churn',

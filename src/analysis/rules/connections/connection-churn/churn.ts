@@ -1,9 +1,11 @@
 import { groupByFields } from '../../../../base/collections.ts';
+import type { Client } from '../../../../request/request-info.ts';
 import { connectionCount } from '../../../entities/connections/connection-counts.ts';
 import { hasSshOrHttpPort } from '../../../entities/connections/connection-sides.ts';
 import { type CapturedConnection, tcpConnections } from '../../../entities/connections/connections.ts';
 import { isFrequent } from '../../../inference/statistics/episodes.ts';
 import type { Model } from '../../../model/model.ts';
+import { byService } from '../../../names/services.ts';
 import { clientOf, hasOneProduce, isLeftOpen, isShortLived } from './connection-use.ts';
 import { isOfClientConnectingPerWrite, MINUTE_MILLIS } from './per-write-clients.ts';
 
@@ -14,6 +16,9 @@ import { isOfClientConnectingPerWrite, MINUTE_MILLIS } from './per-write-clients
 
 /** This many connections within a minute are more than a cron job, a probe or a deployment opens, whatever they are used for. */
 const MIN_CONNECTIONS_PER_MINUTE = 30;
+
+/** A service with fewer connections that carried a single Produce may be a job, or a producer that rarely writes. */
+const MIN_SINGLE_WRITES = 5;
 
 /** All connections of the clients that churn at a server, however those connections ended. */
 export function churningConnections(model: Model): CapturedConnection[] {
@@ -67,4 +72,19 @@ export function usageOf(model: Model, connections: readonly CapturedConnection[]
     hasProducerPerWrite: isCommon(abandonedByClient) || withOneProduce.some((each) => isOfClientConnectingPerWrite(model, each)),
     leaksProducers: isCommon(withOneProduce.filter((each) => isLeftOpen(model, each))),
   };
+}
+
+/**
+ * The clients that create a producer for each write, among others on their host. If no service wrote often, each producer may have its own
+ * client id, so all of these writers count.
+ */
+export function perWriteProducers(model: Model, { withOneProduce }: ChurnUsage): Client[] {
+  const writes = withOneProduce.flatMap((connection) => {
+    const client = clientOf(model, connection);
+    return client === null ? [] : { client, connection };
+  });
+
+  const services = byService(model, writes, ({ client }) => client);
+  const frequentServices = services.filter(({ items }) => connectionCount(items.map(({ connection }) => connection)) >= MIN_SINGLE_WRITES);
+  return (frequentServices.length > 0 ? frequentServices : services).flatMap(({ clients }) => clients);
 }

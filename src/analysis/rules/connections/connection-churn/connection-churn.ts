@@ -1,5 +1,6 @@
 import { maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { elapsed, spanOf } from '../../../../request/instants.ts';
+import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { countConnections } from '../../../entities/connections/connection-counts.ts';
 import type { CapturedConnection } from '../../../entities/connections/connections.ts';
@@ -9,7 +10,8 @@ import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { theClient } from '../../../wording/connections/connection-advice.ts';
 import { type ConnectionWords, perServer } from '../../../wording/connections/per-server.ts';
-import { type ChurnUsage, churningConnections, usageOf } from './churn.ts';
+import { type ChurnUsage, churningConnections, perWriteProducers, usageOf } from './churn.ts';
+import { clientOf } from './connection-use.ts';
 import { writesOf } from './per-write-clients.ts';
 
 export const connectionChurn: Rule = {
@@ -37,7 +39,7 @@ export const connectionChurn: Rule = {
 function findingOf(model: Model, words: ConnectionWords, connections: NonEmpty<CapturedConnection>): PartialFinding {
   const usage = usageOf(model, connections);
   const clients = clientsOf(model, connections);
-  const producers = usage.hasProducerPerWrite ? clientsOf(model, usage.withOneProduce) : [];
+  const producers = usage.hasProducerPerWrite ? perWriteProducers(model, usage) : [];
   const topics = producers.flatMap((client) => writesOf(model, client)).map(({ topic }) => topic);
 
   const { first, last } = spanOf(connections.map((each) => each.first));
@@ -47,6 +49,7 @@ function findingOf(model: Model, words: ConnectionWords, connections: NonEmpty<C
     text: [
       message`${words.clients} opened ${words.connections} to ${words.server} in ${duration}`,
       ...usageSentences(usage, connections),
+      shareSentence(model, producers, connections),
       topics.length > 0 && message`the writes went to ${say.topics(topics)}`,
     ],
     about: { ...aboutServers(model, [connections[0].server]), clients, hosts: unique(connections, ({ host }) => host), topics },
@@ -57,8 +60,18 @@ function findingOf(model: Model, words: ConnectionWords, connections: NonEmpty<C
   return {
     ...fields,
     probableCause: message`the application creates a new producer each time it writes${usage.leaksProducers ? ', and does not close it' : ''}`,
-    action: message`create one producer when the application starts, and use it for all writes of ${theClient(clients)}`,
+    action: message`create one producer when the application starts, and use it for all writes of ${theClient(producers)}`,
   };
+}
+
+/** How many of the connections the producers opened; null unless other clients opened some too. */
+function shareSentence(model: Model, producers: readonly Client[], connections: readonly CapturedConnection[]): Message | null {
+  if (producers.length === 0 || producers.length === clientsOf(model, connections).length) return null;
+
+  const producerSet = new Set<Client | null>(producers);
+  const ofProducers = connections.filter((each) => producerSet.has(clientOf(model, each)));
+  const { count, isLowerBound } = countConnections(ofProducers);
+  return message`${say.clients(producers)} opened ${say.atLeastIf(isLowerBound, say.number(count))} of the connections`;
 }
 
 function usageSentences(usage: ChurnUsage, connections: readonly CapturedConnection[]) {
