@@ -3,6 +3,7 @@ import type { Closing, KafkaConnection } from '../../../pipeline/kafka/exchange.
 import { FETCH } from '../../../protocol/schema/api-keys.ts';
 import { elapsed, isAfter, isBefore } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
+import { IdleRuns } from './idle-runs.ts';
 import { discoveryApis, handshakeApis, preparingApis, workApis } from './start-up-apis.ts';
 
 /** The admin clients that an application opens and closes while it starts follow each other within this time. */
@@ -64,6 +65,7 @@ export class LifeCycle {
   lastDisconnect: PacketPosition | null = null;
   /** The client may have left its group unnoticed after this packet: the result of a LeaveGroup is unknown, or the capture lacks bytes. */
   mayHaveLeftAfter: PacketPosition | null = null;
+  readonly idleRuns = new IdleRuns();
   #isFirstStartCaptured = false;
   /**
    * A new connection that may belong to a new process: the client's very first one, or a reconnect after what looked like an exit. The
@@ -95,6 +97,11 @@ export class LifeCycle {
     return this.openConnections === 0 ? this.lastClosing : null;
   }
 
+  /** The last request of the latest run in which the client asked only for the brokers, and exited; null if there was none. */
+  get lastIdleRun(): RequestInfo | null {
+    return this.idleRuns.isCurrentIdle && this.end?.by === 'client' ? this.lastRequest : this.idleRuns.earlier;
+  }
+
   recordConnection({ fromStart, opened }: KafkaConnection): void {
     if (!fromStart) this.#recordConnectionFromBeforeCapture();
     else if (this.connections === 0) this.#possibleStart = 'first';
@@ -107,6 +114,7 @@ export class LifeCycle {
   #recordConnectionFromBeforeCapture(): void {
     this.wasRunning = true;
     this.#possibleStart = null;
+    this.idleRuns.excludeAll();
     // A newer connection may have been mistaken for the client's start, because connections are recorded only at their first exchange.
     const hasClosedConnection = this.lastClosing !== null;
     if (!hasClosedConnection) this.#isFirstStartCaptured = false;
@@ -119,13 +127,19 @@ export class LifeCycle {
 
     const reconnect = { at: openedAt, awayMillis: elapsed(end.at, openedAt), isRestart: false };
     if (reconnect.awayMillis >= RECONNECT_MILLIS) this.#countReconnect(reconnect);
-    if (reconnect.awayMillis >= MIN_RESTART_MILLIS && this.#isExit(end)) this.#possibleStart = reconnect;
+
+    const followsExit = reconnect.awayMillis >= MIN_RESTART_MILLIS && this.#isExit(end);
+    if (!followsExit) return;
+
+    this.idleRuns.beginRun(this.lastRequest);
+    if (this.#isPastBootstrap) this.#possibleStart = reconnect;
   }
 
   recordRequest(request: RequestInfo): void {
     const { apiKey } = request;
     if (isAfter(request.answeredAt, this.lastRequest.answeredAt)) this.lastRequest = request;
     if (isBefore(request.sentAt, this.firstRequest.sentAt)) this.firstRequest = request;
+    this.idleRuns.recordRequest(request);
 
     if (!this.#hasWorked && workApis.has(apiKey)) {
       this.#hasWorked = true;
@@ -187,10 +201,8 @@ export class LifeCycle {
     this.lastReconnect = reconnect;
   }
 
-  /** Whether the client's close of its last connection looks like the exit of its process. */
+  /** Whether the client's close of its last connection looks like the exit of its process, or like the end of its bootstrap. */
   #isExit({ at }: Closing): boolean {
-    if (!this.#isPastBootstrap) return false;
-
     const { apiKey, responseState, answeredAt } = this.lastRequest;
     const lacksResponse = responseState !== 'answered' && responseState !== 'not-expected';
     // Without a response, `answeredAt` is the time of the request.

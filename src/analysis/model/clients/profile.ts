@@ -39,8 +39,6 @@ export class Profile {
   firstDelivery: RequestInfo | null = null;
   latestDelivery: RequestInfo | null = null;
   hasLoggedIn = false;
-  /** It sent a Metadata request that wasn't only for the brokers. */
-  hasAskedForTopics = false;
   /** The first topics that its Metadata requests named before it did any work. */
   askedTopics: readonly string[] = NO_TOPICS;
   /** Another client id later used one of its connections. Some libraries send their handshakes without a client id. */

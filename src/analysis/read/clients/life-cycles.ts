@@ -16,9 +16,12 @@ export const lifeCycles = {
     if (hasUnknownEffect) connectionState.profiledOf(request.client)?.profile.lifeCycle.recordPossibleLeave();
   },
 
-  // The missing bytes may have held a LeaveGroup.
+  // The missing bytes may have held a LeaveGroup, or any other request.
   gap({ profiled }) {
-    for (const { profile } of profiled.values()) profile.lifeCycle.recordPossibleLeave();
+    for (const { profile } of profiled.values()) {
+      profile.lifeCycle.recordPossibleLeave();
+      profile.lifeCycle.idleRuns.excludeCurrent();
+    }
   },
 
   closed(_connection, closing, { profiled }) {

@@ -31,7 +31,7 @@ export const profileDetails = {
 
   Metadata: withProfile(({ requestBody }, { profile }, { profiles }) => {
     const asksOnlyForBrokers = requestBody?.topics?.length === 0;
-    if (!asksOnlyForBrokers) profile.hasAskedForTopics = true;
+    if (!asksOnlyForBrokers) profile.lifeCycle.idleRuns.excludeCurrent();
 
     // The topics are recorded only for a client that started during the capture and has not yet begun its actual work.
     if (!profile.lifeCycle.isPreparing) return;

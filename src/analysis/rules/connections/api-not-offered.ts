@@ -2,7 +2,6 @@ import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import {
   ALTER_CONFIGS,
   API_VERSIONS,
-  apiKeysOf,
   DESCRIBE_CONFIGS,
   INCREMENTAL_ALTER_CONFIGS,
   LIST_CONFIG_RESOURCES,
@@ -29,12 +28,10 @@ const NEEDED_VERSIONS = [
   // KIP-1142, `ListConfigResourcesRequest.Builder`
   { apiKey: LIST_CONFIG_RESOURCES, version: 1, release: '4.1.0', purpose: 'list the groups and other resources that have configs' },
 ] as const;
-/** What an admin client sends before its first call. */
-const startApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'Metadata', 'GetTelemetrySubscriptions', 'PushTelemetry');
 
 /** A broker lacks an API version that a client's release needs. */
 interface MissingVersion {
-  /** The client's last request. */
+  /** The last request of the run in which the client asked for nothing. */
   readonly request: RequestInfo;
   readonly need: (typeof NEEDED_VERSIONS)[number];
   /** The broker's ApiVersions response. */
@@ -82,25 +79,19 @@ function* missingApiFindings(model: Model): Generator<Finding> {
  * without asking for anything, which is how a call that failed inside the client looks.
  */
 function missingVersionFindings(model: Model): Finding[] {
-  const idleClients = [...model.profiles.all()].filter(hasAskedNothing);
+  const missingVersions = [...model.profiles.all()].flatMap((profile) => missingVersionFor(model, profile) ?? []);
   // If the capture lacks some brokers, the client may have sent its call to one of those.
-  if (idleClients.length === 0 || lacksBrokers(model)) return [];
+  if (missingVersions.length === 0 || lacksBrokers(model)) return [];
 
-  const missingVersions = idleClients.flatMap((profile) => missingVersionFor(model, profile) ?? []);
   return groupByFields(missingVersions, ({ request, need }) => [request.server, need]).map((group) =>
     findingOfMissingVersion(model, group),
   );
 }
 
-/** Whether a client started, learned the brokers and disconnected, without a request for any topic or other resource. */
-function hasAskedNothing({ lifeCycle, requests, hasAskedForTopics, isPartial }: Profile): boolean {
-  const isCapturedFromStartToExit = !isPartial && !lifeCycle.wasRunning && lifeCycle.end?.by === 'client';
-  if (hasAskedForTopics || !isCapturedFromStartToExit) return false;
-  return requests.has(METADATA) && requests.keys().every((apiKey) => startApis.has(apiKey));
-}
-
 function missingVersionFor(model: Model, { software, lifeCycle }: Profile): MissingVersion | null {
-  const request = lifeCycle.lastRequest;
+  const request = lifeCycle.lastIdleRun;
+  if (request === null || software.length === 0) return null;
+
   const { offer } = model.servers.of(request.server);
   // `missingApiFindings` reports the brokers without DescribeConfigs.
   if (!offer?.versions.has(DESCRIBE_CONFIGS)) return null;
@@ -108,7 +99,8 @@ function missingVersionFor(model: Model, { software, lifeCycle }: Profile): Miss
   for (const need of NEEDED_VERSIONS) {
     const offered = offer.versions.get(need.apiKey);
     const isOffered = offered !== undefined && offered.max >= need.version;
-    if (!isOffered && software.some((each) => isJavaClientSince(each, need.release))) return { request, need, offer };
+    // If the client id was used with several releases, any of them may have been that of the idle run.
+    if (!isOffered && software.every((each) => isJavaClientSince(each, need.release))) return { request, need, offer };
   }
   return null;
 }
@@ -125,7 +117,7 @@ function findingOfMissingVersion(model: Model, group: NonEmpty<MissingVersion>):
   return findingFromRequests(requests, {
     title: message`${say.listener(model, server, 'short')} ${lack}`,
     text: [
-      message`${say.clients(clients)} asked only for the list of brokers, and disconnected`,
+      message`${say.clients(clients)} connected, asked only for the list of brokers, and disconnected`,
       message`since ${literal(need.release)}, the Java client needs version ${need.version} of ${api} to ${literal(need.purpose)}`,
       message`without it, such a call fails with UnsupportedVersionException, and no request is sent`,
       message`so the capture cannot show whether the client made that call`,
