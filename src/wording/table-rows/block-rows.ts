@@ -30,6 +30,8 @@ export interface Block<Text = string> extends Statement<Text> {
   readonly isRelevant: boolean;
   /** Within each kind, the most notable comes first. */
   readonly users: readonly TopicUser<Text>[];
+  /** Of a block with totals: those of its resources that have no block of their own, as in `3 more topics`. */
+  readonly remainder?: Clause;
 }
 
 /** A section of blocks, the most notable first. */
