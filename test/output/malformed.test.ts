@@ -228,7 +228,7 @@ test('a malformed message beside a malformed subscription makes a summary incomp
 
 test.serial('a malformed response gets no note that a value may be from the file of the broker', async (t) => {
   const described = describeConfigs(0, 'topic:orders', [{ key: 'retention.ms', value: '5' }]);
-  t.regex(await listOf(t, [described]), /Check its server\.properties/);
+  t.regex(await listOf(t, [described]), /is not Kafka's built-in default/);
 
   const malformed = await listOf(t, edited(described, 'response', padded), ['--show-secrets']);
   t.regex(malformed, /retention\.ms +5 .*the broker's default/);

@@ -62,7 +62,7 @@ export function caveatTexts(row: HistoryRow, cells: Cells): string[] {
 /** What is known of a change whose request is not in the capture. */
 export function unrequestedText(row: HistoryRow, cells: Cells): string {
   const between = periodText(cells.times.clock(row.notBefore), cells.times.clock(row.notAfter));
-  if (isStaticChange(row)) return `changed ${between}; such a value changes with the broker's file and a restart`;
+  if (isStaticChange(row)) return `changed ${between}; on Apache Kafka, such a value changes with the broker's file and a restart`;
 
   if (row.possiblyBy) {
     const request = requestText(row.possiblyBy, `sent the new value to ${row.possiblyBy.server}`, cells);

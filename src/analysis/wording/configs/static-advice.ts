@@ -12,9 +12,10 @@ import { ROLLING_RESTART } from '../connections/connection-advice.ts';
 import { joinSentences } from '../sentences.ts';
 
 /** How to undo a change in the brokers' properties files, as a clause for a piece of advice. */
-export function staticUndoMessage({ changes: [change], brokers }: StaticChange): Message {
-  const value = valueMessage(change.key, change.from.value ?? '');
-  return message`set ${say.configKey(brokerKeyOf(change))} back to ${value} in the properties file of ${say.brokers(brokers)}, and ${ROLLING_RESTART}`;
+export function staticUndoMessage({ changes: [change], brokers, isOfRedpanda }: StaticChange): Message {
+  const setBack = message`set ${say.configKey(brokerKeyOf(change))} back to ${valueMessage(change.key, change.from.value ?? '')}`;
+  if (isOfRedpanda) return message`${setBack}, through the corresponding property of Redpanda's cluster configuration`;
+  return message`${setBack} in the properties file of ${say.brokers(brokers)}, and ${ROLLING_RESTART}`;
 }
 
 /**
@@ -22,7 +23,16 @@ export function staticUndoMessage({ changes: [change], brokers }: StaticChange):
  * dynamic cluster-wide default, which applies without a restart, also to brokers that the capture doesn't show. That default must be
  * removed later, since it takes precedence over the files (`DynamicBrokerConfig`).
  */
-export function stopDeletionAdvice({ changes: [change], brokers }: StaticChange): Message {
+export function stopDeletionAdvice(staticChange: StaticChange): Message {
+  const { changes, brokers, isOfRedpanda } = staticChange;
+  if (isOfRedpanda) {
+    return joinSentences(
+      message`if this was a mistake, ${staticUndoMessage(staticChange)}`,
+      message`do that at once, since deleted records cannot be restored`,
+    );
+  }
+
+  const [change] = changes;
   const key = brokerKeyOf(change);
   const settings = [{ key, value: oldDynamicValue(change) }];
   const override = fillPlaceholders([KAFKA_COMMANDS.setBrokerDefault], { settings });
