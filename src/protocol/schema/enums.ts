@@ -143,7 +143,8 @@ export function codedField(message: string, field: string, type: string): CodedF
   if (type === 'int16' && field.endsWith('ErrorCode')) {
     return { names: errorNames, nameMember: `${member.slice(0, -'Code'.length)}Name` };
   }
-  if (field === 'request_api_key') return { names: apiNames, nameMember: null };
+  const isApiKey = field === 'request_api_key' || (field === 'ApiKey' && message === 'ApiVersionsResponse');
+  if (isApiKey) return { names: apiNames, nameMember: null };
   for (const [name, codeType, messages, names] of coded) {
     if (codeType === type && name.test(field) && messages.test(message)) return { names, nameMember: `${member}Name` };
   }

@@ -53,6 +53,7 @@ export interface Context {
   readonly message: Decoded;
   readonly say: NameFormatter;
   readonly showSecrets: boolean;
+  readonly full: boolean;
   /** A key for the client. */
   readonly client: string;
   readonly topicStates: Recent<string, TopicState>;

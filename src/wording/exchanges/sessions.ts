@@ -1,12 +1,18 @@
 import { durationText } from '../../base/text/quantities.ts';
-import type { Phrases } from './description.ts';
+import { missingBasicApis } from '../../protocol/schema/api-keys.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
+import type { Phrase, Phrases } from './description.ts';
 import { subjectText } from './fields.ts';
 import { clauses, joined, shortList, term } from './words.ts';
 
 /** Phrases for handshakes, logins and transactions. */
 export const sessionPhrases: Phrases = {
   ApiVersionsRequest: ({ clientSoftwareName, clientSoftwareVersion }) => term(joined(' ', clientSoftwareName, clientSoftwareVersion)),
-  ApiVersionsResponse: ({ apiKeys }) => `${apiKeys.length} APIs`,
+  ApiVersionsResponse: ({ apiKeys }, { full }) =>
+    offeredApisPhrase(
+      apiKeys.map(({ apiKey }) => apiKey),
+      full,
+    ),
   SaslHandshakeRequest: ({ mechanism }) => term(mechanism),
   SaslHandshakeResponse: ({ mechanisms }) => `offers ${shortList(mechanisms, term) || 'no mechanism'}`,
   SaslAuthenticateRequest: (_, { decoded: { sasl }, say }) =>
@@ -35,3 +41,13 @@ export const sessionPhrases: Phrases = {
   }),
   EndTxnResponse: () => 'done',
 };
+
+/** `16 APIs (without IncrementalAlterConfigs)`; with `full`, the names of all offered APIs. */
+function offeredApisPhrase(apiKeys: readonly number[], full: boolean): Phrase {
+  const text = `${apiKeys.length} APIs`;
+  if (apiKeys.length === 0) return { text };
+  if (full) return { text, detail: apiKeys.map(apiNameOf).join(', ') };
+
+  const missingApis = missingBasicApis((apiKey) => apiKeys.includes(apiKey));
+  return missingApis.length === 0 ? { text } : { text, detail: `without ${shortList(missingApis, apiNameOf)}` };
+}

@@ -47,6 +47,10 @@ for (const [message, field, type, nameMember] of fields) {
   });
 }
 
+test('the keys in an ApiVersions response are named like the one in a request header', (t) => {
+  t.is(codedField('ApiVersionsResponse', 'ApiKey', 'int16')?.names.get(46), 'ListPartitionReassignments');
+});
+
 test('the resource types of ACLs are another enum than those of configs', (t) => {
   t.is(codedField('CreateAclsRequest', 'ResourceType', 'int8')?.names.get(4), 'CLUSTER');
   t.is(codedField('DescribeConfigsRequest', 'ResourceType', 'int8')?.names.get(4), 'BROKER');

@@ -1,10 +1,11 @@
 import { groupBy } from '../../../../base/collections.ts';
-import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
+import { controllerApis, missingBasicApis, PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { Server } from '../../../../request/server.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
+import { isController } from '../../../entities/brokers/brokers.ts';
 import { isExpectedToBeKafka } from '../../../entities/brokers/kafka-servers.ts';
 import { connectionCount, countConnections } from '../../../entities/connections/connection-counts.ts';
 import type { CapturedConnection, ConnectionOutcome } from '../../../entities/connections/connections.ts';
@@ -16,18 +17,6 @@ import type { ScopeFacts } from '../../shared/scope-facts.ts';
 import { table } from '../../shared/tables/table.ts';
 import type { Column } from '../../shared/tables/table-column.ts';
 import { ABNORMAL_WEIGHT } from '../../shared/tables/table-rows.ts';
-
-/** Any broker offers these, so their absence says what a server can't do. */
-const basicApis = apiKeysOf(
-  'Produce',
-  'Fetch',
-  'Metadata',
-  'JoinGroup',
-  'CreateTopics',
-  'DescribeConfigs',
-  'AlterConfigs',
-  'IncrementalAlterConfigs',
-);
 
 interface ServerRow {
   readonly server: Server;
@@ -158,12 +147,18 @@ function unreachedSentence({ model }: ScopeFacts, clients: readonly Client[], co
   return message`Metadata advertised ${say.list(listeners.map(({ address }) => say.endpoint(address)))} to it`;
 }
 
-/** The basic APIs that a server's ApiVersions response lacks. For a controller, that is normal. */
+/** The basic APIs that a server's ApiVersions response lacks. For a controller's listener that is normal, so it is only named. */
 export function missingApisSentence({ model }: ScopeFacts, server: Server): Message | null {
   const { offer } = model.servers.of(server);
   if (offer === null) return null;
 
-  const missingApis = [...basicApis].filter((apiKey) => !offer.versions.has(apiKey));
+  const isOffered = (apiKey: number) => offer.versions.has(apiKey);
+  const hasControllerApis = isController(model, { servers: [server] }) || [...controllerApis].some(isOffered);
+  if (hasControllerApis && !isOffered(PRODUCE)) {
+    return message`${say.server(server)} is the controller's listener, which serves no producers or consumers`;
+  }
+
+  const missingApis = missingBasicApis(isOffered);
   if (missingApis.length === 0) return null;
 
   const missingNames = say.joined(', ', ...missingApis.map(say.api));
