@@ -74,6 +74,8 @@ export class ConnectionState {
   scramNonce: string | null = null;
   /** The client's latest token had a different nonce, although SCRAM requires the client to send `scramNonce` back. */
   hasOtherNonce = false;
+  /** The client sent the token of a login with AWS IAM. */
+  hasIamToken = false;
   #mechanism: string | null = null;
   /** The client has sent a SASL token without a Kafka header in its current login. */
   #hasBareToken = false;

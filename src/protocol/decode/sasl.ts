@@ -42,6 +42,17 @@ export function readSaslToken(mechanism: string | null, token: Buffer): SaslToke
   return mechanism?.startsWith('SCRAM-') ? scramToken(token) : NO_FACTS;
 }
 
+/**
+ * Whether a client's token is that of an IAM login at Amazon MSK. With OAUTHBEARER, the bearer token is then a signed URL for the action
+ * kafka-cluster:Connect, in base64url.
+ */
+export function isIamToken(mechanism: string | null, token: Buffer): boolean {
+  if (mechanism !== 'OAUTHBEARER') return mechanism === 'AWS_MSK_IAM';
+
+  const [, bearer = ''] = /auth=bearer +([\w-]+)/i.exec(token.toString('latin1')) ?? [];
+  return /[?&]Action=kafka-cluster(%3A|:)Connect\b/i.test(Buffer.from(bearer, 'base64url').toString('latin1'));
+}
+
 /** Whether a server's token, sent without an error code, completes the authentication. */
 export function isLastToken(mechanism: string | null, token: Buffer): boolean {
   if (mechanism?.startsWith('SCRAM-')) return token.toString('latin1').startsWith('v=');

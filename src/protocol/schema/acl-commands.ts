@@ -1,5 +1,6 @@
 // The command lines of kafka-acls that kafka-dissect prints. kafka-commands.ts says how to use them.
 
+import { type Acl, WILDCARD } from './acls.ts';
 import { type KafkaCommand, kafkaCommand } from './kafka-commands.ts';
 import type { AclResourceType } from './required-acls.ts';
 
@@ -13,11 +14,31 @@ const ACL_RESOURCE_OPTIONS: Readonly<Record<AclResourceType, string>> = {
   USER: '--user-principal User:OWNER',
 };
 
-/** `operation` is the name of an ACL operation, such as DESCRIBE_CONFIGS, or a placeholder. */
+/** `operation` is the name of an ACL operation, such as DESCRIBE_CONFIGS. */
 export function allowCommand(operation: string, resourceType: AclResourceType): KafkaCommand {
   return kafkaCommand(
     `${KAFKA_ACLS} --add --allow-principal User:NAME --operation ${operationArgument(operation)} ${ACL_RESOURCE_OPTIONS[resourceType]}`,
   );
+}
+
+/** Creates exactly this ACL. Its principal, host and name are placeholders. */
+export function addAclCommand(acl: Acl, resourceType: AclResourceType): KafkaCommand {
+  return kafkaCommand(`${KAFKA_ACLS} --add ${aclOptions(acl, resourceType)}`);
+}
+
+/** Without `--force`, the tool asks for a confirmation, and would read the next pasted line as the answer. */
+export function removeAclCommand(acl: Acl, resourceType: AclResourceType): KafkaCommand {
+  return kafkaCommand(`${KAFKA_ACLS} --remove --force ${aclOptions(acl, resourceType)}`);
+}
+
+function aclOptions({ permission, host, operation, isPrefixed }: Acl, resourceType: AclResourceType): string {
+  const prefix = permission === 'DENY' ? '--deny' : '--allow';
+  const options = [`${prefix}-principal User:NAME`];
+  if (host !== WILDCARD) options.push(`${prefix}-host HOST`);
+
+  options.push(`--operation ${operationArgument(operation)}`, ACL_RESOURCE_OPTIONS[resourceType]);
+  if (isPrefixed) options.push('--resource-pattern-type prefixed');
+  return options.join(' ');
 }
 
 /** Lists the ACLs that apply to a resource, including those with a wildcard or a prefix. */

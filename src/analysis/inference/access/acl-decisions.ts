@@ -1,3 +1,4 @@
+import { onlyOne } from '../../../base/collections.ts';
 import { type Access, type Acl, filterSelectsAllOn } from '../../../protocol/schema/acls.ts';
 import { INIT_PRODUCER_ID } from '../../../protocol/schema/api-keys.ts';
 import { CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
@@ -6,6 +7,8 @@ import type { Server } from '../../../request/server.ts';
 import { accessControlAt, principalOf } from '../../entities/access/access.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import { authorizerOf } from './authorizers.ts';
+import { topicsOfProducer } from './client-purposes.ts';
 
 // Works out which ACL a refused request lacked. An `Access` is what the authorizer decides on: a principal on a host performs an operation
 // on a resource.
@@ -22,6 +25,7 @@ export function missingAcl(model: Model, failure: Failure): MissingAcl | null {
   const { request, code, resource, details } = failure;
   const required = requiredAcl(request.apiKey, code, circumstanceOf(model, failure));
   if (required === null) return null;
+  if (needsAnyTopic(failure)) return aclForProducerId(model, failure);
 
   const { operation, resourceType: typeName } = required;
   if (resource?.typeName === typeName) return { operation, typeName, name: failure.topic?.name ?? resource.name };
@@ -35,6 +39,20 @@ export function missingAcl(model: Model, failure: Failure): MissingAcl | null {
     USER: null,
   };
   return { operation, typeName, name: namesInRequest[typeName] };
+}
+
+export const IDEMPOTENT_WRITE: MissingAcl = { operation: 'IDEMPOTENT_WRITE', typeName: 'CLUSTER', name: 'kafka-cluster' };
+
+/** Kafka 2.7 added this version of InitProducerId, so a broker without it is older than KIP-679. */
+const INIT_PRODUCER_ID_OF_2_7 = 4;
+
+/** WRITE on a topic has been enough for a producer id since Kafka 2.8 (KIP-679). */
+function aclForProducerId(model: Model, { request }: Failure): MissingAcl {
+  const offered = model.servers.of(request.server).offer?.versions.get(INIT_PRODUCER_ID);
+  const isOldKafka = offered !== undefined && offered.max < INIT_PRODUCER_ID_OF_2_7 && authorizerOf(model, request) === 'acls';
+  if (isOldKafka) return IDEMPOTENT_WRITE;
+
+  return { operation: 'WRITE', typeName: 'TOPIC', name: onlyOne(topicsOfProducer(model, request)) };
 }
 
 /**

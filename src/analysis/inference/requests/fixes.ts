@@ -1,5 +1,6 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { ConfigChange } from '../../../configs/levels/change.ts';
+import { isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isAfter, isKnownBefore, spanOf } from '../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { mayBeOneCluster } from '../../entities/brokers/brokers.ts';
@@ -19,6 +20,11 @@ export function fixOf({ next }: SuspectChange, failures: readonly Failure[]): Su
   const lastErrorAt = spanOf(failures).last;
   const haveErrorsStopped = elapsed(next.at, lastErrorAt) < PROPAGATION_MILLIS;
   if (!haveErrorsStopped) return undefined;
+
+  // Only a success shows that a refusal after an ACL change was due to a broker that had yet to apply it.
+  const isStillRefused = ({ code, recoveredAt, lastRequest }: Failure) =>
+    isAuthorizationError(code) && recoveredAt === null && isAfter(lastRequest.sentAt, next.at);
+  if (failures.some(isStillRefused)) return undefined;
 
   const wouldStillFail = failures.some((failure) => next.causes(failure));
   return wouldStillFail ? undefined : next;

@@ -38,6 +38,8 @@ export interface ServerState {
   servesWithoutLogin: boolean;
   /** It served a connection without TLS, or without asking for the client's certificate. */
   ignoresCertificates: boolean;
+  /** It accepted a login with AWS IAM. */
+  hasIamLogins: boolean;
   lastResponse: PacketPosition | null;
   /** Its last response to a Produce. */
   lastProduce: PacketPosition | null;
@@ -240,6 +242,7 @@ function newState(server: Server): ServerState {
     isPlaintext: false,
     servesWithoutLogin: false,
     ignoresCertificates: false,
+    hasIamLogins: false,
     lastResponse: null,
     lastProduce: null,
     lastRedirect: null,

@@ -41,7 +41,9 @@ export class Profile {
   hasLoggedIn = false;
   /** It sent a Metadata request that wasn't only for the brokers. */
   hasAskedForTopics = false;
-  /** The first topics that its Metadata requests named before it did any work. */
+  /** One of its Metadata requests named topics, and said that the broker may create them. */
+  allowsTopicCreation = false;
+  /** The first topics that its Metadata requests named before it did any work, or while it was refused a producer id. */
   askedTopics: readonly string[] = NO_TOPICS;
   /** Another client id later used one of its connections. Some libraries send their handshakes without a client id. */
   sharesConnections = false;

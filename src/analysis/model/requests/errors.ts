@@ -70,7 +70,7 @@ export class Errors extends PerClusterStore {
   }
 
   /** Whether this client has yet to recover from an error of this API. Only then do its successful responses need to be read. */
-  isFailing({ client, apiKey }: RequestInfo): boolean {
+  isFailing({ client, apiKey }: Pick<RequestInfo, 'client' | 'apiKey'>): boolean {
     return Boolean(this.#unrecoveredCounts.get(client)?.get(apiKey));
   }
 

@@ -45,6 +45,8 @@ export interface ErrorDetails {
   readonly unlistedNodeIds: readonly number[];
   /** The request is a final SCRAM message whose nonce is not the one that the broker sent. */
   readonly hasOtherNonce: boolean;
+  /** The connection's login is by AWS IAM. */
+  readonly hasIamToken: boolean;
   /** The request is a Produce in which a records field ends inside a batch. */
   readonly hasPartialBatch: boolean;
   /** The version of the request, and the client software of its connection; null for a throttle. */

@@ -1,4 +1,4 @@
-import { handshakeMechanism, isLastToken, scramNonce } from '../../../protocol/decode/sasl.ts';
+import { handshakeMechanism, isIamToken, isLastToken, scramNonce } from '../../../protocol/decode/sasl.ts';
 import type { Handler } from '../handler.ts';
 
 /** Reads the client software of each connection, whether it uses SASL, and how long its login lasts. */
@@ -26,6 +26,10 @@ export const logins: Handler = {
  * Reads the evidence that explains a rejected login: the accepted logins, and the nonces of SCRAM. Must come before the handler of errors.
  */
 export const loginOutcomes: Handler = {
+  SaslHandshake({ request, responseBody }, model) {
+    if (responseBody?.errorCode) model.logins.recordRefusal(request.client);
+  },
+
   SaslAuthenticate({ request, requestBody, responseBody, decoded, connectionState }, model) {
     const { mechanism = null, user = null } = decoded.sasl ?? {};
 
@@ -35,7 +39,13 @@ export const loginOutcomes: Handler = {
     connectionState.hasOtherNonce = clientNonce !== null && expectedNonce !== null && clientNonce !== expectedNonce;
     connectionState.scramNonce = responseBody && scramNonce(mechanism, responseBody.authBytes);
 
-    if (responseBody?.errorCode === 0 && isLastToken(mechanism, responseBody.authBytes))
-      model.logins.recordLogin(request, user, mechanism, connectionState.software);
+    // After an error in OAUTHBEARER, the client sends one more message, which has no token (RFC 7628, section 3.2.3).
+    connectionState.hasIamToken ||= requestBody !== null && isIamToken(mechanism, requestBody.authBytes);
+
+    if (responseBody?.errorCode) model.logins.recordRefusal(request.client);
+    if (responseBody?.errorCode !== 0 || !isLastToken(mechanism, responseBody.authBytes)) return;
+
+    model.logins.recordLogin(request, user, mechanism, connectionState.software);
+    if (connectionState.hasIamToken) model.servers.ensure(request.server).hasIamLogins = true;
   },
 };

@@ -1,3 +1,4 @@
+import { INIT_PRODUCER_ID } from '../../../protocol/schema/api-keys.ts';
 import type { ProfiledConnection } from '../../model/clients/profile.ts';
 import { MAX_LISTED_VALUES } from '../../model/clients/profiles.ts';
 import type { Model } from '../../model/model.ts';
@@ -29,12 +30,13 @@ export const profileDetails = {
     }
   },
 
-  Metadata: withProfile(({ requestBody }, { profile }, { profiles }) => {
+  Metadata: withProfile(({ request, requestBody }, { profile }, { profiles, errors }) => {
     const asksOnlyForBrokers = requestBody?.topics?.length === 0;
     if (!asksOnlyForBrokers) profile.hasAskedForTopics = true;
+    if (requestBody?.topics?.length && requestBody.allowAutoTopicCreation) profile.allowsTopicCreation = true;
 
-    // The topics are recorded only for a client that started during the capture and has not yet begun its actual work.
-    if (!profile.lifeCycle.isPreparing) return;
+    // The topics are recorded only for a client that has not yet begun its actual work, so that no other request names them.
+    if (!profile.lifeCycle.isPreparing && !errors.isFailing({ client: request.client, apiKey: INIT_PRODUCER_ID })) return;
     for (const { name } of requestBody?.topics?.slice(0, MAX_LISTED_VALUES) ?? []) if (name) profiles.recordAskedTopic(profile, name);
   }),
 

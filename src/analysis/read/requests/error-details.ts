@@ -33,6 +33,7 @@ export const NO_DETAILS: ErrorDetails = {
   offeredMechanisms: [],
   unlistedNodeIds: [],
   hasOtherNonce: false,
+  hasIamToken: false,
   hasPartialBatch: false,
   apiVersion: null,
   software: null,
@@ -73,6 +74,7 @@ export function errorDetailsOf(exchange: ReadExchange, response: Decoded, code: 
     hasPartialBatch:
       request.apiKey === PRODUCE && decoded.request?.error === null && [...producedBatches(exchange).values()].some(hasPartialBatch),
     hasOtherNonce: connectionState.hasOtherNonce,
+    hasIamToken: connectionState.hasIamToken,
     apiVersion: decoded.exchange.apiVersion,
     software: connectionState.software,
     // Before version 4 the field is missing, and every request allows the creation of topics.

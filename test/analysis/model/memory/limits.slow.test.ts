@@ -41,6 +41,7 @@ const details = {
   offeredMechanisms: [],
   unlistedNodeIds: [],
   hasOtherNonce: false,
+  hasIamToken: false,
   hasPartialBatch: false,
   apiVersion: null,
   software: null,

@@ -16,18 +16,22 @@ import { joinSentences } from '../../../wording/sentences.ts';
  * The advice for a SCRAM login that failed because of its nonce. Before 2.6.1, librdkafka sent its own nonce twice (librdkafka pull request
  * 4895), which brokers refuse since Kafka 4.0.
  */
-export function upgradeAdvice(model: Model, { clients }: ErrorSummary): Message {
+function upgradeAdvice(model: Model, { clients }: ErrorSummary): Message {
   const library = commonLibrary(model, clients) === 'librdkafka' ? 'librdkafka to 2.6.1 or later' : 'the Kafka library';
   return message`upgrade ${library} in ${say.clientsInBrief(clients)}. Another password will not help`;
 }
 
 export function loginAdvice(model: Model, summary: ErrorSummary): Message {
+  if (summary.failures.every(({ details }) => details.hasOtherNonce)) return upgradeAdvice(model, summary);
+
   const { request, code, details } = summary.failure;
   const who = say.clientsInBrief(summary.clients);
   const error = errorNames.get(code);
 
-  if (error === 'SASL_AUTHENTICATION_FAILED')
-    return adviceOnReason(details.message ?? '', who) ?? credentialAdvice(details.login?.mechanism ?? null, who);
+  if (error === 'SASL_AUTHENTICATION_FAILED') {
+    const mechanism = details.hasIamToken ? 'AWS_MSK_IAM' : (details.login?.mechanism ?? null);
+    return adviceOnReason(details.message ?? '', who) ?? credentialAdvice(mechanism, who);
+  }
   if (error === 'UNSUPPORTED_SASL_MECHANISM') return mechanismAdvice(model, summary);
   // `KafkaApis.handleSaslHandshakeRequest` gives this error on a listener without SASL.
   if (error === 'ILLEGAL_SASL_STATE' && request.apiKey === SASL_HANDSHAKE)

@@ -1,17 +1,19 @@
-import { unique } from '../../../../base/collections.ts';
+import { isNonEmpty, unique } from '../../../../base/collections.ts';
 import { literal, type Message, message, typed } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import type { Finding, Rule } from '../../../findings/rule.ts';
+import { laterLogins } from '../../../inference/access/later-logins.ts';
 import { errorGroups } from '../../../inference/requests/triage.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
+import { haveLoginFailuresEnded, laterLoginSentence } from '../../../wording/access/login-outcome.ts';
 import { errorFinding } from '../../../wording/requests/error-findings.ts';
 import { frequencyMessage } from '../../../wording/requests/error-impact.ts';
 import { peerSentences } from '../../../wording/requests/error-peers.ts';
 import { reasonsOf } from '../../../wording/requests/error-reasons.ts';
 import { type ErrorSummary, summarize } from '../../../wording/requests/error-summary.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
-import { loginAdvice, upgradeAdvice } from './login-advice.ts';
+import { loginAdvice } from './login-advice.ts';
 
 export const loginRefused: Rule = {
   code: 'login-refused',
@@ -34,7 +36,10 @@ function findingOf(model: Model, summary: ErrorSummary): Finding {
   const brokers = unique(failures, ({ broker }) => broker);
   const refuser = servers.length === 1 ? say.listener(model, failure.request.server) : say.brokers(brokers);
 
-  const { cause, action, reasons } = explain(model, summary);
+  const lastingErrors = summary.errors.filter((error) => !laterLogins(model).has(error.failure));
+  const lasting = isNonEmpty(lastingErrors) ? summarize(lastingErrors) : null;
+
+  const { cause, reasons } = explain(summary);
   const credentials = credentialsClause(failures);
   const who = clients.length > 1 ? say.clients(clients) : message`the client`;
   // The title names only the first client. The sentence about the credentials names all clients, so without it another sentence must.
@@ -43,25 +48,26 @@ function findingOf(model: Model, summary: ErrorSummary): Finding {
   return errorFinding(model, summary, {
     title: message`the SASL login of ${say.clientsInBrief(clients)} failed ${say.times(count)}`,
     cause,
-    seen: [credentials && message`${who} tried to log in ${credentials}`, joinSentences(...peerSentences(model, summary))],
+    seen: [credentials && message`${who} tried to log in ${credentials}`, lasting && joinSentences(...peerSentences(model, lasting))],
     impact: message`${refuser} refused the login ${frequencyMessage(summary)} with ${say.list(codes.map(say.error))}`,
+    outcome: laterLoginSentence(model, failures),
+    hasEnded: haveLoginFailuresEnded(model, failures),
     more: [hasUnnamedClients && message`this affected ${who}`, ...reasons],
-    action,
+    action: lasting ? loginAdvice(model, lasting) : message`the login works now, so act only if it fails again`,
     about: { brokers, servers },
   });
 }
 
-/** The cause and its remedy. `reasons` are further sentences about the error. */
-function explain(model: Model, summary: ErrorSummary) {
+/** The cause, and further sentences about the error. */
+function explain(summary: ErrorSummary) {
   const { brokerMessage, codeMeaning, requestFields } = reasonsOf(summary.failure);
   if (summary.failures.every(({ details }) => details.hasOtherNonce)) {
     return {
       cause: message`the client's final SCRAM message does not repeat the broker's nonce exactly, as RFC 5802 requires`,
-      action: upgradeAdvice(model, summary),
       reasons: [brokerMessage, requestFields],
     };
   }
-  return { cause: brokerMessage ?? codeMeaning, action: loginAdvice(model, summary), reasons: [requestFields] };
+  return { cause: brokerMessage ?? codeMeaning, reasons: [requestFields] };
 }
 
 /** `as user "alice" with mechanism PLAIN`; null if neither is known. */

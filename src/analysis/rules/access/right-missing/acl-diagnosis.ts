@@ -1,15 +1,22 @@
 import { groupByFields, unique } from '../../../../base/collections.ts';
 import { type MissingAcl, missingAcl } from '../../../inference/access/acl-decisions.ts';
+import { type Authorizer, authorizerOf } from '../../../inference/access/authorizers.ts';
+import { lastingRefusals, neededRights } from '../../../inference/access/needed-rights.ts';
 import type { Model } from '../../../model/model.ts';
 import { explainRefusal, possibleDenials, type Refusal, refusalOf } from '../../../wording/access/acl-sentences.ts';
+import { type RefusalState, refusalStateOf } from '../../../wording/access/refusal-outcome.ts';
 import type { ErrorSummary } from '../../../wording/requests/error-summary.ts';
 
-/** What the capture shows about the authorization errors of one finding. */
+/** What the capture shows about the authorization errors of one finding. While some of them last, it leaves out those that ended. */
 export interface AclDiagnosis {
   readonly summary: ErrorSummary;
+  readonly state: RefusalState;
+  readonly authorizer: Authorizer;
   readonly principals: readonly string[];
-  /** The distinct ACLs that the requests needed. */
+  /** The distinct ACLs that the requests needed. DESCRIBE is left out beside READ or WRITE, which imply it. */
   readonly neededAcls: readonly MissingAcl[];
+  /** The clients are tools that need no more than DESCRIBE. */
+  readonly isDescribeEnough: boolean;
   /** Another ALLOW would not help: for each request, a DENY matches or may match, or an ALLOW already exists. */
   readonly isGrantUseless: boolean;
   /** The refusal that the finding explains. One with a matching DENY is preferred. */
@@ -21,8 +28,10 @@ export interface AclDiagnosis {
 }
 
 export function diagnoseAcls(model: Model, summary: ErrorSummary): AclDiagnosis {
-  const { failures, errors } = summary;
-  const neededAcls = failures.flatMap((failure) => missingAcl(model, failure) ?? []);
+  const { errors } = summary;
+  const state = refusalStateOf(model, summary);
+  const failures = state === 'lasting' ? lastingRefusals(model, summary.failures) : summary.failures;
+  const rights = neededRights(model, failures);
   const refusals = failures.flatMap((failure) => refusalOf(model, failure) ?? []);
   const refusalsWithMatchingAcl = refusals.filter(mayMatchCapturedAcl);
   const example = refusals.find(({ outcome }) => outcome === 'denied') ?? refusals[0] ?? null;
@@ -31,13 +40,24 @@ export function diagnoseAcls(model: Model, summary: ErrorSummary): AclDiagnosis 
 
   return {
     summary,
+    state,
+    authorizer: authorizerOf(model, summary.failure.request),
     principals: unique(failures, ({ request }) => request.principal).filter((name) => name !== null),
-    neededAcls: groupByFields(neededAcls, (acl) => acl).map(([acl]) => acl),
+    neededAcls: distinctAcls(failures.flatMap((failure) => missingAcl(model, failure) ?? [])),
+    isDescribeEnough: rights.length > 0 && rights.every((each) => each.operation === 'DESCRIBE' && each.possibleOperations.length === 0),
     isGrantUseless: refusalsWithMatchingAcl.length === failures.length,
     example,
     isDenyProven: example?.outcome === 'denied',
     explanation: example === null || isExplainedElsewhere ? null : explainRefusal(model, example),
   };
+}
+
+function distinctAcls(acls: readonly MissingAcl[]): MissingAcl[] {
+  return groupByFields(acls, ({ typeName, name }) => [typeName, name]).flatMap((aclsOfResource) => {
+    const distinct = groupByFields(aclsOfResource, ({ operation }) => operation).map(([acl]) => acl);
+    const impliesDescribe = distinct.some(({ operation }) => operation === 'READ' || operation === 'WRITE');
+    return impliesDescribe ? distinct.filter(({ operation }) => operation !== 'DESCRIBE') : distinct;
+  });
 }
 
 function mayMatchCapturedAcl(refusal: Refusal): boolean {

@@ -1,12 +1,11 @@
 import { unique } from '../../../../base/collections.ts';
-import { ANONYMOUS } from '../../../../pipeline/kafka/exchange.ts';
 import { aclResourceMessage } from '../../../../wording/access.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Slots } from '../../../findings/rule.ts';
 import type { MissingAcl } from '../../../inference/access/acl-decisions.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
-import { aclMessage, furtherAclSentence } from '../../../wording/access/needed-acls.ts';
+import { aclMessage, furtherAclSentence, principalsMessage } from '../../../wording/access/needed-acls.ts';
 import { peerSentences } from '../../../wording/requests/error-peers.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import type { AclDiagnosis } from './acl-diagnosis.ts';
@@ -14,13 +13,15 @@ import type { AclDiagnosis } from './acl-diagnosis.ts';
 // The title and text of a finding about authorization errors. `isGrantUseless` means that another ALLOW would not help, because a DENY may
 // match or an ALLOW already exists. The finding then says "was denied", and doesn't present a missing ACL as the cause.
 
+const TITLE_ENDINGS = { acls: ' (ACL)', iam: ' (IAM)', service: '' } as const;
+
 /** For example, `client "a" is not allowed WRITE on topic "b" (ACL)`. */
 export function aclTitle(diagnosis: AclDiagnosis): Message {
   const { summary, neededAcls, isGrantUseless } = diagnosis;
   const clientIdCount = unique(summary.clients, ({ id }) => id).length;
   const clientsAndVerb = message`${say.clientsInBrief(summary.clients)} ${verbOf(diagnosis, clientIdCount)}`;
   if (isGrantUseless) return message`${clientsAndVerb} ${briefAccess(neededAcls)}`;
-  return message`${clientsAndVerb} ${accessToGrant(diagnosis)} (ACL)`;
+  return message`${clientsAndVerb} ${accessToGrant(diagnosis)}${TITLE_ENDINGS[diagnosis.authorizer]}`;
 }
 
 /** `WRITE on topic "b"`, or just `access to topic "b"` if granting that one operation may not be enough. */
@@ -35,9 +36,9 @@ function accessToGrant(diagnosis: AclDiagnosis): Message {
  * `was denied` or `is not allowed`, in the plural for several subjects. The second wording is the cautious one: it is true both if an ALLOW
  * is missing and if there is a DENY that the capture doesn't show.
  */
-function verbOf({ isGrantUseless, summary }: AclDiagnosis, subjectCount: number): Message {
+function verbOf({ isGrantUseless, state }: AclDiagnosis, subjectCount: number): Message {
   if (isGrantUseless) return message`${say.be(subjectCount, 'past')} denied`;
-  return message`${say.be(subjectCount, summary.hasRecovered ? 'past' : 'present')} not allowed`;
+  return message`${say.be(subjectCount, state === 'lasting' ? 'present' : 'past')} not allowed`;
 }
 
 function briefAccess(acls: readonly MissingAcl[]): Message {
@@ -52,9 +53,10 @@ function mayNeedFurtherAcls(diagnosis: AclDiagnosis): boolean {
 }
 
 /** If only one ACL was missing so far: which others the client will need once it has that one. */
-function furtherNeedSentence({ summary, neededAcls }: AclDiagnosis): Message | null {
+function furtherNeedSentence({ summary, neededAcls, isDescribeEnough, authorizer }: AclDiagnosis): Message | null {
   const [acl, ...otherAcls] = neededAcls;
-  return acl !== undefined && otherAcls.length === 0 ? furtherAclSentence(summary.failure.request.apiKey, acl) : null;
+  if (acl === undefined || otherAcls.length > 0 || isDescribeEnough || authorizer !== 'acls') return null;
+  return furtherAclSentence(summary.failure.request.apiKey, acl);
 }
 
 /** Divides the sentences among the finding's cause, its observations (`seen`) and its details (`more`). */
@@ -65,7 +67,7 @@ export function causeAndObservations(model: Model, diagnosis: AclDiagnosis): Slo
 
   const whoWasRefused = joinSentences(refusalSentence(diagnosis), isHintInDetails ? null : hint);
   const whyRefused = explanationMessage(diagnosis);
-  const peers = joinSentences(...peerSentences(model, diagnosis.summary));
+  const peers = diagnosis.state === 'lasting' ? joinSentences(...peerSentences(model, diagnosis.summary)) : null;
 
   if (diagnosis.isGrantUseless) {
     if (diagnosis.isDenyProven) return { cause: whyRefused, seen: [whoWasRefused, peers] };
@@ -100,12 +102,4 @@ function refusalSentence(diagnosis: AclDiagnosis): Message | null {
   const isAclInTitle = neededAcls.length === 1 && !mayNeedFurtherAcls(diagnosis);
   const clientCount = summary.clients.length;
   return isAclInTitle ? null : message`the ${say.plural(clientCount, 'client')} ${verbOf(diagnosis, clientCount)} ${access}`;
-}
-
-export function principalsMessage(names: readonly string[]): Message {
-  return message`${say.plural(names.length, 'principal')} ${say.list(names.map(principalName))}`;
-}
-
-function principalName(name: string): Message {
-  return message`${say.principal(name)}${name === ANONYMOUS ? ' (no login)' : ''}`;
 }

@@ -5,13 +5,13 @@ import { missingAcl } from '../../../inference/access/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../../inference/requests/triage.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
+import { refusalAdvice } from '../../../wording/access/refusal-advice.ts';
+import { adviceAfterRefusals, refusalOutcome } from '../../../wording/access/refusal-outcome.ts';
 import { errorFinding } from '../../../wording/requests/error-findings.ts';
 import { frequencyMessage } from '../../../wording/requests/error-impact.ts';
 import { type ErrorSummary, summarize } from '../../../wording/requests/error-summary.ts';
-import { successSentence } from '../../../wording/requests/recoveries.ts';
 import { diagnoseAcls } from './acl-diagnosis.ts';
 import { aclTitle, causeAndObservations } from './acl-wording.ts';
-import { grantAdvice } from './grant-advice.ts';
 
 /** If there would be more findings than this, clients that lack the same operation on different resources share a finding. */
 const MAX_FINDINGS = 5;
@@ -70,18 +70,23 @@ function groupClients(
 function findingOf(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const summary = summarize(errors);
   const diagnosis = diagnoseAcls(model, summary);
-  const { principals, neededAcls, isGrantUseless, explanation } = diagnosis;
-  const namedAcls = explanation?.acl ? [...neededAcls, explanation.acl] : neededAcls;
+  const { state, explanation } = diagnosis;
+  const refusedAcls = summary.failures.flatMap((failure) => missingAcl(model, failure) ?? []);
+  const namedAcls = explanation?.acl ? [...refusedAcls, explanation.acl] : refusedAcls;
+  const resources = namedAcls.flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
 
   return errorFinding(model, summary, {
     title: aclTitle(diagnosis),
     ...causeAndObservations(model, diagnosis),
     impact: impactOf(summary),
-    outcome: successSentence(model, summary.failures),
+    outcome: refusalOutcome(model, summary),
+    hasEnded: state === 'ended',
     // Without an action of its own, the finding shows the general one in `docs`.
-    action: explanation?.action ?? (isGrantUseless ? undefined : grantAdvice(model, summary, principals)),
+    action: state === 'lasting' ? (refusalAdvice(model, summary) ?? undefined) : adviceAfterRefusals(summary, state),
     probableCause: explanation?.probableCause,
-    about: { resources: namedAcls.flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name })) },
+    about: { resources: groupByFields(resources, (resource) => resource).map(([resource]) => resource) },
+    // A rejoin loop names the failures that explain it.
+    subjects: [...summary.clients, ...summary.failures],
     client: summary.failure.request.client.host,
   });
 }

@@ -16,6 +16,7 @@ import { PENDING_GENERATION } from '../../../model/groups/participants.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { findingOfPollTimeouts } from './poll-timeout-finding.ts';
+import { linkToRefusals } from './refused-members.ts';
 import { findingOfLoops } from './rejoin-loop-finding.ts';
 import { findingOfRemovals } from './session-timeout-finding.ts';
 import type { LoopRebalances } from './timeout-findings.ts';
@@ -42,7 +43,8 @@ export const groupUnsettled: Rule = {
       'If the consumer exceeds max.poll.interval.ms, process fewer records for each poll, or raise that limit. If it restarts or its ' +
       'session expires, read its log.',
   },
-  causedBy: ['clients-fenced', 'broker-unresponsive', ...networkFindingCodes],
+  causedBy: ['clients-fenced', 'broker-unresponsive', ...networkFindingCodes, 'right-missing'],
+  causedOnlyIfNamed: ['right-missing'],
   *find(model) {
     for (const membership of memberships(model).values()) yield* findingsOfGroup(model, membership);
   },
@@ -67,7 +69,8 @@ function* findingsOfGroup(model: Model, membership: Membership): Generator<Findi
   const explainedLoops = new Set([...removalLoops, ...pollLoops]);
   const otherLoops = loops.filter((loop) => !explainedLoops.has(loop));
   const rebalances = rebalancesIn(model, membership, otherLoops);
-  if (isNonEmpty(otherLoops) && rebalances !== null) yield findingOfLoops(membership, otherLoops, rebalances);
+  if (isNonEmpty(otherLoops) && rebalances !== null)
+    yield { ...findingOfLoops(membership, otherLoops, rebalances), ...linkToRefusals(model, otherLoops) };
 
   const unsyncedLeaders = unsyncedLeaderFinding(model, membership);
   if (unsyncedLeaders !== null) yield unsyncedLeaders;

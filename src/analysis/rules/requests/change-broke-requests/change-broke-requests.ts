@@ -12,6 +12,7 @@ import { impactSentence } from '../../../wording/requests/error-impact.ts';
 import { unresolvedFailures } from '../../../wording/requests/error-signs.ts';
 import { type ErrorSummary, summarize } from '../../../wording/requests/error-summary.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
+import { accessChangeFields } from './access-change.ts';
 import { adviceAfterUndo, changeAdvice } from './change-advice.ts';
 import { type ChangeDescription, describeChange } from './change-description.ts';
 import { changeOutcome } from './change-outcome.ts';
@@ -75,6 +76,7 @@ function findingOf(model: Model, causingChange: SuspectChange, summary: ErrorSum
     explainedBy: [change],
     // In the other direction, these let other findings be linked to this one as its symptoms.
     subjects: [causingChange, change, ...summary.clients],
+    ...accessChangeFields(model, summary, outcome),
   };
 }
 

@@ -1,0 +1,151 @@
+import { type Access, type Acl, ANY_PRINCIPAL, mismatchesOf } from '../../../protocol/schema/acls.ts';
+import { elapsed, isAfter, isBefore } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
+import { accessControlAt } from '../../entities/access/access.ts';
+import type { Failure } from '../../entities/failures.ts';
+import type { Model } from '../../model/model.ts';
+import { causingChanges } from '../requests/blame.ts';
+import { refusedAccess, showsAllAclsOn } from './acl-decisions.ts';
+import { hadAccess } from './earlier-use.ts';
+import type { NeededRight } from './needed-rights.ts';
+
+// Decides what gives a client a right that it lacks, from the ACLs at the end of the capture.
+
+/**
+ * - `remove-deny`: a DENY that is only for this principal and resource, or that was created during the capture.
+ * - `restore-allow`: the ALLOW whose deletion caused the refusals.
+ * - `narrow-deny`: an older DENY that also covers other principals or resources, which its removal would expose.
+ */
+export interface AclChangeStep {
+  readonly kind: 'remove-deny' | 'restore-allow' | 'narrow-deny';
+  readonly right: NeededRight;
+  readonly acl: Acl;
+}
+
+/**
+ * - `add-allow`: no ALLOW is known. `add-allow-again`: the same, but the client had this access earlier, so something unseen took it away.
+ * - `find-user`: a DENY applies if the client, whose login is not in the capture, is that user.
+ * - `retry`: the ACLs were repaired after the last refusal, or just before it.
+ * - `find-deny`: an ALLOW exists. `find-deny-after-change`: it was added since the refusals began, and did not help.
+ * - `read-log`: all ACLs of the resource are known, and they allow the access.
+ */
+export interface RightStep {
+  readonly kind: 'add-allow' | 'add-allow-again' | 'find-user' | 'retry' | 'find-deny' | 'find-deny-after-change' | 'read-log';
+  readonly right: NeededRight;
+}
+
+export type AclStep = AclChangeStep | RightStep;
+
+export function aclSteps(model: Model, right: NeededRight): AclStep[] {
+  if (right.name === null || right.failures[0].isForUnnamedTopic) return [{ kind: 'add-allow', right }];
+
+  const access = { ...right, name: right.name };
+  const refusal = right.failures[0].lastRequest;
+  const aclsAtEnd = accessControlAt(model, refusal.server).aclsOn(access, 'end');
+  const denySteps = aclsAtEnd.filter((acl) => mayDeny(acl, access)).map((acl) => stepForDeny(model, right, acl));
+  const hasAllow = aclsAtEnd.some((acl) => allows(acl, access));
+  if (hasAllow) return denySteps.length > 0 ? denySteps : [{ kind: checkDespiteAllow(model, right, access), right }];
+
+  const deletedAllow = deletedAllowOf(model, right, access);
+  if (deletedAllow !== undefined) return [...denySteps, { kind: 'restore-allow', right, acl: deletedAllow }];
+
+  if (denySteps.some(({ kind }) => kind === 'find-user')) return denySteps;
+  return [...denySteps, ...stepsWithoutKnownAllow(model, right, access, denySteps.length > 0)];
+}
+
+function allows(acl: Acl, access: Access): boolean {
+  return acl.permission === 'ALLOW' && mismatchesOf(acl, access).length === 0;
+}
+
+/** Producers and consumers also look up their resources, which a DENY of DESCRIBE prevents. An unknown principal may be any. */
+function mayDeny(acl: Acl, access: Access): boolean {
+  if (acl.permission !== 'DENY') return false;
+
+  const isForWork = access.operation === 'READ' || access.operation === 'WRITE';
+  const operations = isForWork ? [access.operation, 'DESCRIBE'] : [access.operation];
+  const principal = access.principal ?? acl.principal;
+  return operations.some((operation) => mismatchesOf(acl, { ...access, operation, principal }).length === 0);
+}
+
+function stepForDeny(model: Model, right: NeededRight, acl: Acl): AclStep {
+  const { acls } = accessControlAt(model, right.failures[0].request.server);
+  const isCause = blamedAcls(model, right).some((blamed) => acls.periodsOf(blamed) === acls.periodsOf(acl));
+  if (isCause) return { kind: 'remove-deny', right, acl };
+  if (right.principal === null && acl.principal !== ANY_PRINCIPAL) return { kind: 'find-user', right };
+
+  const isNew = acls.periodsOf(acl).at(-1)?.isSetByRequest;
+  return { kind: isNew || isOnlyFor(acl, right) ? 'remove-deny' : 'narrow-deny', right, acl };
+}
+
+/** Whether an ACL is for no other principal or resource. */
+export function isOnlyFor(acl: Acl, { name }: NeededRight): boolean {
+  return acl.principal !== ANY_PRINCIPAL && acl.name === name && !acl.isPrefixed;
+}
+
+/** The ACLs whose creation or deletion caused the refusals. */
+function blamedAcls(model: Model, { failures }: NeededRight): Acl[] {
+  const changes = failures.flatMap((failure) => causingChanges(model).get(failure)?.change ?? []);
+  return changes.flatMap((change) => ('acl' in change ? change.acl : []));
+}
+
+function deletedAllowOf(model: Model, right: NeededRight, access: Access): Acl | undefined {
+  const { acls } = accessControlAt(model, right.failures[0].request.server);
+  return blamedAcls(model, right).find((acl) => {
+    const isStillDeleted = acls.periodsOf(acl).at(-1)?.entry === null;
+    return isStillDeleted && allows(acl, { ...access, principal: access.principal ?? acl.principal });
+  });
+}
+
+/** For a client that the known ACLs allow at the end. */
+function checkDespiteAllow(model: Model, { failures }: NeededRight, access: Access): RightStep['kind'] {
+  const [{ lastRequest: refusal }] = failures;
+  const { acls, aclsOn } = accessControlAt(model, refusal.server);
+  const aclsAtRefusal = aclsOn(access, { at: refusal.sentAt });
+  const wasAllowed = aclsAtRefusal.some((acl) => allows(acl, access)) && !aclsAtRefusal.some((acl) => mayDeny(acl, access));
+  if (!wasAllowed) return 'retry';
+
+  const repairs = acls.targets.flatMap((acl) => repairOf(model, refusal, acl, access) ?? []);
+  if (repairs.some(({ sentAt }) => elapsed(sentAt, refusal.sentAt) < PROPAGATION_MILLIS)) return 'retry';
+  if (showsAllAclsOn(model, refusal.server, access)) return 'read-log';
+
+  const wasRefusedBefore = ({ sentAt }: RequestInfo) => failures.some(({ first }) => isBefore(first, sentAt));
+  return repairs.some(wasRefusedBefore) ? 'find-deny-after-change' : 'find-deny';
+}
+
+/** The request that last created this ACL, if it allows the access, or deleted it, if it denies the access. */
+function repairOf(model: Model, { server }: RequestInfo, acl: Acl, access: Access): RequestInfo | null {
+  const isAllow = allows(acl, access);
+  if (!isAllow && !mayDeny(acl, access)) return null;
+
+  const period = accessControlAt(model, server).acls.periodsOf(acl).at(-1);
+  const exists = period?.entry !== null;
+  return period?.isSetByRequest && exists === isAllow ? period.request : null;
+}
+
+function stepsWithoutKnownAllow(model: Model, right: NeededRight, access: Access, isDenied: boolean): RightStep[] {
+  const refusal = right.failures[0].lastRequest;
+  const { acls, aclsOn } = accessControlAt(model, refusal.server);
+  const isAllowKnownMissing = showsAllAclsOn(model, refusal.server, access) || acls.targets.some((acl) => allows(acl, access));
+  if (isAllowKnownMissing) return [{ kind: 'add-allow', right }];
+
+  // A client that worked until a DENY has an ALLOW that the capture doesn't show.
+  const hasWorked = hadAccess(model, refusal, access, refusal.sentAt);
+  if (isDenied) return hasWorked ? [] : [{ kind: 'add-allow', right }];
+
+  const wasDenied = aclsOn(access, { at: refusal.sentAt }).some((acl) => mayDeny(acl, access));
+  if (wasDenied) return [{ kind: 'retry', right }];
+  return [{ kind: hasWorked ? 'add-allow-again' : 'add-allow', right }];
+}
+
+/** The ACL whose creation or deletion came between a refusal and the success that ended it. */
+export function repairBeforeRecovery(model: Model, failure: Failure): Acl | undefined {
+  const { request, first, recoveredAt } = failure;
+  const access = refusedAccess(model, failure);
+  if (access === null || recoveredAt === null) return undefined;
+
+  return accessControlAt(model, request.server).acls.targets.find((acl) => {
+    const repair = repairOf(model, request, acl, access);
+    return repair !== null && isAfter(repair.sentAt, first) && isBefore(repair.sentAt, recoveredAt);
+  });
+}

@@ -1,0 +1,110 @@
+import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { FIND_COORDINATOR, METADATA } from '../../../protocol/schema/api-keys.ts';
+import { isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
+import { compareTimes, isAfter } from '../../../request/instants.ts';
+import { principalOf } from '../../entities/access/access.ts';
+import { type Failure, failuresOf, groupEpisodesByError } from '../../entities/failures.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { type MissingAcl, missingAcl, needsAnyTopic } from './acl-decisions.ts';
+import { type NeededOperation, operationAfterLookup, topicsOfProducer } from './client-purposes.ts';
+
+// What refused clients still lack at the end of the capture. A `Failure` is one episode of an error: the same error code, repeated to one
+// client by one API for one resource.
+
+/** An operation on a resource that a principal needs, and that it was refused at its last attempt. */
+export interface NeededRight extends MissingAcl, NeededOperation {
+  readonly principal: string | null;
+  readonly host: string;
+  /** The failures that show the need, the latest first. */
+  readonly failures: Readonly<NonEmpty<Failure>>;
+}
+
+/** For each authorization failure, the last episode of its error. That may be in another finding. */
+const lastEpisodes = memoized((model) => {
+  const refusals = failuresOf(model).filter(({ code }) => isAuthorizationError(code));
+  const pairs = groupEpisodesByError(refusals).flatMap((episodesOfClient) =>
+    groupByFields(episodesOfClient, (each) => accessKey(model, each)).flatMap((episodes) =>
+      episodes.map((each) => [each, episodes.at(-1) ?? each] as const),
+    ),
+  );
+  return new Map(pairs);
+});
+
+/** The latest recovery of each access, by whichever API. */
+const latestRecoveries = memoized((model) => {
+  const recoveries = new Map<string, PacketPosition>();
+  for (const failure of lastEpisodes(model).keys()) {
+    // A producer id may have been granted for another topic, and an unnamed resource may be another one each time.
+    if (failure.recoveredAt === null || needsAnyTopic(failure) || !missingAcl(model, failure)?.name) continue;
+
+    const key = accessKey(model, failure);
+    const known = recoveries.get(key);
+    if (known === undefined || isAfter(failure.recoveredAt, known)) recoveries.set(key, failure.recoveredAt);
+  }
+  return recoveries;
+});
+
+function accessKey(model: Model, failure: Failure): string {
+  const { request, broker } = failure;
+  return JSON.stringify([request.client.serial, principalOf(model, request), broker.clusterId, missingAcl(model, failure)]);
+}
+
+/** Whether the client later succeeded with the refused request, or with another that needs the same ACL. */
+export function wasAllowedLater(model: Model, failure: Failure): boolean {
+  if (failure.recoveredAt !== null || lastEpisodeOf(model, failure).recoveredAt !== null) return true;
+
+  const recovery = latestRecoveries(model).get(accessKey(model, failure));
+  return recovery !== undefined && isAfter(recovery, failure.last);
+}
+
+function lastEpisodeOf(model: Model, failure: Failure): Failure {
+  return lastEpisodes(model).get(failure) ?? failure;
+}
+
+/** Those of the failures that no success followed. */
+export function lastingRefusals(model: Model, failures: readonly Failure[]): Failure[] {
+  return failures.filter((failure) => !wasAllowedLater(model, failure));
+}
+
+/** One for each principal, host, resource and operation. DESCRIBE is left out beside READ or WRITE, which imply it. */
+export function neededRights(model: Model, failures: readonly Failure[]): NeededRight[] {
+  const refusals = new Set(lastingRefusals(model, failures).map((failure) => lastEpisodeOf(model, failure)));
+  const rights = [...refusals].flatMap((failure) => rightsFor(model, failure));
+
+  const byResource = groupByFields(rights, ({ principal, host, typeName, name }) => [principal, host, typeName, name]);
+  return byResource.flatMap(mergedRights);
+}
+
+function rightsFor(model: Model, failure: Failure): NeededRight[] {
+  const acl = missingAcl(model, failure);
+  if (acl === null) return [];
+
+  const { request } = failure;
+  const right: NeededRight = {
+    ...acl,
+    possibleOperations: [],
+    principal: principalOf(model, request),
+    host: request.client.host,
+    failures: [failure],
+  };
+
+  const isLookup = acl.operation === 'DESCRIBE' && (request.apiKey === METADATA || request.apiKey === FIND_COORDINATOR);
+  if (isLookup) return [{ ...right, ...operationAfterLookup(model, request.client, acl.typeName) }];
+
+  const topics = needsAnyTopic(failure) && acl.name === null ? topicsOfProducer(model, request) : [];
+  return topics.length > 0 ? topics.map((name) => ({ ...right, name })) : [right];
+}
+
+function mergedRights(rightsOnResource: NonEmpty<NeededRight>): NeededRight[] {
+  const implying = rightsOnResource.find(({ operation }) => operation === 'READ' || operation === 'WRITE');
+  const operationOf = ({ operation }: NeededRight) => (operation === 'DESCRIBE' && implying ? implying.operation : operation);
+
+  return groupByFields(rightsOnResource, operationOf).map((rights) => {
+    const [first] = rights;
+    const operation = operationOf(first);
+    const choice = operation === 'DESCRIBE' ? rights.find(({ possibleOperations }) => possibleOperations.length > 0) : undefined;
+    const failures = rights.flatMap((each) => each.failures).sort((one, other) => compareTimes(other.last, one.last));
+    return { ...first, operation, possibleOperations: choice?.possibleOperations ?? [], failures: failures as NonEmpty<Failure> };
+  });
+}

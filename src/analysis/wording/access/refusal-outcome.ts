@@ -1,0 +1,61 @@
+import { elapsed } from '../../../request/instants.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import { type Failure, groupEpisodesByError } from '../../entities/failures.ts';
+import { missingAcl } from '../../inference/access/acl-decisions.ts';
+import { repairBeforeRecovery } from '../../inference/access/acl-repairs.ts';
+import { lastingRefusals } from '../../inference/access/needed-rights.ts';
+import type { Model } from '../../model/model.ts';
+import * as say from '../../names/say.ts';
+import type { ErrorSummary } from '../requests/error-summary.ts';
+import { successSentence } from '../requests/recoveries.ts';
+import { mayStillRelapse } from '../requests/relapses.ts';
+import { joinSentences } from '../sentences.ts';
+import { resourceOf } from './needed-acls.ts';
+
+/** Only the latest refusals are compared with the ACLs, which takes time for each ACL. */
+const MAX_EXAMINED_FAILURES = 10;
+
+/**
+ * - `lasting`: a request was refused at its last attempt.
+ * - `alternating`: all succeeded at their last attempt, but refusals have returned before, and may do so again.
+ * - `ended`: all succeeded, and stayed so.
+ */
+export type RefusalState = 'lasting' | 'alternating' | 'ended';
+
+export function refusalStateOf(model: Model, { failures, last }: ErrorSummary): RefusalState {
+  if (lastingRefusals(model, failures).length > 0) return 'lasting';
+  return mayStillRelapse(groupEpisodesByError(failures), elapsed(last, model.capture.end)) ? 'alternating' : 'ended';
+}
+
+/** What became of authorization errors; null if none was followed by a success. */
+export function refusalOutcome(model: Model, summary: ErrorSummary): Message | null {
+  const { failures } = summary;
+  const state = refusalStateOf(model, summary);
+  if (state === 'lasting') return partialRecoverySentence(model, failures);
+
+  const success = successSentence(model, failures) ?? message`later requests that need the same access succeeded`;
+  return state === 'ended' ? joinSentences(repairSentence(model, failures), success) : success;
+}
+
+function repairSentence(model: Model, failures: readonly Failure[]): Message | null {
+  const acls = failures.slice(-MAX_EXAMINED_FAILURES).flatMap((failure) => repairBeforeRecovery(model, failure) ?? []);
+  const repairs = acls.map(({ permission }) => (permission === 'DENY' ? message`a DENY was deleted` : message`an ALLOW was created`));
+  return repairs.length > 0 ? say.list(repairs) : null;
+}
+
+/** Names the resources for which nothing is refused any more. */
+function partialRecoverySentence(model: Model, failures: readonly Failure[]): Message | null {
+  const aclsOf = (some: readonly Failure[]) => some.flatMap((failure) => missingAcl(model, failure) ?? []);
+  const refused = new Set(aclsOf(lastingRefusals(model, failures)).map(({ typeName, name }) => `${typeName} ${name}`));
+  const allowed = aclsOf(failures).filter(({ typeName, name }) => name !== null && !refused.has(`${typeName} ${name}`));
+  return allowed.length > 0 ? message`later requests for ${say.list(allowed.map(resourceOf))} succeeded` : null;
+}
+
+/** For refusals that a success followed. */
+export function adviceAfterRefusals({ clients, records }: ErrorSummary, state: RefusalState): Message {
+  const result =
+    state === 'ended'
+      ? message`later requests succeeded, so no further ACL is needed. Check that ${say.clientsInBrief(clients)} should have this access`
+      : message`the last requests succeeded. If they are refused again, look in the broker's authorizer log for the principal and the reason`;
+  return joinSentences(result, records > 0 && message`the refused records are lost unless they are sent again`);
+}
