@@ -1,12 +1,12 @@
 import { type Access, type Acl, ANY_PRINCIPAL, mismatchesOf } from '../../../protocol/schema/acls.ts';
-import { elapsed, isAfter, isBefore } from '../../../request/instants.ts';
+import { elapsed, isAfter, isBefore, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { accessControlAt } from '../../entities/access/access.ts';
-import type { Failure } from '../../entities/failures.ts';
+import { type Failure, failuresByClient } from '../../entities/failures.ts';
 import type { Model } from '../../model/model.ts';
 import { causingChanges } from '../requests/blame.ts';
-import { refusedAccess, showsAllAclsOn } from './acl-decisions.ts';
+import { missingAcl, refusedAccess, showsAllAclsOn } from './acl-decisions.ts';
 import { hadAccess } from './earlier-use.ts';
 import type { NeededRight } from './needed-rights.ts';
 
@@ -130,12 +130,22 @@ function stepsWithoutKnownAllow(model: Model, right: NeededRight, access: Access
   if (isAllowKnownMissing) return [{ kind: 'add-allow', right }];
 
   // A client that worked until a DENY has an ALLOW that the capture doesn't show.
-  const hasWorked = hadAccess(model, refusal, access, refusal.sentAt);
+  const hasWorked = hasWorkedBefore(model, right, access);
   if (isDenied) return hasWorked ? [] : [{ kind: 'add-allow', right }];
 
   const wasDenied = aclsOn(access, { at: refusal.sentAt }).some((acl) => mayDeny(acl, access));
   if (wasDenied) return [{ kind: 'retry', right }];
   return [{ kind: hasWorked ? 'add-allow-again' : 'add-allow', right }];
+}
+
+/** A refused Produce or Fetch counts as traffic too, so only the time before the client's first refusal is evidence. */
+function hasWorkedBefore(model: Model, { failures: [{ request }] }: NeededRight, access: Access): boolean {
+  const refusals = (failuresByClient(model).get(request.client) ?? []).filter((failure) => {
+    const acl = missingAcl(model, failure);
+    return acl?.typeName === access.typeName && acl.name === access.name;
+  });
+  const firstRefusalAt = spanOf([request.sentAt, ...refusals.map((each) => each.request.sentAt)]).first;
+  return hadAccess(model, request, access, firstRefusalAt);
 }
 
 /** The ACL whose creation or deletion came between a refusal and the success that ended it. */
