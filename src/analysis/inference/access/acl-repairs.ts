@@ -1,4 +1,4 @@
-import { type Access, type Acl, ANY_PRINCIPAL, mismatchesOf } from '../../../protocol/schema/acls.ts';
+import { type Access, type Acl, ANY_PRINCIPAL, mismatchesOf, WILDCARD } from '../../../protocol/schema/acls.ts';
 import { elapsed, isAfter, isBefore, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
@@ -131,11 +131,21 @@ function stepsWithoutKnownAllow(model: Model, right: NeededRight, access: Access
 
   // A client that worked until a DENY has an ALLOW that the capture doesn't show.
   const hasWorked = hasWorkedBefore(model, right, access);
-  if (isDenied) return hasWorked ? [] : [{ kind: 'add-allow', right }];
+  if (isDenied) return hasWorked && !isListedWithoutAllow(model, right, access) ? [] : [{ kind: 'add-allow', right }];
 
   const wasDenied = aclsOn(access, { at: refusal.sentAt }).some((acl) => mayDeny(acl, access));
   if (wasDenied) return [{ kind: 'retry', right }];
   return [{ kind: hasWorked ? 'add-allow-again' : 'add-allow', right }];
+}
+
+/** Whether a listing during the refusals lacks the ALLOW for exactly this access, which may have been deleted unnoticed. */
+function isListedWithoutAllow(model: Model, { failures: [{ request, first }] }: NeededRight, access: Access): boolean {
+  const { typeName, name, principal, operation } = access;
+  if (principal === null) return false;
+
+  const allow = { typeName, name, isPrefixed: false, principal, host: WILDCARD, operation, permission: 'ALLOW' };
+  const period = accessControlAt(model, request.server).acls.periodsOf(allow).at(-1);
+  return period !== undefined && isAfter(period.last, first);
 }
 
 /** A refused Produce or Fetch counts as traffic too, so only the time before the client's first refusal is evidence. */

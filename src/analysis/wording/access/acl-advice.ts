@@ -1,4 +1,4 @@
-import { groupBy, isNonEmpty, type NonEmpty, onlyOne, unique } from '../../../base/collections.ts';
+import { groupByFields, isNonEmpty, type NonEmpty, onlyOne, unique } from '../../../base/collections.ts';
 import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
 import { addAclCommand, allowCommand, listAclsCommand, removeAclCommand } from '../../../protocol/schema/acl-commands.ts';
 import type { Acl } from '../../../protocol/schema/acls.ts';
@@ -16,12 +16,14 @@ import { aclMessage, choiceSentence, granteeOf, neededAclMessage, resourceOf } f
 
 /** A tool that was refused a thousand topics needs an ACL with a prefix, and not a thousand commands. */
 const MAX_ADVISED_RIGHTS = 6;
+/** Clients on several hosts need the same commands, unless an ACL names a host. */
+const MAX_EXAMINED_HOSTS = 4;
 const MAX_NAMED_ACLS = 2;
 
 /** `isAfterChange`: the advice follows a sentence that asks why an ACL was changed. */
 export function aclAdvice(model: Model, allRights: NonEmpty<NeededRight>, isAfterChange: boolean): Message | null {
-  const distinctRights = Array.from(groupBy(allRights, rightKey).values(), ([first]) => first);
-  const rights = distinctRights.slice(0, MAX_ADVISED_RIGHTS);
+  const rightsPerAcl = groupByFields(allRights, ({ principal, typeName, name, operation }) => [principal, typeName, name, operation]);
+  const rights = rightsPerAcl.slice(0, MAX_ADVISED_RIGHTS).flatMap((rightsPerHost) => rightsPerHost.slice(0, MAX_EXAMINED_HOSTS));
   const steps = rights.flatMap((right) => aclSteps(model, right));
 
   const removals = steps.filter(isChangeOfKind('remove-deny'));
@@ -31,30 +33,23 @@ export function aclAdvice(model: Model, allRights: NonEmpty<NeededRight>, isAfte
 
   const condition = message`if ${granteeOf(allRights)} should ${isAfterChange ? 'still ' : ''}have this access`;
   const [firstChange, ...otherChanges] = [
-    removals.length > 0 && message`remove the DENY (${commands(removals.map(removal))})`,
-    restorations.length > 0 && message`create the ACL again (${commands(restorations.map(restoration))})`,
+    removals.length > 0 && message`remove the DENY${widthClause(removals)} (${commands(removals.map(removal))})`,
+    restorations.length > 0 && message`create the ACL again${widthClause(restorations)} (${commands(restorations.map(restoration))})`,
     wideDenies.length > 0 && message`replace the DENY with ones that leave it out, since it covers other users or resources too`,
     ...grantInstructions(grants),
   ].filter((instruction) => instruction !== false);
 
   const hasOldDeny = !isAfterChange && removals.length + wideDenies.length > 0;
-  const isUndoWide = [...removals, ...restorations].some(({ acl, right }) => !isOnlyFor(acl, right));
-  const otherCount = distinctRights.length - rights.length;
+  const otherCount = rightsPerAcl.length - MAX_ADVISED_RIGHTS;
   return joinSentences(
     hasOldDeny && message`ask who set the DENY, and why`,
     firstChange && message`${condition}, ${firstChange}`,
     ...otherChanges.map((instruction) => message`also ${instruction}`),
-    isUndoWide && message`the undo affects other users or resources too`,
     grants.some(({ principal }) => principal === null) && message`the capture lacks the login, so put the client's user in place of NAME`,
     ...choiceSentences(model, steps),
     ...checkSentences(steps),
-    otherCount > 0 && message`it was refused ${say.pluralize(otherCount, 'more operation')}; an ACL with a prefix can cover many names`,
+    otherCount > 0 && message`this leaves out ${say.pluralize(otherCount, 'more ACL')}; one with a prefix can cover many names`,
   );
-}
-
-/** Clients on several hosts need the same commands, unless an ACL names a host. */
-function rightKey({ principal, typeName, name, operation }: NeededRight): string {
-  return JSON.stringify([principal, typeName, name, operation]);
 }
 
 function isChangeOfKind(kind: AclChangeStep['kind']) {
@@ -64,6 +59,10 @@ function isChangeOfKind(kind: AclChangeStep['kind']) {
 function rightsOf(steps: readonly AclStep[], ...kinds: readonly AclStep['kind'][]): NeededRight[] {
   const matchingSteps = steps.filter(({ kind }) => kinds.includes(kind));
   return unique(matchingSteps, ({ right }) => right);
+}
+
+function widthClause(steps: readonly AclChangeStep[]): Message {
+  return steps.every(({ acl, right }) => isOnlyFor(acl, right)) ? [] : message`, which affects other users or resources too`;
 }
 
 function grantInstructions(rights: readonly NeededRight[]): (Message | false)[] {
