@@ -105,11 +105,11 @@ test('advice names the group, the topic and the user', async (t) => {
     await adviceIn(DENIED),
     /kafka-acls --bootstrap-server BROKER --add --allow-principal User:bob --operation DescribeConfigs --topic orders/,
   );
-  t.regex(await adviceIn([refusedGroup('billing')]), /--allow-principal User:alice --operation READ --group billing to add/);
+  t.regex(await adviceIn([refusedGroup('billing')]), /--allow-principal User:alice --operation DESCRIBE --group billing\)/);
 });
 
 test('a hostile name from a capture does not get into a command', async (t) => {
-  for (const name of HOSTILE) t.regex(await adviceIn([refusedGroup(name)]), /--operation READ --group GROUP to add/, name);
+  for (const name of HOSTILE) t.regex(await adviceIn([refusedGroup(name)]), /--operation DESCRIBE --group GROUP\)/, name);
 });
 
 for (const format of ['table', 'ndjson'])
@@ -117,7 +117,7 @@ for (const format of ['table', 'ndjson'])
     const path = scratchFile(t, 'refused.pcap', captureOf(refusedGroup('billing')));
     const { stdout } = await runCli(['summary', '--redact', '-f', format, path]);
 
-    t.regex(stdout, /--allow-principal User:user-\w+ --operation READ --group group-\w+/);
+    t.regex(stdout, /--allow-principal User:user-\w+ --operation DESCRIBE --group group-\w+/);
     t.notRegex(stdout, /alice|billing/);
   });
 

@@ -135,7 +135,9 @@ function stepsWithoutKnownAllow(model: Model, right: NeededRight, access: Access
 
   const wasDenied = aclsOn(access, { at: refusal.sentAt }).some((acl) => mayDeny(acl, access));
   if (wasDenied) return [{ kind: 'retry', right }];
-  return [{ kind: hasWorked ? 'add-allow-again' : 'add-allow', right }];
+
+  const isLossUnexplained = hasWorked && blamedAcls(model, right).length === 0;
+  return [{ kind: isLossUnexplained ? 'add-allow-again' : 'add-allow', right }];
 }
 
 /** Whether a listing during the refusals lacks the ALLOW for exactly this access, which may have been deleted unnoticed. */

@@ -1,6 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
+import { SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../../protocol/schema/api-keys.ts';
 import { errorNames } from '../../../protocol/schema/error-codes.ts';
-import { isAfter } from '../../../request/instants.ts';
+import { isAfter, spanOf } from '../../../request/instants.ts';
 import { isOneCluster } from '../../entities/brokers/brokers.ts';
 import { type Failure, failuresByClient } from '../../entities/failures.ts';
 import type { AcceptedLogin } from '../../model/access/logins.ts';
@@ -42,11 +43,22 @@ function isAtSameListener(model: Model, { request: { server } }: AcceptedLogin, 
   return errorNames.get(code) === 'ILLEGAL_SASL_STATE' && isOneCluster(model, server, request.server);
 }
 
-/** The user, the mechanism or the library's version may have been corrected. But if they were in use already, that is another process. */
+/** The user or the mechanism may have been corrected. But if they were in use already, that is another process. */
 function mayBeSameProcess({ request, user, mechanism, software }: AcceptedLogin, { details, last }: Failure): boolean {
   if (software?.name !== details.software?.name) return false;
 
-  const hasSameCredentials = mechanism === details.login?.mechanism && user === details.login.user;
-  const hasSameVersion = software?.version === details.software?.version;
-  return (hasSameCredentials && hasSameVersion) || isAfter(request.sentAt, last);
+  const isNew = isAfter(request.sentAt, last);
+  // An upgrade is the remedy only for a wrong nonce.
+  if (software?.version !== details.software?.version) return isNew && details.hasOtherNonce;
+  return isNew || (mechanism === details.login?.mechanism && user === details.login.user);
+}
+
+/** Whether a client whose SaslHandshake was refused has since got past it, and was then refused for its credentials. */
+export function hasPassedHandshake(model: Model, { request }: Failure): boolean {
+  if (request.apiKey !== SASL_HANDSHAKE) return false;
+
+  const failures = (failuresByClient(model).get(request.client) ?? []).filter((each) => each.request.server === request.server);
+  const lastHandshake = spanOf(failures.filter((each) => each.request.apiKey === SASL_HANDSHAKE)).last;
+  const authentications = failures.filter((each) => each.request.apiKey === SASL_AUTHENTICATE);
+  return authentications.length > 0 && authentications.every(({ first }) => isAfter(first, lastHandshake));
 }

@@ -1,6 +1,6 @@
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { FIND_COORDINATOR, METADATA } from '../../../protocol/schema/api-keys.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
 import { compareTimes, isAfter } from '../../../request/instants.ts';
 import { principalOf } from '../../entities/access/access.ts';
@@ -11,6 +11,9 @@ import { type NeededOperation, operationAfterLookup, topicsOfProducer } from './
 
 // What refused clients still lack at the end of the capture. A `Failure` is one episode of an error: the same error code, repeated to one
 // client by one API for one resource.
+
+/** Requests that need only DESCRIBE on a resource, but that an application sends in order to read or write it. */
+const lookupApis = apiKeysOf('Metadata', 'FindCoordinator', 'ConsumerGroupHeartbeat', 'ShareGroupHeartbeat');
 
 /** An operation on a resource that a principal needs, and that it was refused at its last attempt. */
 export interface NeededRight extends MissingAcl, NeededOperation {
@@ -72,8 +75,23 @@ export function neededRights(model: Model, failures: readonly Failure[]): Needed
   const refusals = new Set(lastingRefusals(model, failures).map((failure) => lastEpisodeOf(model, failure)));
   const rights = [...refusals].flatMap((failure) => rightsFor(model, failure));
 
-  const byResource = groupByFields(rights, ({ principal, host, typeName, name }) => [principal, host, typeName, name]);
+  const byResource = groupByFields(withoutUnnamedDuplicates(rights), ({ principal, host, typeName, name }) => [
+    principal,
+    host,
+    typeName,
+    name,
+  ]);
   return byResource.flatMap(mergedRights);
+}
+
+/** An error for a whole request, such as a heartbeat, names no topic. It is taken to be for those that the client was refused by name. */
+function withoutUnnamedDuplicates(rights: readonly NeededRight[]): NeededRight[] {
+  return groupByFields(rights, ({ failures: [{ request }], typeName, operation }) => [request.client.serial, typeName, operation]).flatMap(
+    (similarRights) => {
+      const named = similarRights.filter(({ name }) => name !== null);
+      return named.length > 0 ? named : similarRights;
+    },
+  );
 }
 
 function rightsFor(model: Model, failure: Failure): NeededRight[] {
@@ -89,7 +107,7 @@ function rightsFor(model: Model, failure: Failure): NeededRight[] {
     failures: [failure],
   };
 
-  const isLookup = acl.operation === 'DESCRIBE' && (request.apiKey === METADATA || request.apiKey === FIND_COORDINATOR);
+  const isLookup = acl.operation === 'DESCRIBE' && lookupApis.has(request.apiKey);
   if (isLookup) return [{ ...right, ...operationAfterLookup(model, request.client, acl.typeName) }];
 
   const topics = needsAnyTopic(failure) && acl.name === null ? topicsOfProducer(model, request) : [];

@@ -45,8 +45,9 @@ export function aclAdvice(model: Model, allRights: NonEmpty<NeededRight>, isAfte
     hasOldDeny && message`ask who set the DENY, and why`,
     firstChange && message`${condition}, ${firstChange}`,
     ...otherChanges.map((instruction) => message`also ${instruction}`),
-    grants.some(({ principal }) => principal === null) && message`the capture lacks the login, so put the client's user in place of NAME`,
     ...choiceSentences(model, steps),
+    grants.some(({ principal, name }) => principal === null && name !== null) &&
+      message`the capture lacks the login, so put the client's user in place of NAME`,
     ...checkSentences(steps),
     otherCount > 0 && message`this leaves out ${say.pluralize(otherCount, 'more ACL')}; one with a prefix can cover many names`,
   );

@@ -1,4 +1,4 @@
-import { onlyOne, unique } from '../../../base/collections.ts';
+import { groupByFields, onlyOne, sumOf, unique } from '../../../base/collections.ts';
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import { literal, type Message, message, typed } from '../../../wording/message.ts';
 import type { Failure } from '../../entities/failures.ts';
@@ -6,6 +6,8 @@ import { laterLogins } from '../../inference/access/later-logins.ts';
 import type { AcceptedLogin } from '../../model/access/logins.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
+
+export const LOGIN_WORKS = literal('the login works now, so act only if it fails again');
 
 /** Says which of the clients logged in after their failures; null if none did. */
 export function laterLoginSentence(model: Model, failures: readonly Failure[]): Message | null {
@@ -35,9 +37,9 @@ function correctionsOf({ user, mechanism }: AcceptedLogin, { details: { login: f
 export function haveLoginFailuresEnded(model: Model, failures: readonly Failure[]): boolean {
   if (!failures.every((failure) => laterLogins(model).has(failure))) return false;
 
-  return Array.from(Map.groupBy(failures, ({ request }) => request.client).values()).every((episodes) => {
+  return groupByFields(failures, ({ request }) => request.client.serial).every((episodes) => {
     const { first, last } = spanOf(episodes);
-    const intervalCount = episodes.reduce((sum, { count }) => sum + count, 0) - 1;
+    const intervalCount = sumOf(episodes, ({ count }) => count) - 1;
     return intervalCount === 0 || elapsed(last, model.capture.end) > (2 * elapsed(first, last)) / intervalCount;
   });
 }

@@ -12,6 +12,8 @@ import { mayStillRelapse } from '../requests/relapses.ts';
 import { joinSentences } from '../sentences.ts';
 import { resourceOf } from './needed-acls.ts';
 
+export const RECORDS_ARE_LOST = message`the refused records are lost unless they are sent again`;
+
 /** Only the latest refusals are compared with the ACLs, which takes time for each ACL. */
 const MAX_EXAMINED_FAILURES = 10;
 
@@ -57,5 +59,5 @@ export function adviceAfterRefusals({ clients, records }: ErrorSummary, state: R
     state === 'ended'
       ? message`later requests succeeded, so no further ACL is needed. Check that ${say.clientsInBrief(clients)} should have this access`
       : message`the last requests succeeded. If they are refused again, look in the broker's authorizer log for the principal and the reason`;
-  return joinSentences(result, records > 0 && message`the refused records are lost unless they are sent again`);
+  return joinSentences(result, records > 0 && RECORDS_ARE_LOST);
 }

@@ -2,11 +2,11 @@ import { isNonEmpty, unique } from '../../../../base/collections.ts';
 import { literal, type Message, message, typed } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import type { Finding, Rule } from '../../../findings/rule.ts';
-import { laterLogins } from '../../../inference/access/later-logins.ts';
+import { hasPassedHandshake, laterLogins } from '../../../inference/access/later-logins.ts';
 import { errorGroups } from '../../../inference/requests/triage.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
-import { haveLoginFailuresEnded, laterLoginSentence } from '../../../wording/access/login-outcome.ts';
+import { haveLoginFailuresEnded, LOGIN_WORKS, laterLoginSentence } from '../../../wording/access/login-outcome.ts';
 import { errorFinding } from '../../../wording/requests/error-findings.ts';
 import { frequencyMessage } from '../../../wording/requests/error-impact.ts';
 import { peerSentences } from '../../../wording/requests/error-peers.ts';
@@ -19,7 +19,7 @@ export const loginRefused: Rule = {
   code: 'login-refused',
   docs: {
     title: 'SASL authentication failed',
-    what: 'A broker refused a SASL login.',
+    what: 'A broker refused a SASL login. The finding also says if the client logged in afterwards.',
     routineWhen: 'The client is a security scanner, or somebody mistyped a password once.',
     action: "Check the client's credentials, and that its sasl.mechanism is enabled on that listener.",
   },
@@ -36,9 +36,7 @@ function findingOf(model: Model, summary: ErrorSummary): Finding {
   const brokers = unique(failures, ({ broker }) => broker);
   const refuser = servers.length === 1 ? say.listener(model, failure.request.server) : say.brokers(brokers);
 
-  const lastingErrors = summary.errors.filter((error) => !laterLogins(model).has(error.failure));
-  const lasting = isNonEmpty(lastingErrors) ? summarize(lastingErrors) : null;
-
+  const { lasting, outcome, action } = endStateOf(model, summary);
   const { cause, reasons } = explain(summary);
   const credentials = credentialsClause(failures);
   const who = clients.length > 1 ? say.clients(clients) : message`the client`;
@@ -50,12 +48,31 @@ function findingOf(model: Model, summary: ErrorSummary): Finding {
     cause,
     seen: [credentials && message`${who} tried to log in ${credentials}`, lasting && joinSentences(...peerSentences(model, lasting))],
     impact: message`${refuser} refused the login ${frequencyMessage(summary)} with ${say.list(codes.map(say.error))}`,
-    outcome: laterLoginSentence(model, failures),
+    outcome,
     hasEnded: haveLoginFailuresEnded(model, failures),
     more: [hasUnnamedClients && message`this affected ${who}`, ...reasons],
-    action: lasting ? loginAdvice(model, lasting) : message`the login works now, so act only if it fails again`,
+    action,
     about: { brokers, servers },
   });
+}
+
+/** `lasting` has the errors whose cause may remain; null if there are none. */
+function endStateOf(model: Model, { errors, failures }: ErrorSummary) {
+  const outcome = laterLoginSentence(model, failures);
+  const errorsWithoutLogin = errors.filter(({ failure }) => !laterLogins(model).has(failure));
+  if (errorsWithoutLogin.length === 0) return { lasting: null, outcome, action: LOGIN_WORKS };
+
+  const lastingErrors = errorsWithoutLogin.filter(({ failure }) => !hasPassedHandshake(model, failure));
+  if (!isNonEmpty(lastingErrors)) {
+    return {
+      lasting: null,
+      outcome: message`a later SaslHandshake succeeded, but the credentials were then refused`,
+      action: message`the mechanism is right now, so see the finding about the credentials`,
+    };
+  }
+
+  const lasting = summarize(lastingErrors);
+  return { lasting, outcome, action: loginAdvice(model, lasting) };
 }
 
 /** The cause, and further sentences about the error. */

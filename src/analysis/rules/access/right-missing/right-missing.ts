@@ -22,7 +22,8 @@ export const rightMissing: Rule = {
     title: 'Missing ACL',
     what:
       'Brokers refused requests because no ACL allows the operation, or one denies it. The finding names the operation and the resource. ' +
-      'Where the capture shows ACLs, it also names the one that decided, or else the most similar one and why it does not match.',
+      'Where the capture shows ACLs, it also names the one that decided, or else the most similar one and why it does not match. ' +
+      'Its advice is for what is still refused at the end of the capture.',
     causes: [
       'No ACL allows the operation on the resource.',
       'A DENY overrides the ALLOW.',
@@ -34,7 +35,8 @@ export const rightMissing: Rule = {
     action:
       'If the principal should have this access, add an ACL for exactly this resource with kafka-acls. If a DENY blocks it, first ' +
       'ask who set that. With allow.everyone.if.no.acl.found, a wildcard or prefixed ACL locks other principals out of the resources ' +
-      'that had no ACL. On Amazon MSK with IAM, ACLs have no effect, so change the IAM policy instead.',
+      'that had no ACL. On Amazon MSK with IAM, ACLs have no effect, so change the IAM policy instead. A service that does ' +
+      'not offer CreateAcls has its own access control.',
   },
   causedBy: ['change-broke-requests'],
   *find(model) {

@@ -1,11 +1,10 @@
-import { type Message, message } from '../../../../wording/message.ts';
+import { message } from '../../../../wording/message.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import { laterLogins } from '../../../inference/access/later-logins.ts';
 import type { Model } from '../../../model/model.ts';
-import * as say from '../../../names/say.ts';
-import { haveLoginFailuresEnded, laterLoginSentence } from '../../../wording/access/login-outcome.ts';
+import { haveLoginFailuresEnded, LOGIN_WORKS, laterLoginSentence } from '../../../wording/access/login-outcome.ts';
 import { refusalAdvice } from '../../../wording/access/refusal-advice.ts';
-import { adviceAfterRefusals, refusalOutcome, refusalStateOf } from '../../../wording/access/refusal-outcome.ts';
+import { adviceAfterRefusals, RECORDS_ARE_LOST, refusalOutcome, refusalStateOf } from '../../../wording/access/refusal-outcome.ts';
 import type { ErrorSummary } from '../../../wording/requests/error-summary.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import type { ChangeOutcome } from './change-outcome.ts';
@@ -19,25 +18,26 @@ export function accessChangeFields(model: Model, summary: ErrorSummary, outcome:
   return family === 'login' ? credentialChangeFields(model, summary) : {};
 }
 
-function aclChangeFields(model: Model, summary: ErrorSummary, outcome: ChangeOutcome): EndFields {
+function aclChangeFields(model: Model, summary: ErrorSummary, { isUndone }: ChangeOutcome): EndFields {
   const state = refusalStateOf(model, summary);
-  if (state !== 'lasting') {
-    const action = outcome.isUndone ? {} : { action: adviceAfterRefusals(summary, state) };
-    return { ...action, outcome: outcome.sentence || refusalOutcome(model, summary), hasEnded: state === 'ended' };
+  if (state === 'lasting') {
+    const action = joinSentences(
+      !isUndone && message`ask why the change was made, since it may protect data`,
+      refusalAdvice(model, summary, { isAfterChange: true }),
+      isUndone && summary.records > 0 && RECORDS_ARE_LOST,
+    );
+    return { action: action ?? undefined };
   }
 
-  const question: Message | null = outcome.isUndone ? null : message`ask why the change was made, since it may protect data`;
-  return { action: joinSentences(question, refusalAdvice(model, summary, { isAfterChange: true })) ?? undefined };
+  const hasEnded = state === 'ended';
+  if (isUndone) return { hasEnded };
+  return { hasEnded, outcome: refusalOutcome(model, summary), action: adviceAfterRefusals(summary, state) };
 }
 
-function credentialChangeFields(model: Model, { failures, clients }: ErrorSummary): EndFields {
+function credentialChangeFields(model: Model, { failures }: ErrorSummary): EndFields {
   const outcome = laterLoginSentence(model, failures);
   if (outcome === null) return {};
   if (!failures.every((failure) => laterLogins(model).has(failure))) return { outcome };
 
-  return {
-    outcome,
-    hasEnded: haveLoginFailuresEnded(model, failures),
-    action: message`nothing is left to correct in ${say.clientsInBrief(clients)}. Next time, update the clients together with the password`,
-  };
+  return { outcome, hasEnded: haveLoginFailuresEnded(model, failures), action: LOGIN_WORKS };
 }

@@ -1,0 +1,193 @@
+import test from 'ava';
+import type { FindingCode } from '../../../../src/contract/findings.ts';
+import { apiKeysOf } from '../../../../src/protocol/schema/api-keys.ts';
+import { aclChange, connectionFrom, ordersMetadata } from '../../../helpers/cluster-lab.ts';
+import { errorCodeOf } from '../../../helpers/error-codes.ts';
+import { changed, initProducerId, join, leave, range, sync } from '../../../helpers/group-lab.ts';
+import {
+  apiVersions,
+  captureOf,
+  describeConfigs,
+  type ScriptedConnection,
+  type ScriptedExchange,
+  saslAuthenticate,
+  saslHandshake,
+} from '../../../helpers/lab.ts';
+import { runCli } from '../../../helpers/run-cli.ts';
+import { scratchFile } from '../../../helpers/scratch.ts';
+import { fetchExchange } from '../../../helpers/traffic-lab.ts';
+import { coordinator, DENIED, ops, shop, write } from '../requests/request-lab.ts';
+import { findingsIn } from '../scene.ts';
+
+// Cases that the simulator in ../../advice-simulator does not have.
+
+const REJECTED = errorCodeOf('SASL_AUTHENTICATION_FAILED');
+const ANN = { principal: 'User:ann' };
+const DENY = { ...ANN, permissionType: 2 };
+const IAM_TOKEN = Buffer.from('https://kafka.eu-west-1.amazonaws.com/?Action=kafka-cluster%3AConnect&X-Amz-Signature=f00d').toString(
+  'base64url',
+);
+
+const login = (at: number, user = 'ann', errorCode = 0) => [
+  saslHandshake(at, 'PLAIN'),
+  saslAuthenticate(at + 0.1, `\0${user}\0secret`, '', errorCode),
+];
+const bearerLogin = (token: string, errorCode = 0) => [
+  saslHandshake(0.1, 'OAUTHBEARER'),
+  saslAuthenticate(0.2, `n,,\x01auth=Bearer ${token}\x01\x01`, '', errorCode),
+];
+const ann = (...script: ScriptedExchange[]) => shop(...login(0.1), ...script);
+const refusedGroup = coordinator(3, { keyType: 0, errorCode: errorCodeOf('GROUP_AUTHORIZATION_FAILED') });
+const refusedProducerId = changed(
+  initProducerId(3, ''),
+  { transactionalId: null },
+  { errorCode: errorCodeOf('CLUSTER_AUTHORIZATION_FAILED') },
+);
+const laterTraffic = ops(ordersMetadata(60));
+
+function offering(maxVersion: number, ...apis: string[]): ScriptedExchange {
+  const apiKeys = Array.from(apiKeysOf('Metadata', 'DescribeConfigs', ...apis), (apiKey) => ({ apiKey, minVersion: 0, maxVersion }));
+  return changed(apiVersions(0, 'apache-kafka-java', '4.1.0'), {}, { apiKeys });
+}
+
+async function findingOf(code: FindingCode, ...connections: ScriptedConnection[]) {
+  const finding = (await findingsIn(connections)).find((each) => each.code === code);
+  if (finding === undefined) throw new Error(`there is no ${code}`);
+  return { ...finding, advice: finding.advice ?? '', options: finding.commands.map((line) => line.replace(/^.* BROKER /, '')) };
+}
+
+test('a Java client that lets the broker create topics and looks up a group gets READ', async (t) => {
+  const lookups = [ordersMetadata(1, { allowAutoTopicCreation: true }), refusedGroup];
+  const { options } = await findingOf('right-missing', shop(offering(5, 'CreateAcls'), ...login(0.1), ...lookups));
+  t.deepEqual(options, ['--add --allow-principal User:ann --operation READ --group billing']);
+});
+
+test('a client that has only looked up a topic gets DESCRIBE, and both other choices in words', async (t) => {
+  const { options, advice } = await findingOf('right-missing', ann(ordersMetadata(1, { errorCode: DENIED })));
+  t.deepEqual(options, ['--add --allow-principal User:ann --operation DESCRIBE --topic orders']);
+  t.regex(advice, /If it consumes, it needs READ on .* If it produces, it needs WRITE on/);
+});
+
+test('a client that also consumes does not get WRITE on the topics that it looked up', async (t) => {
+  const read = fetchExchange(2, { 'orders-0': {} }, { 'orders-0': { highWatermark: 0 } });
+  const { options, advice } = await findingOf('right-missing', ann(ordersMetadata(1), read, refusedProducerId));
+  t.deepEqual(options, []);
+  t.regex(advice, /WRITE on its topic/);
+});
+
+test('a producer id needs IdempotentWrite at a broker before Kafka 2.7', async (t) => {
+  const { options } = await findingOf('right-missing', shop(offering(3, 'CreateAcls', 'InitProducerId'), ...login(0.1), refusedProducerId));
+  t.deepEqual(options, ['--add --allow-principal User:ann --operation IdempotentWrite --cluster']);
+});
+
+test('a deleted ALLOW is created again as it was', async (t) => {
+  const acl = { principal: 'User:*', host: '10.0.0.9', resourceName: 'ord', patternType: 4, operation: 2 };
+  const { options } = await findingOf('change-broke-requests', ops(aclChange(2, 'DeleteAcls', acl)), ann(write(1), write(3, DENIED)));
+  t.deepEqual(options, [
+    "--add --allow-principal 'User:*' --allow-host 10.0.0.9 --operation ALL --topic ord --resource-pattern-type prefixed",
+  ]);
+});
+
+test('a client that worked until a DENY gets no further ALLOW', async (t) => {
+  const { options } = await findingOf('change-broke-requests', ops(aclChange(2, 'CreateAcls', DENY)), ann(write(1), write(3, DENIED)));
+  t.deepEqual(options, ['--remove --force --deny-principal User:ann --operation WRITE --topic orders']);
+});
+
+test('refused writes are no evidence that the client could write earlier', async (t) => {
+  const { advice } = await findingOf('right-missing', ann(write(1, DENIED), write(2, DENIED), write(30, DENIED)));
+  t.notRegex(advice, /earlier/);
+});
+
+test('an ALLOW that did not help leads to the list of ACLs', async (t) => {
+  const refusals = range(30).map((index) => write(index + 1, DENIED));
+  const { options, advice } = await findingOf('right-missing', ops(aclChange(5.5, 'CreateAcls', ANN)), ann(...refusals));
+  t.deepEqual(options, ['--list --resource-pattern-type match --topic orders']);
+  t.regex(advice, /did not help.* authorizer log/);
+});
+
+test('the number of commands is limited', async (t) => {
+  const refusals = range(20).map((index) => describeConfigs(index + 1, `topic:t${index}`, [], { errorCode: DENIED }));
+  const { options, advice } = await findingOf('right-missing', ann(...refusals));
+  t.is(options.length, 6);
+  t.regex(advice, /14 more ACLs/);
+});
+
+test('--redact replaces the names in the command that removes a DENY', async (t) => {
+  const deny = aclChange(2, 'CreateAcls', { ...DENY, host: '10.0.0.9', resourceType: 5, resourceName: 'ledg', patternType: 4 });
+  const refusal = changed(initProducerId(3, 'ledger'), {}, { errorCode: errorCodeOf('TRANSACTIONAL_ID_AUTHORIZATION_FAILED') });
+  const path = scratchFile(t, 'denied.pcap', captureOf(ops(deny), ann(refusal)));
+  const { stdout } = await runCli(['summary', '--redact', '--rows', 'finding', path]);
+
+  t.regex(stdout, /--remove --force --deny-principal \S+ --deny-host \S+ --operation WRITE --transactional-id /);
+  t.notRegex(stdout, /ledg|User:ann|10\.0\.0\.9/);
+});
+
+test('an IAM login by OAUTHBEARER gets the actions of an IAM policy, and its token stays hidden', async (t) => {
+  const finding = await findingOf('right-missing', shop(...bearerLogin(IAM_TOKEN), ordersMetadata(1), refusedProducerId));
+  t.deepEqual(finding.commands, []);
+  t.regex(
+    finding.advice,
+    /kafka-cluster:WriteData with kafka-cluster:DescribeTopic on topic "orders" and \S+WriteDataIdempotently on the cluster/,
+  );
+  t.notRegex(JSON.stringify(finding), new RegExp(`f00d|${IAM_TOKEN.slice(0, 20)}`));
+});
+
+test('another bearer token is no IAM login', async (t) => {
+  t.regex((await findingOf('right-missing', shop(...bearerLogin('eyJhbGciOiJub25lIn0.e30.'), write(3, DENIED)))).advice, /kafka-acls/);
+});
+
+test('a refused IAM login by OAUTHBEARER is about the AWS credentials', async (t) => {
+  t.regex((await findingOf('login-refused', shop(...bearerLogin(IAM_TOKEN, REJECTED)))).advice, /kafka-cluster:Connect/);
+});
+
+test('a server without CreateAcls gets no command', async (t) => {
+  const { commands, advice } = await findingOf('right-missing', shop(offering(5), ...login(0.1), write(3, DENIED)));
+  t.deepEqual(commands, []);
+  t.regex(advice, /service's own access control/);
+});
+
+test('a login with a corrected user name ends the failures', async (t) => {
+  const finding = await findingOf('login-refused', shop(...login(1, 'an', REJECTED)), shop(...login(5)), laterTraffic);
+  t.true(finding.hasEnded);
+  t.regex(finding.text, /logged in as user "ann"/);
+});
+
+test('logins between the failures may be those of another process', async (t) => {
+  const attempts = range(6).map((index) => shop(...login(index + 1, 'ann', index % 2 === 0 ? REJECTED : 0)));
+  const finding = await findingOf('login-refused', ...attempts, laterTraffic);
+  t.falsy(finding.hasEnded);
+  t.regex(finding.advice, /correct its user name and password/);
+});
+
+test('a login at another broker does not end the failures', async (t) => {
+  const elsewhere = connectionFrom('shop', login(5), { server: '10.0.0.2:9092' });
+  t.falsy((await findingOf('login-refused', shop(...login(1, 'ann', REJECTED)), elsewhere, laterTraffic)).hasEnded);
+});
+
+test('a mechanism that was corrected gets no advice, although the login still fails', async (t) => {
+  const handshake = changed(
+    saslHandshake(1, 'GSSAPI'),
+    {},
+    { errorCode: errorCodeOf('UNSUPPORTED_SASL_MECHANISM'), mechanisms: ['PLAIN'] },
+  );
+  const findings = await findingsIn([shop(handshake), shop(...login(5, 'ann', REJECTED))]);
+  t.false(findings.some(({ advice, hasEnded }) => hasEnded || advice?.includes('sasl.mechanism')));
+});
+
+/** A consumer that joins its group, sends one more request, and exits, ten times. */
+function restarts(request: (at: number) => ScriptedExchange): ScriptedConnection[] {
+  return range(10).map((run) => {
+    const at = 3 * run + 1;
+    const member = `member-${run}`;
+    const assignment = changed(sync(at + 0.1, member, [0]), { generationId: run + 1 });
+    return shop(join(at, run + 1, member), assignment, request(at + 0.2), leave(at + 0.3, member));
+  });
+}
+
+test('a rejoin loop is the symptom of refused fetches, but not of refused admin requests', async (t) => {
+  const fetches = restarts((at) => fetchExchange(at, { 'orders-0': {} }, { 'orders-0': { errorCode: DENIED } }));
+  t.not((await findingOf('group-unsettled', ...fetches)).causedBy, null);
+
+  const descriptions = restarts((at) => describeConfigs(at, 'topic:orders', [], { errorCode: DENIED }));
+  t.is((await findingOf('group-unsettled', ...descriptions)).causedBy, null);
+});
