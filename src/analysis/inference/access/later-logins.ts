@@ -1,9 +1,9 @@
-import { groupBy } from '../../../base/collections.ts';
-import { SASL_AUTHENTICATE, SASL_HANDSHAKE } from '../../../protocol/schema/api-keys.ts';
+import { groupBy, groupByFields } from '../../../base/collections.ts';
+import { SASL_HANDSHAKE } from '../../../protocol/schema/api-keys.ts';
 import { errorNames } from '../../../protocol/schema/error-codes.ts';
 import { isAfter, spanOf } from '../../../request/instants.ts';
 import { isOneCluster } from '../../entities/brokers/brokers.ts';
-import { type Failure, failuresByClient } from '../../entities/failures.ts';
+import { type Failure, failuresByClient, failuresOf } from '../../entities/failures.ts';
 import type { AcceptedLogin } from '../../model/access/logins.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
@@ -53,12 +53,16 @@ function mayBeSameProcess({ request, user, mechanism, software }: AcceptedLogin,
   return isNew || (mechanism === details.login?.mechanism && user === details.login.user);
 }
 
-/** Whether a client whose SaslHandshake was refused has since got past it, and was then refused for its credentials. */
-export function hasPassedHandshake(model: Model, { request }: Failure): boolean {
-  if (request.apiKey !== SASL_HANDSHAKE) return false;
+/** The refused SaslHandshakes of clients that have since got past the handshake, and were then refused for their credentials. */
+export const passedHandshakes = memoized((model): ReadonlySet<Failure> => {
+  const failedLogins = failuresOf(model).filter(({ details }) => details.login !== null);
+  const byClientAndServer = groupByFields(failedLogins, ({ request }) => [request.client.serial, request.server]);
 
-  const failures = (failuresByClient(model).get(request.client) ?? []).filter((each) => each.request.server === request.server);
-  const lastHandshake = spanOf(failures.filter((each) => each.request.apiKey === SASL_HANDSHAKE)).last;
-  const authentications = failures.filter((each) => each.request.apiKey === SASL_AUTHENTICATE);
-  return authentications.length > 0 && authentications.every(({ first }) => isAfter(first, lastHandshake));
-}
+  const passed = byClientAndServer.flatMap((failures) => {
+    const handshakes = failures.filter(({ request }) => request.apiKey === SASL_HANDSHAKE);
+    const authentications = failures.filter(({ request }) => request.apiKey !== SASL_HANDSHAKE);
+    if (handshakes.length === 0 || authentications.length === 0) return [];
+    return isAfter(spanOf(authentications).first, spanOf(handshakes).last) ? handshakes : [];
+  });
+  return new Set(passed);
+});

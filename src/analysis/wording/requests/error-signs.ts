@@ -6,7 +6,7 @@ import { elapsed, spanOf } from '../../../request/instants.ts';
 import { REPETITION_MILLIS } from '../../../request/timings.ts';
 import { type Failure, groupEpisodesByError } from '../../entities/failures.ts';
 import type { RepeatedFailure } from '../../findings/rule.ts';
-import { hasPassedHandshake, laterLogins } from '../../inference/access/later-logins.ts';
+import { laterLogins, passedHandshakes } from '../../inference/access/later-logins.ts';
 import { wasAllowedLater } from '../../inference/access/needed-rights.ts';
 import { causingChanges } from '../../inference/requests/blame.ts';
 import { fixesOfUnblamedFailures, fixOf } from '../../inference/requests/fixes.ts';
@@ -57,7 +57,7 @@ function minRelapseCount(series: readonly Failure[]): number {
 }
 
 function isFixed(model: Model, failure: Failure): boolean {
-  if (laterLogins(model).has(failure) || hasPassedHandshake(model, failure)) return true;
+  if (laterLogins(model).has(failure) || passedHandshakes(model).has(failure)) return true;
 
   const wasAllowedInOtherRequest = failure.recoveredAt === null && wasAllowedLater(model, failure);
   if (wasAllowedInOtherRequest) return true;

@@ -194,7 +194,7 @@ testAdvice([
     'gives both choices for a client of unknown purpose',
     [deniedGroup],
     /--operation DESCRIBE --group billing.* If it consumes, it needs READ on group "billing"/,
-    /grant DESCRIBE/,
+    /--operation READ/,
   ],
   ['right-missing', 'is to create a topic before granting CREATE', /^CREATE, for a/, /create topic "orders".* CREATE only if/],
   ['throttled', 'names the quotas of the API', /^by a quota/, /producer_byte_rate.* "shop"/, /consumer_byte_rate/],

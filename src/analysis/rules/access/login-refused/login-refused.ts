@@ -2,7 +2,7 @@ import { isNonEmpty, unique } from '../../../../base/collections.ts';
 import { literal, type Message, message, typed } from '../../../../wording/message.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import type { Finding, Rule } from '../../../findings/rule.ts';
-import { hasPassedHandshake, laterLogins } from '../../../inference/access/later-logins.ts';
+import { laterLogins, passedHandshakes } from '../../../inference/access/later-logins.ts';
 import { errorGroups } from '../../../inference/requests/triage.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
@@ -62,7 +62,7 @@ function endStateOf(model: Model, { errors, failures }: ErrorSummary) {
   const errorsWithoutLogin = errors.filter(({ failure }) => !laterLogins(model).has(failure));
   if (errorsWithoutLogin.length === 0) return { lasting: null, outcome, action: LOGIN_WORKS };
 
-  const lastingErrors = errorsWithoutLogin.filter(({ failure }) => !hasPassedHandshake(model, failure));
+  const lastingErrors = errorsWithoutLogin.filter(({ failure }) => !passedHandshakes(model).has(failure));
   if (!isNonEmpty(lastingErrors)) {
     return {
       lasting: null,

@@ -1,12 +1,12 @@
 import { groupBy, sumOf } from '../../../../base/collections.ts';
 import { isAuthorizationError } from '../../../../protocol/schema/error-codes.ts';
-import { isAfter, isBefore } from '../../../../request/instants.ts';
 import { type Failure, failuresOf } from '../../../entities/failures.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import { lastingRefusals } from '../../../inference/access/needed-rights.ts';
 import type { Rejoin } from '../../../inference/groups/rejoin-chains.ts';
 import { mostly, type RejoinLoop } from '../../../inference/groups/rejoins.ts';
 import { dataPathApis } from '../../../inference/requests/error-verdicts.ts';
+import { IntervalIndex, interval } from '../../../inference/statistics/intervals.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 
 /** Makes loops the symptom of authorization errors, if those explain each loop. The Java consumer throws an exception after such an error. */
@@ -16,27 +16,29 @@ export function linkToRefusals(model: Model, loops: readonly RejoinLoop[]): Pick
 
   const refusals = refusalsPerLoop.flat();
   const lastRejoins = loops.flatMap(({ rejoins }) => rejoins.at(-1) ?? []);
-  const isLastRejoinExplained = lastRejoins.every((rejoin) => refusalsBefore(model, rejoin).length > 0);
+  const isLastRejoinExplained = lastRejoins.every((rejoin) => refusalBefore(model, rejoin) !== undefined);
   const isCauseGone = isLastRejoinExplained && lastingRefusals(model, refusals).length === 0;
   return isCauseGone ? { explainedBy: refusals, unresolved: [] } : { explainedBy: refusals };
 }
 
 /** Empty unless the consumer was refused before most of its rejoins. */
 function refusalsBehind(model: Model, { rejoins }: RejoinLoop): Failure[] {
-  if (!mostly(rejoins, (rejoin) => refusalsBefore(model, rejoin).length > 0)) return [];
+  if (!mostly(rejoins, (rejoin) => refusalBefore(model, rejoin) !== undefined)) return [];
 
   // An episode of errors may span rejoins during which there was none.
-  const refusals = [...new Set(rejoins.flatMap((rejoin) => refusalsBefore(model, rejoin)))];
+  const refusals = [...new Set(rejoins.flatMap((rejoin) => refusalBefore(model, rejoin) ?? []))];
   return 2 * sumOf(refusals, ({ count }) => count) >= rejoins.length ? refusals : [];
 }
 
 const refusalsByClient = memoized((model) => {
   const refusals = failuresOf(model).filter(({ code, request }) => isAuthorizationError(code) && dataPathApis.has(request.apiKey));
-  return groupBy(refusals, ({ request }) => request.client);
+  const byClient = groupBy(refusals, ({ request }) => request.client);
+  return new Map(
+    Array.from(byClient, ([client, episodes]) => [client, new IntervalIndex(episodes, ({ first, last }) => interval(first, last))]),
+  );
 });
 
-/** The episodes that overlap the time from the old member's join to that of the new one. */
-function refusalsBefore(model: Model, { oldMember, newMember }: Rejoin): Failure[] {
-  const refusals = refusalsByClient(model).get(oldMember.request.client) ?? [];
-  return refusals.filter(({ first, last }) => isAfter(last, oldMember.request.sentAt) && isBefore(first, newMember.request.sentAt));
+/** An episode that overlaps the time from the old member's join to that of the new one. */
+function refusalBefore(model: Model, { oldMember, newMember }: Rejoin): Failure | undefined {
+  return refusalsByClient(model).get(oldMember.request.client)?.findLast(interval(oldMember.request.sentAt, newMember.request.sentAt));
 }
