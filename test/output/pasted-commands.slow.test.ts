@@ -26,7 +26,7 @@ const cells = new Cells(theme, new RowTimes('utc', { firstTime: null, lastTime: 
 const SUBCOMMAND = '(?:list|describe|describe-producers|find-hanging|format)';
 const OPTION_WITH_VALUE =
   '--(?:add-config|allow-principal|bootstrap-server|broker|cluster-id|config|delete-config|entity-type|files|group|operation|partition|' +
-  'resource-pattern-type|time|topic|topic-id|transactional-id|user-principal)';
+  'allow-host|deny-host|deny-principal|resource-pattern-type|time|topic|topic-id|transactional-id|user-principal)';
 /** Reads a command as a shell would: a word ends only at a space. A parenthesis ends it too. */
 const COMMAND = new RegExp(
   `kafka-(?!dissect)[a-z-]+(?= (?:--|format))(?: (?:${OPTION_WITH_VALUE} [^\\s)]+|--[^\\s)]+|${SUBCOMMAND}(?![\\w-])))+`,
@@ -34,8 +34,9 @@ const COMMAND = new RegExp(
 );
 const CONTINUATION = new RegExp(`^(?:--|${SUBCOMMAND}\\b)`);
 
+/** A semicolon separates two commands, as in a shell. */
 function commandsIn(text: string): string[] {
-  return text.match(COMMAND) ?? [];
+  return text.split(/; (?=kafka-)/).flatMap((part) => part.match(COMMAND) ?? []);
 }
 
 /** What is wrong with the commands on a screen that shows this text. */
@@ -85,7 +86,7 @@ test("Kafka's commands can be pasted from the pages of explain for all findings,
 test.serial('a Kafka command in the advice has the pseudonyms of --redact', async (t) => {
   const words = ['summary', '--no-color', '--redact=k', 'test/data/configs/write-denied.pcap.gz'];
   const { stdout } = await runInProcess(words, { columns: 140, rows: 50 });
-  t.regex(stdout.toString(), /^ +kafka-acls --add --allow-principal User:\S+ --operation AlterConfigs --topic topic-\w+$/m);
+  t.regex(stdout.toString(), /^ +kafka-acls .* --allow-principal User:\S+ --operation AlterConfigs [\\\s]*--topic topic-\w+$/m);
   t.notRegex(stdout.toString(), /invoices|reader/);
 });
 

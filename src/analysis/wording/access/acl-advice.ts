@@ -35,7 +35,7 @@ export function aclAdvice(model: Model, allRights: NonEmpty<NeededRight>, isAfte
   const [firstChange, ...otherChanges] = [
     removals.length > 0 && message`remove the DENY${widthClause(removals)} (${commands(removals.map(removal))})`,
     restorations.length > 0 && message`create the ACL again${widthClause(restorations)} (${commands(restorations.map(restoration))})`,
-    wideDenies.length > 0 && message`replace the DENY with ones that leave it out, since it covers other users or resources too`,
+    wideDenies.length > 0 && message`narrow the DENY, which also covers other users or resources`,
     ...grantInstructions(grants),
   ].filter((instruction) => instruction !== false);
 

@@ -81,9 +81,11 @@ function explanationMessage({ example, explanation, neededAcls, principals }: Ac
   if (example === null || explanation === null) return null;
 
   const isOneOfSeveral = neededAcls.length > 1 || principals.length > 1;
-  if (!isOneOfSeveral) return joinSentences(...explanation.sentences);
-
   const [first, ...others] = explanation.sentences.filter(Boolean);
+  // A single sentence without an ACL either names the resource itself, or holds for all of them.
+  const isClearAlone = others.length === 0 && explanation.acl === undefined;
+  if (!isOneOfSeveral || isClearAlone) return joinSentences(...explanation.sentences);
+
   return first ? joinSentences(message`for ${aclMessage(example.access)}, ${first}`, ...others) : null;
 }
 
