@@ -7,6 +7,7 @@ import type { ReportSteps } from '../../contract/step-row.ts';
 import type { DecodeError } from '../../protocol/decode/decoded.ts';
 import type { Section } from '../../wording/description.ts';
 import type { LinkedText, PageContent, ReportAnalysis, SubjectKey, SubjectPage } from '../../wording/report.ts';
+import type { HiddenProblems } from '../../wording/verdict.ts';
 import { safeText } from '../safe-text.ts';
 import type { BodySection } from './body-sections.ts';
 
@@ -18,14 +19,16 @@ export interface Report extends ReportAnalysis, ReportSteps {
   readonly body: readonly BodySection[];
   /** The table of `describe`, if there are more resources than `body` lists. */
   readonly overrides: Section<LinkedText> | null;
-  /** The captures' names, without their folders. */
+  /** The captures' names, without their folders. In a redacted report they are `capture 1`, `capture 2` and so on. */
   readonly files: readonly string[];
   /** The SHA-256 of each of `files`, in hex. Null or missing where it was not calculated, as for a pipe or in the browser. */
   readonly checksums: readonly (string | null)[];
   /** The arguments with which a command reads the same input. Null if the input can't be read again, or the report is redacted. */
   readonly inputArguments: readonly string[] | null;
   readonly isRedacted: boolean;
-  readonly isFiltered: boolean;
+  /** The filter's options, or that nothing matches them. Null without a filter. */
+  readonly filterNote: string | null;
+  readonly hiddenProblems: HiddenProblems;
   /** Reasons why the report doesn't cover the whole input. */
   readonly caveats: readonly string[];
   /** What could not be read, unless a finding says it. The advice depends on whether the command or the browser read the captures. */
@@ -38,11 +41,18 @@ export interface Report extends ReportAnalysis, ReportSteps {
   /** The ids of the exchanges that findings and changes cite as evidence, by `packetKey`. */
   readonly proofs: Readonly<Record<string, string>>;
   readonly frames: readonly StoredFrame[];
-  /** For the search: each distinct list of the config keys in a frame, joined by spaces. */
-  readonly keyLists: readonly string[];
+  /** For the search: each distinct list of the configs of a resource, and of the resources of a frame with configs. */
+  readonly configLists: readonly (readonly IndexedConfig[])[];
+  readonly resourceLists: readonly (readonly IndexedResource[])[];
   /** Each distinct list of the topics and groups that a frame names. */
   readonly subjectLists: readonly (readonly SubjectKey[])[];
 }
+
+/** The value is absent if the message has none, or if it is secret or very long. */
+export type IndexedConfig = readonly [key: string, value?: string];
+
+/** `configList` is an index into {@link Report.configLists}. */
+export type IndexedResource = readonly [name: string, configList: number];
 
 /** A report, and the concatenated bytes of its frames. */
 export interface ReportData {
@@ -102,8 +112,8 @@ export type ByteRange = readonly [start: number, end: number];
 export interface StoredFrame extends StoredFrameFacts {
   /** Where its visible bytes are in {@link ReportData.bytes}. */
   readonly stored: ByteRange;
-  /** An index into {@link Report.keyLists}; absent for a frame without config keys. */
-  readonly keys?: number;
+  /** An index into {@link Report.resourceLists}; absent if the API has no configs. */
+  readonly resourceList?: number;
   /** An index into {@link Report.subjectLists}. */
   readonly subjectList: number;
 }

@@ -93,8 +93,13 @@ function Rates() {
         Rates are averages. The lag is the {LOG_END} minus the committed offset at the end of the selected time. It includes the records
         written since the last commit, so it can be higher than a lag that is measured at the commits. A dash means that the capture doesn't
         show the figure.
-        {report.topics.some(({ isUnnamed }) => isUnnamed) &&
-          ` Topics that the capture never names are shown by their ids: ${commandLine(KAFKA_COMMANDS.describeTopics)} lists both.`}
+        {report.topics.some(({ isUnnamed }) => isUnnamed) && (
+          <>
+            {' '}
+            Topics that the capture never names are shown by their ids: <code>{commandLine(KAFKA_COMMANDS.describeTopics)}</code> lists
+            both.
+          </>
+        )}
       </p>
     </>
   );
@@ -134,8 +139,8 @@ function TopicRow({ row }: { readonly row: Row }) {
 }
 
 function Clients({ clients, isConsumer = false }: { readonly clients: Row['producers']; readonly isConsumer?: boolean }) {
-  const { isFiltered } = useReport().report;
-  if (clients.length === 0) return <span class="soft">{isFiltered ? 'none match' : 'unknown'}</span>;
+  const { filterNote } = useReport().report;
+  if (clients.length === 0) return <span class="soft">{filterNote === null ? 'unknown' : 'none match'}</span>;
   return clients.map((client) => (
     <div key={`${client.subject} ${client.name}`} class="client">
       <Name {...client} />

@@ -32,6 +32,7 @@ export const profileDetails = {
 
   Metadata: withProfile(({ request, requestBody }, { profile }, { profiles, errors }) => {
     const asksOnlyForBrokers = requestBody?.topics?.length === 0;
+    if (!asksOnlyForBrokers) profile.lifeCycle.idleRuns.excludeCurrent();
     if (!asksOnlyForBrokers) profile.hasAskedForTopics = true;
     if (requestBody?.topics?.length && requestBody.allowAutoTopicCreation) profile.allowsTopicCreation = true;
 

@@ -56,7 +56,7 @@ function minRelapseCount(series: readonly Failure[]): number {
   return withinEpisodes + betweenEpisodes;
 }
 
-function isFixed(model: Model, failure: Failure): boolean {
+export function isFixed(model: Model, failure: Failure): boolean {
   if (laterLogins(model).has(failure) || passedHandshakes(model).has(failure)) return true;
 
   const wasAllowedInOtherRequest = failure.recoveredAt === null && wasAllowedLater(model, failure);
