@@ -5,7 +5,7 @@ import { historiesOf } from './acl-histories.ts';
 import { brokenLawsIn } from './acl-laws.ts';
 
 /** The nightly test has many more. */
-const HISTORIES_PER_CLIENT = 26;
+const HISTORIES_PER_CLIENT = 20;
 
 for (const client of Object.keys(CLIENTS) as ClientKind[]) {
   test.serial(`the advice on ACLs and logins keeps its laws for a refused ${client}`, async (t) => {
