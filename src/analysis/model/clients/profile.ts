@@ -39,7 +39,11 @@ export class Profile {
   firstDelivery: RequestInfo | null = null;
   latestDelivery: RequestInfo | null = null;
   hasLoggedIn = false;
-  /** The first topics that its Metadata requests named before it did any work. */
+  /** It sent a Metadata request that wasn't only for the brokers. */
+  hasAskedForTopics = false;
+  /** One of its Metadata requests named topics, and said that the broker may create them. */
+  allowsTopicCreation = false;
+  /** The first topics that its Metadata requests named before it did any work, or while it was refused a producer id. */
   askedTopics: readonly string[] = NO_TOPICS;
   /** Another client id later used one of its connections. Some libraries send their handshakes without a client id. */
   sharesConnections = false;

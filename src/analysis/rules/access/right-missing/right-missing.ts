@@ -5,13 +5,13 @@ import { missingAcl } from '../../../inference/access/acl-decisions.ts';
 import { errorsByCause, type ReportableError } from '../../../inference/requests/triage.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
+import { refusalAdvice } from '../../../wording/access/refusal-advice.ts';
+import { adviceAfterRefusals, refusalOutcome } from '../../../wording/access/refusal-outcome.ts';
 import { errorFinding } from '../../../wording/requests/error-findings.ts';
 import { frequencyMessage } from '../../../wording/requests/error-impact.ts';
 import { type ErrorSummary, summarize } from '../../../wording/requests/error-summary.ts';
-import { successSentence } from '../../../wording/requests/recoveries.ts';
 import { diagnoseAcls } from './acl-diagnosis.ts';
 import { aclTitle, causeAndObservations } from './acl-wording.ts';
-import { grantAdvice } from './grant-advice.ts';
 
 /** If there would be more findings than this, clients that lack the same operation on different resources share a finding. */
 const MAX_FINDINGS = 5;
@@ -22,7 +22,8 @@ export const rightMissing: Rule = {
     title: 'Missing ACL',
     what:
       'Brokers refused requests because no ACL allows the operation, or one denies it. The finding names the operation and the resource. ' +
-      'Where the capture shows ACLs, it also names the one that decided, or else the most similar one and why it does not match.',
+      'Where the capture shows ACLs, it also names the one that decided, or else the most similar one and why it does not match. ' +
+      'Its advice is for what is still refused at the end of the capture.',
     causes: [
       'No ACL allows the operation on the resource.',
       'A DENY overrides the ALLOW.',
@@ -34,7 +35,8 @@ export const rightMissing: Rule = {
     action:
       'If the principal should have this access, add an ACL for exactly this resource with kafka-acls. If a DENY blocks it, first ' +
       'ask who set that. With allow.everyone.if.no.acl.found, a wildcard or prefixed ACL locks other principals out of the resources ' +
-      'that had no ACL. On Amazon MSK with IAM, ACLs have no effect, so change the IAM policy instead.',
+      'that had no ACL. On Amazon MSK with IAM, ACLs have no effect, so change the IAM policy instead. A service that does ' +
+      'not offer CreateAcls has its own access control.',
   },
   causedBy: ['change-broke-requests'],
   *find(model) {
@@ -70,18 +72,23 @@ function groupClients(
 function findingOf(model: Model, errors: NonEmpty<ReportableError>): Finding {
   const summary = summarize(errors);
   const diagnosis = diagnoseAcls(model, summary);
-  const { principals, neededAcls, isGrantUseless, explanation } = diagnosis;
-  const namedAcls = explanation?.acl ? [...neededAcls, explanation.acl] : neededAcls;
+  const { state, explanation } = diagnosis;
+  const refusedAcls = summary.failures.flatMap((failure) => missingAcl(model, failure) ?? []);
+  const namedAcls = explanation?.acl ? [...refusedAcls, explanation.acl] : refusedAcls;
+  const resources = namedAcls.flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name }));
 
   return errorFinding(model, summary, {
     title: aclTitle(diagnosis),
     ...causeAndObservations(model, diagnosis),
     impact: impactOf(summary),
-    outcome: successSentence(model, summary.failures),
+    outcome: refusalOutcome(model, summary),
+    hasEnded: state === 'ended',
     // Without an action of its own, the finding shows the general one in `docs`.
-    action: explanation?.action ?? (isGrantUseless ? undefined : grantAdvice(model, summary, principals)),
+    action: state === 'lasting' ? (refusalAdvice(model, summary) ?? undefined) : adviceAfterRefusals(summary, state),
     probableCause: explanation?.probableCause,
-    about: { resources: namedAcls.flatMap(({ typeName, name }) => (name === null ? [] : { typeName, name })) },
+    about: { resources: groupByFields(resources, (resource) => resource).map(([resource]) => resource) },
+    // A rejoin loop names the failures that explain it.
+    subjects: [...summary.clients, ...summary.failures],
     client: summary.failure.request.client.host,
   });
 }
