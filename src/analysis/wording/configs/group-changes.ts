@@ -28,18 +28,21 @@ interface FurtherAdvice {
 /** The slots of a finding that a change of a group's config caused, and the clients that they name. */
 export function groupChangeFields(model: Model, { change, isProven }: GroupChangeCause, { otherwise, inAnyCase }: FurtherAdvice) {
   const sentence = changeMessage(change);
-  const undo = areRestored(model, [change])
+  const isRestored = areRestored(model, [change]);
+  const undo = isRestored
     ? message`the change no longer applies; ask why it was made, so that it is not repeated`
     : undoAdvice(model, [change], {
         instruction: (step) => message`if the change is a mistake, ${step}`,
         ...(otherwise && { remark: message`otherwise ${otherwise}` }),
       });
 
+  // Without the old state, the rule's own advice says better what to set.
+  const canBeUndone = change.from.value !== null || change.from.isSet === false;
   const slots = {
     cause: isProven && sentence,
     probableCause: !isProven && message`it began because ${sentence}`,
     outcome: joinSentences(...outcomeSentences(model, [change])),
-    action: joinSentences(undo, inAnyCase),
+    ...((isRestored || canBeUndone) && { action: joinSentences(undo, inAnyCase) }),
   } satisfies Partial<Finding>;
   return { slots, clients: [...(change.madeBy ? [change.madeBy.client] : []), ...laterAuthors(model, [change])] };
 }

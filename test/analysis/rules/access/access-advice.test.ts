@@ -191,3 +191,14 @@ test('a rejoin loop is the symptom of refused fetches, but not of refused admin 
   const descriptions = restarts((at) => describeConfigs(at, 'topic:orders', [], { errorCode: DENIED }));
   t.is((await findingOf('group-unsettled', ...descriptions)).causedBy, null);
 });
+
+test('what a client id could do as another user is no earlier access', async (t) => {
+  const adviceAfterWriteAs = async (user: string) => {
+    const earlier = connectionFrom('shop', [...login(0.1, user), write(1)]);
+    const later = connectionFrom('shop', [...login(5), write(6, DENIED)], { client: '10.0.0.9:40001' });
+    return (await findingOf('right-missing', earlier, later)).advice;
+  };
+
+  t.regex(await adviceAfterWriteAs('ann'), /could use topic "orders" earlier/);
+  t.notRegex(await adviceAfterWriteAs('admin'), /earlier/);
+});

@@ -94,8 +94,9 @@ test('a shortened lock is not blamed for a member that was slower than the old l
 });
 
 test('a lock that was set below the default is only the probable cause, if its old value is unknown', async (t) => {
-  const { cause, probableCause } = await found('lock-expired', ops(set(0.5, LOCK, '15000', 'group:workers')), slowWorker(20));
+  const { cause, probableCause, commands } = await found('lock-expired', ops(set(0.5, LOCK, '15000', 'group:workers')), slowWorker(20));
 
+  t.deepEqual(commands, [setCommand('workers', `${LOCK}=60000`)]);
   t.is(cause, null);
   t.regex(probableCause ?? '', /"ops" set share\.record\.lock\.duration\.ms/);
 });
