@@ -24,9 +24,9 @@ const MAX_BACKOFF_MILLIS = 12_000;
 export function endStateOf(linked: LinkedFinding | Fold, end: Instant | null): EndState | null {
   // The members of a fold have all their symptoms, including those that people are not shown.
   const members = 'members' in linked ? linked.members : [linked];
-  const marked = members.filter(getsMark);
+  const marked = members.filter(canHaveEndState);
 
-  if (marked.some(({ finding }) => lastsUntil(finding, end))) return 'ongoing';
+  if (marked.some(({ finding }) => isStillSeenAt(finding, end))) return 'ongoing';
 
   const symptoms = marked.flatMap((member) => member.symptoms);
   if (symptoms.some((symptom) => isOngoing(endStateOf(symptom, end)))) return 'symptom-ongoing';
@@ -34,7 +34,7 @@ export function endStateOf(linked: LinkedFinding | Fold, end: Instant | null): E
   return marked.length > 0 && members.every(hasEndedWithSymptoms) ? 'ended' : null;
 }
 
-function getsMark(linked: LinkedFinding): boolean {
+function canHaveEndState(linked: LinkedFinding): boolean {
   const { rule, finding } = rootCauseOf(linked);
   return Boolean(finding.harm || rule.isMarkedAsNotice);
 }
@@ -43,7 +43,7 @@ function hasEndedWithSymptoms({ finding, symptoms }: LinkedFinding): boolean {
   return finding.hasEnded === true && symptoms.filter(({ rule }) => rule.outlastsCause).every(hasEndedWithSymptoms);
 }
 
-function lastsUntil({ unresolved = [], doubt, harm }: Finding, end: Instant | null): boolean {
+function isStillSeenAt({ unresolved = [], doubt, harm }: Finding, end: Instant | null): boolean {
   if (doubt && !harm) return false;
   return unresolved.some((sign) => ('confirmedAt' in sign ? elapsed(sign.confirmedAt, end) <= FRESH_MILLIS : keepsFailing(sign, end)));
 }

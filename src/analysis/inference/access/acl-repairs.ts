@@ -45,7 +45,7 @@ export function aclSteps(model: Model, right: NeededRight): AclStep[] {
   const aclsAtEnd = accessControlAt(model, refusal.server).aclsOn(access, 'end');
   const denySteps = aclsAtEnd.filter((acl) => mayDeny(acl, access)).map((acl) => stepForDeny(model, right, acl));
   const hasAllow = aclsAtEnd.some((acl) => allows(acl, access));
-  if (hasAllow) return denySteps.length > 0 ? denySteps : [{ kind: checkDespiteAllow(model, right, access), right }];
+  if (hasAllow) return denySteps.length > 0 ? denySteps : [{ kind: stepKindDespiteAllow(model, right, access), right }];
 
   const deletedAllow = deletedAllowOf(model, right, access);
   if (deletedAllow !== undefined) return [...denySteps, { kind: 'restore-allow', right, acl: deletedAllow }];
@@ -70,7 +70,8 @@ function mayDeny(acl: Acl, access: Access): boolean {
 
 function stepForDeny(model: Model, right: NeededRight, acl: Acl): AclStep {
   const { acls } = accessControlAt(model, right.failures[0].request.server);
-  const isCause = blamedAcls(model, right).some((blamed) => acls.periodsOf(blamed) === acls.periodsOf(acl));
+  const isSameAcl = (other: Acl) => acls.periodsOf(other) === acls.periodsOf(acl);
+  const isCause = blamedAcls(model, right).some(isSameAcl);
   if (isCause) return { kind: 'remove-deny', right, acl };
   if (right.principal === null && acl.principal !== ANY_PRINCIPAL) return { kind: 'find-user', right };
 
@@ -98,7 +99,7 @@ function deletedAllowOf(model: Model, right: NeededRight, access: Access): Acl |
 }
 
 /** For a client that the known ACLs allow at the end. */
-function checkDespiteAllow(model: Model, { failures }: NeededRight, access: Access): RightStep['kind'] {
+function stepKindDespiteAllow(model: Model, { failures }: NeededRight, access: Access): RightStep['kind'] {
   const [{ lastRequest: refusal }] = failures;
   const { acls, aclsOn } = accessControlAt(model, refusal.server);
   const aclsAtRefusal = aclsOn(access, { at: refusal.sentAt });
@@ -126,8 +127,9 @@ function repairOf(model: Model, { server }: RequestInfo, acl: Acl, access: Acces
 function stepsWithoutKnownAllow(model: Model, right: NeededRight, access: Access, isDenied: boolean): RightStep[] {
   const refusal = right.failures[0].lastRequest;
   const { acls, aclsOn } = accessControlAt(model, refusal.server);
-  const isAllowKnownMissing = showsAllAclsOn(model, refusal.server, access) || acls.targets.some((acl) => allows(acl, access));
-  if (isAllowKnownMissing) return [{ kind: 'add-allow', right }];
+  // No ALLOW exists at the end, so one that the capture knows of has been deleted.
+  const wasAllowDeleted = acls.targets.some((acl) => allows(acl, access));
+  if (wasAllowDeleted || showsAllAclsOn(model, refusal.server, access)) return [{ kind: 'add-allow', right }];
 
   // A client that worked until a DENY has an ALLOW that the capture doesn't show.
   const hasWorked = hasWorkedBefore(model, right, access);
@@ -140,7 +142,7 @@ function stepsWithoutKnownAllow(model: Model, right: NeededRight, access: Access
   return [{ kind: isLossUnexplained ? 'add-allow-again' : 'add-allow', right }];
 }
 
-/** Whether a listing during the refusals lacks the ALLOW for exactly this access, which may have been deleted unnoticed. */
+/** Whether a listing during the refusals covered the ALLOW for exactly this access. The caller has found no such ALLOW. */
 function isListedWithoutAllow(model: Model, { failures: [{ request, first }] }: NeededRight, access: Access): boolean {
   const { typeName, name, principal, operation } = access;
   if (principal === null) return false;
@@ -152,6 +154,10 @@ function isListedWithoutAllow(model: Model, { failures: [{ request, first }] }: 
 
 /** A refused Produce or Fetch counts as traffic too, so only the time before the client's first refusal is evidence. */
 function hasWorkedBefore(model: Model, { failures: [{ request }] }: NeededRight, access: Access): boolean {
+  // Kafka's tools share a default client id, so an earlier success may be that of another user on the same host.
+  const principals = model.profiles.of(request.client)?.principals ?? [];
+  if (principals.length > 1) return false;
+
   const refusals = (failuresByClient(model).get(request.client) ?? []).filter((failure) => {
     const acl = missingAcl(model, failure);
     return acl?.typeName === access.typeName && acl.name === access.name;

@@ -73,7 +73,7 @@ function rolesOf(model: Model, client: Client): Role[] {
   return rolesOfJavaClient(model, profile);
 }
 
-/** In the Java library, each role has its own client. Only an admin client never lets the broker create the topics that it looks up. */
+/** In the Java library, each role has its own client. An admin client never allows the auto-creation of topics; the others do by default. */
 function rolesOfJavaClient(model: Model, profile: Profile): Role[] {
   const { client, software, requests, hasAskedForTopics, allowsTopicCreation } = profile;
   if (!software.some(isJavaClient) || !requests.has(FIND_COORDINATOR)) return [];

@@ -44,23 +44,16 @@ function usedGroupOrTopicBefore(
   { typeName, name, operation }: Access,
   time: PacketPosition,
 ): boolean {
-  const traffic = trafficBefore(model, requester, time).filter(
-    ({ role, request }) => provesOperation(role, operation) && mayBeSameUser(request, requester),
-  );
+  const traffic = trafficBefore(model, requester, time).filter(({ role }) => provesOperation(role, operation));
   // Committing an offset requires READ on the group and the topic, so a commit proves as much as consuming does.
   const commits = provesOperation('consumer', operation) ? commitsBefore(model, requester, time) : [];
   const uses = [...commits, ...traffic];
   return typeName === 'GROUP' ? uses.some(({ group }) => group?.id === name) : uses.some(({ topic }) => topic.name === name);
 }
 
-/** Kafka's tools all have the same default client id, so one client id on one host may stand for several users. */
-function mayBeSameUser(one: Pick<RequestInfo, 'principal'>, other: RequestInfo): boolean {
-  return one.principal === null || other.principal === null || one.principal === other.principal;
-}
-
-function createdTopicBefore(model: Model, requester: RequestInfo, time: PacketPosition): boolean {
-  const creations = (creationsByClient(model).get(requester.client) ?? []).filter((creation) => mayBeSameUser(creation, requester));
-  return creations.some((creation) => isBefore(creation.sentAt, time) && mayBeOneCluster(model, creation.server, requester.server));
+function createdTopicBefore(model: Model, { client, server }: RequestInfo, time: PacketPosition): boolean {
+  const creations = creationsByClient(model).get(client) ?? [];
+  return creations.some((creation) => isBefore(creation.sentAt, time) && mayBeOneCluster(model, creation.server, server));
 }
 
 function usesTransactionalId(model: Model, { client, server }: RequestInfo, transactionalId: string): boolean {
@@ -76,12 +69,9 @@ function provesOperation(role: ClientTopicTraffic['role'], operation: string): b
 }
 
 /** The group offsets that the client commits, and that already had a value at the given time. */
-function commitsBefore(model: Model, requester: RequestInfo, time: PacketPosition) {
-  const offsets = offsetsByCommitter(model).get(requester.client) ?? [];
-  return offsets.filter(({ server, lastCommit, committed }) => {
-    if (lastCommit !== null && !mayBeSameUser(lastCommit, requester)) return false;
-    return mayBeOneCluster(model, server, requester.server) && committed.at(secondsOf(time)) !== null;
-  });
+function commitsBefore(model: Model, { client, server }: RequestInfo, time: PacketPosition) {
+  const offsets = offsetsByCommitter(model).get(client) ?? [];
+  return offsets.filter((offset) => mayBeOneCluster(model, offset.server, server) && offset.committed.at(secondsOf(time)) !== null);
 }
 
 function describedConfigsBefore(model: Model, { client, server }: RequestInfo, access: Access, time: PacketPosition): boolean {

@@ -8,7 +8,7 @@ import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/statistics/series.ts';
 import { lastChangeTimeOf } from './quota-changes.ts';
 import { quotaClientOf, quotasFor, quotasOfPossibleUsers, showsAllOverridingQuotas, unknownOverridingEntities } from './quota-decisions.ts';
-import { heavierUserOf, isFarBelowQuota, isFarBelowQuotaDuring, WINDOW_SECONDS } from './quota-usage.ts';
+import { heavierClientOf, isFarBelowQuota, isFarBelowQuotaDuring, WINDOW_SECONDS } from './quota-usage.ts';
 import type { ThrottlingOutcome } from './throttling-outcomes.ts';
 import { QUIET_SECONDS, type Throttling } from './throttlings.ts';
 
@@ -24,7 +24,7 @@ export interface QuotaLimit {
   /** A listing from the time of the throttling shows that the client has no quota of that key. */
   readonly hasNoQuota: boolean;
   /** Another client that uses up the same quota. */
-  readonly heavierUser: Client | null;
+  readonly heavierClient: Client | null;
 }
 
 export function limitOf(model: Model, { throttling, state, raise }: ThrottlingOutcome): QuotaLimit {
@@ -42,7 +42,7 @@ export function limitOf(model: Model, { throttling, state, raise }: ThrottlingOu
     isUnused: quota !== undefined && !mayHaveNewValue && !mayHaveUserQuota && isUnused(model, quota, throttling),
     unknownEntities: unknownOverridingEntities(model, request, key, quota),
     hasNoQuota: showsNoQuota && isListedRecently(model, throttling),
-    heavierUser: quota === undefined ? null : heavierUserOf(model, quota, latest),
+    heavierClient: quota === undefined ? null : heavierClientOf(model, quota, latest),
   };
 }
 

@@ -1,11 +1,13 @@
 // Compares the rate of a throttled client with its rates before and after. Times are seconds since 1970, and rates are per second.
 
-import { maxBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, maxBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import { lengthOf, type Period } from '../../../base/period.ts';
 import { quotaKeysOf } from '../../../protocol/schema/quotas.ts';
 import { type ClientTopicTraffic, trafficByClient } from '../../entities/topics/topics.ts';
-import type { Model } from '../../model/model.ts';
+import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
+import { topicLagsOf } from '../consumers/lag/lag-measurements.ts';
+import type { TopicLag } from '../consumers/lag/topic-lag.ts';
 import { roleByKey, WINDOW_SECONDS } from './quota-usage.ts';
 import { QUIET_SECONDS, type Throttling } from './throttlings.ts';
 
@@ -17,12 +19,16 @@ const MIN_UNTHROTTLED_SECONDS = 1;
 const MIN_THROTTLED_SECONDS = 20;
 /** A client that waits for less than this part of the time has slowed down by itself. */
 const MIN_HELD_FRACTION = 0.5;
+/** A consumer whose lag amounts to less than this time at its earlier rate has nothing more to read. */
+const MIN_BACKLOG_SECONDS = 2;
+/** These are fractions of the rate before the throttling. */
 const FAR_BELOW_FRACTION = 0.4;
 const NEAR_FRACTION = 0.6;
 
 /** In records per second. Bytes would mislead, because a producer that has to wait sends larger batches, which compress better. */
 export interface Slowdown {
   readonly before: number;
+  /** The mean over the whole throttling, or over its end if that is lower. */
   readonly during: number;
   /** Null if the rates lie between the two verdicts, or if the quota may not be why they differ. */
   readonly verdict: 'far-below-demand' | 'near-demand' | null;
@@ -55,7 +61,19 @@ export function slowdownOf(model: Model, throttling: Throttling): Slowdown | nul
   const clientCount = unique(failures, ({ request }) => request.client).length;
   const heldSeconds = sumOf(failures, ({ throttleTimes }) => throttleTimes?.heldSeconds ?? 0) / clientCount;
   const isFarBelow = during < FAR_BELOW_FRACTION * before && heldSeconds >= MIN_HELD_FRACTION * (to - from);
-  return { before, during, verdict: isFarBelow ? 'far-below-demand' : null };
+  const hasDemand = lagOf(model, traffic, to) >= MIN_BACKLOG_SECONDS * before;
+  return { before, during, verdict: isFarBelow && hasDemand ? 'far-below-demand' : null };
+}
+
+const lagsByTopic = memoized((model) => groupBy(topicLagsOf(model), ({ topic }) => topic));
+
+/** The records that waited for the consumers at a time. Infinity for producers, and if the capture doesn't show a lag. */
+function lagOf(model: Model, traffic: readonly ClientTopicTraffic[], time: number): number {
+  return sumOf(traffic, ({ role, topic, group, request }) => {
+    const isOwn = (lag: TopicLag) => (group ? lag.group === group : lag.requests.some(({ client }) => client === request.client));
+    const lag = role === 'consumer' ? lagsByTopic(model).get(topic)?.find(isOwn) : undefined;
+    return lag ? sumOf(lag.partitions, (partition) => partition.at(time)) : Infinity;
+  });
 }
 
 /** The client's rate in a period right after the throttling, divided by its rate at the end of the throttling. 0 if it was idle. */

@@ -42,18 +42,18 @@ function outcomeOf(model: Model, throttling: Throttling): ThrottlingOutcome {
 
   const unthrottled = unthrottledPeriodOf(throttling, mayBeFixed);
   const unthrottledSeconds = Math.max(0, lengthOf(unthrottled));
-  const isQuiet = unthrottledSeconds >= (mayBeFixed ? WINDOW_SECONDS : QUIET_SECONDS);
+  const isUnthrottledForLong = unthrottledSeconds >= (mayBeFixed ? WINDOW_SECONDS : QUIET_SECONDS);
   const relativeRate = unthrottledSeconds > 0 ? relativeRateIn(model, throttling, unthrottled) : 0;
   const facts = { throttling, raise, unthrottledSeconds };
 
-  // After a raise, a short burst is proof enough if the old quota would have needed two windows for it.
+  // After a raise, a short burst is proof enough if the old quota would have needed `QUIET_SECONDS` for it.
   const exceedsOldQuota = mayBeFixed && Number.isFinite(relativeRate) && relativeRate * unthrottledSeconds >= QUIET_SECONDS;
-  const hasEnded = exceedsOldQuota || (isQuiet && relativeRate >= MIN_RELATIVE_RATE);
+  const hasEnded = exceedsOldQuota || (isUnthrottledForLong && relativeRate >= MIN_RELATIVE_RATE);
   if (hasEnded) return { ...facts, state: 'ended', raise: mayBeFixed ? raise : null };
   if (mayBeFixed) return { ...facts, state: 'changed' };
 
   const wasThrottledAfterRaise = raise !== null && isAfter(throttling.latest.last, raise.first);
-  return { ...facts, state: isQuiet ? 'slowed' : 'unresolved', raise: wasThrottledAfterRaise ? raise : null };
+  return { ...facts, state: isUnthrottledForLong ? 'slowed' : 'unresolved', raise: wasThrottledAfterRaise ? raise : null };
 }
 
 /** A throttle time mutes only its connection. So after a raise, a client that reconnects need not wait for it to run out. */

@@ -33,9 +33,11 @@ export function aclAdvice(model: Model, allRights: NonEmpty<NeededRight>, isAfte
 
   const condition = message`if ${granteeOf(allRights)} should ${isAfterChange ? 'still ' : ''}have this access`;
   const [firstChange, ...otherChanges] = [
-    removals.length > 0 && message`remove the DENY${widthClause(removals)} (${commands(removals.map(removal))})`,
-    restorations.length > 0 && message`create the ACL again${widthClause(restorations)} (${commands(restorations.map(restoration))})`,
-    wideDenies.length > 0 && message`narrow the DENY, which also covers other users or resources`,
+    removals.length > 0 && message`remove the DENY${affectsOthersClause(removals)} (${commands(removals.map(removal))})`,
+    restorations.length > 0 &&
+      message`create the ACL again${affectsOthersClause(restorations)} (${commands(restorations.map(restoration))})`,
+    wideDenies.length > 0 &&
+      message`replace the DENY with a narrower one, since removing it would also admit other users or expose other resources`,
     ...grantInstructions(grants),
   ].filter((instruction) => instruction !== false);
 
@@ -62,7 +64,7 @@ function rightsOf(steps: readonly AclStep[], ...kinds: readonly AclStep['kind'][
   return unique(matchingSteps, ({ right }) => right);
 }
 
-function widthClause(steps: readonly AclChangeStep[]): Message {
+function affectsOthersClause(steps: readonly AclChangeStep[]): Message {
   return steps.every(({ acl, right }) => isOnlyFor(acl, right)) ? [] : message`, which affects other users or resources too`;
 }
 
@@ -81,7 +83,7 @@ function grantInstructions(rights: readonly NeededRight[]): (Message | false)[] 
   ];
 }
 
-/** The other choice for a client of unknown purpose. It has a command only for what the steps for a mere lookup leave undone. */
+/** What a client of unknown purpose needs if it also consumes or produces. Only a change beyond another `--operation` gets a command. */
 function choiceSentences(model: Model, steps: readonly AclStep[]): (Message | null)[] {
   const changedRights = rightsOf(steps, 'remove-deny', 'restore-allow', 'add-allow', 'add-allow-again');
   const rights = changedRights.filter(({ possibleOperations }) => possibleOperations.length > 0);

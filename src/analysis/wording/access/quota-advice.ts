@@ -19,7 +19,7 @@ import { literal, type Message, message } from '../../../wording/message.ts';
 import { type QuotaChange, undoableChangeOf } from '../../inference/access/quota-changes.ts';
 import { quotaClientOf } from '../../inference/access/quota-decisions.ts';
 import { limitOf, type QuotaLimit } from '../../inference/access/quota-limits.ts';
-import type { ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
+import { finalOutcomeOf, type ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
 import type { Throttling } from '../../inference/access/throttlings.ts';
 import { haltedFetchesOf } from '../../inference/consumers/stalls/halted-fetches.ts';
 import { causingChanges } from '../../inference/requests/blame.ts';
@@ -38,7 +38,8 @@ export function quotaAdvice(model: Model, outcomes: NonEmpty<ThrottlingOutcome>)
 
   const change = commonUndoableChange(model, throttlings);
   // Removing a quota that the client is far below would not help.
-  if (change !== null && !(limit.isUnused && change.entry !== null)) return undoAdvice(model, change, throttlings);
+  const isUndoUseless = limit.isUnused && Boolean(change?.entry);
+  if (change !== null && !isUndoUseless) return undoAdvice(model, change, throttlings);
   if (outcomes.length > 1) return ownQuotaAdvice(model, throttlings);
 
   const { throttling } = first;
@@ -92,8 +93,17 @@ function ownQuotaInstruction(model: Model, throttlings: readonly Throttling[], o
   const units = unique(targets, ({ key }) => quotaKeys.get(key)?.unit).join(' or ');
   const lacksUser = targets.some(({ entity }) => nameIn(entity, 'user') === '');
 
+  const isOwnQuota = (throttling: Throttling) => {
+    const { quota } = limitOf(model, finalOutcomeOf(model, throttling));
+    return quota ? quotaId(quota) === quotaId(ownTargetOf(model, throttling)) : false;
+  };
+  const instruction =
+    isOneSender(throttlings) && throttlings.every(isOwnQuota)
+      ? literal('raise its quota')
+      : message`give ${isOneSender(throttlings) ? 'it' : 'each'} a quota of its own`;
+
   return joinSentences(
-    message`${opening} give ${isOneSender(throttlings) ? 'it' : 'each'} a quota of its own, with RATE in ${literal(units)} (${commandList(commands)})`,
+    message`${opening} ${instruction}, with RATE in ${literal(units)} (${commandList(commands)})`,
     allTargets.length > targets.length && message`do the same for the other clients`,
     lacksUser && message`USER is the name with which the client logs in, or ANONYMOUS without a login`,
     targets.some(({ entity }) => entity.length === 1) && message`without a client id, a client shares that quota with others of its user`,
@@ -126,8 +136,8 @@ function listings(entities: readonly QuotaEntity[]): Message {
   return commandList(unique(entities, listQuotasCommand).map((command) => [command]));
 }
 
-function slowDownAdvice(model: Model, throttling: Throttling, { heavierUser }: QuotaLimit): Message | null {
-  if (heavierUser) return message`alternatively, slow down ${say.clientsInBrief([heavierUser])}, which uses up the shared quota`;
+function slowDownAdvice(model: Model, throttling: Throttling, { heavierClient }: QuotaLimit): Message | null {
+  if (heavierClient) return message`alternatively, slow down ${say.clientsInBrief([heavierClient])}, which uses up the shared quota`;
   if (followsChange(model, throttling) || isHalted(model, throttling)) return null;
   return throttling.key === REQUEST_PERCENTAGE
     ? message`if it needs no more, make it send fewer requests`

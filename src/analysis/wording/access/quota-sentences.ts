@@ -29,7 +29,7 @@ interface Explanation extends Pick<Finding, 'probableCause'> {
   /** The quotas that the sentences name. */
   readonly quotas: readonly Quota[];
   /** Another client that the sentences name, because it uses up the quota. */
-  readonly heavierUser?: Client | null;
+  readonly heavierClient?: Client | null;
 }
 
 /** The verbs for quotas that still hold at the end of the capture, and for those that may not. */
@@ -62,7 +62,7 @@ export function explainThrottling(model: Model, outcome: ThrottlingOutcome): Exp
 }
 
 function explainLimit(model: Model, throttling: Throttling, limit: QuotaLimit, tense: Tense): Explanation {
-  const { request, quota, heavierUser } = limit;
+  const { request, quota, heavierClient } = limit;
   if (quota === undefined) return explainNoQuota(model, limit);
   if (limit.isUnused) return explainUnusedQuota(quota, throttling, limit, tense);
 
@@ -81,13 +81,14 @@ function explainLimit(model: Model, throttling: Throttling, limit: QuotaLimit, t
         message`it ${takes} precedence over the quota of ${quotaEntityMessage(overridden.entity)} (${quotaValueMessage(overridden)}), which ${has} no effect on this client`,
       otherQuota && message`${quotaMessage(otherQuota)} also ${applies}, and ${is} ${quotaValueMessage(otherQuota)}`,
       isOtherUnused && message`in the capture, the client ${transferVerb(otherQuota)} far less than its ${literal(otherQuota.key)}`,
-      heavierUser && message`${say.client(heavierUser)} has the same user, and used far more of the ${literal(quota.key)} that they share`,
+      heavierClient &&
+        message`${say.client(heavierClient)} has the same user, and used far more of the ${literal(quota.key)} that they share`,
       // A quota of higher precedence may exist that the capture doesn't show.
       !showsAllOverridingQuotas(model, request, quota.key, quota) && SOME_QUOTAS,
     ],
     probableCause: isOtherUnused && message`the client's requests took more of the broker's time than request_percentage allows`,
     quotas: [quota, overridden, otherQuota].filter((each) => each !== undefined),
-    heavierUser,
+    heavierClient,
   };
 }
 

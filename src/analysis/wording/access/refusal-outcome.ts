@@ -50,7 +50,7 @@ function partialRecoverySentence(model: Model, failures: readonly Failure[]): Me
   const aclsOf = (some: readonly Failure[]) => some.flatMap((failure) => missingAcl(model, failure) ?? []);
   const refused = new Set(aclsOf(lastingRefusals(model, failures)).map(({ typeName, name }) => `${typeName} ${name}`));
   const allowed = aclsOf(failures).filter(({ typeName, name }) => name !== null && !refused.has(`${typeName} ${name}`));
-  return allowed.length > 0 ? message`later requests for ${say.list(allowed.map(resourceOf))} succeeded` : null;
+  return allowed.length > 0 ? message`later requests for ${say.list(allowed.map(resourceOf))} succeeded, but not the others` : null;
 }
 
 /** For refusals that a success followed. */

@@ -59,11 +59,14 @@ function endedFields(outcomes: NonEmpty<ThrottlingOutcome>): ThrottlingFields {
   const { raise, unthrottledSeconds } = maxBy(outcomes, (each) => -each.unthrottledSeconds);
   const isCommonRaise = raise !== null && outcomes.every((each) => each.raise?.request === raise.request);
   const ended = isCommonRaise ? message`the throttling ended after ${changeClause(raise)}` : message`the throttling ended`;
+  const isDefaultRaised = isCommonRaise && raise.target.entity.some(({ name }) => name === null);
   const subject = outcomes.length === 1 ? 'The client' : 'The clients';
 
   return {
     outcome: message`${ended}. ${subject} then went on for ${say.duration(unthrottledSeconds * 1000)} without being throttled`,
-    action: message`no quota needs to change`,
+    action: isDefaultRaised
+      ? message`check that the higher default suits all other clients that it applies to`
+      : message`no quota needs to change`,
     hasEnded: true,
     unresolved: [],
     raises: isCommonRaise ? [raise] : [],

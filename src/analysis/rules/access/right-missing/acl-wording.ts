@@ -1,8 +1,10 @@
 import { unique } from '../../../../base/collections.ts';
+import { CLUSTER_AUTHORIZATION_FAILED } from '../../../../protocol/schema/error-codes.ts';
 import { aclResourceMessage } from '../../../../wording/access.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Slots } from '../../../findings/rule.ts';
 import type { MissingAcl } from '../../../inference/access/acl-decisions.ts';
+import { needsAnyTopic } from '../../../inference/access/acl-decisions.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { aclMessage, furtherAclSentence, principalsMessage } from '../../../wording/access/needed-acls.ts';
@@ -65,7 +67,7 @@ export function causeAndObservations(model: Model, diagnosis: AclDiagnosis): Slo
   const hint = autoCreationHintOf(diagnosis);
   const isHintInDetails = Boolean(diagnosis.explanation?.acl);
 
-  const whoWasRefused = joinSentences(refusalSentence(diagnosis), isHintInDetails ? null : hint);
+  const whoWasRefused = joinSentences(refusalSentence(diagnosis), isHintInDetails ? null : hint, producerIdSentence(diagnosis));
   const whyRefused = explanationMessage(diagnosis);
   const peers = diagnosis.state === 'lasting' ? joinSentences(...peerSentences(model, diagnosis.summary)) : null;
 
@@ -93,6 +95,14 @@ function explanationMessage({ example, explanation, neededAcls, principals }: Ac
 function autoCreationHintOf({ summary, neededAcls }: AclDiagnosis): Message | null {
   const mayNeedCreate = summary.failures.every(({ details }) => details.mayCreate) && neededAcls[0]?.operation === 'DESCRIBE';
   return mayNeedCreate ? message`if the topic does not exist, the missing operation may be CREATE instead` : null;
+}
+
+/** The error's name suggests an ACL on the cluster, which a producer doesn't need (`KafkaApis.handleInitProducerIdRequest`). */
+function producerIdSentence({ summary, neededAcls }: AclDiagnosis): Message | null {
+  const needsTopic = neededAcls.some(({ typeName, operation }) => typeName === 'TOPIC' && operation === 'WRITE');
+  if (!needsTopic || !summary.failures.some(needsAnyTopic)) return null;
+
+  return message`a producer that may write to no topic gets ${say.error(CLUSTER_AUTHORIZATION_FAILED)}`;
 }
 
 /** Who was refused what; null if that would only repeat the title. */
