@@ -62,6 +62,6 @@ test('a client is not told to upgrade before brokers that already refuse it, eve
 
 test("a group that only sends heartbeats gets Kafka's command, and no request for a shorter capture", async (t) => {
   const { stdout } = await runCli(['summary', '--full', '-f', 'table', recording('only-heartbeats')]);
-  t.regex(stdout, /kafka-consumer-groups\s+--describe/);
+  t.regex(stdout, /kafka-consumer-groups --bootstrap-server BROKER --describe/);
   t.notRegex(stdout, /capture for longer/);
 });

@@ -26,7 +26,7 @@ const cells = new Cells(theme, new RowTimes('utc', { firstTime: null, lastTime: 
 const SUBCOMMAND = '(?:list|describe|describe-producers|find-hanging|format)';
 const OPTION_WITH_VALUE =
   '--(?:add-config|allow-principal|bootstrap-server|broker|cluster-id|config|delete-config|entity-type|files|group|operation|partition|' +
-  'allow-host|deny-host|deny-principal|resource-pattern-type|time|topic|topic-id|transactional-id|user-principal)';
+  'allow-host|client|deny-host|deny-principal|resource-pattern-type|time|topic|topic-id|transactional-id|user|user-principal)';
 /** Reads a command as a shell would: a word ends only at a space. A parenthesis ends it too. */
 const COMMAND = new RegExp(
   `kafka-(?!dissect)[a-z-]+(?= (?:--|format))(?: (?:${OPTION_WITH_VALUE} [^\\s)]+|--[^\\s)]+|${SUBCOMMAND}(?![\\w-])))+`,

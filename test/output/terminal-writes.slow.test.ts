@@ -253,8 +253,8 @@ test.serial('a change whose write the filter hides is followed by a hint', async
 test.serial("a written value that the server calls a default is not blamed on the broker's file", async (t) => {
   const described = describeConfigs(0, 'topic:orders', [{ key: 'retention.ms', value: '1000', source: DEFAULT }]);
   const written = (value: string) => alter(0, 'topic:orders', [['retention.ms', SET, value]]);
-  t.notRegex(await screenOf(t, inTurn([written('1000'), described])), /server\.properties/);
-  t.regex(await screenOf(t, inTurn([written('2000'), described])), /server\.properties/);
+  t.notRegex(await screenOf(t, inTurn([written('1000'), described])), /Check the broker's configuration/);
+  t.regex(await screenOf(t, inTurn([written('2000'), described])), /Check the broker's configuration/);
 });
 
 test.serial('one error among the results for a resource refuses all its writes', async (t) => {

@@ -65,7 +65,7 @@ for (const [name, file, shareDuringFault, code] of [
 test('of two stalled groups, the one that commits again is marked as ended', async (t) => {
   const { stdout } = await runInProcess(['summary', '-f', 'table', TWO_GROUPS]);
 
-  t.deepEqual(stdout.toString().match(/\[(still going on|ended)\]/g), ['[still going on]', '[ended]']);
+  t.deepEqual(stdout.toString().match(/(?<=✖ +)\[.*?\]/g), ['[still going on]', '[ended]']);
 });
 
 const answer = (name: string) => `test/data/answers/${name}.pcap.gz`;
