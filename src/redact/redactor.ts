@@ -8,7 +8,7 @@
 import type { ValueKind } from '../contract/value-kind.ts';
 import type { Diagnostic } from '../diagnostics.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
-import type { Frame, KafkaConnection } from '../pipeline/kafka/exchange.ts';
+import type { ConnectionName, Frame, KafkaConnection } from '../pipeline/kafka/exchange.ts';
 import { brokerDefaultsIn } from '../protocol/decode/configs.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import { encodingHint } from '../protocol/decode/encoding-hint.ts';
@@ -45,6 +45,8 @@ export class Redactor {
       exchange: {
         ...exchange,
         connection: this.connection(exchange.connection),
+        duplicateOf: exchange.duplicateOf && this.#endpoints(exchange.duplicateOf),
+        parts: undefined,
         clientId: this.#clientId(exchange.clientId),
         request: exchange.request && redactFrame(exchange.request, request),
         response: exchange.response && redactFrame(exchange.response, response),
@@ -81,21 +83,13 @@ export class Redactor {
   }
 
   connection(connection: KafkaConnection): KafkaConnection {
-    const { client, server, redirected, proxiedFor, duplicateOf, forwardedTo, serverName, principal = null } = connection;
+    const { client, server, redirected, proxiedFor, beforeNat, forwardedTo, serverName, principal = null } = connection;
     return {
       ...connection,
       client: this.#pseudonyms.endpoint(client),
       server: this.#pseudonyms.endpoint(server),
       principal: principal && this.#pseudonyms.principal(principal),
-      ...(duplicateOf === undefined
-        ? {}
-        : {
-            duplicateOf: {
-              stream: duplicateOf.stream,
-              client: this.#pseudonyms.endpoint(duplicateOf.client),
-              server: this.#pseudonyms.endpoint(duplicateOf.server),
-            },
-          }),
+      ...(beforeNat === undefined ? {} : { beforeNat: this.#endpoints(beforeNat) }),
       ...(redirected === undefined
         ? {}
         : { redirected: [this.#pseudonyms.endpoint(redirected[0]), this.#pseudonyms.endpoint(redirected[1])] }),
@@ -103,6 +97,10 @@ export class Redactor {
       ...(serverName === undefined ? {} : { serverName: this.#pseudonyms.host(serverName) }),
       ...(proxiedFor === undefined ? {} : { proxiedFor: this.#pseudonyms.endpoint(proxiedFor) }),
     };
+  }
+
+  #endpoints<Name extends ConnectionName>(name: Name): Name {
+    return { ...name, client: this.#pseudonyms.endpoint(name.client), server: this.#pseudonyms.endpoint(name.server) };
   }
 
   #clientId(clientId: Uint8Array | null): Uint8Array | null {

@@ -53,7 +53,7 @@ export class RequestCounter {
    * response has arrived.
    */
   #countRequest(call: Call, connectionState: ConnectionState): void {
-    const { apiKey, clientId, first, connection } = call;
+    const { apiKey, clientId, first, connection, duplicateOf } = call;
     const { model, filteredCounts } = this.#scope;
     const { clients, servers, duplicateConnections } = this.#scope.matches;
     for (const hook of this.#hooks.requestStarted) hook(apiKey, clientId, first, connectionState, model, filteredCounts.requests);
@@ -62,7 +62,8 @@ export class RequestCounter {
     clients.ensure(connectionState.ensureClient(model.clients, clientId), present);
     servers.ensure(connectionState.server, present);
     // The capture has this connection twice, before and after NAT or a proxy. The copy is stored under the endpoints of the original.
-    if (connection.duplicateOf) duplicateConnections.set(`${connection.duplicateOf.client} ${connection.duplicateOf.server}`, connection);
+    if (duplicateOf)
+      duplicateConnections.set(`${duplicateOf.client} ${duplicateOf.server}`, { duplicate: connection, original: duplicateOf });
   }
 
   /** Marks the packets of an exchange that names one of the filter's resources or config keys. */

@@ -38,10 +38,7 @@ function addBrokerAliases(names: Names, statedBrokers: readonly Broker[], { mode
 
 /** A connection through NAT may be captured twice. Findings have the addresses of the original, but the filter matched the duplicate. */
 function addNatAliases(names: Names, { model, matches }: Scope): void {
-  for (const duplicate of matches.duplicateConnections.values()) {
-    const original = duplicate.duplicateOf;
-    if (!original) continue;
-
+  for (const { duplicate, original } of matches.duplicateConnections.values()) {
     const hasOriginalServer = names.servers.has(serverAt(model, original.server, original.stream));
     if (hasOriginalServer) names.servers.add(serverAt(model, duplicate.server));
 

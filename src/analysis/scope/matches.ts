@@ -1,6 +1,6 @@
 import { MAX_CLIENTS, MAX_TOPIC_NAMES } from '../../limits.ts';
 import type { PacketTime } from '../../pipeline/capture/packet.ts';
-import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import type { ConnectionName } from '../../pipeline/kafka/exchange.ts';
 import type { Client } from '../../request/request-info.ts';
 import type { Server } from '../../request/server.ts';
 import { isLongLived } from '../model/clients/clients.ts';
@@ -23,5 +23,8 @@ export class Matches extends PerClusterStore {
   /** Group ids, as keys and as values. */
   readonly groups = this.perCluster<string, string>('matching groups', MAX_TOPIC_NAMES);
   /** Connections that matched by their addresses after NAT. The key is the `client server` pair under which the model has them. */
-  readonly duplicateConnections = this.map<string, KafkaConnection>('matching translated connections', MAX_CLIENTS);
+  readonly duplicateConnections = this.map<string, Record<'duplicate' | 'original', ConnectionName>>(
+    'matching translated connections',
+    MAX_CLIENTS,
+  );
 }

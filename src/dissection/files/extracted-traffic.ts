@@ -68,7 +68,8 @@ export class ExtractedTraffic implements SegmentSink {
   restored(exchange: Exchange): Exchange {
     if (!this.hasOmissions) return exchange;
     const { request, response } = exchange;
-    return { ...exchange, request: request && this.#restoredFrame(request), response: response && this.#restoredFrame(response) };
+    const parts = exchange.parts?.map((part) => this.restored(part));
+    return { ...exchange, parts, request: request && this.#restoredFrame(request), response: response && this.#restoredFrame(response) };
   }
 
   #restoredFrame(frame: Frame): Frame {

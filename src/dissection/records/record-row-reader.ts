@@ -199,7 +199,7 @@ export class RecordRowReader {
       compression: batch.compression,
       producerId: producerId < 0 ? null : producerId,
       producerEpoch: producerId < 0 ? null : batch.int('producerEpoch'),
-      duplicateOf: connection.duplicateOf?.stream ?? null,
+      duplicateOf: exchange.duplicateOf?.stream ?? null,
     };
   }
 }

@@ -17,6 +17,10 @@ export class RecentGaps {
     if (this.#ranges.length > REMEMBERED) this.#ranges.shift();
   }
 
+  has(seq: number): boolean {
+    return this.#ranges.some(({ from, to }) => seqLe(from, seq) && seqGt(to, seq));
+  }
+
   forgetBefore(seq: number): void {
     this.#ranges = this.#ranges.filter(({ to }) => seqGt(to, seq));
   }

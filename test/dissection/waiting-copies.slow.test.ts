@@ -27,7 +27,7 @@ async function printedCopiesOf(heldBytes: number): Promise<number> {
   const capture = pcapFile([...requests, ...copy.slice(firstResponse), ...original.slice(firstResponse)]);
 
   let printedCopies = 0;
-  for await (const { duplicateOf } of dissect(capture)) if (duplicateOf !== undefined) printedCopies++;
+  for await (const { server } of dissect(capture)) if (server === '172.18.0.2:9092') printedCopies++;
   return printedCopies;
 }
 

@@ -61,10 +61,7 @@ for (const [place, [original, ...copies]] of Object.entries(PLACES)) {
     for (const connection of [original, ...copies]) {
       for (const [exchange, topic] of TOPICS.entries()) {
         const { topics } = await read(without(packets, [connection[responseIndex(exchange)]]));
-        // The requests that follow a loss are delivered too late to be compared with those of a proxy's other connection.
-        const compared = place.includes('proxy') ? [...new Set(topics)] : topics;
-        t.deepEqual(compared, TOPICS, `the response about ${topic} is lost`);
-        t.is(topics.filter((each) => each === topic).length, 1);
+        t.deepEqual(topics, TOPICS, `the response about ${topic} is lost`);
       }
     }
   });
@@ -110,15 +107,14 @@ test('behind NAT, a refusal counts once, whichever packets of its original the c
   }
 });
 
-test('a copy that is printed for its response is marked, explained, filtered and extracted', async (t) => {
+test('an exchange with the response of its copy is printed once, filtered and extracted', async (t) => {
   const path = scratchFile(t, 'nat.pcap', pcapFile(without(interleaved(beforeNat, afterNat), [beforeNat[responseIndex(1)]])));
   const { stdout, stderr } = await runCli(['-f', 'line', '--verbose', path]);
-  t.regex(stdout, / s0 .*response not captured/);
-  t.regex(stdout, /copy of stream 0: .*topic b: k=vv/);
-  t.regex(stderr, /the copy is left out for 2, and used for 1 whose original has no whole response/);
-  t.regex(stderr, /^ {2}copies +2 left out$/m);
+  t.regex(stdout, / s0 .*topic b: k=vv/);
+  t.notRegex(stdout, /response not captured|copy of/);
+  t.regex(stderr, /^ {2}copies +3 left out$/m);
 
-  t.notRegex((await runCli(['-f', 'line', '--topic', 'a', path])).stdout, /copy of/);
+  t.notRegex((await runCli(['-f', 'line', '--topic', 'a', path])).stdout, /topic b/);
 
   await runCli(['-w', `${path}.pcapng`, path]);
   t.regex((await runCli(['-f', 'line', `${path}.pcapng`])).stdout, /topic b: k=vv/);

@@ -1,0 +1,85 @@
+// Completes an exchange with the request or the response that the capture has only in its copy.
+
+import type { Call, Exchange, Frame, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import { recordApis } from '../../protocol/schema/api-keys.ts';
+import type { Outcome } from './leg.ts';
+
+/** Whether the capture lacks bytes of the request, or of a response that the client may have got. */
+export function isIncomplete(outcome: Outcome): boolean {
+  return lacksRequest(outcome) || isResponseLost(outcome);
+}
+
+function lacksRequest({ call, exchange }: Outcome): boolean {
+  return call === null || (exchange !== null && exchange.request?.damage !== null);
+}
+
+/** If the capture shows that the client got no response, or only a part, the copy's must not take its place. */
+function isResponseLost({ call }: Outcome): boolean {
+  if (call === null || call.reason === null) return false;
+  return call.responseState === 'answered' || call.responseState === 'not-captured' || call.responseState === 'in-flight';
+}
+
+export function hasWholeResponse({ call }: Outcome): boolean {
+  return call === null || call.reason === null;
+}
+
+/** The exchange on the original's connection, with the more complete request and response of the two. */
+export function completed(original: Outcome, copy: Outcome): Outcome {
+  const takesRequest = lacksRequest(original) && !lacksRequest(copy);
+  const takesResponse = isResponseLost(original) && hasWholeResponse(copy);
+  const lacksFrames = original.exchange !== null && copy.exchange === null;
+  if ((!takesRequest && !takesResponse) || lacksFrames) return original;
+
+  const exchange = original.exchange && copy.exchange && completedExchange(original.exchange, copy.exchange, takesRequest, takesResponse);
+  return { call: completedCall(original, copy, takesResponse), exchange };
+}
+
+function completedCall(original: Outcome, copy: Outcome, takesResponse: boolean): Call | null {
+  if (original.call !== null) return takesResponse ? withResponseOf(original.call, copy) : original.call;
+  if (copy.call === null || original.exchange === null) return null;
+
+  const { connection, correlationId } = original.exchange;
+  return withResponseOf({ ...copy.call, connection, correlationId }, original);
+}
+
+function withResponseOf(call: Call, answered: Outcome): Call {
+  const frame = answered.exchange?.response;
+  const response = frame ? { bytes: 4 + frame.size, first: frame.first, last: frame.last } : (answered.call?.response ?? null);
+  return { ...call, response, responseState: 'answered', wrongResponseId: undefined, reason: null };
+}
+
+function completedExchange(borrowedOriginal: Exchange, borrowedCopy: Exchange, takesRequest: boolean, takesResponse: boolean): Exchange {
+  const original = owned(borrowedOriginal);
+  const copy = owned(borrowedCopy);
+  const asked = takesRequest ? copy : original;
+  const { response, responseState, queue, wrongResponseId, reason } = takesResponse ? copy : original;
+
+  return {
+    ...asked,
+    connection: original.connection,
+    correlationId: original.correlationId,
+    response,
+    responseState,
+    queue,
+    wrongResponseId,
+    reason: response === null ? reason : (response.damage ?? asked.request?.damage ?? null),
+    parts: [...partsOf(original), ...partsOf(copy)],
+  };
+}
+
+/** A copy of which the capture has no original, as if it had been captured on that connection. */
+export function movedTo(connection: KafkaConnection, { call, exchange }: Outcome): Outcome {
+  return { call: call && { ...call, connection }, exchange: exchange && { ...exchange, connection, parts: partsOf(exchange) } };
+}
+
+function partsOf(exchange: Exchange): readonly Exchange[] {
+  return exchange.parts ?? [exchange];
+}
+
+/** An exchange that may be kept. The bytes of a Produce or Fetch are only borrowed, unless it was completed. */
+export function owned(exchange: Exchange): Exchange {
+  if (!recordApis.has(exchange.apiKey) || exchange.parts !== undefined) return exchange;
+
+  const ownedFrame = (frame: Frame | null) => frame && { ...frame, bytes: new Uint8Array(frame.bytes) };
+  return { ...exchange, request: ownedFrame(exchange.request), response: ownedFrame(exchange.response) };
+}

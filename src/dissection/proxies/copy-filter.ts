@@ -1,0 +1,117 @@
+import type { DiagnosticSink } from '../../diagnostics.ts';
+import { copyPosition, type PacketPosition, packetDiagnosticFields } from '../../pipeline/capture/packet.ts';
+import type { Call, ConnectionName, Exchange, KafkaConnection, Original, TrafficSink } from '../../pipeline/kafka/exchange.ts';
+import type { DissectOptions } from '../interfaces.ts';
+
+type Options = Pick<DissectOptions, 'filter' | 'observer' | 'showsCopies'>;
+
+/**
+ * Leaves out the exchanges that are marked as copies, and counts them. Unless copies are asked for, the printer and the observer get each
+ * exchange once: the original, or the copy if the filter rejects the original's connection.
+ */
+export class CopyFilter {
+  readonly #options: Options;
+  readonly #skipsCopies: boolean;
+  /** The original of the last call on each connection, if that was a copy. Events without a request are treated like that call. */
+  readonly #lastOriginals = new WeakMap<KafkaConnection, Original>();
+  #copies = 0;
+  #first: PacketPosition | null = null;
+  /** Why the first copy is in the capture, for the diagnostic. */
+  #reason = '';
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#skipsCopies = !(options.showsCopies ?? options.observer?.wantsDuplicates);
+  }
+
+  /** Whether something on a connection must not be passed on, because its original is. */
+  leavesOut(connection: KafkaConnection, original: ConnectionName | undefined): boolean {
+    if (original === undefined || !this.#skipsCopies) return false;
+    return this.#options.filter?.admitsConnection?.({ ...connection, ...original }) ?? true;
+  }
+
+  /** A sink that passes traffic to the observer, without that of copies; null if there is no observer. */
+  get traffic(): TrafficSink | null {
+    const { observer } = this.#options;
+    if (observer === undefined) return null;
+
+    const isNew = (connection: KafkaConnection) => !this.leavesOut(connection, connection.beforeNat ?? this.#lastOriginals.get(connection));
+    return {
+      request: (connection, head, first) => observer.request(connection, head, first),
+      call: (call) => observer.call(call),
+      gap: (connection) => isNew(connection) && observer.gap(connection),
+      token: (connection, ...token) => isNew(connection) && observer.token(connection, ...token),
+      tlsExpected: (connection, at) => isNew(connection) && observer.tlsExpected?.(connection, at),
+      notKafka: (connection, ...found) => isNew(connection) && observer.notKafka(connection, ...found),
+    };
+  }
+
+  /** Passes a call of the join stage to the observer. `isPostponed`: the observer has not heard of the request's beginning. */
+  passCall(call: Call, isPostponed: boolean): void {
+    const { observer } = this.#options;
+    const { connection, duplicateOf, first } = call;
+    if (observer === undefined) return;
+
+    if (duplicateOf !== undefined) this.#lastOriginals.set(connection, duplicateOf);
+    else if (isPostponed) this.#lastOriginals.delete(connection);
+
+    if (duplicateOf !== undefined && this.leavesOut(connection, duplicateOf)) {
+      this.#count(connection, duplicateOf, first);
+      if (duplicateOf.cause === 'proxy') observer.forwarded?.(call, duplicateOf);
+      return;
+    }
+
+    if (isPostponed) observer.request(connection, { ...call, bytes: call.requestBytes }, first);
+    observer.call(call);
+  }
+
+  /** Whether to print an exchange that passed the filter. Counts the copies for {@link report}. */
+  admits({ connection, duplicateOf, first, request }: Exchange): boolean {
+    if (duplicateOf === undefined) return true;
+
+    const isLeftOut = this.leavesOut(connection, duplicateOf);
+    const wasCountedAsCall = this.#options.observer !== undefined && request !== null;
+    if (!this.#skipsCopies || (isLeftOut && !wasCountedAsCall)) this.#count(connection, duplicateOf, first);
+    return !isLeftOut;
+  }
+
+  #count(connection: KafkaConnection, original: Original, first: PacketPosition): void {
+    if (this.#copies++ > 0) return;
+
+    this.#first = copyPosition(first);
+    this.#reason = reasonText(connection, original);
+  }
+
+  /** The number of exchanges that were left out as copies. */
+  get skipped(): number {
+    return this.#skipsCopies ? this.#copies : 0;
+  }
+
+  /** Reports how many exchanges are in the capture twice. */
+  report(diagnostics: DiagnosticSink): void {
+    if (this.#first === null) return;
+
+    const exchanges = this.#copies === 1 ? '1 exchange is' : `${this.#copies} exchanges are`;
+    diagnostics.report({
+      code: 'exchanges-translated',
+      message: `${exchanges} there twice, ${this.#reason}; ${this.#skipsCopies ? 'each counts once' : 'the copies are included'}`,
+      ...packetDiagnosticFields(this.#first),
+    });
+  }
+}
+
+function reasonText({ client, server }: ConnectionName, original: Original): string {
+  if (original.cause === 'proxy') return proxyText(original.server, server);
+  if (original.cause === 'sidecar-response') return proxyText(server, original.server);
+
+  const addresses = [
+    ...(original.client === client ? [] : [`${original.client} and ${client} are one client`]),
+    ...(original.server === server ? [] : [`${original.server} and ${server} are one server`]),
+  ];
+  const translation = addresses.join(', ') || `${client} → ${server} has two sets of sequence numbers`;
+  return `before and after address translation (NAT): ${translation}`;
+}
+
+function proxyText(listener: string, broker: string): string {
+  return `on both sides of a proxy: ${listener === broker ? 'a sidecar' : listener} forwards to ${broker}`;
+}

@@ -1,0 +1,140 @@
+import { isLater } from '../../pipeline/capture/packet.ts';
+import type { KafkaConnection, Original } from '../../pipeline/kafka/exchange.ts';
+import type { Schemas } from '../../protocol/schema/schemas.ts';
+import { addressApis, criticalApis, proxyApis } from './apis.ts';
+import { completed, hasWholeResponse, movedTo } from './completion.ts';
+import type { LegExchange, Outcome } from './leg.ts';
+import { LikelyBrokers } from './likely-brokers.ts';
+import { areOne, compareResponses, mayRepeat } from './matching.ts';
+import { RewrittenResponses } from './rewritten-responses.ts';
+import { hasUnprovenOriginal, isOriginalHeldBack, pendingOriginalsOf } from './waiting.ts';
+
+/** Whether the receivers ignore the copies on a connection, because they get the originals. */
+export type LeavesOutCopy = (copy: KafkaConnection, original: Original) => boolean;
+
+/** Decides whether an exchange that leaves its queue is a copy, and records what that shows about its legs. */
+export class Joiner {
+  readonly brokers = new LikelyBrokers();
+  readonly #rewritten: RewrittenResponses;
+  readonly #leavesOut: LeavesOutCopy;
+
+  constructor(schemas: Schemas, leavesOut: LeavesOutCopy) {
+    this.#rewritten = new RewrittenResponses(schemas);
+    this.#leavesOut = leavesOut;
+  }
+
+  /** The original of an exchange, among those that have ended; null if there is none yet. */
+  originalOf(copy: LegExchange, mayWait: boolean): LegExchange | null {
+    let best: LegExchange | null = null;
+    for (const original of copy.originals) {
+      if (original.ending === null || !mayRepeat(copy, original)) continue;
+      if (!areOne(copy, original, compareResponses(copy, original, this.#rewritten))) continue;
+      if (best === null || isLikelier(copy, original, best)) best = original;
+    }
+
+    // Of identical requests, one without a response must not take the copy of one whose response is still to come.
+    const mayBeOfAnother = best?.response === null && copy.response !== null && pendingOriginalsOf(copy).length > 0;
+    return mayWait && mayBeOfAnother ? null : best;
+  }
+
+  /** An exchange that is incomplete on one leg proves nothing, but the next one of its leg may prove that the legs belong together. */
+  linkByLaterExchange(copy: LegExchange): void {
+    const next = copy.leg.queue?.[1];
+    if (next === undefined || !next.isWhole || !hasUnprovenOriginal(copy)) return;
+
+    const original = this.originalOf(next, false);
+    if (original === null || this.#isAtBroker(next, original)) return;
+    if (compareResponses(next, original, this.#rewritten) === 'equal') copy.leg.link(original.leg);
+  }
+
+  /** Marks the copy, and completes the original with it. */
+  join(copy: LegExchange, outcome: Outcome, original: LegExchange): void {
+    const back = copy.leg;
+    const front = original.leg;
+    const isRewritten = compareResponses(copy, original, this.#rewritten) === 'rewritten';
+    const duplicateOf = back.originalOn(front);
+
+    original.joinedLegs = [...original.joinedLegs, back];
+    front.noteCopied(original.request?.ordinal ?? -1);
+    if (duplicateOf.cause === 'proxy' && !this.#countForwarded(copy, original)) return;
+
+    if (isRewritten) back.isRewritten = true;
+    else back.link(front);
+
+    const mayBeRewritten = back.isRewritten && addressApis.has(copy.apiKey);
+    const whole = original.outcome && !mayBeRewritten ? completed(original.outcome, outcome) : original.outcome;
+    const lacksResponse = whole === null ? original.lacksResponse : !hasWholeResponse(whole);
+    // The client got no response, and only the copy shows what the broker did.
+    if (lacksResponse && hasWholeResponse(outcome) && criticalApis.has(copy.apiKey)) return;
+
+    copy.duplicateOf = duplicateOf;
+    if (this.#leavesOut(back.connection, duplicateOf)) original.outcome = whole;
+  }
+
+  /** The supposed proxy has answered other requests itself, so the match may be chance. */
+  #isAtBroker(copy: LegExchange, original: LegExchange): boolean {
+    return !copy.leg.isConclusive && this.brokers.has(original.leg.route.listener);
+  }
+
+  /** Returns false if the match may be chance. */
+  #countForwarded(copy: LegExchange, original: LegExchange): boolean {
+    const isAtBroker = this.#isAtBroker(copy, original);
+    copy.leg.matches++;
+    this.brokers.forwarded(original);
+    if (isAtBroker) return false;
+
+    original.leg.connection.forwardedTo = copy.leg.connection.server;
+    return true;
+  }
+
+  /** Decides for an exchange whose wait has ended without an original. Returns what to pass on. */
+  withoutOriginal(exchange: LegExchange, outcome: Outcome): Outcome {
+    const { leg, apiKey, request } = exchange;
+    if (exchange.isPostponed) {
+      exchange.duplicateOf = presumedOriginalOf(exchange);
+      if (exchange.duplicateOf !== undefined) return outcome;
+
+      const { front, natOriginal } = leg;
+      if (front !== null && natOriginal !== undefined && exchange.originals.length === 0 && !isOriginalHeldBack(exchange, front)) {
+        // The capture lacks the exchange before NAT, but its client is known.
+        if (this.#leavesOut(leg.connection, natOriginal)) return movedTo(front.connection, outcome);
+
+        exchange.duplicateOf = natOriginal;
+        return outcome;
+      }
+    }
+
+    if (request !== null && !proxyApis.has(apiKey)) leg.missed(isContradicted(exchange));
+    return outcome;
+  }
+}
+
+/** Prefers the linked leg, then an exchange with a response, then the one that began first. */
+function isLikelier({ leg }: LegExchange, one: LegExchange, other: LegExchange): boolean {
+  if (one.leg !== other.leg && (one.leg === leg.front || other.leg === leg.front)) return one.leg === leg.front;
+  if ((one.response === null) !== (other.response === null)) return one.response !== null;
+  return isLater(other.first, one.first);
+}
+
+/** The connection of an original that the capture has, but that could not be compared, for example because of a limit. */
+function presumedOriginalOf(copy: LegExchange): Original | undefined {
+  const { leg, apiKey, seq } = copy;
+  const { front, natOriginal } = leg;
+  const isCritical = criticalApis.has(apiKey);
+  const isPending = pendingOriginalsOf(copy).some((original) => original.leg === front);
+  if (front !== null && isPending) return isCritical ? undefined : leg.originalOn(front);
+
+  // It was compared with an original, and is not its copy.
+  if (copy.originals.some(({ joinedLegs }) => joinedLegs.length === 0)) return undefined;
+  if (natOriginal === undefined) return front?.hasUncomparedRequests && !isCritical ? leg.originalOn(front) : undefined;
+
+  const twin = leg.transport.natTwin;
+  if (front !== null && isOriginalHeldBack(copy, front) && !isCritical) return natOriginal;
+  const isOnFront = twin !== null && seq !== null ? twin.hasDelivered(seq) : !front?.transport.lacksBytes;
+  return isOnFront ? natOriginal : undefined;
+}
+
+/** Whether it had the request of another exchange, but both are whole and they are not one. */
+function isContradicted(copy: LegExchange): boolean {
+  return copy.isWhole && copy.originals.some((original) => original.isWhole && !original.hasProxyCopy);
+}

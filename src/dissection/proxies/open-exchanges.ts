@@ -1,0 +1,145 @@
+import { isLater, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
+import { proxyApis } from './apis.ts';
+import type { LegExchange } from './leg.ts';
+import { type Leg, NONE } from './leg.ts';
+import { haveSameSeq, mayRepeat } from './matching.ts';
+import { mayForward, type Route } from './route.ts';
+
+/** The most legs that are searched beside the linked ones. Few are enough, since a proxy forwards a request within milliseconds. */
+const MAX_LEGS = 256;
+/** Of a leg with very many open exchanges, only this many of the oldest and of the newest are searched. */
+const SEARCHED_AT_EACH_END = 128;
+/** The most possible originals of one exchange. Only identical requests give it several. */
+const MAX_ORIGINALS = 32;
+
+/**
+ * The exchanges that may still get an original or a copy. Whichever of two matching exchanges is added later finds the other, so the order
+ * of delivery doesn't matter. Legs are searched only if the addresses allow a proxy or NAT, which is seldom.
+ */
+export class OpenExchanges {
+  /** The latest legs with open exchanges, and the route that each had when it was added. */
+  readonly #legs = new Map<Leg, Route>();
+  readonly #countsByReceiver = new Map<string, number>();
+  #toLoopback = 0;
+  #inbound = 0;
+  /** The latest packet in which an added exchange began. */
+  #latest: PacketPosition = noPosition();
+
+  /** Adds an exchange, and connects it with its possible originals and copies. */
+  add(exchange: LegExchange): void {
+    const { leg } = exchange;
+    for (const front of this.#frontsOf(leg)) {
+      for (const original of searchedOf(front)) connectIfMatching(exchange, original);
+    }
+    for (const back of this.#backsOf(exchange)) {
+      for (const copy of searchedOf(back)) if (copy.isPostponed && !copy.isPassed) connectIfMatching(copy, exchange);
+    }
+
+    if (!isLater(this.#latest, exchange.first)) this.#latest = exchange.first;
+    if (leg.open === null) leg.open = [exchange];
+    else leg.open.push(exchange);
+    if (!this.#legs.has(leg)) this.#addLeg(leg);
+  }
+
+  remove(exchange: LegExchange): void {
+    const { leg } = exchange;
+    const { open } = leg;
+    const at = open === null ? -1 : open.indexOf(exchange);
+    if (open === null || at < 0) return;
+
+    if (open.length === 1) {
+      this.#removeLeg(leg);
+      leg.rest();
+    } else if (at === 0) open.shift();
+    else open.splice(at, 1);
+  }
+
+  #frontsOf(back: Leg): readonly Leg[] {
+    const { route, front: linked } = back;
+    if (back.natOriginal !== undefined && linked !== null && !linked.isClosed && linked.open !== null) return [linked];
+
+    const mayChangeAddress = !route.endsOnLoopback && (this.#toLoopback > 0 || (route.isOutbound && this.#inbound > 0));
+    const isNamed = route.proxiedFor !== undefined || back.natTwinStream !== null;
+    if (!mayChangeAddress && !isNamed && !this.#countsByReceiver.has(route.sender)) return linked === null ? NONE : [linked];
+
+    return this.#legsWith(linked === null ? NONE : [linked], (front) => mayBeLegs(front, back));
+  }
+
+  /** A copy is captured after the request of its original, so it is added earlier only if the original is late or lacks its request. */
+  #backsOf({ leg: front, first, request }: LegExchange): readonly Leg[] {
+    if (request !== null && !isLater(this.#latest, first)) return front.backs;
+    return this.#legsWith(front.backs, (back) => (back.hasSign || back.isTwinOf(front)) && mayBeLegs(front, back));
+  }
+
+  #legsWith(linked: readonly Leg[], matches: (leg: Leg) => boolean): Leg[] {
+    const found = [...linked];
+    for (const leg of this.#legs.keys()) if (matches(leg) && !linked.includes(leg)) found.push(leg);
+    return found;
+  }
+
+  #addLeg(leg: Leg): void {
+    if (this.#legs.size >= MAX_LEGS) {
+      const [oldest] = this.#legs.keys();
+      if (oldest !== undefined) this.#evict(oldest);
+    }
+    this.#legs.set(leg, leg.route);
+    this.#count(leg.route, 1);
+  }
+
+  /** Stops following the pending requests that no copy can find any more, since very many connections may have one. */
+  #evict(leg: Leg): void {
+    this.#removeLeg(leg);
+    if (leg.hasSign || leg.isLinked) return;
+
+    for (const exchange of [...(leg.open ?? NONE)]) {
+      if (exchange.pending === null || exchange.isPostponed) continue;
+
+      exchange.pending.compared = null;
+      if (!proxyApis.has(exchange.apiKey)) leg.missed(false);
+      this.remove(exchange);
+    }
+  }
+
+  #removeLeg(leg: Leg): void {
+    const route = this.#legs.get(leg);
+    if (route === undefined) return;
+
+    this.#legs.delete(leg);
+    this.#count(route, -1);
+  }
+
+  #count({ receiver, endsOnLoopback, isInbound }: Route, change: 1 | -1): void {
+    if (endsOnLoopback) this.#toLoopback += change;
+    if (isInbound) this.#inbound += change;
+    if (receiver === null) return;
+
+    const count = (this.#countsByReceiver.get(receiver) ?? 0) + change;
+    if (count === 0) this.#countsByReceiver.delete(receiver);
+    else this.#countsByReceiver.set(receiver, count);
+  }
+}
+
+function mayBeLegs(front: Leg, back: Leg): boolean {
+  return front !== back && (back.isTwinOf(front) || mayForward(front.route, back.route));
+}
+
+function searchedOf({ open }: Leg): readonly LegExchange[] {
+  if (open === null || open.length <= 2 * SEARCHED_AT_EACH_END) return open ?? NONE;
+  return [...open.slice(0, SEARCHED_AT_EACH_END), ...open.slice(-SEARCHED_AT_EACH_END)];
+}
+
+function connectIfMatching(copy: LegExchange, original: LegExchange): void {
+  if (!mayRepeat(copy, original)) return;
+
+  const isLinked = copy.leg.front === original.leg;
+  if (copy.originals.length >= (isLinked ? 2 * SEARCHED_AT_EACH_END : MAX_ORIGINALS)) return;
+
+  copy.originals = [...copy.originals, original];
+  original.copies = [...original.copies.filter(({ isPassed }) => !isPassed), copy];
+  copy.leg.noteSign();
+  original.leg.noteSign();
+
+  // Equal bytes at the same sequence number confirm a twin, whatever becomes of the responses.
+  const isConfirmed = copy.leg.connection.beforeNat !== undefined || (haveSameSeq(copy, original) && copy.request?.digest.isComplete);
+  if (isConfirmed && copy.leg.isTwinOf(original.leg)) copy.leg.link(original.leg);
+}

@@ -1,0 +1,93 @@
+// Says how long an exchange waits for its counterpart on another leg. Nothing here changes state. `waited` is the capture time since the
+// exchange ended, in nanoseconds.
+//
+// After a lost packet, TCP reassembly delivers one leg up to a minute later than the other. So a counterpart may still come for three
+// reasons: its request is pending, its leg is held back, or the proxy has not had the time to pass the message on.
+
+import { WAIT_NANOS_UNSEEN } from '../../limits.ts';
+import { isLater } from '../../pipeline/capture/packet.ts';
+import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import type { Leg, LegExchange } from './leg.ts';
+import { MAX_FORWARDING_NANOS, mayRepeat } from './matching.ts';
+
+/** Longer than TCP reassembly waits for missing bytes. */
+const MAX_WAIT_NANOS = 2 * WAIT_NANOS_UNSEEN;
+
+/** The possible originals of an exchange that have not ended. */
+export function pendingOriginalsOf(copy: LegExchange): LegExchange[] {
+  return copy.originals.filter((original) => original.ending === null && mayRepeat(copy, original));
+}
+
+/** Whether it matches an exchange of a leg that is not linked, but one of the two is incomplete. */
+export function hasUnprovenOriginal(copy: LegExchange): boolean {
+  if (copy.leg.front !== null) return false;
+  return copy.originals.some((original) => original.ending !== null && !(original.isWhole && copy.isWhole) && mayRepeat(copy, original));
+}
+
+/** Whether an exchange without an original must stay in its queue, because it may still get one. */
+export function awaitsOriginal(copy: LegExchange, waited: number): boolean {
+  const { leg } = copy;
+  const pending = pendingOriginalsOf(copy);
+  // A lost response shows only when its connection is used again, however late that is. Meanwhile the copy holds up nothing.
+  if (leg.queue?.length === 1 && pending.some((original) => original.leg === leg.front)) return true;
+
+  if (waited > MAX_WAIT_NANOS) return false;
+  if (pending.length > 0 || leg.delayedFront?.isWaiting) return true;
+  // A loss shows when the next exchange arrives, so that exchange is about to end, and may link the legs.
+  if (hasUnprovenOriginal(copy) && waited <= MAX_FORWARDING_NANOS && !leg.isClosed) return true;
+
+  return leg.front === null ? awaitsTwin(copy, waited) : awaitsFront(copy, leg.front, waited);
+}
+
+function awaitsFront(copy: LegExchange, front: Leg, waited: number): boolean {
+  if (isOriginalHeldBack(copy, front)) return true;
+  if (front.isClosed || isOvertaken(copy, front)) return false;
+
+  // The original's request is lost. Its response may follow, which is of use if it can be read alone. Twins may have different clocks.
+  return waited <= MAX_FORWARDING_NANOS && (copy.apiKey === DESCRIBE_CONFIGS || copy.leg.isTwinOf(front));
+}
+
+/** Whether TCP reassembly may still deliver the original on the linked leg. */
+export function isOriginalHeldBack(copy: LegExchange, front: Leg): boolean {
+  return front.transport.isWaiting && !isOvertaken(copy, front);
+}
+
+/** Servers respond in order, so the original would have ended before a later request. */
+function isOvertaken(copy: LegExchange, { lastAnswered }: Leg): boolean {
+  return lastAnswered !== null && isLater(lastAnswered.first, copy.first);
+}
+
+/** If the twin lacks the request, only a later exchange can confirm that it is this connection before NAT. */
+function awaitsTwin({ leg, seq }: LegExchange, waited: number): boolean {
+  const twin = leg.transport.natTwin;
+  if (twin === null || leg.isRuledOut || (seq !== null && twin.hasDelivered(seq))) return false;
+  if (twin.isWaiting || (seq !== null && twin.lacks(seq))) return true;
+  return twin.isUnused && waited <= MAX_FORWARDING_NANOS;
+}
+
+/** Whether an incomplete exchange must stay in its queue, because a copy may have what it lacks. */
+export function awaitsCompletion(original: LegExchange, waited: number): boolean {
+  if (waited > MAX_WAIT_NANOS) return false;
+  return original.copies.some((copy) => isUndecided(copy, original)) || expectsCopy(original, waited);
+}
+
+/** Whether a copy that has not begun yet may need to find this exchange. One that has begun refers to it already. */
+export function expectsCopy(original: LegExchange, waited: number): boolean {
+  const { leg, request } = original;
+  if (waited > MAX_WAIT_NANOS) return false;
+  if (leg.delayedBack?.isWaiting) return true;
+
+  const isRecent = waited <= MAX_FORWARDING_NANOS;
+  // A Produce with acks=0 ends before a proxy has forwarded it.
+  if (isRecent && request?.expectsNoResponse && !original.hasProxyCopy) return true;
+  return leg.backs.some((back) => mayStillCopy(back, original) && (back.transport.isWaiting || (isRecent && !back.isClosed)));
+}
+
+function mayStillCopy(back: Leg, original: LegExchange): boolean {
+  return back.isTwinOf(original.leg) ? !original.joinedLegs.includes(back) : !original.hasProxyCopy;
+}
+
+/** Whether an exchange may still be joined to `original` as its copy. */
+export function isUndecided(copy: LegExchange, original: LegExchange): boolean {
+  return copy.originals.includes(original) && mayRepeat(copy, original);
+}

@@ -1,0 +1,80 @@
+import { crc32 } from '../../base/platform/zlib.ts';
+import { PRODUCE, recordApis } from '../../protocol/schema/api-keys.ts';
+import { PAIRING_HEAD_BYTES, RESPONSE_HEAD_BYTES } from './request-head.ts';
+
+/** A Produce is compared only this far. That includes the header of its first batch, which has a CRC and the timestamps of the records. */
+const PRODUCE_BYTES = 1024;
+/** The most bytes of a frame that are kept. Produce and Fetch are most of all traffic, so fewer of theirs are. */
+const KEPT_BYTES = 16 << 10;
+const KEPT_RECORD_API_BYTES = 256;
+
+const NO_BYTES = new Uint8Array();
+
+/**
+ * A checksum of what follows a frame's correlation id. It lets frames be compared without collecting them, however TCP has cut them. To
+ * compare a frame of which the capture has only the beginning, it can keep the first bytes too.
+ */
+export class FrameDigest {
+  #checksum = 0;
+  /** Offsets in the frame. */
+  readonly #start: number;
+  readonly #end: number;
+  #next: number;
+  /** From the first byte of the frame. */
+  readonly #kept: Uint8Array;
+
+  static ofRequest(apiKey: number, frameBytes: number, keepsBytes: boolean): FrameDigest {
+    const end = apiKey === PRODUCE ? Math.min(frameBytes, PRODUCE_BYTES) : frameBytes;
+    return new FrameDigest(PAIRING_HEAD_BYTES, end, keepsBytes ? maxKeptBytes(apiKey) : 0);
+  }
+
+  static ofResponse(apiKey: number, frameBytes: number): FrameDigest {
+    return new FrameDigest(RESPONSE_HEAD_BYTES, frameBytes, maxKeptBytes(apiKey));
+  }
+
+  private constructor(start: number, end: number, keptBytes: number) {
+    this.#start = start;
+    this.#end = end;
+    this.#next = start;
+    this.#kept = keptBytes === 0 ? NO_BYTES : new Uint8Array(Math.min(end, keptBytes));
+  }
+
+  /** `bytes[start]` lies at `offset` in the frame. Bytes that were added before, or that follow a gap, are ignored. */
+  add(offset: number, bytes: Uint8Array, start: number, end: number): void {
+    const until = Math.min(this.#end, offset + end - start);
+    if (offset > this.#next || until <= this.#next) return;
+
+    const frameStart = start - offset;
+    const added = bytes.subarray(frameStart + this.#next, frameStart + until);
+    const room = this.#kept.length - this.#next;
+    if (room > 0) this.#kept.set(added.length > room ? added.subarray(0, room) : added, this.#next);
+    this.#checksum = crc32(added, this.#checksum);
+    this.#next = until;
+  }
+
+  get isComplete(): boolean {
+    return this.#next === this.#end;
+  }
+
+  /** The beginning of the frame, as far as it is kept. The bytes up to the end of the correlation id are zero. */
+  get bytes(): Uint8Array {
+    return this.#kept.subarray(0, this.#next);
+  }
+
+  /** The memory that it takes for {@link bytes}. */
+  get keptBytes(): number {
+    return this.#kept.length;
+  }
+
+  /** If one frame has more of its bytes than the other, only the kept bytes can show a difference. */
+  differsFrom(other: FrameDigest): boolean {
+    if (this.#next === other.#next) return this.#checksum !== other.#checksum;
+
+    const common = Math.min(this.bytes.length, other.bytes.length);
+    return Buffer.compare(this.#kept.subarray(this.#start, common), other.#kept.subarray(this.#start, common)) !== 0;
+  }
+}
+
+function maxKeptBytes(apiKey: number): number {
+  return recordApis.has(apiKey) ? KEPT_RECORD_API_BYTES : KEPT_BYTES;
+}

@@ -1,0 +1,63 @@
+// What the Kafka stage tells the stage that joins the exchanges which a capture has twice, because of a proxy or NAT.
+
+import type { PacketPosition } from '../capture/packet.ts';
+import type { NatTwin } from '../tcp/stream-sink.ts';
+import type { Call, Closing, Exchange, KafkaConnection, Original, Reason, RequestHead } from './exchange.ts';
+import type { FrameDigest } from './frame-digest.ts';
+
+/** The current state of a connection. */
+export interface LegTransport {
+  readonly connection: KafkaConnection;
+  /** Segments are being held back, because they wait for bytes that the capture may lack. */
+  readonly isWaiting: boolean;
+  /** Some bytes are known to be missing. */
+  readonly lacksBytes: boolean;
+  /** Which end is on the capturing host; null if neither or both are, or if the link layer doesn't show it. */
+  readonly localSide: 'client' | 'server' | null;
+  readonly natTwin: NatTwin | null;
+  /** The TCP sequence number of the byte at a stream offset; null if the input has no sequence numbers for it. */
+  seqAt(side: 'client' | 'server', streamOffset: number): number | null;
+}
+
+/** The sink's state for one connection. */
+export interface ComparedConnection {
+  /** Call it once for each request. Returns the digest that its bytes must be added to; null if it is not compared. */
+  digestFor(ordinal: number, apiKey: number, frameBytes: number): FrameDigest | null;
+}
+
+/** The sink's state for one request. */
+export interface ComparedRequest {
+  /** The sink announces the request when it passes it on. Until then, the traffic sink must not hear of it. */
+  readonly isPostponed: boolean;
+  /** Set if the request seems to be a copy so far. */
+  readonly likelyOriginal: Original | undefined;
+}
+
+export interface LegRequest extends Required<Omit<RequestHead, 'duplicateOf'>> {
+  readonly apiVersion: number;
+  readonly first: PacketPosition;
+  /** A Produce with acks=0. */
+  readonly expectsNoResponse: boolean;
+  /** The sink sets this when the request begins, and resets it if it loses interest. */
+  compared: ComparedRequest | null;
+}
+
+/**
+ * Takes the calls and exchanges of compared requests in place of the other sinks, and passes them on. Each {@link ComparedConnection} and
+ * {@link ComparedRequest} that it gets is one that it has made.
+ */
+export interface LegSink {
+  open(transport: LegTransport): ComparedConnection;
+  /** A compared request begins at a stream offset. The digest is updated as the rest of it arrives. */
+  began(connection: ComparedConnection, request: LegRequest, digest: FrameDigest, offset: number): void;
+  /** Whether another connection may have the same exchange. Only then does the response need a digest. */
+  mayHaveCounterpart(request: ComparedRequest): boolean;
+  /** `exchange` is null if it isn't wanted, or if it must wait for the end of the request's frame. */
+  ended(request: ComparedRequest, call: Call, exchange: Exchange | null, response: FrameDigest | null): void;
+  /** An exchange that had to wait for the end of the request's frame. */
+  lateExchange(request: ComparedRequest, exchange: Exchange): void;
+  /** The other sinks get the call and the exchange of such a request. `reason` says why its response is missing or incomplete. */
+  endedUncompared(connection: KafkaConnection, request: LegRequest, hasResponse: boolean, reason: Reason | null): void;
+  loneResponse(connection: ComparedConnection, exchange: Exchange): void;
+  closed(connection: ComparedConnection, closing: Closing): void;
+}

@@ -1,0 +1,92 @@
+// NAT changes addresses, but not sequence numbers. A twin is a connection whose numbers are those of another one. `redirects.ts` finds the
+// twins that begin with the same segment. This file also finds those of which the capture lacks the first segment on one side.
+
+import { MAX_HELD_BYTES } from '../../limits.ts';
+import { type Segment, TcpFlag } from '../net/segment.ts';
+import type { FlowEntry } from './flow-entry.ts';
+import type { HalfStream } from './half-stream.ts';
+import { seqAdd, seqDiff, seqGe, seqLe, seqLt } from './seq.ts';
+import { type Direction, type NatTwin, opposite } from './stream-sink.ts';
+
+/** The connection that is probably this one before NAT. Only their data can confirm that. */
+export function natTwinOf({ natCandidate, lateNatCandidate }: FlowEntry): FlowEntry | null {
+  return natCandidate ?? lateNatCandidate;
+}
+
+/** The direction of a connection whose last segment this one repeats, or whose next it is; null if there is none. */
+export function continuedDirection(segment: Segment, { connection }: FlowEntry): Direction | null {
+  if (connection.closed) return null;
+  if (continues(segment, connection.half(0), connection.half(1))) return 0;
+  return continues(segment, connection.half(1), connection.half(0)) ? 1 : null;
+}
+
+function continues(segment: Segment, half: HalfStream, other: HalfStream): boolean {
+  const { seq, ack } = segment;
+  if (isSyn(segment)) return other.synSeen && other.synNext === ack && (!half.seen || isRepeated(segment, half));
+
+  const fitsSeq = half.isKnown && (seq === half.sendNext || isRepeated(segment, half));
+  const acknowledgesSeen = other.seen && seqGe(ack, other.lowestSeen) && seqLe(ack, other.highestSeen);
+  return fitsSeq && (acknowledgesSeen || (other.ackSeen && other.acked === ack));
+}
+
+function isSyn({ flags }: Segment): boolean {
+  return (flags & TcpFlag.syn) !== 0;
+}
+
+function isRepeated(segment: Segment, half: HalfStream): boolean {
+  return half.seen && seqAdd(segment.seq, isSyn(segment) ? 1 : segment.payloadLength) === half.highestSeen;
+}
+
+/** Records that `opened`, which begins with this segment, has the sequence numbers of a direction of `earlier`. */
+export function noteLateTwins(opened: FlowEntry, segment: Segment, earlier: FlowEntry, direction: Direction): void {
+  if (isBeforeNat(segment, earlier, direction)) earlier.lateNatCandidate = opened;
+  else opened.lateNatCandidate = natTwinOf(earlier) ?? earlier;
+}
+
+/** A client's segment is captured before NAT first, and a server's segment after NAT first. */
+function isBeforeNat(segment: Segment, earlier: FlowEntry, direction: Direction): boolean {
+  const { connection, key } = earlier;
+  const server = opposite(connection.lifetime.opener ?? key.likelyClient);
+  const fromServer = connection.half(server);
+  // A response may have been passed on with the addresses of `earlier`, which must then stay the original.
+  const hasResponse = fromServer.seen && fromServer.highestSeen !== fromServer.lowestSeen;
+  if (hasResponse || natTwinOf(earlier) !== null) return false;
+
+  const half = connection.half(direction);
+  const isSecondCapture = isRepeated(segment, half) && connection.half(opposite(direction)).acked === segment.ack;
+  return direction === server ? isSecondCapture : !isSecondCapture;
+}
+
+/** The directions of twins may be opposite, so a sequence number is looked for in both. */
+export class NatTwinView implements NatTwin {
+  readonly stream: number;
+  readonly #entry: FlowEntry;
+
+  constructor(entry: FlowEntry) {
+    this.stream = entry.stream;
+    this.#entry = entry;
+  }
+
+  get isWaiting(): boolean {
+    return this.#entry.connection.delivery.isWaiting;
+  }
+
+  get isUnused(): boolean {
+    const { delivery } = this.#entry.connection;
+    return !delivery.closed && delivery.sink === null;
+  }
+
+  hasDelivered(seq: number): boolean {
+    return this.#halves.some((half) => half.hasNextSeq && seqGe(seq, half.base) && seqLt(seq, half.next) && !half.gaps?.has(seq));
+  }
+
+  lacks(seq: number): boolean {
+    if (this.#entry.connection.closed || this.hasDelivered(seq)) return false;
+    return this.#halves.some(({ ackSeen, acked }) => ackSeen && seqLt(seq, acked) && seqDiff(acked, seq) <= MAX_HELD_BYTES);
+  }
+
+  get #halves(): HalfStream[] {
+    const { connection } = this.#entry;
+    return [connection.half(0), connection.half(1)];
+  }
+}

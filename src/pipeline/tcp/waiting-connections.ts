@@ -1,0 +1,86 @@
+import { int32 } from '../../base/wire/bytes.ts';
+import type { FlowEntry } from './flow-entry.ts';
+import { natTwinOf } from './nat-twins.ts';
+import { type Direction, opposite, type WaitingConnection } from './stream-sink.ts';
+
+/** These bound the work of one search. */
+const SEARCHED_CONNECTIONS = 32;
+const SEARCHED_SEGMENTS = 256;
+
+/** Lets a later stage ask for connections whose segments are held back, and of which it may not have heard yet. */
+export class WaitingConnections {
+  readonly #entries: ReadonlySet<FlowEntry>;
+  readonly #views = new WeakMap<FlowEntry, WaitingConnection>();
+
+  constructor(entries: ReadonlySet<FlowEntry>) {
+    this.#entries = entries;
+  }
+
+  /** Whether any connection but this one has buffered segments. */
+  hasOthers(stream: number): boolean {
+    const { size } = this.#entries;
+    return size > 1 || (size === 1 && this.#entries.values().next().value?.stream !== stream);
+  }
+
+  /** The first connection other than `stream` that passes a test. A connection is the same object in each call. */
+  findOther(stream: number, matches: (connection: WaitingConnection) => boolean): WaitingConnection | null {
+    let searched = 0;
+    for (const entry of this.#entries) {
+      if (++searched > SEARCHED_CONNECTIONS) break;
+      if (entry.stream === stream) continue;
+
+      const view = this.#views.getOrInsertComputed(entry, viewOf);
+      if (matches(view)) return view;
+    }
+    return null;
+  }
+}
+
+function viewOf(entry: FlowEntry): WaitingConnection {
+  return new WaitingView(entry);
+}
+
+class WaitingView implements WaitingConnection {
+  readonly client: string;
+  readonly server: string;
+  readonly #entry: FlowEntry;
+  readonly #clientDirection: Direction;
+
+  constructor(entry: FlowEntry) {
+    this.#entry = entry;
+    this.#clientDirection = entry.connection.lifetime.opener ?? entry.key.likelyClient;
+    this.client = entry.endpoint(this.#clientDirection);
+    this.server = entry.endpoint(opposite(this.#clientDirection));
+  }
+
+  get isWaiting(): boolean {
+    return this.#entry.connection.delivery.isWaiting;
+  }
+
+  get localSide(): 'client' | 'server' | null {
+    const direction = this.#entry.connection.outgoingDirection;
+    if (direction === null) return null;
+    return direction === this.#clientDirection ? 'client' : 'server';
+  }
+
+  get natTwinStream(): number | null {
+    return natTwinOf(this.#entry)?.stream ?? null;
+  }
+
+  holdsFrame(frameBytes: number): boolean {
+    const { held } = this.#entry.connection.half(this.#clientDirection);
+    return held.slice(-SEARCHED_SEGMENTS).some(({ bytes }) => hasFrame(bytes, frameBytes));
+  }
+}
+
+/** Assumes that a frame with an int32 size prefix begins at the first byte. */
+function hasFrame(bytes: Uint8Array, frameBytes: number): boolean {
+  let at = 0;
+  while (at + 4 <= bytes.length) {
+    const size = int32(bytes, at);
+    if (4 + size === frameBytes) return true;
+    if (size <= 0) return false;
+    at += 4 + size;
+  }
+  return false;
+}
