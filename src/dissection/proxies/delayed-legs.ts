@@ -40,7 +40,7 @@ export class DelayedLegs {
       if (other.natTwinStream === stream) return true;
       return request !== null && mayForward(leg.route, this.#routeOf(other)) && other.holdsFrame(request.bytes);
     };
-    leg.delayedBack = this.#waiting().findOther(stream, mayHaveCopy);
+    leg.delayedBack = leg.possibleBack?.isWaiting ? leg.possibleBack : this.#waiting().findOther(stream, mayHaveCopy);
     if (leg.delayedBack !== null) leg.noteSign();
     return leg.delayedBack !== null;
   }

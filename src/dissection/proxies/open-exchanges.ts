@@ -138,6 +138,7 @@ function connectIfMatching(copy: LegExchange, original: LegExchange): void {
   original.copies = [...original.copies.filter(({ isPassed }) => !isPassed), copy];
   copy.leg.noteSign();
   original.leg.noteSign();
+  original.leg.possibleBack = copy.leg.transport;
 
   // Equal bytes at the same sequence number confirm a twin, whatever becomes of the responses.
   const isConfirmed = copy.leg.connection.beforeNat !== undefined || (haveSameSeq(copy, original) && copy.request?.digest.isComplete);

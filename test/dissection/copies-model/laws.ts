@@ -55,7 +55,7 @@ async function viewsOf(capture: Uint8Array) {
     dissect(capture, {
       apis: 'all',
       onSummary: ({ duplicatesSkipped }) => {
-        skipped = duplicatesSkipped;
+        skipped = duplicatesSkipped ?? 0;
       },
     }),
   );
