@@ -78,10 +78,10 @@ for (const [place, [original, ...copies]] of Object.entries(PLACES)) {
   });
 }
 
-test('behind NAT, a copy is printed if the capture has nothing of its original', async (t) => {
+test('behind NAT, a copy takes the place of an original of which the capture has nothing', async (t) => {
   for (const exchange of [1, 2]) {
     const lost = beforeNat.slice(responseIndex(exchange) - 1, responseIndex(exchange) + 1);
-    t.deepEqual(await read(without(interleaved(beforeNat, afterNat), lost)), { topics: TOPICS, skipped: TOPICS.length - 1 });
+    t.deepEqual(await read(without(interleaved(beforeNat, afterNat), lost)), { topics: TOPICS, skipped: TOPICS.length });
   }
 });
 
@@ -135,5 +135,19 @@ test('behind NAT, the deletion of a topic is printed if the capture has only its
     const path = scratchFile(t, 'nat.pcap', pcapFile(without(packets, lost)));
     const { stdout } = await runCli(['-f', 'line', '--api', 'DeleteTopics', path]);
     t.is(stdout.match(/DeleteTopics/g)?.length, 1, stdout);
+  }
+});
+
+test('show finds an exchange that was completed from its copy, by its number and by its id', async (t) => {
+  const [request, response] = beforeNat.slice(responseIndex(1) - 1);
+  for (const lost of [[request], [response], [request, response]]) {
+    const path = scratchFile(t, 'nat.pcap', pcapFile(without(interleaved(beforeNat, afterNat), lost)));
+    const [, listed] = await Array.fromAsync(dissect(path));
+
+    for (const wanted of [String(listed?.number), String(listed?.id)]) {
+      const { stdout } = await runCli(['show', wanted, '-f', 'ndjson', path]);
+      const [firstLine = ''] = stdout.split('\n');
+      t.like(JSON.parse(firstLine), { id: listed?.id, status: 'complete', server: '192.0.2.2:9092' });
+    }
   }
 });

@@ -1,6 +1,6 @@
 // Completes an exchange with the request or the response that the capture has only in its copy.
 
-import type { Call, Exchange, Frame, KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import type { Call, Exchange, Frame, KafkaConnection, Original } from '../../pipeline/kafka/exchange.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
 import type { Outcome } from './leg.ts';
 
@@ -65,6 +65,10 @@ function completedExchange(borrowedOriginal: Exchange, borrowedCopy: Exchange, t
     reason: response === null ? reason : (response.damage ?? asked.request?.damage ?? null),
     parts: [...partsOf(original), ...partsOf(copy)],
   };
+}
+
+export function markedAsCopy({ call, exchange }: Outcome, duplicateOf: Original): Outcome {
+  return { call: call && { ...call, duplicateOf }, exchange: exchange && { ...exchange, duplicateOf } };
 }
 
 /** A copy of which the capture has no original, as if it had been captured on that connection. */

@@ -15,6 +15,8 @@ export class CopyFilter {
   /** The original of the last call on each connection, if that was a copy. Events without a request are treated like that call. */
   readonly #lastOriginals = new WeakMap<KafkaConnection, Original>();
   #copies = 0;
+  /** The copies whose original is in the capture too. */
+  #doubled = 0;
   #first: PacketPosition | null = null;
   /** Why the first copy is in the capture, for the diagnostic. */
   #reason = '';
@@ -76,7 +78,8 @@ export class CopyFilter {
   }
 
   #count(connection: KafkaConnection, original: Original, first: PacketPosition): void {
-    if (this.#copies++ > 0) return;
+    this.#copies++;
+    if (original.isLost || this.#doubled++ > 0) return;
 
     this.#first = copyPosition(first);
     this.#reason = reasonText(connection, original);
@@ -91,7 +94,7 @@ export class CopyFilter {
   report(diagnostics: DiagnosticSink): void {
     if (this.#first === null) return;
 
-    const exchanges = this.#copies === 1 ? '1 exchange is' : `${this.#copies} exchanges are`;
+    const exchanges = this.#doubled === 1 ? '1 exchange is' : `${this.#doubled} exchanges are`;
     diagnostics.report({
       code: 'exchanges-translated',
       message: `${exchanges} there twice, ${this.#reason}; ${this.#skipsCopies ? 'each counts once' : 'the copies are included'}`,

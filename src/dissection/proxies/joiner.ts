@@ -1,26 +1,21 @@
 import { isLater } from '../../pipeline/capture/packet.ts';
-import type { KafkaConnection, Original } from '../../pipeline/kafka/exchange.ts';
+import type { Original } from '../../pipeline/kafka/exchange.ts';
 import type { Schemas } from '../../protocol/schema/schemas.ts';
 import { addressApis, criticalApis, proxyApis } from './apis.ts';
-import { completed, hasWholeResponse, movedTo } from './completion.ts';
+import { completed, hasWholeResponse } from './completion.ts';
 import type { LegExchange, Outcome } from './leg.ts';
 import { LikelyBrokers } from './likely-brokers.ts';
 import { areOne, compareResponses, mayRepeat } from './matching.ts';
 import { RewrittenResponses } from './rewritten-responses.ts';
 import { hasUnprovenOriginal, isOriginalHeldBack, pendingOriginalsOf } from './waiting.ts';
 
-/** Whether the receivers ignore the copies on a connection, because they get the originals. */
-export type LeavesOutCopy = (copy: KafkaConnection, original: Original) => boolean;
-
 /** Decides whether an exchange that leaves its queue is a copy, and records what that shows about its legs. */
 export class Joiner {
   readonly brokers = new LikelyBrokers();
   readonly #rewritten: RewrittenResponses;
-  readonly #leavesOut: LeavesOutCopy;
 
-  constructor(schemas: Schemas, leavesOut: LeavesOutCopy) {
+  constructor(schemas: Schemas) {
     this.#rewritten = new RewrittenResponses(schemas);
-    this.#leavesOut = leavesOut;
   }
 
   /** The original of an exchange, among those that have ended; null if there is none yet. */
@@ -68,7 +63,7 @@ export class Joiner {
     if (lacksResponse && hasWholeResponse(outcome) && criticalApis.has(copy.apiKey)) return;
 
     copy.duplicateOf = duplicateOf;
-    if (this.#leavesOut(back.connection, duplicateOf)) original.outcome = whole;
+    original.outcome = whole;
   }
 
   /** The supposed proxy has answered other requests itself, so the match may be chance. */
@@ -87,25 +82,11 @@ export class Joiner {
     return true;
   }
 
-  /** Decides for an exchange whose wait has ended without an original. Returns what to pass on. */
-  withoutOriginal(exchange: LegExchange, outcome: Outcome): Outcome {
+  /** Decides for an exchange whose wait has ended without an original. */
+  withoutOriginal(exchange: LegExchange): void {
     const { leg, apiKey, request } = exchange;
-    if (exchange.isPostponed) {
-      exchange.duplicateOf = presumedOriginalOf(exchange);
-      if (exchange.duplicateOf !== undefined) return outcome;
-
-      const { front, natOriginal } = leg;
-      if (front !== null && natOriginal !== undefined && exchange.originals.length === 0 && !isOriginalHeldBack(exchange, front)) {
-        // The capture lacks the exchange before NAT, but its client is known.
-        if (this.#leavesOut(leg.connection, natOriginal)) return movedTo(front.connection, outcome);
-
-        exchange.duplicateOf = natOriginal;
-        return outcome;
-      }
-    }
-
-    if (request !== null && !proxyApis.has(apiKey)) leg.missed(isContradicted(exchange));
-    return outcome;
+    if (exchange.isPostponed) exchange.duplicateOf = presumedOriginalOf(exchange) ?? lostOriginalOf(exchange);
+    if (exchange.duplicateOf === undefined && request !== null && !proxyApis.has(apiKey)) leg.missed(isContradicted(exchange));
   }
 }
 
@@ -132,6 +113,13 @@ function presumedOriginalOf(copy: LegExchange): Original | undefined {
   if (front !== null && isOriginalHeldBack(copy, front) && !isCritical) return natOriginal;
   const isOnFront = twin !== null && seq !== null ? twin.hasDelivered(seq) : !front?.transport.lacksBytes;
   return isOnFront ? natOriginal : undefined;
+}
+
+/** NAT sends nothing by itself, so an exchange that the capture has only after NAT was lost before it. */
+function lostOriginalOf(copy: LegExchange): Original | undefined {
+  const { front, natOriginal } = copy.leg;
+  if (front === null || natOriginal === undefined || copy.originals.length > 0 || isOriginalHeldBack(copy, front)) return undefined;
+  return { ...natOriginal, isLost: true };
 }
 
 /** Whether it had the request of another exchange, but both are whole and they are not one. */

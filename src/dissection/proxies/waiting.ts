@@ -79,7 +79,7 @@ export function expectsCopy(original: LegExchange, waited: number): boolean {
 
   const isRecent = waited <= MAX_FORWARDING_NANOS;
   // A Produce with acks=0 ends before a proxy has forwarded it.
-  if (isRecent && request?.expectsNoResponse && !original.hasProxyCopy) return true;
+  if (isRecent && request?.expectsNoResponse && !leg.isLinked) return true;
   return leg.backs.some((back) => mayStillCopy(back, original) && (back.transport.isWaiting || (isRecent && !back.isClosed)));
 }
 

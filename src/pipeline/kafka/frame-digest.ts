@@ -45,10 +45,11 @@ export class FrameDigest {
     if (offset > this.#next || until <= this.#next) return;
 
     const frameStart = start - offset;
-    const added = bytes.subarray(frameStart + this.#next, frameStart + until);
-    const room = this.#kept.length - this.#next;
-    if (room > 0) this.#kept.set(added.length > room ? added.subarray(0, room) : added, this.#next);
-    this.#checksum = crc32(added, this.#checksum);
+    const keptFrom = this.#next === this.#start ? offset : this.#next;
+    const keptUntil = Math.min(until, this.#kept.length);
+    if (keptFrom < keptUntil) this.#kept.set(bytes.subarray(frameStart + keptFrom, frameStart + keptUntil), keptFrom);
+
+    this.#checksum = crc32(bytes.subarray(frameStart + this.#next, frameStart + until), this.#checksum);
     this.#next = until;
   }
 
@@ -56,7 +57,7 @@ export class FrameDigest {
     return this.#next === this.#end;
   }
 
-  /** The beginning of the frame, as far as it is kept. The bytes up to the end of the correlation id are zero. */
+  /** The beginning of the frame, as far as it is kept. */
   get bytes(): Uint8Array {
     return this.#kept.subarray(0, this.#next);
   }

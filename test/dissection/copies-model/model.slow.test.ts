@@ -47,7 +47,7 @@ function historiesOf(place: Place, script: readonly Action[], manners: typeof MA
 }
 
 for (const [name, place] of Object.entries(PLACES)) {
-  test.serial(`with ${name}, each exchange counts once and for its own client, whichever packet the capture lacks`, async (t) => {
+  test(`with ${name}, each exchange counts once and for its own client, whichever packet the capture lacks`, async (t) => {
     const short = SCRIPTS.flatMap((script) => historiesOf(place, script, MANNERS));
     const long = historiesOf(place, LONG_SCRIPT, LONG_MANNERS, LONG_SCRIPT.length - 4);
 
