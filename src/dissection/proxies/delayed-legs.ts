@@ -9,7 +9,6 @@ import { mayForward, type Route, routeOf } from './route.ts';
  */
 export class DelayedLegs {
   readonly #waiting: () => WaitingConnections;
-  readonly #routes = new WeakMap<WaitingConnection, Route>();
 
   constructor(waiting: () => WaitingConnections) {
     this.#waiting = waiting;
@@ -23,29 +22,29 @@ export class DelayedLegs {
     leg.delayedFront = null;
     if (request === null || leg.front !== null || leg.isRuledOut || !this.#waiting().hasOthers(stream)) return false;
 
-    const mayHaveOriginal = (other: WaitingConnection) => mayForward(this.#routeOf(other), leg.route) && other.holdsFrame(request.bytes);
+    const mayHaveOriginal = (other: WaitingConnection) => mayForward(waitingRouteOf(other), leg.route) && other.holdsFrame(request.bytes);
     leg.delayedFront = this.#waiting().findOther(stream, mayHaveOriginal);
     return leg.delayedFront !== null;
   }
 
-  /** Updates `delayedBack` of the exchange's leg, and returns whether it has one. */
-  findBack({ leg, request }: LegExchange): boolean {
+  /** Updates `delayedBack` of the exchange's leg. */
+  findBack({ leg, request }: LegExchange): void {
     const { stream } = leg.connection;
-    if (leg.delayedBack?.isWaiting) return true;
+    if (leg.delayedBack?.isWaiting) return;
 
     leg.delayedBack = null;
-    if (leg.backs.length > 0 || !this.#waiting().hasOthers(stream)) return false;
+    if (leg.backs.length > 0 || !this.#waiting().hasOthers(stream)) return;
 
     const mayHaveCopy = (other: WaitingConnection) => {
       if (other.natTwinStream === stream) return true;
-      return request !== null && mayForward(leg.route, this.#routeOf(other)) && other.holdsFrame(request.bytes);
+      return request !== null && mayForward(leg.route, waitingRouteOf(other)) && other.holdsFrame(request.bytes);
     };
     leg.delayedBack = leg.possibleBack?.isWaiting ? leg.possibleBack : this.#waiting().findOther(stream, mayHaveCopy);
     if (leg.delayedBack !== null) leg.noteSign();
-    return leg.delayedBack !== null;
   }
+}
 
-  #routeOf(connection: WaitingConnection): Route {
-    return this.#routes.getOrInsertComputed(connection, () => routeOf(connection, connection.localSide));
-  }
+function waitingRouteOf(connection: WaitingConnection): Route {
+  connection.route ??= routeOf(connection, connection.localSide);
+  return connection.route as Route;
 }

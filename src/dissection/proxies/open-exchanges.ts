@@ -1,5 +1,4 @@
 import { isLater, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
-import { proxyApis } from './apis.ts';
 import type { LegExchange } from './leg.ts';
 import { type Leg, NONE } from './leg.ts';
 import { haveSameSeq, mayRepeat } from './matching.ts';
@@ -7,6 +6,7 @@ import { mayForward, type Route } from './route.ts';
 
 /** The most legs that are searched beside the linked ones. Few are enough, since a proxy forwards a request within milliseconds. */
 const MAX_LEGS = 256;
+const MAX_SPARED_LEGS = 16;
 /** Of a leg with very many open exchanges, only this many of the oldest and of the newest are searched. */
 const SEARCHED_AT_EACH_END = 128;
 /** The most possible originals of one exchange. Only identical requests give it several. */
@@ -17,13 +17,21 @@ const MAX_ORIGINALS = 32;
  * of delivery doesn't matter. Legs are searched only if the addresses allow a proxy or NAT, which is seldom.
  */
 export class OpenExchanges {
-  /** The latest legs with open exchanges, and the route that each had when it was added. */
-  readonly #legs = new Map<Leg, Route>();
+  /** A ring buffer of legs with open exchanges, and the route that each had when it was added. A `Map` would cost time for every connection. */
+  readonly #legs: (Leg | null)[] = new Array(MAX_LEGS).fill(null);
+  readonly #routes: (Route | null)[] = new Array(MAX_LEGS).fill(null);
+  #lastSlot = 0;
+  readonly #onEvicted: (leg: Leg) => void;
   readonly #countsByReceiver = new Map<string, number>();
   #toLoopback = 0;
   #inbound = 0;
   /** The latest packet in which an added exchange began. */
   #latest: PacketPosition = noPosition();
+
+  /** `onEvicted` gets a leg that had to make room, and that only a linked leg can find from now on. */
+  constructor(onEvicted: (leg: Leg) => void) {
+    this.#onEvicted = onEvicted;
+  }
 
   /** Adds an exchange, and connects it with its possible originals and copies. */
   add(exchange: LegExchange): void {
@@ -38,7 +46,8 @@ export class OpenExchanges {
     if (!isLater(this.#latest, exchange.first)) this.#latest = exchange.first;
     if (leg.open === null) leg.open = [exchange];
     else leg.open.push(exchange);
-    if (!this.#legs.has(leg)) this.#addLeg(leg);
+    this.#removeLeg(leg);
+    this.#addLeg(leg);
   }
 
   remove(exchange: LegExchange): void {
@@ -49,7 +58,7 @@ export class OpenExchanges {
 
     if (open.length === 1) {
       this.#removeLeg(leg);
-      leg.rest();
+      leg.open = null;
     } else if (at === 0) open.shift();
     else open.splice(at, 1);
   }
@@ -73,39 +82,40 @@ export class OpenExchanges {
 
   #legsWith(linked: readonly Leg[], matches: (leg: Leg) => boolean): Leg[] {
     const found = [...linked];
-    for (const leg of this.#legs.keys()) if (matches(leg) && !linked.includes(leg)) found.push(leg);
+    for (const leg of this.#legs) if (leg !== null && matches(leg) && !linked.includes(leg)) found.push(leg);
     return found;
   }
 
   #addLeg(leg: Leg): void {
-    if (this.#legs.size >= MAX_LEGS) {
-      const [oldest] = this.#legs.keys();
-      if (oldest !== undefined) this.#evict(oldest);
-    }
-    this.#legs.set(leg, leg.route);
-    this.#count(leg.route, 1);
+    const { route } = leg;
+    leg.slot = this.#freeSlot();
+    this.#legs[leg.slot] = leg;
+    this.#routes[leg.slot] = route;
+    this.#count(route, 1);
   }
 
-  /** Stops following the pending requests that no copy can find any more, since very many connections may have one. */
-  #evict(leg: Leg): void {
-    this.#removeLeg(leg);
-    if (leg.hasSign || leg.isLinked) return;
+  /** Evicts the oldest leg, but passes over a few that still look for their other leg, which may be held back for seconds. */
+  #freeSlot(): number {
+    for (let spared = 0; ; spared++) {
+      this.#lastSlot = (this.#lastSlot + 1) % MAX_LEGS;
+      const oldest = this.#legs[this.#lastSlot];
+      if (!oldest) return this.#lastSlot;
+      if (oldest.hasSign && !oldest.isLinked && spared < MAX_SPARED_LEGS) continue;
 
-    for (const exchange of [...(leg.open ?? NONE)]) {
-      if (exchange.pending === null || exchange.isPostponed) continue;
-
-      exchange.pending.compared = null;
-      if (!proxyApis.has(exchange.apiKey)) leg.missed(false);
-      this.remove(exchange);
+      this.#removeLeg(oldest);
+      this.#onEvicted(oldest);
+      return this.#lastSlot;
     }
   }
 
   #removeLeg(leg: Leg): void {
-    const route = this.#legs.get(leg);
-    if (route === undefined) return;
+    const { slot } = leg;
+    if (slot < 0) return;
 
-    this.#legs.delete(leg);
-    this.#count(route, -1);
+    this.#count(this.#routes[slot] as Route, -1);
+    this.#legs[slot] = null;
+    this.#routes[slot] = null;
+    leg.slot = -1;
   }
 
   #count({ receiver, endsOnLoopback, isInbound }: Route, change: 1 | -1): void {

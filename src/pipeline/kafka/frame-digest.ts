@@ -8,6 +8,10 @@ const PRODUCE_BYTES = 1024;
 const KEPT_BYTES = 16 << 10;
 const KEPT_RECORD_API_BYTES = 256;
 
+/** The 32-bit parameters of FNV-1a (draft-eastlake-fnv). */
+const FNV_OFFSET_BASIS = 0x811c9dc5 | 0;
+const FNV_PRIME = 0x01000193;
+
 const NO_BYTES = new Uint8Array();
 
 /**
@@ -15,7 +19,7 @@ const NO_BYTES = new Uint8Array();
  * compare a frame of which the capture has only the beginning, it can keep the first bytes too.
  */
 export class FrameDigest {
-  #checksum = 0;
+  #checksum = FNV_OFFSET_BASIS;
   /** Offsets in the frame. */
   readonly #start: number;
   readonly #end: number;
@@ -49,7 +53,8 @@ export class FrameDigest {
     const keptUntil = Math.min(until, this.#kept.length);
     if (keptFrom < keptUntil) this.#kept.set(bytes.subarray(frameStart + keptFrom, frameStart + keptUntil), keptFrom);
 
-    this.#checksum = crc32(bytes.subarray(frameStart + this.#next, frameStart + until), this.#checksum);
+    const checksumOf = this.#start === RESPONSE_HEAD_BYTES ? responseChecksum : requestChecksum;
+    this.#checksum = checksumOf(this.#checksum, bytes, frameStart + this.#next, frameStart + until);
     this.#next = until;
   }
 
@@ -74,6 +79,17 @@ export class FrameDigest {
     const common = Math.min(this.bytes.length, other.bytes.length);
     return Buffer.compare(this.#kept.subarray(this.#start, common), other.#kept.subarray(this.#start, common)) !== 0;
   }
+}
+
+/** The first requests of every connection need this, and are short. A call into zlib would take longer (`npm run bench -- --only many`). */
+function requestChecksum(earlier: number, bytes: Uint8Array, start: number, end: number): number {
+  let hash = earlier;
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), FNV_PRIME);
+  return hash;
+}
+
+function responseChecksum(earlier: number, bytes: Uint8Array, start: number, end: number): number {
+  return crc32(bytes.subarray(start, end), earlier >>> 0) | 0;
 }
 
 function maxKeptBytes(apiKey: number): number {

@@ -52,6 +52,8 @@ export interface LegSink {
   began(connection: ComparedConnection, request: LegRequest, digest: FrameDigest, offset: number): void;
   /** Whether another connection may have the same exchange. Only then does the response need a digest. */
   mayHaveCounterpart(request: ComparedRequest): boolean;
+  /** Call it when a request ends. The sink resets `compared` unless the request may have a counterpart. */
+  dismissIfAlone(request: ComparedRequest, hasResponse: boolean): void;
   /** `exchange` is null if it isn't wanted, or if it must wait for the end of the request's frame. */
   ended(request: ComparedRequest, call: Call, exchange: Exchange | null, response: FrameDigest | null): void;
   /** An exchange that had to wait for the end of the request's frame. */

@@ -4,13 +4,14 @@ import { natTwinOf } from './nat-twins.ts';
 import { type Direction, opposite, type WaitingConnection } from './stream-sink.ts';
 
 /** These bound the work of one search. */
-const SEARCHED_CONNECTIONS = 32;
+const SEARCHED_CONNECTIONS = 16;
 const SEARCHED_SEGMENTS = 256;
 
 /** Lets a later stage ask for connections whose segments are held back, and of which it may not have heard yet. */
 export class WaitingConnections {
   readonly #entries: ReadonlySet<FlowEntry>;
-  readonly #views = new WeakMap<FlowEntry, WaitingConnection>();
+  /** The connections of the last search, in its order. */
+  readonly #views: WaitingView[] = [];
 
   constructor(entries: ReadonlySet<FlowEntry>) {
     this.#entries = entries;
@@ -22,27 +23,33 @@ export class WaitingConnections {
     return size > 1 || (size === 1 && this.#entries.values().next().value?.stream !== stream);
   }
 
-  /** The first connection other than `stream` that passes a test. A connection is the same object in each call. */
+  /** The first connection other than `stream` that passes a test. */
   findOther(stream: number, matches: (connection: WaitingConnection) => boolean): WaitingConnection | null {
-    let searched = 0;
+    let at = 0;
     for (const entry of this.#entries) {
-      if (++searched > SEARCHED_CONNECTIONS) break;
       if (entry.stream === stream) continue;
 
-      const view = this.#views.getOrInsertComputed(entry, viewOf);
+      const view = this.#viewAt(at, entry);
       if (matches(view)) return view;
+      if (++at === SEARCHED_CONNECTIONS) break;
     }
     return null;
   }
-}
 
-function viewOf(entry: FlowEntry): WaitingConnection {
-  return new WaitingView(entry);
+  #viewAt(at: number, entry: FlowEntry): WaitingView {
+    const last = this.#views[at];
+    if (last?.isOf(entry)) return last;
+
+    const view = this.#views.find((each) => each.isOf(entry)) ?? new WaitingView(entry);
+    this.#views[at] = view;
+    return view;
+  }
 }
 
 class WaitingView implements WaitingConnection {
   readonly client: string;
   readonly server: string;
+  route: object | null = null;
   readonly #entry: FlowEntry;
   readonly #clientDirection: Direction;
 
@@ -51,6 +58,10 @@ class WaitingView implements WaitingConnection {
     this.#clientDirection = entry.connection.lifetime.opener ?? entry.key.likelyClient;
     this.client = entry.endpoint(this.#clientDirection);
     this.server = entry.endpoint(opposite(this.#clientDirection));
+  }
+
+  isOf(entry: FlowEntry): boolean {
+    return this.#entry === entry;
   }
 
   get isWaiting(): boolean {
