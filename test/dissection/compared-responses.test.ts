@@ -80,15 +80,26 @@ for (const [name, [one, other]] of Object.entries(DIFFERENT_RESPONSES)) {
   });
 }
 
-test("after different responses of an API that is not printed, a client doesn't get another's response", async (t) => {
-  const [front, back] = legs([read('1'), write(1), read('2')], [read('1'), write(2), read('3')]);
-  const last = front.script[2] as ScriptedExchange;
-  const capture = captureOf({ ...front, script: front.script.toSpliced(2, 1, ...withCutResponse(last, 0)) }, back);
+const AFTER_EQUAL_EXCHANGES: Record<string, [equal: number, ScriptedExchange, ScriptedExchange]> = {
+  'different responses of an API that is not printed': [1, write(1), write(2)],
+  'different responses that follow many equal ones': [20, write(1), write(2)],
+  'the Metadata of two clusters': [1, metadata(0, [], 'cluster-a'), metadata(0, [], 'cluster-b')],
+  'different requests': [1, deleteTopics(0, { a: 0 }), deleteTopics(0, { b: 0 })],
+};
 
-  const exchanges = await Array.fromAsync(dissect(capture));
-  const outcomes = exchanges.filter(({ correlationId }) => correlationId === 2).map(({ client, status }) => `${client} ${status}`);
-  t.deepEqual(outcomes.sort(), [`${BACK.client} complete`, `${FRONT.client} unanswered`]);
-});
+for (const [name, [count, one, other]] of Object.entries(AFTER_EQUAL_EXCHANGES)) {
+  test(`after ${name}, a client whose response is lost doesn't get another's`, async (t) => {
+    const equal = Array<ScriptedExchange>(count).fill(write(0));
+    const [front, back] = legs([...equal, one, read('2')], [...equal, other, read('3')]);
+    const script = [...front.script.slice(0, -1), ...withCutResponse(front.script.at(-1) as ScriptedExchange, 0)];
+
+    const exchanges = await Array.fromAsync(dissect(captureOf({ ...front, script }, back)));
+    t.deepEqual(exchanges.map(({ client, status }) => `${client} ${status}`).sort(), [
+      `${BACK.client} complete`,
+      `${FRONT.client} unanswered`,
+    ]);
+  });
+}
 
 test('a response that the capture has in part is completed only by a copy with the same beginning', async (t) => {
   const statusesWith = async (value: string) => {

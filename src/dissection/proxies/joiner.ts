@@ -86,14 +86,24 @@ export class Joiner {
   withoutOriginal(exchange: LegExchange): void {
     const { leg, apiKey, request } = exchange;
     if (exchange.isPostponed) exchange.duplicateOf = presumedOriginalOf(exchange) ?? lostOriginalOf(exchange);
-    if (exchange.duplicateOf === undefined && request !== null && !proxyApis.has(apiKey)) leg.missed(isContradicted(exchange));
+    if (exchange.duplicateOf !== undefined || request === null) return;
+
+    if (exchange.originals.some((original) => this.#hasOtherResponse(exchange, original))) leg.isInDoubt = true;
+    if (proxyApis.has(apiKey)) return;
+
+    if (leg.front?.transport.lacksBytes === false) leg.isInDoubt = true;
+    leg.missed(isContradicted(exchange));
+  }
+
+  #hasOtherResponse(copy: LegExchange, original: LegExchange): boolean {
+    return !original.hasProxyCopy && compareResponses(copy, original, this.#rewritten) === 'different';
   }
 }
 
-/** Prefers the linked leg, then an exchange with a response, then the one that began first. */
+/** Prefers an exchange whose response could be compared, then the linked leg, then the one that began first. */
 function isLikelier({ leg }: LegExchange, one: LegExchange, other: LegExchange): boolean {
-  if (one.leg !== other.leg && (one.leg === leg.front || other.leg === leg.front)) return one.leg === leg.front;
   if ((one.response === null) !== (other.response === null)) return one.response !== null;
+  if ((one.leg === leg.front) !== (other.leg === leg.front)) return one.leg === leg.front;
   return isLater(other.first, one.first);
 }
 

@@ -111,7 +111,7 @@ export function compareResponses(copy: LegExchange, original: LegExchange, rewri
 export function areOne(copy: LegExchange, original: LegExchange, responses: Likeness): boolean {
   if (responses === 'different') return false;
 
-  const isLinked = copy.leg.front === original.leg;
+  const isLinked = copy.leg.trustedFront === original.leg;
   const isNat = copy.leg.isTwinOf(original.leg) && isAtSamePlace(copy, original);
   if (copy.request === null || original.request === null) {
     // Without a request on one leg and a response on the other, only the correlation id connects them.

@@ -18,9 +18,9 @@ export function pendingOriginalsOf(copy: LegExchange): LegExchange[] {
   return copy.originals.filter((original) => original.ending === null && mayRepeat(copy, original));
 }
 
-/** Whether it matches an exchange of a leg that is not linked, but one of the two is incomplete. */
+/** Whether it matches an exchange of a leg that is not known to be its front, but one of the two is incomplete. */
 export function hasUnprovenOriginal(copy: LegExchange): boolean {
-  if (copy.leg.front !== null) return false;
+  if (copy.leg.trustedFront !== null) return false;
   return copy.originals.some((original) => original.ending !== null && !(original.isWhole && copy.isWhole) && mayRepeat(copy, original));
 }
 
