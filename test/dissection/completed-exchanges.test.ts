@@ -85,6 +85,14 @@ test('behind NAT, a copy takes the place of an original of which the capture has
   }
 });
 
+test('behind NAT, each exchange counts once if the capture begins with the SYN-ACK', async (t) => {
+  const [, , ...afterSyn] = interleaved(beforeNat, afterNat);
+  const packets = [afterNat[1] as Uint8Array, ...without(afterSyn, [afterNat[1]])];
+  for (const lost of [[], [beforeNat[responseIndex(1)]], [afterNat[responseIndex(1)]]]) {
+    t.deepEqual((await read(without(packets, lost))).topics, TOPICS);
+  }
+});
+
 test('behind NAT, a refusal counts once, whichever packets of its original the capture lacks', async (t) => {
   const refusal = (topic: string) => [0, 29, 255, 255, 2, 0, topic.length, ...Buffer.from(topic), 0, 0, 0, 0];
   const longName = 'b'.repeat(120);

@@ -25,6 +25,8 @@ export class OpenExchanges {
   readonly #countsByReceiver = new Map<string, number>();
   #toLoopback = 0;
   #inbound = 0;
+  /** Those of the legs that have a twin, and are not linked with it. */
+  readonly #twins = new Set<Leg>();
   /** The latest packet in which an added exchange began. */
   #latest: PacketPosition = noPosition();
 
@@ -74,9 +76,12 @@ export class OpenExchanges {
     return this.#legsWith(linked === null ? NONE : [linked], (front) => mayBeLegs(front, back));
   }
 
-  /** A copy is captured after the request of its original, so it is added earlier only if the original is late or lacks its request. */
+  /**
+   * A copy is captured after the request of its original, so it is added earlier only if the original is late or lacks its request. But
+   * if twins began with a packet of the server, the one on the server's side counts as the original.
+   */
   #backsOf({ leg: front, first, request }: LegExchange): readonly Leg[] {
-    if (request !== null && !isLater(this.#latest, first)) return front.backs;
+    if (request !== null && !isLater(this.#latest, first) && this.#twins.size === 0) return front.backs;
     return this.#legsWith(front.backs, (back) => (back.hasSign || back.isTwinOf(front)) && mayBeLegs(front, back));
   }
 
@@ -92,6 +97,7 @@ export class OpenExchanges {
     this.#legs[leg.slot] = leg;
     this.#routes[leg.slot] = route;
     this.#count(route, 1);
+    if (leg.front === null && leg.natTwinStream !== null) this.#twins.add(leg);
   }
 
   /** Evicts the oldest leg, but passes over a few that still look for their other leg, which may be held back for seconds. */
@@ -116,6 +122,7 @@ export class OpenExchanges {
     this.#legs[slot] = null;
     this.#routes[slot] = null;
     leg.slot = -1;
+    if (this.#twins.size > 0) this.#twins.delete(leg);
   }
 
   #count({ receiver, endsOnLoopback, isInbound }: Route, change: 1 | -1): void {

@@ -6,7 +6,7 @@
 
 import { WAIT_NANOS_UNSEEN } from '../../limits.ts';
 import { isLater } from '../../pipeline/capture/packet.ts';
-import { DESCRIBE_CONFIGS } from '../../protocol/schema/api-keys.ts';
+import { proxyApis } from './apis.ts';
 import type { Leg, LegExchange } from './leg.ts';
 import { MAX_FORWARDING_NANOS, mayRepeat } from './matching.ts';
 
@@ -43,8 +43,8 @@ function awaitsFront(copy: LegExchange, front: Leg, waited: number): boolean {
   if (isOriginalHeldBack(copy, front)) return true;
   if (front.isClosed || isOvertaken(copy, front)) return false;
 
-  // The original's request is lost. Its response may follow, which is of use if it can be read alone. Twins may have different clocks.
-  return waited <= MAX_FORWARDING_NANOS && (copy.apiKey === DESCRIBE_CONFIGS || copy.leg.isTwinOf(front));
+  // If the original's request is lost, its response follows at once, and shows that. A proxy's own request has none to wait for.
+  return waited <= MAX_FORWARDING_NANOS && (!proxyApis.has(copy.apiKey) || copy.leg.isTwinOf(front));
 }
 
 /** Whether TCP reassembly may still deliver the original on the linked leg. */
