@@ -61,10 +61,7 @@ for (const [place, [original, ...copies]] of Object.entries(PLACES)) {
     for (const connection of [original, ...copies]) {
       for (const [exchange, topic] of TOPICS.entries()) {
         const { topics } = await read(without(packets, [connection[responseIndex(exchange)]]));
-        // The requests that follow a loss are delivered too late to be compared with those of a proxy's other connection.
-        const compared = place.includes('proxy') ? [...new Set(topics)] : topics;
-        t.deepEqual(compared, TOPICS, `the response about ${topic} is lost`);
-        t.is(topics.filter((each) => each === topic).length, 1);
+        t.deepEqual(topics, TOPICS, `the response about ${topic} is lost`);
       }
     }
   });
@@ -81,10 +78,18 @@ for (const [place, [original, ...copies]] of Object.entries(PLACES)) {
   });
 }
 
-test('behind NAT, a copy is printed if the capture has nothing of its original', async (t) => {
+test('behind NAT, a copy takes the place of an original of which the capture has nothing', async (t) => {
   for (const exchange of [1, 2]) {
     const lost = beforeNat.slice(responseIndex(exchange) - 1, responseIndex(exchange) + 1);
-    t.deepEqual(await read(without(interleaved(beforeNat, afterNat), lost)), { topics: TOPICS, skipped: TOPICS.length - 1 });
+    t.deepEqual(await read(without(interleaved(beforeNat, afterNat), lost)), { topics: TOPICS, skipped: TOPICS.length });
+  }
+});
+
+test('behind NAT, each exchange counts once if the capture begins with the SYN-ACK', async (t) => {
+  const [, , ...afterSyn] = interleaved(beforeNat, afterNat);
+  const packets = [afterNat[1] as Uint8Array, ...without(afterSyn, [afterNat[1]])];
+  for (const lost of [[], [beforeNat[responseIndex(1)]], [afterNat[responseIndex(1)]]]) {
+    t.deepEqual((await read(without(packets, lost))).topics, TOPICS);
   }
 });
 
@@ -110,15 +115,14 @@ test('behind NAT, a refusal counts once, whichever packets of its original the c
   }
 });
 
-test('a copy that is printed for its response is marked, explained, filtered and extracted', async (t) => {
+test('an exchange with the response of its copy is printed once, filtered and extracted', async (t) => {
   const path = scratchFile(t, 'nat.pcap', pcapFile(without(interleaved(beforeNat, afterNat), [beforeNat[responseIndex(1)]])));
   const { stdout, stderr } = await runCli(['-f', 'line', '--verbose', path]);
-  t.regex(stdout, / s0 .*response not captured/);
-  t.regex(stdout, /copy of stream 0: .*topic b: k=vv/);
-  t.regex(stderr, /the copy is left out for 2, and used for 1 whose original has no whole response/);
-  t.regex(stderr, /^ {2}copies +2 left out$/m);
+  t.regex(stdout, / s0 .*topic b: k=vv/);
+  t.notRegex(stdout, /response not captured|copy of/);
+  t.regex(stderr, /^ {2}copies +3 left out$/m);
 
-  t.notRegex((await runCli(['-f', 'line', '--topic', 'a', path])).stdout, /copy of/);
+  t.notRegex((await runCli(['-f', 'line', '--topic', 'a', path])).stdout, /topic b/);
 
   await runCli(['-w', `${path}.pcapng`, path]);
   t.regex((await runCli(['-f', 'line', `${path}.pcapng`])).stdout, /topic b: k=vv/);
@@ -139,5 +143,19 @@ test('behind NAT, the deletion of a topic is printed if the capture has only its
     const path = scratchFile(t, 'nat.pcap', pcapFile(without(packets, lost)));
     const { stdout } = await runCli(['-f', 'line', '--api', 'DeleteTopics', path]);
     t.is(stdout.match(/DeleteTopics/g)?.length, 1, stdout);
+  }
+});
+
+test('show finds an exchange that was completed from its copy, by its number and by its id', async (t) => {
+  const [request, response] = beforeNat.slice(responseIndex(1) - 1);
+  for (const lost of [[request], [response], [request, response]]) {
+    const path = scratchFile(t, 'nat.pcap', pcapFile(without(interleaved(beforeNat, afterNat), lost)));
+    const [, listed] = await Array.fromAsync(dissect(path));
+
+    for (const wanted of [String(listed?.number), String(listed?.id)]) {
+      const { stdout } = await runCli(['show', wanted, '-f', 'ndjson', path]);
+      const [firstLine = ''] = stdout.split('\n');
+      t.like(JSON.parse(firstLine), { id: listed?.id, status: 'complete', server: '192.0.2.2:9092' });
+    }
   }
 });
