@@ -10,8 +10,7 @@ const SEARCHED_SEGMENTS = 256;
 /** Lets a later stage ask for connections whose segments are held back, and of which it may not have heard yet. */
 export class WaitingConnections {
   readonly #entries: ReadonlySet<FlowEntry>;
-  /** The connections of the last search, in its order. */
-  readonly #views: WaitingView[] = [];
+  readonly #views = new WeakMap<FlowEntry, WaitingView>();
 
   constructor(entries: ReadonlySet<FlowEntry>) {
     this.#entries = entries;
@@ -25,25 +24,20 @@ export class WaitingConnections {
 
   /** The first connection other than `stream` that passes a test. */
   findOther(stream: number, matches: (connection: WaitingConnection) => boolean): WaitingConnection | null {
-    let at = 0;
+    let searched = 0;
     for (const entry of this.#entries) {
       if (entry.stream === stream) continue;
 
-      const view = this.#viewAt(at, entry);
+      const view = this.#views.getOrInsertComputed(entry, viewOf);
       if (matches(view)) return view;
-      if (++at === SEARCHED_CONNECTIONS) break;
+      if (++searched === SEARCHED_CONNECTIONS) break;
     }
     return null;
   }
+}
 
-  #viewAt(at: number, entry: FlowEntry): WaitingView {
-    const last = this.#views[at];
-    if (last?.isOf(entry)) return last;
-
-    const view = this.#views.find((each) => each.isOf(entry)) ?? new WaitingView(entry);
-    this.#views[at] = view;
-    return view;
-  }
+function viewOf(entry: FlowEntry): WaitingView {
+  return new WaitingView(entry);
 }
 
 class WaitingView implements WaitingConnection {
@@ -58,10 +52,6 @@ class WaitingView implements WaitingConnection {
     this.#clientDirection = entry.connection.lifetime.opener ?? entry.key.likelyClient;
     this.client = entry.endpoint(this.#clientDirection);
     this.server = entry.endpoint(opposite(this.#clientDirection));
-  }
-
-  isOf(entry: FlowEntry): boolean {
-    return this.#entry === entry;
   }
 
   get isWaiting(): boolean {
