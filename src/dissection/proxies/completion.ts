@@ -6,10 +6,10 @@ import type { Outcome } from './leg.ts';
 
 /** Whether the capture lacks bytes of the request, or of a response that the client may have got. */
 export function isIncomplete(outcome: Outcome): boolean {
-  return lacksRequest(outcome) || isResponseLost(outcome);
+  return lacksWholeRequest(outcome) || isResponseLost(outcome);
 }
 
-function lacksRequest({ call, exchange }: Outcome): boolean {
+function lacksWholeRequest({ call, exchange }: Outcome): boolean {
   return call === null || (exchange !== null && exchange.request?.damage !== null);
 }
 
@@ -25,7 +25,7 @@ export function hasWholeResponse({ call }: Outcome): boolean {
 
 /** The exchange on the original's connection, with the more complete request and response of the two. */
 export function completed(original: Outcome, copy: Outcome): Outcome {
-  const takesRequest = lacksRequest(original) && !lacksRequest(copy);
+  const takesRequest = lacksWholeRequest(original) && !lacksWholeRequest(copy);
   const takesResponse = isResponseLost(original) && hasWholeResponse(copy);
   const lacksFrames = original.exchange !== null && copy.exchange === null;
   if ((!takesRequest && !takesResponse) || lacksFrames) return original;

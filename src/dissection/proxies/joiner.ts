@@ -42,7 +42,7 @@ export class Joiner {
     if (compareResponses(next, original, this.#rewritten) === 'equal') copy.leg.link(original.leg);
   }
 
-  /** Marks the copy, and completes the original with it. */
+  /** Marks the copy and completes the original, unless the match may be chance, or only the copy has a critical response. */
   join(copy: LegExchange, outcome: Outcome, original: LegExchange): void {
     const back = copy.leg;
     const front = original.leg;
@@ -115,7 +115,7 @@ function presumedOriginalOf(copy: LegExchange): Original | undefined {
   const isPending = pendingOriginalsOf(copy).some((original) => original.leg === front);
   if (front !== null && isPending) return isCritical ? undefined : leg.originalOn(front);
 
-  // It was compared with an original, and is not its copy.
+  // A possible original that is still without a copy has been rejected for this exchange, so presume nothing.
   if (copy.originals.some(({ joinedLegs }) => joinedLegs.length === 0)) return undefined;
   if (natOriginal === undefined) return front?.hasUncomparedRequests && !isCritical ? leg.originalOn(front) : undefined;
 

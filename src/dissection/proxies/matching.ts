@@ -114,8 +114,8 @@ export function areOne(copy: LegExchange, original: LegExchange, responses: Like
   const isLinked = copy.leg.trustedFront === original.leg;
   const isNat = copy.leg.isTwinOf(original.leg) && isAtSamePlace(copy, original);
   if (copy.request === null || original.request === null) {
-    // Without a request on one leg and a response on the other, only the correlation id connects them.
     if (responses === 'equal') return isLinked || isNat;
+    // Neither the requests nor the responses can be compared, so only the correlation id connects them.
     return isLinked && !isRenumbered(copy, original);
   }
 

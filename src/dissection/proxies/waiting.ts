@@ -28,12 +28,13 @@ export function hasUnprovenOriginal(copy: LegExchange): boolean {
 export function awaitsOriginal(copy: LegExchange, waited: number): boolean {
   const { leg } = copy;
   const pending = pendingOriginalsOf(copy);
-  // A lost response shows only when its connection is used again, however late that is. Meanwhile the copy holds up nothing.
+  // This wait has no time limit: the original's lost response shows only when its connection is used again or closed, and nothing is
+  // queued behind this copy.
   if (leg.queue?.length === 1 && pending.some((original) => original.leg === leg.front)) return true;
 
   if (waited > MAX_WAIT_NANOS) return false;
   if (pending.length > 0 || leg.delayedFront?.isWaiting) return true;
-  // A loss shows when the next exchange arrives, so that exchange is about to end, and may link the legs.
+  // Wait briefly for the leg's next exchange, which links the legs if it matches in full.
   if (hasUnprovenOriginal(copy) && waited <= MAX_FORWARDING_NANOS && !leg.isClosed) return true;
 
   return leg.front === null ? awaitsTwin(copy, waited) : awaitsFront(copy, leg.front, waited);
