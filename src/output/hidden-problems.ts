@@ -12,9 +12,9 @@ export function outsideFilterText(hidden: HiddenProblems): string | null {
 
 /** The verdict if no problem matches the filter; null if the capture has no other problem either. */
 export function outsideFilterVerdict(hidden: HiddenProblems): string | null {
-  const counts = outsideFilterText(hidden);
-  if (counts === null) return null;
+  const counts = hiddenProblemsText(hidden);
+  if (counts === '') return null;
 
-  const pronoun = hidden.proven + hidden.possible === 1 ? 'it' : 'them';
-  return `The capture has ${counts}. To see ${pronoun}, run the command without the filter.`;
+  const pronoun = hidden.proven + hidden.possible === 1 ? 'that problem' : 'them';
+  return `No problem matches the filter, but the capture has ${counts} outside it. Run the command without the filter to see ${pronoun}.`;
 }

@@ -41,7 +41,7 @@ for (const [line, expected] of [
 
 test('no all-clear stands beside a problem that the filter leaves out', async (t) => {
   const withoutFindings = await screenOf('summary', '--no-color', '--topic', 'orders', SIZE_LIMIT);
-  t.regex(withoutFindings, /The capture has 1 problem outside the filter/);
+  t.regex(withoutFindings, /No problem matches the filter, but the capture has 1 problem outside it/);
   t.notRegex(withoutFindings, /no known problem/);
 
   t.is(await tallyOf('--since', '00:20:09.5', SIZE_LIMIT), '1 problem outside the filter, 1 notice');

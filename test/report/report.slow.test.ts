@@ -533,7 +533,7 @@ test('a report with only notices has the same verdict, unless one of them is uns
 
 test('a filtered report counts the problem outside its filter in place of an all-clear, and has a page for each of its brokers', async (t) => {
   const { report, html } = await pageOf('--topic', 'orders', 'captures/incident-max-message-bytes.pcap.gz');
-  t.regex(visibleText(html), /The capture has 1 problem outside the filter/);
+  t.regex(visibleText(html), /No problem matches the filter, but the capture has 1 problem outside it/);
   t.notRegex(visibleText(html), /no known problem|could not be checked/);
 
   const keys = report.pages.map(({ subjects: [own] }) => own);
