@@ -23,10 +23,12 @@ export interface NeededRight extends MissingAcl, NeededOperation {
   readonly failures: Readonly<NonEmpty<Failure>>;
 }
 
-/** For each authorization failure, the last episode of its error. That may be in another finding. */
+const allRefusals = memoized((model) => failuresOf(model).filter(({ code }) => isAuthorizationError(code)));
+
+/** For each authorization failure that recurred, the last episode of its error. That may be in another finding. */
 const lastEpisodes = memoized((model) => {
-  const refusals = failuresOf(model).filter(({ code }) => isAuthorizationError(code));
-  const pairs = groupEpisodesByError(refusals).flatMap((episodesOfClient) =>
+  const recurring = groupEpisodesByError(allRefusals(model)).filter((episodes) => episodes.length > 1);
+  const pairs = recurring.flatMap((episodesOfClient) =>
     groupByFields(episodesOfClient, (each) => accessKey(model, each)).flatMap((episodes) =>
       episodes.map((each) => [each, episodes.at(-1) ?? each] as const),
     ),
@@ -37,7 +39,7 @@ const lastEpisodes = memoized((model) => {
 /** The latest recovery of each access, by whichever API. */
 const latestRecoveries = memoized((model) => {
   const recoveries = new Map<string, PacketPosition>();
-  for (const failure of lastEpisodes(model).keys()) {
+  for (const failure of allRefusals(model)) {
     // A producer id may have been granted for another topic, and an unnamed resource may be another one each time.
     if (failure.recoveredAt === null || needsAnyTopic(failure) || !missingAcl(model, failure)?.name) continue;
 
@@ -56,6 +58,8 @@ function accessKey(model: Model, failure: Failure): string {
 /** Whether the client later succeeded with the refused request, or with another that needs the same ACL. */
 export function wasAllowedLater(model: Model, failure: Failure): boolean {
   if (failure.recoveredAt !== null || lastEpisodeOf(model, failure).recoveredAt !== null) return true;
+
+  if (latestRecoveries(model).size === 0) return false;
 
   const recovery = latestRecoveries(model).get(accessKey(model, failure));
   return recovery !== undefined && isAfter(recovery, failure.last);

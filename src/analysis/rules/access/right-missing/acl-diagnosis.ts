@@ -1,4 +1,5 @@
 import { groupByFields, unique } from '../../../../base/collections.ts';
+import type { Failure } from '../../../entities/failures.ts';
 import { type MissingAcl, missingAcl } from '../../../inference/access/acl-decisions.ts';
 import { type Authorizer, authorizerOf } from '../../../inference/access/authorizers.ts';
 import { lastingRefusals, neededRights } from '../../../inference/access/needed-rights.ts';
@@ -31,7 +32,7 @@ export function diagnoseAcls(model: Model, summary: ErrorSummary): AclDiagnosis 
   const { errors } = summary;
   const state = refusalStateOf(model, summary);
   const failures = state === 'lasting' ? lastingRefusals(model, summary.failures) : summary.failures;
-  const rights = neededRights(model, failures);
+  const neededAcls = distinctAcls(failures.flatMap((failure) => missingAcl(model, failure) ?? []));
   const refusals = failures.flatMap((failure) => refusalOf(model, failure) ?? []);
   const refusalsWithMatchingAcl = refusals.filter(mayMatchCapturedAcl);
   const example = refusals.find(({ outcome }) => outcome === 'denied') ?? refusals[0] ?? null;
@@ -43,13 +44,20 @@ export function diagnoseAcls(model: Model, summary: ErrorSummary): AclDiagnosis 
     state,
     authorizer: authorizerOf(model, summary.failure.request),
     principals: unique(failures, ({ request }) => request.principal).filter((name) => name !== null),
-    neededAcls: distinctAcls(failures.flatMap((failure) => missingAcl(model, failure) ?? [])),
-    isDescribeEnough: rights.length > 0 && rights.every((each) => each.operation === 'DESCRIBE' && each.possibleOperations.length === 0),
+    neededAcls,
+    isDescribeEnough: neededAcls.every(({ operation }) => operation === 'DESCRIBE') && needsNoFurtherRight(model, failures),
     isGrantUseless: refusalsWithMatchingAcl.length === failures.length,
     example,
     isDenyProven: example?.outcome === 'denied',
     explanation: example === null || isExplainedElsewhere ? null : explainRefusal(model, example),
   };
+}
+
+function needsNoFurtherRight(model: Model, failures: readonly Failure[]): boolean {
+  const rights = neededRights(model, failures);
+  return (
+    rights.length > 0 && rights.every(({ operation, possibleOperations }) => operation === 'DESCRIBE' && possibleOperations.length === 0)
+  );
 }
 
 function distinctAcls(acls: readonly MissingAcl[]): MissingAcl[] {
