@@ -33,7 +33,7 @@ test('explain also covers other APIs than DescribeConfigs', async (t) => {
 for (const [name, expected] of [
   ['group-unsettled', /^group-unsettled: Rebalance loop or removed members \(a finding of summary\)\n/],
   ['frames-skipped', /^frames-skipped: a diagnostic \(warning\)\n.*already open/s],
-  ['NotEnoughReplicasException', /^NOT_ENOUGH_REPLICAS: Kafka error 19\n.*The ISR is smaller/s],
+  ['NotEnoughReplicasException', /^NOT_ENOUGH_REPLICAS: Kafka error 19\n.*The ISR was smaller/s],
   ['config-overridden', /Keep the overrides of internal topics\. Kafka, Connect, Streams and Schema Registry/],
   ['records-duplicated', /will not start with retries=0, or with max.in.flight.requests.per.connection above 5/],
   ['rebalance-slow', /Static members, and Kafka Streams .* session timeout/],
