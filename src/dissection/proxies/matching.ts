@@ -49,7 +49,7 @@ function followsResponse({ request, first }: LegExchange, { response }: LegExcha
   return request === null ? nanosBetween(response.first, first) > MAX_FORWARDING_NANOS : isLater(first, response.first);
 }
 
-export function isRenumbered(copy: LegExchange, original: LegExchange): boolean {
+function isRenumbered(copy: LegExchange, original: LegExchange): boolean {
   return copy.correlationId !== original.correlationId;
 }
 

@@ -59,8 +59,6 @@ function accessKey(model: Model, failure: Failure): string {
 export function wasAllowedLater(model: Model, failure: Failure): boolean {
   if (failure.recoveredAt !== null || lastEpisodeOf(model, failure).recoveredAt !== null) return true;
 
-  if (latestRecoveries(model).size === 0) return false;
-
   const recovery = latestRecoveries(model).get(accessKey(model, failure));
   return recovery !== undefined && isAfter(recovery, failure.last);
 }

@@ -93,17 +93,14 @@ function ownQuotaInstruction(model: Model, throttlings: readonly Throttling[], o
   const units = unique(targets, ({ key }) => quotaKeys.get(key)?.unit).join(' or ');
   const lacksUser = targets.some(({ entity }) => nameIn(entity, 'user') === '');
 
-  const isOwnQuota = (throttling: Throttling) => {
-    const { quota } = limitOf(model, finalOutcomeOf(model, throttling));
-    return quota ? quotaId(quota) === quotaId(ownTargetOf(model, throttling)) : false;
-  };
+  const hasOwnQuota = (throttling: Throttling) => isOwnQuota(model, throttling, limitOf(model, finalOutcomeOf(model, throttling)).quota);
   const instruction =
-    isOneSender(throttlings) && throttlings.every(isOwnQuota)
+    isOneSender(throttlings) && throttlings.every(hasOwnQuota)
       ? literal('raise its quota')
       : message`give ${isOneSender(throttlings) ? 'it' : 'each'} a quota of its own`;
 
   return joinSentences(
-    message`${opening} ${instruction}, with RATE in ${literal(units)} (${commandList(commands)})`,
+    message`${opening} ${instruction}, with RATE in ${literal(units)} (${say.joined('; ', ...commands)})`,
     allTargets.length > targets.length && message`do the same for the other clients`,
     lacksUser && message`USER is the name with which the client logs in, or ANONYMOUS without a login`,
     targets.some(({ entity }) => entity.length === 1) && message`without a client id, a client shares that quota with others of its user`,
@@ -117,9 +114,12 @@ function ownTargetOf(model: Model, { key, latest }: Throttling): QuotaTarget {
   return { key, entity: clientId ? [userPart, { type: 'client-id', name: clientId }] : [userPart] };
 }
 
+function isOwnQuota(model: Model, throttling: Throttling, quota: Quota | undefined): boolean {
+  return quota !== undefined && quotaId(quota) === quotaId(ownTargetOf(model, throttling));
+}
+
 /** For a client that is throttled although it stays far below the quota that the capture shows. */
 function unusedQuotaAdvice(model: Model, throttling: Throttling, quota: Quota, { unknownEntities }: QuotaLimit): Message {
-  const isOwnQuota = quotaId(quota) === quotaId(ownTargetOf(model, throttling));
   const sharing = message`check whether other clients share ${quotaMessage(quota)}`;
   const allEntities = quotaEntitiesOf({ user: null, clientId: quotaClientOf(model, throttling.latest.request).clientId });
 
@@ -128,12 +128,12 @@ function unusedQuotaAdvice(model: Model, throttling: Throttling, quota: Quota, {
       ? message`list the more specific quotas (${listings(unknownEntities)}). If none applies, ${sharing}`
       : message`list the quotas again (${listings(allEntities)}). If they are unchanged, ${sharing}`,
     !throttling.isKeyCertain && message`also look for a ${literal(REQUEST_PERCENTAGE)} quota`,
-    !isOwnQuota && ownQuotaAdvice(model, [throttling]),
+    !isOwnQuota(model, throttling, quota) && ownQuotaAdvice(model, [throttling]),
   );
 }
 
 function listings(entities: readonly QuotaEntity[]): Message {
-  return commandList(unique(entities, listQuotasCommand).map((command) => [command]));
+  return say.joined('; ', ...unique(entities, listQuotasCommand).map((command) => [command]));
 }
 
 function slowDownAdvice(model: Model, throttling: Throttling, { heavierClient }: QuotaLimit): Message | null {
@@ -167,8 +167,4 @@ function filled(command: KafkaCommand, { entity }: QuotaTarget): Message {
 
 function nameIn(entity: QuotaEntity, wanted: 'user' | 'client-id'): string | null | undefined {
   return entity.find(({ type }) => type === wanted)?.name;
-}
-
-function commandList(commands: readonly Message[]): Message {
-  return commands.flatMap((command, index) => (index === 0 ? command : ['; ', ...command]));
 }
