@@ -1,4 +1,4 @@
-import { createDecipheriv, createSecretKey, type KeyObject } from '../../base/platform/ciphers.ts';
+import { createDecipheriv } from '../../base/platform/ciphers.ts';
 import { uint32 } from '../../base/wire/bytes.ts';
 import { ChaChaKeystream } from './chacha-keystream.ts';
 import type { CipherSuite } from './cipher-suites.ts';
@@ -20,7 +20,7 @@ export class AeadKeys implements RecordKeys {
   readonly overhead: number;
   readonly contentOffset: number;
   readonly #cipher: AeadCipher;
-  readonly #key: KeyObject;
+  readonly #key: Uint8Array;
   readonly #iv: Uint8Array;
   readonly #nonce = Buffer.alloc(NONCE_BYTES);
   readonly #aad = Buffer.alloc(8 + RECORD_HEADER_BYTES);
@@ -30,7 +30,7 @@ export class AeadKeys implements RecordKeys {
 
   constructor({ cipher }: CipherSuite, key: Uint8Array, iv: Uint8Array) {
     this.#cipher = cipher as AeadCipher;
-    this.#key = createSecretKey(key);
+    this.#key = key;
     this.#iv = iv;
     this.#explicitBytes = cipher === 'chacha20-poly1305' ? 0 : EXPLICIT_BYTES;
     this.overhead = RECORD_HEADER_BYTES + this.#explicitBytes + TAG_BYTES;
@@ -79,7 +79,6 @@ export class TrafficKeys implements RecordKeys {
   readonly suite: CipherSuite;
   readonly #secret: Uint8Array;
   readonly #key: Buffer;
-  readonly #keyObject: KeyObject;
   readonly #iv: Buffer;
   readonly #nonce = Buffer.alloc(NONCE_BYTES);
 
@@ -87,7 +86,6 @@ export class TrafficKeys implements RecordKeys {
     this.suite = suite;
     this.#secret = secret;
     this.#key = expandLabel(suite.hash, secret, 'key', suite.keyBytes);
-    this.#keyObject = createSecretKey(this.#key);
     this.#iv = expandLabel(suite.hash, secret, 'iv', NONCE_BYTES);
   }
 
@@ -100,7 +98,7 @@ export class TrafficKeys implements RecordKeys {
     if (record.length < this.overhead) return null;
     makeNonce(this.#nonce, this.#iv, this.sequenceNumber);
     const cipher = this.suite.cipher as AeadCipher;
-    const content = decrypt(cipher, this.#keyObject, this.#nonce, record.subarray(0, RECORD_HEADER_BYTES), record, RECORD_HEADER_BYTES);
+    const content = decrypt(cipher, this.#key, this.#nonce, record.subarray(0, RECORD_HEADER_BYTES), record, RECORD_HEADER_BYTES);
     if (content !== null) this.sequenceNumber++;
     return content;
   }
@@ -149,10 +147,10 @@ function makeNonce(nonce: Buffer, iv: Uint8Array, number: number): void {
 }
 
 /** Decrypts `record` from offset `from` up to its tag. Null if the tag doesn't match. */
-function decrypt(cipher: AeadCipher, key: KeyObject, nonce: Uint8Array, aad: Uint8Array, record: Uint8Array, from: number): Buffer | null {
+function decrypt(cipher: AeadCipher, key: Uint8Array, nonce: Uint8Array, aad: Uint8Array, record: Uint8Array, from: number): Buffer | null {
   const end = record.length - TAG_BYTES;
   // Node's types have an overload for each kind of cipher, but none for their union.
-  const decipher = createDecipheriv(cipher as 'aes-128-gcm', key, nonce, { authTagLength: TAG_BYTES });
+  const decipher = createDecipheriv(cipher as 'aes-128-gcm', key, nonce);
   decipher.setAAD(aad);
   decipher.setAuthTag(record.subarray(end));
   const content = decipher.update(record.subarray(from, end));
