@@ -1,4 +1,4 @@
-import { createHmac, randomBytes } from '../base/platform/node.ts';
+import { createHmac, randomBytes } from '../base/platform/ciphers.ts';
 import { splitEndpoint } from '../base/text/endpoint.ts';
 
 /** Hexadecimal digits in a pseudonym. Among a million texts, the chance of any collision is about 1 in 500. */

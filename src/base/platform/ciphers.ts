@@ -1,2 +1,2 @@
-/** The Node crypto functions for TLS decryption. A separate module, since few captures come with secrets. */
-export { createCipheriv, createDecipheriv, createHmac, createSecretKey, type KeyObject, X509Certificate } from 'node:crypto';
+/** The Node crypto functions for TLS decryption and pseudonyms. A separate module, since few runs need them. */
+export { createCipheriv, createDecipheriv, createHmac, createSecretKey, type KeyObject, randomBytes, X509Certificate } from 'node:crypto';

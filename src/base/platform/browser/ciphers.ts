@@ -8,6 +8,8 @@ export const createCipheriv = refuse;
 export const createDecipheriv = refuse;
 export const createHmac = refuse;
 export const createSecretKey = refuse;
+/** Only the command makes pseudonyms. A report written with --redact already contains them. */
+export const randomBytes = refuse;
 
 export class X509Certificate {
   constructor() {
