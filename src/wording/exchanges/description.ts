@@ -59,8 +59,8 @@ export interface Context {
   readonly topicStates: Recent<string, TopicState>;
   /** The config keys that earlier requests wrote. */
   readonly writtenKeys: Recent<string, true>;
-  /** The texts of described configs. Resources with equal configs share the objects. */
-  readonly settingTexts: WeakMap<ResponseConfig, string>;
+  /** For a list of described configs, those that were named, and the text. Resources with equal configs share the list. */
+  readonly notableTexts: WeakMap<readonly ResponseConfig[], { readonly notable: readonly ResponseConfig[]; readonly text: string }>;
 }
 
 /** A phrase function for each message name. Each is called only for bodies that were fully decoded. */
