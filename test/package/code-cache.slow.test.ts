@@ -218,7 +218,35 @@ linuxTest('code that was cached under other V8 flags changes no output', async (
   const temporary = scratchFolder(t);
   const { output } = await run(t, temporary, { nodeOptions: ['--no-lazy'] });
   t.deepEqual(await run(t, temporary), { output, code: ['compiled'] });
+  t.deepEqual(await run(t, temporary, { nodeOptions: ['--no-lazy'] }), { output, code: ['cached'] });
 });
+
+/** Makes the heap seem large at once, and names the V8 flags that are set. */
+const LARGE_HEAP = `
+  const v8 = require('node:v8');
+  const { getHeapStatistics, setFlagsFromString } = v8;
+  v8.getHeapStatistics = () => ({ ...getHeapStatistics(), total_heap_size: 2 ** 30 });
+  v8.setFlagsFromString = (flags) => { console.error(flags); setFlagsFromString(flags); };
+  const { setInterval } = globalThis;
+  globalThis.setInterval = (poll) => { queueMicrotask(poll); return setInterval(() => {}, 1000); };`;
+
+// V8 reports a flag that it doesn't know on standard error.
+linuxTest('a run that limits the growth of its heap saves code that the next run can use', async (t) => {
+  const temporary = scratchFolder(t);
+  const words = ['--quiet', ...TREE];
+  const { output } = await run(t, temporary, { words, prelude: LARGE_HEAP });
+  t.regex(output.stderr, /^(--semi-space-growth-factor=\d --heap-growing-percent=\d+\n){2}$/);
+
+  t.deepEqual(await run(t, temporary, { words }), { output: { stdout: output.stdout, stderr: '' }, code: ['cached'] });
+});
+
+for (const [runtime, versions] of Object.entries({ 'Node 27': { node: '27.0.0' }, Bun: { bun: '1.5.0' } })) {
+  linuxTest(`no V8 flag is set on ${runtime}`, async (t) => {
+    const standIn = `Object.defineProperty(process, 'versions', { value: { ...process.versions, ...${JSON.stringify(versions)} } })`;
+    const { output } = await run(t, scratchFolder(t), { words: ['--quiet', ...TREE], prelude: `${LARGE_HEAP}; ${standIn}` });
+    t.is(output.stderr, '');
+  });
+}
 
 linuxTest('after an upgrade, the cached code of a file with the same length is not run', async (t) => {
   const temporary = scratchFolder(t);

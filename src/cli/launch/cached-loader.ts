@@ -18,6 +18,7 @@ export class CachedLoader {
   readonly #folder: string;
   readonly #cache: CodeCache;
   readonly #requirePackage: NodeJS.Require;
+  #wasAllCached = true;
 
   constructor(bundleFolder: string, cache: CodeCache, requirePackage: NodeJS.Require) {
     this.#folder = bundleFolder;
@@ -34,8 +35,7 @@ export class CachedLoader {
 
   /** A run that needed an uncached file has probably called new functions in the other files too, so it saves all of them. */
   saveNewCode(): void {
-    const wasAllCached = this.#files.values().every(({ script }) => script.cachedDataRejected === false);
-    if (wasAllCached) return;
+    if (this.#wasAllCached) return;
 
     for (const [name, { source, script }] of this.#files) this.#cache.write(name, source, script.createCachedData());
   }
@@ -44,6 +44,8 @@ export class CachedLoader {
     const filename = join(this.#folder, name);
     const source = readFileSync(filename);
     const cachedData = this.#cache.read(name, source);
+    if (cachedData === undefined) this.#wasAllCached = false;
+
     const script = new Script(`(function (exports, require, module, __filename, __dirname) {${source}\n})`, { filename, cachedData });
 
     // It is listed before it runs, because files may require each other.

@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { cachedDataVersionTag } from 'node:v8';
 import { crc32 } from 'node:zlib';
 
 const CHECKSUM_BYTES = 4;
@@ -11,9 +12,9 @@ const CHECKSUM_BYTES = 4;
 export class CodeCache {
   readonly #folder: string;
 
-  /** Each installation and each version of Node gets a folder, so that they don't replace each other's files. */
+  /** V8 rejects code from another version or with other flags. Each of these, and each installation, gets a folder of its own. */
   constructor(privateFolder: string, bundleFolder: string) {
-    this.#folder = join(privateFolder, `${process.version}-${crc32(bundleFolder).toString(16)}`);
+    this.#folder = join(privateFolder, `${process.version}-${cachedDataVersionTag()}-${crc32(bundleFolder)}`);
   }
 
   /** Undefined if there is no intact code for this source. */
