@@ -17,8 +17,8 @@ export const INTERNET_SUM =
 
 /**
  * A buffer that computes the Internet checksum of any of its ranges in place. Captures are read into WebAssembly memory, where a short SIMD
- * loop (`internet-sum.wat`) verifies TCP checksums about ten times as fast as JavaScript: 24 GB/s against 2 (Node 20; `npm run bench --
- * --only mix-64k small` verifies every segment). Without such memory, {@link internetSum} does the work in JavaScript.
+ * loop (`internet-sum.wat`) verifies TCP checksums about ten times as fast as JavaScript. Without such memory, {@link internetSum} does
+ * the work in JavaScript.
  */
 export class ChecksumBuffer {
   readonly bytes: Uint8Array;

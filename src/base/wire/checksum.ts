@@ -2,8 +2,7 @@
  * The ones' complement sum of RFC 1071 over the 16-bit big-endian words of `bytes[start, end)`, folded to 16 bits. An odd last byte is
  * padded with a zero. Sums of parts that begin at even offsets can be added: see {@link foldInternetSum}.
  *
- * High and low bytes are summed separately, four words per iteration: 1.6 GB/s on Node 20, a third faster than word by word. Exact up to 16
- * MiB.
+ * High and low bytes are summed separately, four words per iteration, which is a third faster than word by word. Exact up to 16 MiB.
  */
 export function internetSum(bytes: Uint8Array, start: number, end: number): number {
   let high = 0;

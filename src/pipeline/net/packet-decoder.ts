@@ -81,7 +81,7 @@ export class PacketDecoder {
     }
     const segment = this.#segment;
     segment.load(packet);
-    // A fast path for the usual headers, which the compiler can inline: 60 ns per packet instead of 72 (Node 20).
+    // A fast path for the usual headers, which the compiler can inline.
     if (layer === Layer.ethernet) layer = link.ethernet(segment);
     if (layer === Layer.ipv4) layer = ipv4(segment);
     if (layer === Layer.tcp) layer = tcp(segment);

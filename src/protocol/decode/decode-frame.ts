@@ -9,7 +9,7 @@ const FIRST_TAPE_WORDS = 64 * ENTRY_WORDS;
 const MAX_KEPT_TAPE_WORDS = (1 << 18) * ENTRY_WORDS;
 
 /**
- * Decodes successive frames into one reused tape. Allocating a tape for each frame would add 50 % to the decoding time (Node 20).
+ * Decodes successive frames into one reused tape, which saves an allocation for each frame.
  *
  * It accepts what Kafka's own decoder accepts: over-long varints, booleans other than 0 and 1, unknown tags and trailing bytes. It is
  * stricter only about lengths below -1 and varints beyond 32 bits, which Kafka reads as null, and about tags that are out of order.

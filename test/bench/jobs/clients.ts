@@ -14,7 +14,7 @@ export const HEADER = 'source';
 const WORDS = ['billing', 'search', 'audit', 'stock', 'clicks', 'fraud', 'mail', 'ledger', 'geo', 'cart'];
 /** Most topics of a cluster have one of a few lists of configs. */
 const CONFIG_LISTS = 30;
-/** tshark 4.4 misreads the synonyms of version 4. */
+/** tshark 4.4 and 4.6 misread the synonyms of version 4. */
 const DESCRIBE_CONFIGS_VERSION = 2;
 const RECORD_POOL = 200;
 const FIRST_MILLIS = 1_795_910_400_000;

@@ -2,7 +2,7 @@ import type { ConfigWrite } from '../../../configs/messages/facts.ts';
 import { senderTextLength } from '../clients/clients.ts';
 import { textLength } from '../memory/bounded.ts';
 
-/** The heap bytes of each kind of object that `Configs` stores, without its strings. Measured on Node 20. */
+/** The estimated heap bytes of each kind of object that `Configs` stores, without its strings. */
 export const BYTES = {
   resource: 184,
   description: 128,
