@@ -1,7 +1,8 @@
 // Compares what `npm pack` would pack with what it should: the files listed beside this script, the bundle, and the types of
-// its exports. Prints the differences; ends with 1 if there are any.
+// its exports. Prints the differences, and the links from a packed page to a file that is not packed; ends with 1 if there are any.
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
+import { posix } from 'node:path';
 
 const listed = readFileSync(new URL('package-files.txt', import.meta.url), 'utf8')
   .trim()
@@ -15,9 +16,23 @@ const report = JSON.parse(execFileSync('npm', ['pack', '--dry-run', '--json', '-
 const [{ files, size, unpackedSize }] = Array.isArray(report) ? report : Object.values(report);
 const packed = new Set(files.map(({ path }) => path));
 
+/** The files that the relative links of a Markdown page lead to. */
+function linkedFiles(page) {
+  const targets = readFileSync(page, 'utf8').match(/(?<=\]\()(?!https:)[^)#]+/g) ?? [];
+  return targets.map((target) => posix.join(posix.dirname(page), target));
+}
+
+const pages = [...packed].filter((path) => path.endsWith('.md'));
+const deadLinks = pages.flatMap((page) =>
+  linkedFiles(page)
+    .filter((path) => !packed.has(path))
+    .map((path) => `dead link: ${page} -> ${path}`),
+);
+
 const differences = [
   ...[...expected].filter((path) => !packed.has(path)).map((path) => `missing: ${path}`),
   ...[...packed].filter((path) => !expected.has(path)).map((path) => `not expected: ${path}`),
+  ...deadLinks,
 ];
 for (const difference of differences) console.log(difference);
 console.log(`${packed.size} files, ${Math.round(size / 1024)} KiB packed, ${Math.round(unpackedSize / 1024)} KiB unpacked`);
