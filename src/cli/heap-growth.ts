@@ -2,8 +2,11 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /** The major version of Node that CI runs. The flags are internal to V8, so another version may reject them or give them another effect. */
 const TESTED_NODE = 26;
-/** A short run stays below this size, and so keeps V8's defaults, under which its cached code is valid. */
-const SMALL_HEAP_BYTES = 32 << 20;
+/**
+ * V8 rejects cached code that is loaded after a flag has changed. The main command stays below this size on a small capture, and an
+ * analysis exceeds it once its code is loaded.
+ */
+const SMALL_HEAP_BYTES = 24 << 20;
 const POLL_MILLIS = 10;
 
 /**
