@@ -1,0 +1,76 @@
+import { sumOf } from '../../base/collections.ts';
+import { nonBreaking } from '../../base/text/no-break.ts';
+import { countText, millisText, pluralize } from '../../base/text/quantities.ts';
+import { delayMillis } from '../../contract/exchange-timing.ts';
+import { millisBetween } from '../../contract/time.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
+import { recordApis } from '../../protocol/schema/api-keys.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
+import type { Transfer } from '../../wording/exchanges/transfer.ts';
+import { clockTime } from '../time.ts';
+import { type ExchangeView, INDENT, textLines } from './view.ts';
+
+/** A delay this long is mentioned, although it is too short for the exchange to be shown. */
+const MENTIONED_DELAY_MILLIS = 100;
+
+interface Totals {
+  exchanges: number;
+  records: number;
+}
+
+/** Routine exchanges of any clients, between two exchanges that are shown. They are printed as one line. */
+export class RoutineRun {
+  readonly #view: ExchangeView;
+  readonly #firstNumber: number;
+  readonly #firstAt: PacketPosition;
+  readonly #start: PacketPosition | null;
+  readonly #totalsByApi = new Map<number, Totals>();
+  #lastNumber: number;
+  #lastAt: PacketPosition;
+  #longestDelayMillis = 0;
+
+  constructor({ number, exchange, start }: DecodedExchange, view: ExchangeView) {
+    this.#view = view;
+    this.#firstNumber = number;
+    this.#lastNumber = number;
+    this.#firstAt = exchange.first;
+    this.#lastAt = exchange.first;
+    this.#start = start;
+  }
+
+  get durationMillis(): number {
+    return Math.abs(millisBetween(this.#firstAt, this.#lastAt) ?? 0);
+  }
+
+  add(decoded: DecodedExchange, transfer: Transfer | null): void {
+    const { number, exchange } = decoded;
+    const totals = this.#totalsByApi.getOrInsertComputed(exchange.apiKey, () => ({ exchanges: 0, records: 0 }));
+    totals.exchanges++;
+    totals.records += sumOf(transfer?.partitions.all ?? [], ({ records }) => records);
+
+    this.#lastNumber = number;
+    this.#lastAt = exchange.first;
+    this.#longestDelayMillis = Math.max(this.#longestDelayMillis, delayMillis(decoded) ?? 0);
+  }
+
+  /** `#41 to #480  routine until 18:14:40: 400 Fetch (no records), 40 Heartbeat` */
+  lines(): string[] {
+    const view = this.#view;
+    const isSingle = this.#firstNumber === this.#lastNumber;
+    const numbers = isSingle ? `#${this.#firstNumber}` : `#${this.#firstNumber} to #${this.#lastNumber}`;
+    const clock = clockTime(view.times ?? 'utc', this.#lastAt, this.#start);
+    const time = clock === null ? '' : ` ${isSingle ? 'at' : 'until'} ${clock}`;
+
+    const counts = [...this.#totalsByApi].sort(([one], [other]) => one - other).map(([apiKey, totals]) => totalsText(apiKey, totals));
+    const delay =
+      this.#longestDelayMillis >= MENTIONED_DELAY_MILLIS ? `; ${nonBreaking(`longest delay ${millisText(this.#longestDelayMillis)}`)}` : '';
+    return textLines(`${numbers}  routine${time}: ${counts.map(nonBreaking).join(', ')}${delay}`, view.theme.about, view, 0, INDENT);
+  }
+}
+
+function totalsText(apiKey: number, { exchanges, records }: Totals): string {
+  const text = `${countText(exchanges)} ${apiNameOf(apiKey)}`;
+  if (!recordApis.has(apiKey)) return text;
+  return `${text} (${records === 0 ? 'no records' : pluralize(records, 'record')})`;
+}
