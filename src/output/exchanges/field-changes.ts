@@ -8,14 +8,15 @@ import { type ExchangeView, INDENT, labelledLines } from './view.ts';
 export function fieldChangeLines(changes: readonly FieldChange[], view: ExchangeView): string[] {
   if (changes.length === 0) return [];
 
-  const texts = [...new Set(changes.map(changeText))];
+  // The tagged fields that come and go with an error would only distract from it.
+  const named = changes.filter(({ field }) => field.kind !== Kind.tags);
+  const texts = named.length === 0 ? ['tagged fields'] : [...new Set(named.map(changeText))];
   return labelledLines(`${' '.repeat(INDENT)}changed   `, shortList(texts, String, '; '), view.theme.code, view);
 }
 
 function changeText({ field, before, after, isBackwards }: FieldChange): string {
   const { kind, jsonName, names } = field;
   if (kind === Kind.records) return 'producer id or epoch';
-  if (kind === Kind.tags || kind === Kind.tag) return 'tagged fields';
   if (typeof before !== 'number' || typeof after !== 'number') return jsonName;
   if (isBackwards) return `${jsonName} goes back from ${before} to ${after}`;
 

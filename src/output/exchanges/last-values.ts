@@ -45,6 +45,8 @@ const IGNORED_FIELDS = new Set([
 ]);
 /** The `preferredReadReplica` of a response that doesn't redirect the consumer (KIP-392). */
 const NO_REPLICA = -1;
+/** The estimated memory of the numbers that are remembered for a partition. */
+const LEVEL_BYTES = 600;
 
 /** The rules of each plan, indexed by node id. */
 const rulesByPlan = new WeakMap<MessagePlan, readonly Rule[]>();
@@ -61,8 +63,8 @@ export interface FieldChange {
 
 /** How an exchange differs from the earlier ones. */
 export interface Differences {
-  /** It names a group, topic or partition for the first time. */
-  hasNewKey: boolean;
+  /** It has a group, topic, partition or optional field for the first time. */
+  isNew: boolean;
   readonly changes: FieldChange[];
 }
 
@@ -84,7 +86,7 @@ export class LastValues {
 
   /** Both messages must be decoded completely. */
   update(request: Decoded, response: Decoded): Differences {
-    const differences: Differences = { hasNewKey: false, changes: [] };
+    const differences: Differences = { isNew: false, changes: [] };
     // A response doesn't repeat the group of its request.
     const level = this.#updateFields(request, bodyEntry(request), this.#top, differences);
     this.#updateFields(response, bodyEntry(response), level, differences);
@@ -97,13 +99,14 @@ export class LastValues {
     const end = nextAt(message, parent);
     let level = outer;
     for (let entry = parent + ENTRY_WORDS; entry < end; entry = nextAt(message, entry)) {
-      const field = nodeAt(message, entry);
-      const rule = isUnknownTag(message, entry) ? 'equal' : (rules[field.id] as Rule);
+      const rule = rules[nodeAt(message, entry).id] as Rule;
       if (rule === 'ignored') continue;
 
       if (rule === 'key') level = this.#innerLevel(level, valueAt(message, entry), differences);
       else if (rule !== 'nested') this.#updateValue(message, entry, rule, level, differences);
       if (rule === 'nested' || rule === 'tags') this.#updateFields(message, entry, level, differences);
+      // Unknown tags share one plan node, so they are told apart by their bytes.
+      if (isUnknownTag(message, entry)) this.#innerLevel(level, bytesAt(message, entry), differences);
     }
     return level;
   }
@@ -115,12 +118,12 @@ export class LastValues {
 
     const level = new Level();
     outer.inner.set(key, level);
-    this.#limit.reserve(String(key));
-    differences.hasNewKey = true;
+    this.#limit.reserve(String(key), LEVEL_BYTES);
+    differences.isNew = true;
     return level;
   }
 
-  #updateValue(message: Decoded, entry: number, rule: Rule, { values }: Level, { changes }: Differences): void {
+  #updateValue(message: Decoded, entry: number, rule: Rule, { values }: Level, differences: Differences): void {
     const field = nodeAt(message, entry);
     const after = valueAt(message, entry);
     const last = values.get(field);
@@ -130,19 +133,19 @@ export class LastValues {
     const isAbsent = after === null || (rule === 'rising' && after === -1 && message.hasErrorCode);
     if (isAbsent && last !== undefined) return;
 
-    if (last === undefined || typeof after === 'string') this.#limit.reserve(String(after));
+    if (typeof after === 'string') this.#limit.reserve(after);
     values.set(field, after);
 
-    const before = last === undefined ? usualValue(field) : last;
-    if (before === undefined || before === after) return;
-    if (rule !== 'rising' || Number(after) < Number(before)) changes.push({ field, before, after, isBackwards: rule === 'rising' });
+    if (last === undefined) differences.isNew ||= isUnusualAtFirst(field, after);
+    else if (rule !== 'rising') differences.changes.push({ field, before: last, after, isBackwards: false });
+    else if (Number(after) < Number(last)) differences.changes.push({ field, before: last, after, isBackwards: true });
   }
 }
 
-/** In a fetch session, a partition's first response may come long after its first request. These fields are compared even then. */
-function usualValue({ kind, jsonName }: PlanNode): Value | undefined {
-  if (kind === Kind.tags) return 0;
-  return jsonName === 'preferredReadReplica' ? NO_REPLICA : undefined;
+/** In a fetch session, a partition's first response may come long after its first request. Only these values make it news. */
+function isUnusualAtFirst({ kind, jsonName }: PlanNode, value: Value): boolean {
+  if (kind === Kind.tags) return value !== 0;
+  return jsonName === 'preferredReadReplica' && value !== NO_REPLICA;
 }
 
 function valueAt(message: Decoded, entry: number): Value {
@@ -161,7 +164,6 @@ function valueAt(message: Decoded, entry: number): Value {
     case Kind.struct:
     case Kind.bytes:
     case Kind.float64:
-    case Kind.tag:
       return auxAt(message, entry) < 0 ? null : bytesAt(message, entry);
     default:
       return auxAt(message, entry);

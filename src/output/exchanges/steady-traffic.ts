@@ -64,10 +64,9 @@ export class SteadyTraffic {
       return { isRoutine: false, changes: [], transfer };
     }
 
-    const { hasNewKey, changes } = series.values.update(request, response);
+    const { isNew, changes } = series.values.update(request, response);
     const hasSucceeded = !hasRecordFault && !response.hasErrorCode;
-    const isRoutine =
-      hasSucceeded && series.hasLastSucceeded && !hasNewKey && changes.length === 0 && !isNotable(decoded, response, transfer);
+    const isRoutine = hasSucceeded && series.hasLastSucceeded && !isNew && changes.length === 0 && !isNotable(decoded, response, transfer);
     series.hasLastSucceeded = hasSucceeded;
     return { isRoutine, changes, transfer };
   }
