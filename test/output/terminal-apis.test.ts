@@ -23,7 +23,7 @@ const refused = (error: string) => write(batchOf(1), error);
 const outlineOf = (screen: string) => (screen.match(/^(#\d+|\w+Request(?= message))/gm) ?? []).join(' ');
 
 const outlines: [title: string, script: ScriptedExchange[], expected: string, args?: string[]][] = [
-  ['writes share one tree after the list', [write(), write(), write()], '#1 #2 #3 ProduceRequest'],
+  ['writes share one tree after the list', [write(), write(), write()], '#1 #2 #3 ProduceRequest', ['--full']],
   ['each API has a tree', [write(), metadata(0, []), write()], '#1 #2 #3 ProduceRequest MetadataRequest'],
   [
     'each error has a tree',

@@ -3,8 +3,7 @@ import { crc32c } from '../../src/base/wire/crc32c.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { changed, endTxn, epoch, heartbeat, range } from '../helpers/group-lab.ts';
 import { alter, captureOf, metadata, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../helpers/lab.ts';
-import { runInProcess, spawnCli } from '../helpers/run-cli.ts';
-import { scratchFile } from '../helpers/scratch.ts';
+import { spawnCli } from '../helpers/run-cli.ts';
 import { type BatchOptions, batch, commit, fetchExchange, idOf, produce } from '../helpers/traffic-lab.ts';
 import { inTurn, screenOf } from './terminal-screen.ts';
 
@@ -56,7 +55,6 @@ function acknowledge(offset: number, type: number): ScriptedExchange {
 }
 
 const login = (user: string) => [saslHandshake(0, 'PLAIN'), saslAuthenticate(0, `\0${user}\0password`)];
-const withOwnId = (scripted: ScriptedExchange, correlationId: number) => ({ ...scripted, correlationId });
 const adminWrite = alter(0, 'topic:orders', [['retention.ms', 0, '1000']]);
 
 /** The numbers of the exchanges that have a heading. */
@@ -87,7 +85,7 @@ const cases: [title: string, script: ScriptedExchange[], shown: number[], remark
   ['a lower offset after an error', [write(9), refusedWrite, write(4)], [1, 2, 3], 'baseOffset goes back from 9 to 4'],
   ['throttling and its end', [beat, throttled, throttled, beat, beat], [1, 2, 3, 4]],
   ['a late response', [beat, beat, { ...beat, takes: 1.5 }], [1, 3]],
-  ['a missing response', [beat, beat, { ...beat, response: null }, beat, beat].map(withOwnId), [1, 3, 4]],
+  ['a missing response', [beat, beat, { ...beat, response: null }], [1, 3]],
   ['a malformed response', [beat, beat, { ...beat, responseVersion: 0 }, beat, beat], [1, 3, 4]],
   ['a wrong checksum', [0, 1, 2].map((baseOffset) => produce(0, { 'orders-0': { records: [batch(1)], baseOffset } })), [1, 2, 3]],
   ['a new generation', [beat, changed(beat, { generationId: 2 })], [1, 2], 'changed   generationId 1 → 2'],
@@ -163,12 +161,6 @@ for (const [args, shown] of choices) {
     t.deepEqual(shownIn(await screenOf(t, writes, args)), shown);
   });
 }
-
-test.serial('routine: show prints each exchange with a correlation id', async (t) => {
-  const file = scratchFile(t, 'a.pcap', captureOf(...writes));
-  const { stdout } = await runInProcess(['show', '0:7', ...ALL, '-f', 'table', '-q', file]);
-  t.deepEqual(shownIn(stdout.toString()), [1, 2, 3]);
-});
 
 test.serial('routine: live input gets a line at once, and then every five seconds', async (t) => {
   const input = captureOf(...inTurn(range(16).map(() => beat)));

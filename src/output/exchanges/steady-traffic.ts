@@ -52,7 +52,7 @@ export class SteadyTraffic {
   /** By connection and API key. */
   #series = new WeakMap<KafkaConnection, Map<number, Series>>();
 
-  /** Must get each exchange once, in order. Null for other APIs. */
+  /** Must get each exchange once, in order. Null for other APIs, and for an exchange that is incomplete or malformed. */
   add(decoded: DecodedExchange, hasRecordFault: boolean): Verdict | null {
     const { exchange, status, request, response } = decoded;
     if (!steadyApis.has(exchange.apiKey)) return null;
@@ -61,7 +61,7 @@ export class SteadyTraffic {
     const series = this.#seriesOf(decoded);
     if (status !== 'complete' || request === null || response === null || hasEncodingFault(request) || hasEncodingFault(response)) {
       series.hasLastSucceeded = false;
-      return { isRoutine: false, changes: [], transfer };
+      return null;
     }
 
     const { isNew, changes } = series.values.update(request, response);
