@@ -144,6 +144,7 @@ const writes = inTurn([write(0), write(1), write(2)]);
 const choices: [args: string[], shown: number[]][] = [
   [[...ALL, '--topic', 'orders'], [1]],
   [[...ALL, '--client-id', 'writer'], [1]],
+  [[...ALL, '--redact=key'], [1]],
   ...[['--full'], ['--hex'], ['--show-records'], ['--status', 'complete'], ['--slower-than', '0.1ms'], ['-f', 'configs']].map(
     (args): [string[], number[]] => [
       [...ALL, ...args],

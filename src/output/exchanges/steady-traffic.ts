@@ -6,7 +6,6 @@ import { MemoryLimit } from '../../configs/recent/memory-limit.ts';
 import { delayMillis, LATE_MILLIS, throttleMillis } from '../../contract/exchange-timing.ts';
 import { MAX_STEADY_TRAFFIC_BYTES } from '../../limits.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
-import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
 import { hasEncodingFault } from '../../protocol/decode/malformed.ts';
 import { shareTransfersOf } from '../../protocol/decode/shares.ts';
@@ -30,6 +29,9 @@ const steadyApis = apiKeysOf(
   'BrokerHeartbeat',
 );
 
+/** The estimated memory of the maps of a series, without its groups, topics and partitions. */
+const SERIES_BYTES = 1000;
+
 /** How an exchange of steady traffic compares with the earlier ones of its API on its connection. */
 export interface Verdict {
   readonly isRoutine: boolean;
@@ -49,8 +51,8 @@ interface Series {
 export class SteadyTraffic {
   readonly #describer = new Describer();
   #limit = new MemoryLimit(MAX_STEADY_TRAFFIC_BYTES);
-  /** By connection and API key. */
-  #series = new WeakMap<KafkaConnection, Map<number, Series>>();
+  /** By the number of the connection, and API key. */
+  readonly #series = new Map<number, Map<number, Series>>();
 
   /** Must get each exchange once, in order. Null for other APIs, and for an exchange that is incomplete or malformed. */
   add(decoded: DecodedExchange, hasRecordFault: boolean): Verdict | null {
@@ -74,17 +76,17 @@ export class SteadyTraffic {
   #seriesOf({ exchange: { connection, apiKey, apiVersion, clientId } }: DecodedExchange): Series {
     if (this.#limit.isReached) {
       this.#limit = new MemoryLimit(MAX_STEADY_TRAFFIC_BYTES);
-      this.#series = new WeakMap();
+      this.#series.clear();
     }
 
-    const byApi = this.#series.getOrInsertComputed(connection, () => new Map());
+    const byApi = this.#series.getOrInsertComputed(connection.stream, () => new Map());
     const identity = `${apiVersion} ${connection.principal} ${clientId && utf8Text(clientId)}`;
     const known = byApi.get(apiKey);
     if (known?.identity === identity) return known;
 
     const series = { identity, values: new LastValues(this.#limit), hasLastSucceeded: false };
     byApi.set(apiKey, series);
-    this.#limit.reserve(identity);
+    this.#limit.reserve(identity, SERIES_BYTES);
     return series;
   }
 }
