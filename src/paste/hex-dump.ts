@@ -4,7 +4,7 @@ import { INNER_BREAK, type Paste, PasteError } from './paste.ts';
 /** An offset and what follows it, in the dumps of xxd, hexdump, od, Wireshark, tcpdump and Netty, or in a table with bars. */
 const ROW = /^( *)(?:\| ?)?(?:0x)?([\da-f]{4,8})(:? {0,3}\||:|)((?:(?<=\|)| ).{0,300})?$/i;
 /** A bar or dash between the halves of a row. A bar before the ASCII column is followed by neither eight bytes nor another bar. */
-const MIDDLE = /(?<=^ +(?:[\da-f]{2} ){7}[\da-f]{2})(?: [|-] |-)(?=(?:[\da-f]{2}(?: |$)){8}|(?:[\da-f]{2} ){1,7} +\|)/i;
+const MIDDLE = /^( +(?:[\da-f]{2} ){7}[\da-f]{2})(?: [|-] |-)(?=(?:[\da-f]{2}(?: |$)){8}|(?:[\da-f]{2} ){1,7} +\|)/i;
 const GROUP = / +(?:[\da-f]{8}|[\da-f]{4}|[\da-f]{2})(?=[ |]|$)/giy;
 /** Only od and hexdump without -C have offsets of this width. Those of od are octal, and both print 16-bit words little-endian. */
 const OD_DIGITS = 7;
@@ -127,7 +127,7 @@ function rowOf(text: string, line: number, endsRepeat: boolean): Row | null {
   const [, indent = '', offset, mark, columns = ''] = ROW.exec(text) ?? [];
   if (offset === undefined) return null;
 
-  const rest = columns.replace(/^(?=\S)/, ' ').replace(MIDDLE, ' ');
+  const rest = columns.replace(/^(?=\S)/, ' ').replace(MIDDLE, '$1 ');
   const groups = rest.match(GROUP) ?? [];
   const isProse = groups.length === 0 && rest !== '' && !offset.startsWith('0');
   if (isProse) return null;
@@ -157,14 +157,15 @@ function rowOf(text: string, line: number, endsRepeat: boolean): Row | null {
  * it.
  */
 function beforeAscii(groups: readonly string[], row: string): Buffer | null {
-  const letters = (text: string) => text.replaceAll(/\W/g, '');
+  const letters = (text: string) => text.replaceAll(/\W+/g, '');
   for (let count = groups.length; count > 0; count--) {
     const hex = groups.slice(0, count);
     const bytes = bytesOf(hex);
     const ascii = row.slice(hex.join('').length).trim();
     const text = bytes.toString('latin1').replaceAll(' ', '');
-    if (letters(ascii).length > text.length) break;
-    if (ascii !== '' && ascii.length >= text.length && letters(ascii) === letters(text)) return bytes;
+    const asciiLetters = letters(ascii);
+    if (asciiLetters.length > text.length) break;
+    if (ascii !== '' && ascii.length >= text.length && asciiLetters === letters(text)) return bytes;
   }
   return null;
 }
