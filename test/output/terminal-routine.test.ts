@@ -2,7 +2,7 @@ import test from 'ava';
 import { crc32c } from '../../src/base/wire/crc32c.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { changed, endTxn, epoch, heartbeat, range } from '../helpers/group-lab.ts';
-import { alter, captureOf, metadata, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../helpers/lab.ts';
+import { alter, captureOf, metadata, type ScriptedExchange, saslAuthenticate, saslHandshake, timeAt } from '../helpers/lab.ts';
 import { spawnCli } from '../helpers/run-cli.ts';
 import { type BatchOptions, batch, commit, fetchExchange, idOf, produce } from '../helpers/traffic-lab.ts';
 import { inTurn, screenOf } from './terminal-screen.ts';
@@ -132,6 +132,13 @@ test.serial('routine: clients that take turns share a line, and each has its fir
   const screen = await screenOf(t, connections, ALL);
   t.deepEqual(shownIn(screen), [1, 2, 3]);
   t.regex(screen, /^#4 to #30 {2}routine until [\d:]+: 27 Heartbeat\n +Routine: /m);
+});
+
+test.serial('routine: a line has the time of its latest request, although a slower exchange ends last', async (t) => {
+  const slow = { client: '10.0.1.7:40000', script: [heartbeat(0), { ...heartbeat(4.9), takes: 0.5 }] };
+  const quick = { client: '10.0.1.7:40001', script: [heartbeat(1), heartbeat(5.1)] };
+  const screen = await screenOf(t, [slow, quick], ALL);
+  t.regex(screen, new RegExp(`^#3 to #4 {2}routine until ${timeAt(5.1).slice(11, 19)}: 2 Heartbeat`, 'm'));
 });
 
 test.serial('routine: exchanges between the repeats of another API leave them in one line', async (t) => {

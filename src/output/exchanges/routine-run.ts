@@ -27,7 +27,7 @@ export class RoutineRun {
   readonly #start: PacketPosition | null;
   readonly #totalsByApi = new Map<number, Totals>();
   #lastNumber: number;
-  #lastAt: PacketPosition;
+  #latestAt: PacketPosition;
   #longestDelayMillis = 0;
 
   constructor({ number, exchange, start }: DecodedExchange, view: ExchangeView) {
@@ -35,12 +35,12 @@ export class RoutineRun {
     this.#firstNumber = number;
     this.#lastNumber = number;
     this.#firstAt = exchange.first;
-    this.#lastAt = exchange.first;
+    this.#latestAt = exchange.first;
     this.#start = start;
   }
 
   get durationMillis(): number {
-    return Math.abs(millisBetween(this.#firstAt, this.#lastAt) ?? 0);
+    return millisBetween(this.#firstAt, this.#latestAt) ?? 0;
   }
 
   add(decoded: DecodedExchange, transfer: Transfer | null): void {
@@ -50,7 +50,8 @@ export class RoutineRun {
     totals.records += sumOf(transfer?.partitions.all ?? [], ({ records }) => records);
 
     this.#lastNumber = number;
-    this.#lastAt = exchange.first;
+    // Exchanges are listed by the time of their responses, so a long poll comes after later requests.
+    if ((millisBetween(this.#latestAt, exchange.first) ?? 0) > 0) this.#latestAt = exchange.first;
     this.#longestDelayMillis = Math.max(this.#longestDelayMillis, delayMillis(decoded) ?? 0);
   }
 
@@ -59,7 +60,7 @@ export class RoutineRun {
     const view = this.#view;
     const isSingle = this.#firstNumber === this.#lastNumber;
     const numbers = isSingle ? `#${this.#firstNumber}` : `#${this.#firstNumber} to #${this.#lastNumber}`;
-    const clock = clockTime(view.times ?? 'utc', this.#lastAt, this.#start);
+    const clock = clockTime(view.times ?? 'utc', this.#latestAt, this.#start);
     const time = clock === null ? '' : ` ${isSingle ? 'at' : 'until'} ${clock}`;
 
     const counts = [...this.#totalsByApi].sort(([one], [other]) => one - other).map(([apiKey, totals]) => totalsText(apiKey, totals));
