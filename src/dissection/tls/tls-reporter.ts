@@ -2,6 +2,7 @@ import { pluralizeRaw } from '../../base/text/quantities.ts';
 import type { Unread } from '../../contract/unread.ts';
 import type { DiagnosticSink, UnreadReason } from '../../diagnostics.ts';
 import { packetDiagnosticFields } from '../../pipeline/capture/packet.ts';
+import { oneWayDiagnostic } from '../../pipeline/kafka/loss-reports.ts';
 import type { PartialRecord, TlsFacts, TlsIdentity, TlsSink, UndecryptedReason } from '../../pipeline/tls/tls-facts.ts';
 import { tlsReasonText } from '../../wording/tls.ts';
 import type { TrafficObserver } from '../interfaces.ts';
@@ -48,7 +49,7 @@ export class TlsReporter implements TlsSink {
   }
 
   tls(facts: TlsFacts): void {
-    const { stream, client, server, first, decrypted, reason, undecrypted, alert } = facts;
+    const { stream, client, server, first, decrypted, reason, undecrypted, alert, uncapturedClientBytes } = facts;
     const connection = `${client} → ${server}`;
     if (reason === 'not-answered') this.unanswered++;
     if (undecrypted !== null) this.#undecrypted.set(undecrypted, (this.#undecrypted.get(undecrypted) ?? 0) + 1);
@@ -56,6 +57,10 @@ export class TlsReporter implements TlsSink {
     if (alert !== null) {
       const message = `the ${alert.from} ${alert.words} (alert ${alert.name})`;
       this.#diagnostics.report({ code: 'tls-alert', message, ...packetDiagnosticFields(alert.at), stream, connection, side: alert.from });
+    }
+    if (uncapturedClientBytes !== undefined) {
+      const position = { capture: first.capture, packet: first.number };
+      this.#diagnostics.report({ ...oneWayDiagnostic('requests', uncapturedClientBytes), ...position, stream, connection });
     }
     if (reason !== null && !decrypted) {
       const message = `${describe(facts)}, can't be decoded: ${tlsReasonText(reason)}`;

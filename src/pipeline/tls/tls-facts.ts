@@ -84,6 +84,8 @@ export interface TlsFacts {
   /** Why none of the client's application data could be read. Null if some could, or if the client sent none. */
   readonly undecrypted: UndecryptedReason | null;
   readonly alert: TlsAlert | null;
+  /** Set if nothing was decrypted, and the capture has no packet of the client: how many of its bytes the server had acknowledged. */
+  readonly uncapturedClientBytes?: number;
 }
 
 /** The part of a TLS record that remains where the capture begins, or where the capture or the connection ends. */

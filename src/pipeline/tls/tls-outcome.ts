@@ -16,6 +16,8 @@ interface TlsOutcome extends Pick<TlsFacts, 'first' | 'certificate' | 'alert'> {
   /** The rest of the connection is not read. */
   readonly isIgnored: boolean;
   readonly hasGap: boolean;
+  /** The bytes that the server has acknowledged, if the capture has no packet of the client; else 0. */
+  readonly uncapturedClientBytes: number;
   /** The client may have sent application data, and none of it was decrypted. */
   readonly mayHideRequests: boolean;
   readonly reachedSearchLimit: boolean;
@@ -24,7 +26,7 @@ interface TlsOutcome extends Pick<TlsFacts, 'first' | 'certificate' | 'alert'> {
 }
 
 export function tlsFactsOf(outcome: TlsOutcome): TlsFacts {
-  const { identity, first, certificate, clientCertificate, alert } = outcome;
+  const { identity, first, certificate, clientCertificate, alert, uncapturedClientBytes } = outcome;
   const { client, server, suite, version } = outcome.session;
   const reason = reasonOf(outcome);
 
@@ -43,6 +45,8 @@ export function tlsFactsOf(outcome: TlsOutcome): TlsFacts {
     reason,
     undecrypted: isUndecryptedReason(reason) && (outcome.isIgnored || outcome.mayHideRequests) ? reason : null,
     alert,
+    // With plaintext, the Kafka stage reports the missing direction.
+    ...(outcome.plaintextSink === null && uncapturedClientBytes > 0 && { uncapturedClientBytes }),
   };
 }
 

@@ -81,3 +81,23 @@ for (const [title, write, keyLog, expected] of cases) {
     t.deepEqual([...new Set(unread.map(({ reason, tlsReason }) => tlsReason ?? reason))], [...expected]);
   });
 }
+
+const RECORDINGS_WITHOUT_CLIENT: Record<string, [TlsRecording, hasKeyLog: boolean]> = {
+  'TLS 1.2 with its key log': [busy12, true],
+  'TLS 1.3 with its key log': [busy, true],
+  'TLS 1.3 without a key log': [busy, false],
+};
+
+for (const [title, [{ sent, keyLog }, hasKeyLog]] of Object.entries(RECORDINGS_WITHOUT_CLIENT)) {
+  test(`a capture without the client's packets is reported once as such: ${title}`, async (t) => {
+    const bytes = longCapture((capture) => {
+      const link = capture.link();
+      link.unseen = 0;
+      whole(sent)(link);
+    });
+    const keyLogs = hasKeyLog ? ['--keylog', scratchFile(t, 'a.keys', keyLog)] : [];
+    const { stdout } = await runCli(['summary', '--rows', 'capture', ...keyLogs, scratchFile(t, 'a.pcapng', bytes)]);
+    const { unread } = JSON.parse(stdout) as Pick<SummaryRecord, 'unread'>;
+    t.is(unread.find(({ diagnostic }) => diagnostic === 'requests-not-captured')?.count, 1);
+  });
+}

@@ -9,6 +9,7 @@ import { runCli, withStreams } from '../../../helpers/run-cli.ts';
 import { scratchFile } from '../../../helpers/scratch.ts';
 import { repeated, scripted } from '../../../helpers/tcp-script.ts';
 import { exchanges, handshake, on, timeouts } from '../../../helpers/tcp-situations.ts';
+import { worsened } from '../../../helpers/worsened.ts';
 import { captureFrom, segmentsIn, timeOf } from '../../../property/rewritten.ts';
 import { clientHello, rawText, read } from '../connections/connection-lab.ts';
 import { findingsIn } from '../scene.ts';
@@ -113,6 +114,13 @@ test('beside encrypted connections, responses in plain text without their reques
   const { stderr } = await runCli(['--api', 'Metadata', file]);
   t.regex(stderr, /^kafka-dissect: Incomplete capture: 1 connection in one direction only.*capture filter.*need no key log/s);
   t.regex((await runCli([file])).stderr, /capture filter.*need no key log/s);
+});
+
+test('responses in plain text are not said to need no key log if an encrypted connection lacks its requests too', async (t) => {
+  const responses = await worsened('test/data/answers/tls/tls-beside-plain.pcap.gz', ({ isRequest }) => !isRequest);
+  const { stdout } = await runCli(['summary', '-f', 'table', scratchFile(t, 'a.pcap', responses)]);
+  t.regex(stdout, /3 connections in one direction only/);
+  t.notRegex(stdout, /need no key log/);
 });
 
 // The tests below script TCP segments as rows (see `scripted`). `1000 < 0 FIN` is a FIN without data from the server, at 1000 ms.
