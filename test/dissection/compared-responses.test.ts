@@ -118,21 +118,51 @@ test('a Metadata exchange counts once if the proxy puts its own addresses into t
   t.is(await requestsIn(captureOf(...legs(front, front.with(1, metadata(0, [[1, 'broker', 9092]]))))), 3);
 });
 
-test('a burst of requests counts once, although the proxy forwards the first only after the last was sent', async (t) => {
-  const COUNT = 600;
-  for (const acks of [0, 1]) {
-    const burst = (start: number, end: number) =>
-      timed(Array.from({ length: COUNT }, (_, index) => write(index))).map((each, index) => ({
-        ...each,
-        at: start + index / 1e5,
-        takes: end - start,
-        request: { ...each.request, acks },
-      }));
-    const inTimeOrder = (script: readonly ScriptedExchange[]) =>
-      script.flatMap((each) => withCutResponse(each, Number.POSITIVE_INFINITY).slice(0, 1 + acks)).sort((one, other) => one.at - other.at);
-    const capture = captureOf({ ...FRONT, script: inTimeOrder(burst(0, 0.4)) }, { ...BACK, script: inTimeOrder(burst(0.1, 0.2)) });
-    t.is(await requestsIn(capture), COUNT, `acks=${acks}`);
-  }
+/** The requests are sent 10 µs apart from `start` on, and their responses from `end` on. */
+function burst(script: readonly ScriptedExchange[], start: number, end: number, firstId = 0): Raw[] {
+  const messages = script.flatMap((each, index) => {
+    const exchange = { ...each, correlationId: firstId + index, at: start + index / 1e5, takes: end - start };
+    return withCutResponse(exchange, Number.POSITIVE_INFINITY).slice(0, each.request['acks'] === 0 ? 1 : 2);
+  });
+  return messages.sort((one, other) => one.at - other.at);
+}
+
+/** The proxy forwards the first request only after the last was sent. */
+function burstThroughProxy(front: readonly ScriptedExchange[], back: readonly ScriptedExchange[], firstBackId = 0): Uint8Array {
+  return captureOf({ ...FRONT, script: burst(front, 0, 0.4) }, { ...BACK, script: burst(back, 0.1, 0.2, firstBackId) });
+}
+
+const writeTo = (partition: number) => produce(0, { [`orders-${partition}`]: { records: [batch(1)], baseOffset: 0 } });
+const withoutAcks = (each: ScriptedExchange) => ({ ...each, request: { ...each.request, acks: 0 } });
+
+const BURSTS: Record<string, (index: number) => ScriptedExchange> = {
+  'different requests': writeTo,
+  'different requests with acks=0': (index) => withoutAcks(writeTo(index)),
+  'equal requests': write,
+  'equal requests with acks=0': (index) => withoutAcks(write(index)),
+  'equal requests with equal responses': () => write(0),
+};
+
+for (const [name, exchangeAt] of Object.entries(BURSTS)) {
+  test(`a burst of ${name} counts once`, async (t) => {
+    for (const length of [100, 600]) {
+      const script = Array.from({ length }, (_, index) => exchangeAt(index));
+      t.is(await requestsIn(burstThroughProxy(script, script)), length);
+      t.is(await requestsIn(burstThroughProxy(script, script, 5000)), length, 'with the correlation ids of a Kafka proxy');
+    }
+  });
+
+  test(`late in a burst of ${name}, an exchange that is only on the broker's side is no copy`, async (t) => {
+    const script = Array.from({ length: 600 }, (_, index) => exchangeAt(index));
+    const usual = exchangeAt(400);
+    const other = { ...usual, request: { ...usual.request, timeoutMs: 1 } };
+    t.is(await requestsIn(burstThroughProxy(script, script.with(400, other))), 601);
+  });
+}
+
+test('late in a burst, equal requests with different responses are two exchanges', async (t) => {
+  const script = Array.from({ length: 600 }, (_, index) => write(index));
+  t.is(await requestsIn(burstThroughProxy(script, script.with(400, write(9999)))), 601);
 });
 
 test('exchanges that the snapshot length cuts on both legs count once', async (t) => {

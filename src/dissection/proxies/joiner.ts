@@ -50,7 +50,6 @@ export class Joiner {
     const duplicateOf = back.originalOn(front);
 
     original.joinedLegs = [...original.joinedLegs, back];
-    front.noteCopied(original.request?.ordinal ?? -1);
     if (duplicateOf.cause === 'proxy' && !this.#countForwarded(copy, original)) return;
 
     if (isRewritten) back.isRewritten = true;
@@ -115,9 +114,9 @@ function presumedOriginalOf(copy: LegExchange): Original | undefined {
   const isPending = pendingOriginalsOf(copy).some((original) => original.leg === front);
   if (front !== null && isPending) return isCritical ? undefined : leg.originalOn(front);
 
+  if (natOriginal === undefined) return undefined;
   // A possible original that is still without a copy has been rejected for this exchange, so presume nothing.
   if (copy.originals.some(({ joinedLegs }) => joinedLegs.length === 0)) return undefined;
-  if (natOriginal === undefined) return front?.hasUncomparedRequests && !isCritical ? leg.originalOn(front) : undefined;
 
   const twin = leg.transport.natTwin;
   if (front !== null && isOriginalHeldBack(copy, front) && !isCritical) return natOriginal;

@@ -2,14 +2,12 @@
 
 import { isLater, nanosBetween } from '../../pipeline/capture/packet.ts';
 import { isClosed, wasLeftWaiting } from '../../pipeline/kafka/exchange.ts';
+import { hasClientIdAt } from '../../pipeline/kafka/request-head.ts';
 import { API_VERSIONS } from '../../protocol/schema/api-keys.ts';
 import { addressApis, criticalApis } from './apis.ts';
 import type { LegExchange } from './leg.ts';
 import type { RewrittenResponses } from './rewritten-responses.ts';
-import { changesLocalAddress, mayForward } from './route.ts';
-
-/** A proxy passes a message on within milliseconds. This leaves room for one that is short of CPU. */
-export const MAX_FORWARDING_NANOS = 1e9;
+import { changesLocalAddress, MAX_FORWARDING_NANOS, mayForward } from './route.ts';
 
 /** Whether the requests, addresses and times allow that `copy` repeats `original`, as far as they are known. */
 export function mayRepeat(copy: LegExchange, original: LegExchange): boolean {
@@ -25,7 +23,8 @@ export function mayRepeat(copy: LegExchange, original: LegExchange): boolean {
 function requestsDiffer({ request: one }: LegExchange, { request: other }: LegExchange): boolean {
   if (one === null || other === null) return false;
   if (one.bytes !== other.bytes || one.apiVersion !== other.apiVersion || one.digest.differsFrom(other.digest)) return true;
-  return one.clientId !== null && other.clientId !== null && Buffer.compare(one.clientId, other.clientId) !== 0;
+  if (one.clientId === null || other.clientId === null) return false;
+  return one.clientId.length !== other.clientId.length || !hasClientIdAt(one.clientId, 0, other.clientId);
 }
 
 /** Whether two frames of twins have the same sequence number. */

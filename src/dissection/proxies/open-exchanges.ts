@@ -11,6 +11,8 @@ const MAX_SPARED_LEGS = 16;
 const SEARCHED_AT_EACH_END = 128;
 /** The most possible originals of one exchange. Only identical requests give it several. */
 const MAX_ORIGINALS = 32;
+/** The most possible copies of one exchange on legs that are not linked. A long burst of identical requests would take quadratic time. */
+const MAX_COPIES = 256;
 
 /**
  * The exchanges that may still get an original or a copy. Whichever of two matching exchanges is added later finds the other, so the order
@@ -39,7 +41,9 @@ export class OpenExchanges {
   add(exchange: LegExchange): void {
     const { leg } = exchange;
     for (const front of this.#frontsOf(leg)) {
-      for (const original of searchedOf(front)) connectIfMatching(exchange, original);
+      const searched = searchedOf(front);
+      if (searched.length < (front.open?.length ?? 0)) leg.notePartialSearch();
+      for (const original of searched) connectIfMatching(exchange, original);
     }
     for (const back of this.#backsOf(exchange)) {
       for (const copy of searchedOf(back)) if (copy.isPostponed && !copy.isPassed) connectIfMatching(copy, exchange);
@@ -50,6 +54,20 @@ export class OpenExchanges {
     else leg.open.push(exchange);
     this.#removeLeg(leg);
     this.#addLeg(leg);
+  }
+
+  /**
+   * Repeats a search that a limit cut short. Call it for the head of a queue: the earlier copies have then taken their originals, so its
+   * own is among the oldest of the linked leg.
+   */
+  searchAgain(copy: LegExchange): void {
+    const { front, isPartlySearched } = copy.leg;
+    if (!isPartlySearched || !front?.open) return;
+
+    copy.originals = copy.originals.filter((original) => mayRepeat(copy, original));
+    for (const original of front.open.slice(0, SEARCHED_AT_EACH_END)) {
+      if (!copy.originals.includes(original)) connectIfMatching(copy, original);
+    }
   }
 
   remove(exchange: LegExchange): void {
@@ -149,7 +167,11 @@ function connectIfMatching(copy: LegExchange, original: LegExchange): void {
   if (!mayRepeat(copy, original)) return;
 
   const isLinked = copy.leg.front === original.leg;
-  if (copy.originals.length >= (isLinked ? 2 * SEARCHED_AT_EACH_END : MAX_ORIGINALS)) return;
+  const maxOriginals = isLinked ? 2 * SEARCHED_AT_EACH_END : MAX_ORIGINALS;
+  if (copy.originals.length >= maxOriginals || (!isLinked && original.copies.length >= MAX_COPIES)) {
+    copy.leg.notePartialSearch();
+    return;
+  }
 
   copy.originals = [...copy.originals, original];
   original.copies = [...original.copies.filter(({ isPassed }) => !isPassed), copy];

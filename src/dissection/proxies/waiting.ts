@@ -8,7 +8,8 @@ import { WAIT_NANOS_UNSEEN } from '../../limits.ts';
 import { isLater } from '../../pipeline/capture/packet.ts';
 import { proxyApis } from './apis.ts';
 import type { Leg, LegExchange } from './leg.ts';
-import { MAX_FORWARDING_NANOS, mayRepeat } from './matching.ts';
+import { mayRepeat } from './matching.ts';
+import { MAX_FORWARDING_NANOS } from './route.ts';
 
 /** Longer than TCP reassembly waits for missing bytes. */
 const MAX_WAIT_NANOS = 2 * WAIT_NANOS_UNSEEN;
@@ -72,7 +73,7 @@ export function awaitsCompletion(original: LegExchange, waited: number): boolean
   return original.copies.some((copy) => isUndecided(copy, original)) || expectsCopy(original, waited);
 }
 
-/** Whether a copy that has not begun yet may need to find this exchange. One that has begun refers to it already. */
+/** Whether a copy may still need to find this exchange. One that has found it keeps its own reference. */
 export function expectsCopy(original: LegExchange, waited: number): boolean {
   const { leg, request } = original;
   if (waited > MAX_WAIT_NANOS) return false;
@@ -81,7 +82,9 @@ export function expectsCopy(original: LegExchange, waited: number): boolean {
   const isRecent = waited <= MAX_FORWARDING_NANOS;
   // A Produce with acks=0 ends before a proxy has forwarded it.
   if (isRecent && request?.expectsNoResponse && !leg.isLinked) return true;
-  return leg.backs.some((back) => mayStillCopy(back, original) && (back.transport.isWaiting || (isRecent && !back.isClosed)));
+
+  const mayStillSearch = (back: Leg) => back.transport.isWaiting || back.isPartlySearched || (isRecent && !back.isClosed);
+  return leg.backs.some((back) => mayStillCopy(back, original) && mayStillSearch(back));
 }
 
 function mayStillCopy(back: Leg, original: LegExchange): boolean {
