@@ -3,15 +3,15 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 /** The major version of Node that CI runs. The flags are internal to V8, so another version may reject them or give them another effect. */
 const TESTED_NODE = 26;
 /**
- * V8 rejects cached code that is loaded after a flag has changed. The main command stays below this size on a small capture, and an
- * analysis exceeds it once its code is loaded.
+ * The flags are set at this size, and not at the start, because V8 rejects cached code that is loaded after a flag has changed. The main
+ * command stays below it on a small capture, and an analysis reaches it once its code is loaded.
  */
 const SMALL_HEAP_BYTES = 24 << 20;
 const POLL_MILLIS = 10;
 
 /**
- * The young generation keeps its size, and the heap may double between two full collections. With V8's defaults, they would grow to 128 MiB
- * and to four times the size, which takes up to 100 MB more for no gain (`npm run bench -- --short --only many crowd`).
+ * The young generation keeps its size instead of growing to 128 MiB. Between two full collections, the heap may double instead of
+ * quadrupling. That saves up to 100 MB, and costs no time (`npm run bench -- --short --only many crowd`).
  */
 const SLOW_GROWTH = '--semi-space-growth-factor=1 --heap-growing-percent=100';
 const DEFAULT_GROWTH = '--semi-space-growth-factor=2 --heap-growing-percent=0';

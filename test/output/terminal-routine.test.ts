@@ -61,7 +61,7 @@ const adminWrite = alter(0, 'topic:orders', [['retention.ms', 0, '1000']]);
 const shownIn = (screen: string) => Array.from(screen.matchAll(/^#(\d+) {2}\d{4}-/gm), ([, number]) => Number(number));
 
 const cases: [title: string, script: ScriptedExchange[], shown: number[], remark?: string][] = [
-  ['heartbeats', [beat, beat, beat], [1], '#2 to #3  routine until'],
+  ['heartbeats', [beat, beat, beat], [1], '#2 to #3  routine, last at'],
   ['empty fetches', [poll(), poll(), poll()], [1], ': 2 Fetch (no records)'],
   ['fetches that advance', [read(0), read(1), read(2)], [1], ': 2 Fetch (2 records)'],
   ['fetches in a session', [inSession(1), inSession(2), inSession(3)], [1]],
@@ -131,14 +131,14 @@ test.serial('routine: clients that take turns share a line, and each has its fir
   }));
   const screen = await screenOf(t, connections, ALL);
   t.deepEqual(shownIn(screen), [1, 2, 3]);
-  t.regex(screen, /^#4 to #30 {2}routine until [\d:]+: 27 Heartbeat\n +Routine: /m);
+  t.regex(screen, /^#4 to #30 {2}routine, last at [\d:]+: 27 Heartbeat\n +Routine: /m);
 });
 
 test.serial('routine: a line has the time of its latest request, although a slower exchange ends last', async (t) => {
   const slow = { client: '10.0.1.7:40000', script: [heartbeat(0), { ...heartbeat(4.9), takes: 0.5 }] };
   const quick = { client: '10.0.1.7:40001', script: [heartbeat(1), heartbeat(5.1)] };
   const screen = await screenOf(t, [slow, quick], ALL);
-  t.regex(screen, new RegExp(`^#3 to #4 {2}routine until ${timeAt(5.1).slice(11, 19)}: 2 Heartbeat`, 'm'));
+  t.regex(screen, new RegExp(`^#3 to #4 {2}routine, last at ${timeAt(5.1).slice(11, 19)}: 2 Heartbeat`, 'm'));
 });
 
 test.serial('routine: exchanges between the repeats of another API leave them in one line', async (t) => {

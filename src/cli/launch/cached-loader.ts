@@ -10,8 +10,8 @@ interface LoadedFile {
 }
 
 /**
- * Loads the CommonJS files of the bundle with their cached code. Node's own cache is made before a file runs, when V8 has compiled none
- * of its functions. This one is saved afterwards, so it also has those that were called (https://nodejs.org/api/vm.html#scriptcreatecacheddata).
+ * Loads the CommonJS files of the bundle with their cached code. V8 compiles a function when it is first called, so Node's own cache,
+ * which is made before a file runs, has no functions. This one is saved after the run (https://nodejs.org/api/vm.html#scriptcreatecacheddata).
  */
 export class CachedLoader {
   readonly #files = new Map<string, LoadedFile>();
@@ -34,7 +34,7 @@ export class CachedLoader {
   };
 
   /** A run that needed an uncached file has probably called new functions in the other files too, so it saves all of them. */
-  saveNewCode(): void {
+  saveIfIncomplete(): void {
     if (this.#wasAllCached) return;
 
     for (const [name, { source, script }] of this.#files) this.#cache.write(name, source, script.createCachedData());
@@ -44,6 +44,7 @@ export class CachedLoader {
     const filename = join(this.#folder, name);
     const source = readFileSync(filename);
     const cachedData = this.#cache.read(name, source);
+    // Intact code that V8 rejects need not be saved again: that happens to every file that is loaded after `limitHeapGrowth` has acted.
     if (cachedData === undefined) this.#wasAllCached = false;
 
     const script = new Script(`(function (exports, require, module, __filename, __dirname) {${source}\n})`, { filename, cachedData });

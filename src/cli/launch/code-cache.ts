@@ -7,12 +7,12 @@ const CHECKSUM_BYTES = 4;
 
 /**
  * Compiled code, with a file for each file of the bundle. Each begins with a checksum of the source and the code, because V8 would run
- * damaged code, or code for another source of the same length. It also makes a lock unnecessary if two runs write at once.
+ * damaged code, or code for another source of the same length. If two runs write at once, a mixed file fails its checksum.
  */
 export class CodeCache {
   readonly #folder: string;
 
-  /** V8 rejects code from another version or with other flags. Each of these, and each installation, gets a folder of its own. */
+  /** There is a folder for each installation, version of Node and set of V8 flags, since they can't share code. */
   constructor(privateFolder: string, bundleFolder: string) {
     this.#folder = join(privateFolder, `${process.version}-${cachedDataVersionTag()}-${crc32(bundleFolder)}`);
   }

@@ -6,7 +6,7 @@ import { CachedLoader } from './cached-loader.ts';
 import { CodeCache } from './code-cache.ts';
 
 const MAIN = './main.cjs';
-/** In a long run, V8 discards the code of functions that are no longer called (`--flush-bytecode`), such as those of the start. */
+/** After a longer run, V8 may have discarded the start-up code (`--flush-bytecode`), which is what the cache is for. */
 const LONGEST_SAVED_RUN_SECONDS = 5;
 
 const require = createRequire(import.meta.url);
@@ -18,7 +18,7 @@ else runWithCache(new CodeCache(cacheFolder, import.meta.dirname));
 function runWithCache(cache: CodeCache): void {
   const loader = new CachedLoader(import.meta.dirname, cache, require);
   process.on('exit', () => {
-    if (process.uptime() <= LONGEST_SAVED_RUN_SECONDS) loader.saveNewCode();
+    if (process.uptime() <= LONGEST_SAVED_RUN_SECONDS) loader.saveIfIncomplete();
   });
   loader.require(MAIN);
 }

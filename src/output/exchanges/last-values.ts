@@ -10,9 +10,10 @@ import { Kind, type MessagePlan, type PlanNode } from '../../protocol/schema/pla
  *
  * - `key`: it names the group, topic or partition to which the following fields belong.
  * - `nested`: only the fields inside it are compared.
- * - `tags`: so is their number.
+ * - `tags`: the tagged fields inside it are compared, and so is their number.
  * - `rising`: only a lower value is a change.
  * - `equal`: any other value is a change. That is the default, so a field of a future version is not overlooked.
+ * - `ignored`: it is not compared.
  */
 type Rule = 'key' | 'nested' | 'tags' | 'rising' | 'equal' | 'ignored';
 
@@ -142,7 +143,7 @@ export class LastValues {
   }
 }
 
-/** In a fetch session, a partition's first response may come long after its first request. Only these values make it news. */
+/** In a fetch session, a partition's first response may come long after its first request. It is shown only for these values. */
 function isUnusualAtFirst({ kind, jsonName }: PlanNode, value: Value): boolean {
   if (kind === Kind.tags) return value !== 0;
   return jsonName === 'preferredReadReplica' && value !== NO_REPLICA;

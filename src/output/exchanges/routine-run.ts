@@ -24,19 +24,20 @@ export class RoutineRun {
   readonly #view: ExchangeView;
   readonly #firstNumber: number;
   readonly #firstAt: PacketPosition;
-  readonly #start: PacketPosition | null;
+  readonly #captureStart: PacketPosition | null;
   readonly #totalsByApi = new Map<number, Totals>();
   #lastNumber: number;
   #latestAt: PacketPosition;
-  #longestDelayMillis = 0;
+  #mostDelayed = { number: 0, millis: 0 };
 
+  /** The first exchange must be added too. */
   constructor({ number, exchange, start }: DecodedExchange, view: ExchangeView) {
     this.#view = view;
     this.#firstNumber = number;
     this.#lastNumber = number;
     this.#firstAt = exchange.first;
     this.#latestAt = exchange.first;
-    this.#start = start;
+    this.#captureStart = start;
   }
 
   get durationMillis(): number {
@@ -52,20 +53,22 @@ export class RoutineRun {
     this.#lastNumber = number;
     // Exchanges are listed by the time of their responses, so a long poll comes after later requests.
     if ((millisBetween(this.#latestAt, exchange.first) ?? 0) > 0) this.#latestAt = exchange.first;
-    this.#longestDelayMillis = Math.max(this.#longestDelayMillis, delayMillis(decoded) ?? 0);
+
+    const millis = delayMillis(decoded) ?? 0;
+    if (millis > this.#mostDelayed.millis) this.#mostDelayed = { number, millis };
   }
 
-  /** `#41 to #480  routine until 18:14:40: 400 Fetch (no records), 40 Heartbeat` */
+  /** `#41 to #480  routine, last at 18:14:40: 400 Fetch (no records), 40 Heartbeat` */
   lines(): string[] {
     const view = this.#view;
     const isSingle = this.#firstNumber === this.#lastNumber;
     const numbers = isSingle ? `#${this.#firstNumber}` : `#${this.#firstNumber} to #${this.#lastNumber}`;
-    const clock = clockTime(view.times ?? 'utc', this.#latestAt, this.#start);
-    const time = clock === null ? '' : ` ${isSingle ? 'at' : 'until'} ${clock}`;
+    const clock = clockTime(view.times ?? 'utc', this.#latestAt, this.#captureStart);
+    const time = clock === null ? '' : `${isSingle ? '' : ', last'} at ${clock}`;
 
     const counts = [...this.#totalsByApi].sort(([one], [other]) => one - other).map(([apiKey, totals]) => totalsText(apiKey, totals));
-    const delay =
-      this.#longestDelayMillis >= MENTIONED_DELAY_MILLIS ? `; ${nonBreaking(`longest delay ${millisText(this.#longestDelayMillis)}`)}` : '';
+    const { number, millis } = this.#mostDelayed;
+    const delay = millis >= MENTIONED_DELAY_MILLIS ? `; ${nonBreaking(`longest delay ${millisText(millis)} in #${number}`)}` : '';
     return textLines(`${numbers}  routine${time}: ${counts.map(nonBreaking).join(', ')}${delay}`, view.theme.about, view, 0, INDENT);
   }
 }

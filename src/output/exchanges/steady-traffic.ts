@@ -44,7 +44,7 @@ export interface Verdict {
 interface Series {
   readonly identity: string;
   readonly values: LastValues;
-  /** False before the first exchange. */
+  /** Whether the previous exchange succeeded. False before the first. */
   hasLastSucceeded: boolean;
 }
 
