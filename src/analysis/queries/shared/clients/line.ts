@@ -14,6 +14,14 @@ export interface ProfileSentence {
   readonly traits: readonly Trait[];
 }
 
+/** A sentence whose words are put together only if it is shown. `summary` needs only the traits of most clients. */
+export interface DeferredSentence extends Pick<ProfileSentence, 'traits'> {
+  words(): SentenceWords;
+}
+
+export type SentenceWords = Omit<ProfileSentence, 'traits'>;
+export type ProfileLine = ProfileSentence | DeferredSentence;
+
 /** Makes a sentence. `false` stands for no trait, so that a caller can write `line(text, hasNoAcks && 'no-acks')`. */
 export function line(text: Message, ...traits: readonly (Trait | false)[]): ProfileSentence {
   return { text, traits: traits.filter((trait) => trait !== false) };

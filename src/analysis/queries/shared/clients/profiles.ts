@@ -16,7 +16,7 @@ import type { Scope } from '../../../scope/scope.ts';
 import { hostText } from '../tables/host-text.ts';
 import { configsOf } from './client-configs.ts';
 import { type ClientFacts, factsOf } from './client-facts.ts';
-import type { ProfileSentence } from './line.ts';
+import type { ProfileLine } from './line.ts';
 import { progressLines } from './progress-lines.ts';
 import { timingOf } from './request-cycle.ts';
 import { timeLines } from './time-lines.ts';
@@ -52,11 +52,11 @@ export function profileRow(model: Model, profile: Profile, packets: PacketNames)
   return rowOf(facts, linesOf(model, facts), packets);
 }
 
-function linesOf(model: Model, facts: ClientFacts): ProfileSentence[] {
+function linesOf(model: Model, facts: ClientFacts): ProfileLine[] {
   return [...workLines(model, facts), ...timeLines(model, facts.profile), ...progressLines(model, facts)];
 }
 
-function rowOf(facts: ClientFacts, lines: readonly ProfileSentence[], packets: PacketNames): ProfileRow {
+function rowOf(facts: ClientFacts, lines: readonly ProfileLine[], packets: PacketNames): ProfileRow {
   const { profile, writes, reads, stages } = facts;
   const { client, lifeCycle, principals, software, timeBreakdowns } = profile;
   const startedAt = lifeCycle.firstRequest.sentAt;
@@ -92,10 +92,10 @@ function rowOf(facts: ClientFacts, lines: readonly ProfileSentence[], packets: P
 }
 
 /** Punctuates a line and its short form. An empty short form stays empty, since it means that a page omits the line. */
-function asSentence(line: ProfileSentence): { text: Message; brief: Message | null; isUnusual: boolean } {
-  const brief = line.brief ?? null;
+function asSentence(line: ProfileLine): { text: Message; brief: Message | null; isUnusual: boolean } {
+  const { text, brief = null } = 'words' in line ? line.words() : line;
   return {
-    text: sentence(line.text),
+    text: sentence(text),
     brief: brief !== null && brief.length > 0 ? sentence(brief) : brief,
     isUnusual: line.traits.length > 0,
   };

@@ -9,7 +9,7 @@ import type { Profile } from '../../../model/clients/profile.ts';
 import type { RequestTimeBreakdown } from '../../../model/clients/time-breakdown.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
-import type { ProfileSentence } from './line.ts';
+import type { DeferredSentence } from './line.ts';
 import { type Cycle, cycleOf, timingOf } from './request-cycle.ts';
 
 // The sentences of a profile on where the time of each request cycle goes: to the broker, to a wait that the client asked for, or to the
@@ -22,7 +22,7 @@ const SLOW_BROKER_MILLIS = 500;
 /** Client libraries fetch again at once, unless the application hasn't consumed the previous records yet. */
 const LONG_PAUSE_MILLIS = 1000;
 
-export function timeLines(model: Model, { client, timeBreakdowns }: Profile): ProfileSentence[] {
+export function timeLines(model: Model, { client, timeBreakdowns }: Profile): DeferredSentence[] {
   const broker = onlyCapturedBrokerFor(model, client);
   const isTransitKnown = !clientsWithUnknownTransit(model).has(client);
 
@@ -32,25 +32,38 @@ export function timeLines(model: Model, { client, timeBreakdowns }: Profile): Pr
     .filter((line) => line !== null);
 }
 
+/** Null if no part of the cycle was measured. */
+function timeLine(
+  apiKey: number,
+  breakdown: RequestTimeBreakdown,
+  broker: Broker | null,
+  isTransitKnown: boolean,
+): DeferredSentence | null {
+  const cycle = cycleOf(apiKey, breakdown, isTransitKnown);
+  const { askedWaitMillis, brokerMillis, transitMillis, throttledMillis, pauseMillis } = cycle;
+  if ([askedWaitMillis, brokerMillis, transitMillis, throttledMillis, pauseMillis].every((millis) => millis === null)) return null;
+
+  const traits = traitsOf(apiKey, breakdown, isTransitKnown);
+  return {
+    traits,
+    words() {
+      const text = fullText(apiKey, cycle, breakdown, broker);
+      // A trait marks unusual timing. Such a sentence has no brief form, so that it is always shown in full.
+      return traits.length > 0 ? { text } : { text, brief: briefText(apiKey, cycle, breakdown.isMostlyPipelined) };
+    },
+  };
+}
+
 /**
  * `One Produce every 1.0 s (mean): 16 ms at the broker, 1.0 s until the next one`. If the capture shows the client at only one `broker`,
  * the sentence names it, since other brokers may have got requests in between.
  */
-function timeLine(apiKey: number, breakdown: RequestTimeBreakdown, broker: Broker | null, isTransitKnown: boolean): ProfileSentence | null {
-  const cycle = cycleOf(apiKey, breakdown, isTransitKnown);
-  const parts = latencyPartTexts(apiKey, cycle);
-  if (parts.length === 0 && cycle.pauseMillis === null) return null;
-
+function fullText(apiKey: number, cycle: Cycle, breakdown: RequestTimeBreakdown, broker: Broker | null): Message {
   const pause = cycle.pauseMillis !== null && literal(`${millisText(cycle.pauseMillis)} until the next one`);
   const pipelining = breakdown.isMostlyPipelined && literal('most are sent before the previous response');
-  const durations = say.joined(', ', ...parts, pause);
+  const durations = say.joined(', ', ...latencyPartTexts(apiKey, cycle), pause);
   const clauses = say.joined('; ', durations, pipelining, minBytesClause(breakdown));
-  const text = message`${cycleSubject(apiKey, cycle, breakdown.connections, broker)} (mean): ${clauses}`;
-
-  // A trait marks unusual timing. Such a sentence has no brief form, so that it is always shown in full.
-  const traits = traitsOf(apiKey, breakdown, isTransitKnown);
-  if (traits.length > 0) return { text, traits };
-  return { text, traits, brief: briefText(apiKey, cycle, parts, breakdown.isMostlyPipelined) };
+  return message`${cycleSubject(apiKey, cycle, breakdown.connections, broker)} (mean): ${clauses}`;
 }
 
 function traitsOf(apiKey: number, breakdown: RequestTimeBreakdown, isTransitKnown: boolean): Trait[] {
@@ -99,7 +112,8 @@ function minBytesClause(breakdown: RequestTimeBreakdown): Message | null {
 }
 
 /** The short form for the client's page, where a table already has the interval and the latency. */
-function briefText(apiKey: number, cycle: Cycle, parts: readonly Message[], isMostlyPipelined: boolean): Message {
+function briefText(apiKey: number, cycle: Cycle, isMostlyPipelined: boolean): Message {
+  const parts = latencyPartTexts(apiKey, cycle);
   const mayIncludeTransit = !cycle.isTransitKnown || cycle.transitMillis !== null;
   const saysMoreThanTable = parts.length > 1 || mayIncludeTransit || cycle.throttledMillis !== null;
   return say.joined(

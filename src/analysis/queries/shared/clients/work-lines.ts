@@ -7,7 +7,7 @@ import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { mayOvercountRefusals } from '../traffic/traffic-totals.ts';
 import type { ClientFacts } from './client-facts.ts';
-import { line, type ProfileSentence } from './line.ts';
+import { type DeferredSentence, line, type ProfileLine, type ProfileSentence, type SentenceWords } from './line.ts';
 import { readLine } from './read-line.ts';
 import { batchClause, ifAny, topicsOf, volumeText } from './volume-clauses.ts';
 
@@ -20,10 +20,10 @@ const LISTED_GROUPS = 3;
 /** Every client sends these requests, whatever else it does. */
 const housekeepingApis = apiKeysOf('ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'GetTelemetrySubscriptions', 'PushTelemetry');
 
-export function workLines(model: Model, facts: ClientFacts): ProfileSentence[] {
+export function workLines(model: Model, facts: ClientFacts): ProfileLine[] {
   const { writes, reads, replicates } = facts;
   const readsByGroup = groupBy(reads, ({ group }) => group);
-  const lines: ProfileSentence[] = [];
+  const lines: ProfileLine[] = [];
 
   if (writes.length > 0) lines.push(writeLine(facts), ...recordFormatLines(facts));
 
@@ -63,13 +63,18 @@ function mainApiLines({ requests }: Model, { profile }: ClientFacts): ProfileSen
   return [line(message`Mainly sent ${requestsText}, which returned ${literal(bytesText(mainApi.responseBytes))}`)];
 }
 
-function writeLine({ writes, profile }: ClientFacts): ProfileSentence {
+function writeLine(facts: ClientFacts): DeferredSentence {
+  const { writes, profile } = facts;
+  const hasNoAcks = profile.settings.get('acks')?.includes('0') || writes.some(({ clientTraffic }) => clientTraffic.acks === 0);
+  return { traits: hasNoAcks ? ['no-acks'] : [], words: () => writeWords(facts, hasNoAcks) };
+}
+
+function writeWords({ writes, profile }: ClientFacts, hasNoAcks: boolean): SentenceWords {
   const abortedCount = sumOf(writes, ({ clientTraffic }) => clientTraffic.recordsAborted ?? 0);
   const refusedCount = sumOf(writes, ({ clientTraffic }) => clientTraffic.recordsRefused);
   const refusedBound = writes.some(({ clientTraffic }) => mayOvercountRefusals(clientTraffic)) ? 'up to ' : '';
   const duplicateCount = sumOf(writes, ({ clientTraffic }) => clientTraffic.recordsDeduplicated);
   const acksValues = profile.settings.get('acks') ?? [];
-  const hasNoAcks = acksValues.includes('0') || writes.some(({ clientTraffic }) => clientTraffic.acks === 0);
 
   const volume = message`Wrote ${topicsOf(writes)}: ${volumeText(writes)}`;
   const caveats = say.joined(
@@ -80,8 +85,8 @@ function writeLine({ writes, profile }: ClientFacts): ProfileSentence {
     hasNoAcks && message`no response confirms ${acksValues.length > 1 ? 'some of ' : ''}them (acks=0)`,
   );
 
-  if (caveats.length === 0) return { text: volume, traits: [], brief: batchClause('Wrote', writes) };
-  return line(message`${volume}; ${caveats}`, hasNoAcks && 'no-acks');
+  if (caveats.length === 0) return { text: volume, brief: batchClause('Wrote', writes) };
+  return { text: message`${volume}; ${caveats}` };
 }
 
 function recordFormatLines({ profile: { oldestMagic } }: ClientFacts): ProfileSentence[] {
