@@ -51,11 +51,15 @@ export interface LastConfig extends ReportedConfig {
   readonly defaultOf?: 'controller' | 'brokers';
 }
 
+/** `possible-overrides` leaves out the configs that are known not to be set on the resource. Those are most, and take longest to resolve. */
+export type ConfigSelection = 'all' | 'possible-overrides';
+
 /** The resource and the moment whose values are wanted. */
 interface Query {
   readonly resource: ConfigResource;
   readonly levels: InheritedLevels;
   readonly isPast: IsBeforeMoment;
+  readonly selection: ConfigSelection;
 }
 
 /**
@@ -63,7 +67,7 @@ interface Query {
  * both `value` and `broker` are null.
  */
 export function lastConfigsOf(query: Query, changes: readonly ConfigChange[]): LastConfig[] {
-  const { resource, levels, isPast } = query;
+  const { resource, levels, isPast, selection } = query;
   const values = lastDescribed(query);
   addOwnChanges(query, values, changes);
   if (resource.type === BROKER) addInferredChanges(query, values);
@@ -72,7 +76,8 @@ export function lastConfigsOf(query: Query, changes: readonly ConfigChange[]): L
   // A listener's key that is set nowhere no longer exists. The value in effect is listed under the general key.
   const isRemovedListenerKey = ({ key, isSet, broker }: LastConfig) =>
     isSet === false && broker === null && levels.fallsBackOnGeneralKey(resource, key, isPast);
-  const existingConfigs = [...values.values()].filter((config) => !isRemovedListenerKey(config));
+  const isSelected = ({ isSet }: LastConfig) => selection === 'all' || isSet !== false;
+  const existingConfigs = [...values.values()].filter((config) => isSelected(config) && !isRemovedListenerKey(config));
   return withDoubtsMarked(query, withInheritedValues(query, existingConfigs));
 }
 
