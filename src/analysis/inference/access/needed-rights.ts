@@ -59,7 +59,10 @@ function accessKey(model: Model, failure: Failure): string {
 export function wasAllowedLater(model: Model, failure: Failure): boolean {
   if (failure.recoveredAt !== null || lastEpisodeOf(model, failure).recoveredAt !== null) return true;
 
-  const recovery = latestRecoveries(model).get(accessKey(model, failure));
+  const recoveries = latestRecoveries(model);
+  if (recoveries.size === 0) return false;
+
+  const recovery = recoveries.get(accessKey(model, failure));
   return recovery !== undefined && isAfter(recovery, failure.last);
 }
 
@@ -102,11 +105,11 @@ function rightsFor(model: Model, failure: Failure): NeededRight[] {
 
   const { request } = failure;
   const right: NeededRight = {
-    ...acl,
     possibleOperations: [],
     principal: principalOf(model, request),
     host: request.client.host,
     failures: [failure],
+    ...acl,
   };
 
   const isLookup = acl.operation === 'DESCRIBE' && lookupApis.has(request.apiKey);
@@ -117,6 +120,8 @@ function rightsFor(model: Model, failure: Failure): NeededRight[] {
 }
 
 function mergedRights(rightsOnResource: NonEmpty<NeededRight>): NeededRight[] {
+  if (rightsOnResource.length === 1) return rightsOnResource;
+
   const implying = rightsOnResource.find(({ operation }) => operation === 'READ' || operation === 'WRITE');
   const operationOf = ({ operation }: NeededRight) => (operation === 'DESCRIBE' && implying ? implying.operation : operation);
 

@@ -24,7 +24,10 @@ export interface RereadCount {
  * Null if there were none, or if a log was truncated or replaced, so that equal offsets may have had different records.
  */
 export function countRereadRecords(model: Model, traffic: readonly ClientTopicTraffic[]): RereadCount | null {
-  const trafficByReader = groupBy(traffic, (each) => soleGroupOfTraffic(model, each) ?? each);
+  const trafficWithRecords = traffic.filter((each) => positionsByClientTopic(model).has(clientTopicKey(each)));
+  if (trafficWithRecords.length === 0) return null;
+
+  const trafficByReader = groupBy(trafficWithRecords, (each) => soleGroupOfTraffic(model, each) ?? each);
   const reads = [...trafficByReader.values()].flatMap((readerTraffic) => partitionReads(model, readerTraffic));
   const rereads = reads.filter(({ delivered }) => delivered.repeatedRecords > 0);
   if (rereads.length === 0 || rereads.some((read) => mayHaveReusedOffsets(model, read))) return null;

@@ -47,8 +47,11 @@ function repairSentence(model: Model, failures: readonly Failure[]): Message | n
 
 /** Names the resources for which nothing is refused any more. */
 function partialRecoverySentence(model: Model, failures: readonly Failure[]): Message | null {
+  const lasting = lastingRefusals(model, failures);
+  if (lasting.length === failures.length) return null;
+
   const aclsOf = (some: readonly Failure[]) => some.flatMap((failure) => missingAcl(model, failure) ?? []);
-  const refused = new Set(aclsOf(lastingRefusals(model, failures)).map(({ typeName, name }) => `${typeName} ${name}`));
+  const refused = new Set(aclsOf(lasting).map(({ typeName, name }) => `${typeName} ${name}`));
   const allowed = aclsOf(failures).filter(({ typeName, name }) => name !== null && !refused.has(`${typeName} ${name}`));
   return allowed.length > 0 ? message`later requests for ${say.list(allowed.map(resourceOf))} succeeded, but not the others` : null;
 }
