@@ -65,7 +65,8 @@ liveTest(
 );
 
 function run(port: number, command: string): Promise<string> {
-  return runKafkaTool(`${hostOf(OBSERVER)}:${port}`, command.split(' '));
+  const bootstrap = `${hostOf(OBSERVER)}:${port}`;
+  return runKafkaTool(bootstrap, command.replace('BROKER', bootstrap).split(' '));
 }
 
 /** Leaves a round of acknowledged records on the last leader alone. */
