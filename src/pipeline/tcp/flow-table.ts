@@ -93,8 +93,7 @@ export class FlowKey {
 
   /** A guess for connections without a handshake: the server has a well-known port or one of Kafka's, or else the lower port. */
   get likelyClient(): Direction {
-    const rank = (port: number) => (port < 1024 || isKafkaPort(port) ? port : port + 0x10000);
-    return rank(this.sourcePort) >= rank(this.destinationPort) ? 0 : 1;
+    return portRank(this.sourcePort) >= portRank(this.destinationPort) ? 0 : 1;
   }
 
   /** The endpoint that sends a direction: `192.0.2.1:51234`. */
@@ -103,6 +102,11 @@ export class FlowKey {
       ? hostPort(this.ipVersion, this.source0, this.source1, this.source2, this.source3, this.sourcePort)
       : hostPort(this.ipVersion, this.destination0, this.destination1, this.destination2, this.destination3, this.destinationPort);
   }
+}
+
+/** The lower its rank, the likelier a port is a server's. */
+export function portRank(port: number): number {
+  return port < 1024 || isKafkaPort(port) ? port : port + 0x10000;
 }
 
 const FIRST_BUCKETS = 1024;

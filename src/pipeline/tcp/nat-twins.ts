@@ -4,6 +4,7 @@
 import { MAX_HELD_BYTES } from '../../limits.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
 import type { FlowEntry } from './flow-entry.ts';
+import { type FlowKey, portRank } from './flow-table.ts';
 import type { HalfStream } from './half-stream.ts';
 import { seqAdd, seqDiff, seqGe, seqLe, seqLt } from './seq.ts';
 import { type Direction, type NatTwin, opposite } from './stream-sink.ts';
@@ -11,6 +12,31 @@ import { type Direction, type NatTwin, opposite } from './stream-sink.ts';
 /** The connection that is probably this one before NAT. Only their data can confirm that. */
 export function natTwinOf({ natCandidate, lateNatCandidate }: FlowEntry): FlowEntry | null {
   return natCandidate ?? lateNatCandidate;
+}
+
+/**
+ * Whether a segment was captured nearer the client than `twin`, which began with the same sequence numbers. A segment is captured on its
+ * sender's side first. The clocks of two capture points may reverse that order, but routing never raises a TTL. `ttlRise` is the segment's
+ * TTL minus that of the twin's first segment.
+ */
+export function isNearerClient(segment: Segment, twin: FlowEntry, ttlRise: number): boolean {
+  const isFirstCapture = followsBareAck(segment, twin);
+  if (isFromServer(segment, twin.key)) return !isFirstCapture && ttlRise <= 0;
+  return isFirstCapture && ttlRise >= 0;
+}
+
+/** Whether `twin` began with an ACK without data, and lacks this segment, whose data has the same sequence number. */
+export function followsBareAck(segment: Segment, twin: FlowEntry): boolean {
+  return segment.payloadLength > 0 && twin.connection.half(0).highestSeen === segment.seq;
+}
+
+/** Without a handshake, the ports of both sides decide, since NAT may publish a broker on a port that looks like a client's. */
+function isFromServer(segment: Segment, twin: FlowKey): boolean {
+  if (isSyn(segment)) return (segment.flags & TcpFlag.ack) !== 0;
+
+  const sourceRank = Math.min(portRank(segment.sourcePort), portRank(twin.sourcePort));
+  const destinationRank = Math.min(portRank(segment.destinationPort), portRank(twin.destinationPort));
+  return sourceRank < destinationRank;
 }
 
 /** The direction of a connection whose last segment this one repeats, or whose next it is; null if there is none. */
@@ -48,9 +74,10 @@ function isBeforeNat(segment: Segment, earlier: FlowEntry, direction: Direction)
   const { connection, key } = earlier;
   const server = opposite(connection.lifetime.opener ?? key.likelyClient);
   const fromServer = connection.half(server);
-  // A response may have been passed on with the addresses of `earlier`, which must then stay the original.
-  const hasResponse = fromServer.seen && fromServer.highestSeen !== fromServer.lowestSeen;
-  if (hasResponse || natTwinOf(earlier) !== null) return false;
+  const hasResponse = connection.delivery.sink !== null && fromServer.seen && fromServer.highestSeen !== fromServer.lowestSeen;
+  const isFirstResponse = direction === server && segment.seq === fromServer.lowestSeen;
+  // Earlier responses may have been passed on with the addresses of `earlier`, which must then stay the original.
+  if ((hasResponse && !isFirstResponse) || natTwinOf(earlier) !== null) return false;
 
   const half = connection.half(direction);
   const isSecondCapture = isRepeated(segment, half) && connection.half(opposite(direction)).acked === segment.ack;

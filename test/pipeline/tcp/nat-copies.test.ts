@@ -1,7 +1,9 @@
 import test from 'ava';
+import { TcpAnalyzer } from '../../../src/pipeline/tcp/analyzer/tcp-analyzer.ts';
 import { describeConfigsRequest } from '../../helpers/kafka-script.ts';
-import { pcapFile, tcpConversation } from '../../helpers/packets.ts';
+import { type Endpoint, pcapFile, tcpConversation } from '../../helpers/packets.ts';
 import { readAll } from '../../helpers/read-all.ts';
+import { run } from '../../helpers/segment-table.ts';
 
 /** In an Ethernet frame with IPv4. */
 const TTL_OFFSET = 22;
@@ -23,3 +25,51 @@ for (const { millis, ttl, isTranslated } of [
     t.is(codes.includes('exchanges-translated'), isTranslated);
   });
 }
+
+const CLIENT = { address: '10.0.9.9', port: 40_000 };
+const GATEWAY = { address: '172.17.0.1', port: 40_000 };
+const BROKER = { address: '172.17.0.2', port: 9092 };
+
+/** The packets of a response to an earlier request, and of a request. */
+function sideOf(client: Endpoint, server: Endpoint, responseTtl = 64) {
+  const messages = [
+    { from: 'server' as const, bytes: Uint8Array.of(0, 0, 0, 4, 0, 0, 0, 1) },
+    { from: 'client' as const, bytes: describeConfigsRequest(2, 'orders') },
+  ];
+  const [response, request] = tcpConversation({ client, server, messages, handshake: false, close: false }) as [Uint8Array, Uint8Array];
+  return { response: response.with(TTL_OFFSET, responseTtl), request };
+}
+
+const back = sideOf(GATEWAY, BROKER);
+const front = sideOf(CLIENT, { address: '10.0.0.5', port: 9092 }, 63);
+const published = sideOf(CLIENT, { address: '10.0.0.5', port: 49_153 }, 63);
+
+for (const [title, packets] of Object.entries({
+  'the response is captured on both sides': [back.response, front.response, front.request, back.request],
+  'the response is captured only after NAT': [back.response, front.request, back.request],
+  'the response is captured only before NAT': [front.response, front.request, back.request],
+  'two clocks reverse the copies of the response': [front.response, back.response, front.request, back.request],
+  "the broker's published port is above the client's": [back.response, published.response, published.request, back.request],
+  "the broker's published port is above the client's, and the request comes first": [published.request, back.request],
+})) {
+  test(`without a handshake, a request counts for the real client if ${title}`, async (t) => {
+    const { exchanges } = await readAll(pcapFile(packets));
+    t.deepEqual(
+      exchanges.map(({ client }) => client),
+      ['10.0.9.9:40000'],
+    );
+  });
+}
+
+test("if the server is heard first, only the client's side of NAT is analysed", (t) => {
+  const analyzer = new TcpAnalyzer();
+  run(['< 1 abc host=3', '< 1 abc', '> 1 de', '> 1 de host=3'], { analyzer });
+  t.deepEqual(
+    analyzer.facts().map(({ server, clientBytes, serverBytes }) => [server, clientBytes, serverBytes]),
+    [['0.0.0.2:9092', 2, 3]],
+  );
+  t.deepEqual(
+    analyzer.paths().map(({ server }) => server),
+    ['0.0.0.2:9092'],
+  );
+});
