@@ -96,7 +96,7 @@ export class OpenExchanges {
 
   /**
    * A copy is captured after the request of its original, so it is added earlier only if the original is late or lacks its request. But
-   * if twins began with a packet of the server, the one on the server's side counts as the original.
+   * if the capture lacks the first packets on the client's side of NAT, the twin on the server's side may count as the original.
    */
   #backsOf({ leg: front, first, request }: LegExchange): readonly Leg[] {
     if (request !== null && !isLater(this.#latest, first) && this.#twins.size === 0) return front.backs;
