@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { packageVersion } from '../../src/base/platform/version.ts';
+import { captureOf, describeAll } from '../helpers/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { cliPath } from '../helpers/run-cli.ts';
 import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
@@ -221,29 +222,31 @@ linuxTest('code that was cached under other V8 flags changes no output', async (
   t.deepEqual(await run(t, temporary, { nodeOptions: ['--no-lazy'] }), { output, code: ['cached'] });
 });
 
-/** Makes the heap seem large at once, and names the V8 flags that are set. */
-const LARGE_HEAP = `
+/** Names the V8 flags that are set on standard error. V8 reports there too if it doesn't know a flag. */
+const LIST_FLAGS = `
   const v8 = require('node:v8');
-  const { getHeapStatistics, setFlagsFromString } = v8;
-  v8.getHeapStatistics = () => ({ ...getHeapStatistics(), total_heap_size: 2 ** 30 });
-  v8.setFlagsFromString = (flags) => { console.error(flags); setFlagsFromString(flags); };
-  const { setInterval } = globalThis;
-  globalThis.setInterval = (poll) => { queueMicrotask(poll); return setInterval(() => {}, 1000); };`;
+  const { setFlagsFromString } = v8;
+  v8.setFlagsFromString = (flags) => { console.error(flags); setFlagsFromString(flags); };`;
 
-// V8 reports a flag that it doesn't know on standard error.
-linuxTest('a run that limits the growth of its heap saves code that the next run can use', async (t) => {
+/** The arguments for a capture of about 500 kB. */
+function readingLargeCapture(t: ExecutionContext): string[] {
+  const script = Array.from({ length: 500 }, (_, second) => describeAll(second, 'topic:orders'));
+  return ['--quiet', '--count', '1', '--format', 'tree', scratchFile(t, 'large.pcap', captureOf({ script }))];
+}
+
+linuxTest('a large capture limits the growth of the heap, and saves code that a small one can use', async (t) => {
   const temporary = scratchFolder(t);
-  const words = ['--quiet', ...TREE];
-  const { output } = await run(t, temporary, { words, prelude: LARGE_HEAP });
-  t.regex(output.stderr, /^(--semi-space-growth-factor=\d --heap-growing-percent=\d+\n){2}$/);
+  const large = await run(t, temporary, { words: readingLargeCapture(t), prelude: LIST_FLAGS });
+  t.regex(large.output.stderr, /^(--semi-space-growth-factor=\d --heap-growing-percent=\d+\n){2}$/);
 
-  t.deepEqual(await run(t, temporary, { words }), { output: { stdout: output.stdout, stderr: '' }, code: ['cached'] });
+  const small = await run(t, temporary, { words: ['--quiet', ...TREE], prelude: LIST_FLAGS });
+  t.like(small, { output: { stderr: '' }, code: ['cached'] });
 });
 
 for (const [runtime, versions] of Object.entries({ 'Node 27': { node: '27.0.0' }, Bun: { bun: '1.5.0' } })) {
   linuxTest(`no V8 flag is set on ${runtime}`, async (t) => {
     const standIn = `Object.defineProperty(process, 'versions', { value: { ...process.versions, ...${JSON.stringify(versions)} } })`;
-    const { output } = await run(t, scratchFolder(t), { words: ['--quiet', ...TREE], prelude: `${LARGE_HEAP}; ${standIn}` });
+    const { output } = await run(t, scratchFolder(t), { words: readingLargeCapture(t), prelude: `${LIST_FLAGS}; ${standIn}` });
     t.is(output.stderr, '');
   });
 }
