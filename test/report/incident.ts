@@ -7,6 +7,8 @@ import type { ListedExchange, Report, ReportData, StoredFrame } from '../../src/
 import { messages } from '../../src/protocol/schema/generated/messages.ts';
 import { type MessageSide, Schemas } from '../../src/protocol/schema/schemas.ts';
 import type { FindingLabel } from '../../src/wording/finding-lines.ts';
+import { messageOf, messageText } from '../../src/wording/message.ts';
+import { passagesOf } from '../../src/wording/passages.ts';
 import { type Claim, packetKey, type ReportFinding, unlinked } from '../../src/wording/report.ts';
 import { connectionOnPort, leaders, range } from '../helpers/group-lab.ts';
 import { alter, captureOf, describeConfigs, type ScriptedConnection } from '../helpers/lab.ts';
@@ -136,4 +138,10 @@ export function removeCaptures(): void {
 /** The lines of a finding that have this label, as one text; null if it has none. */
 export function textUnder(label: FindingLabel, finding: ReportFinding | undefined): string | null {
   return finding?.lines.flatMap((line) => (line.label === label ? unlinked(line.text) : [])).join(' ') || null;
+}
+
+/** The advice of a `finding` row as a report has it. As on a terminal, the punctuation around a command is left out. */
+export function printedAdvice(row: object): string | null {
+  const passages = passagesOf(messageOf(row, 'advice') ?? []);
+  return passages.map(({ text }) => messageText(text)).join(' ') || null;
 }

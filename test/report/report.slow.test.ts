@@ -5,8 +5,6 @@ import { endpointsFilter } from '../../src/contract/wireshark-filter.ts';
 import { summary } from '../../src/index.ts';
 import type { MessageView } from '../../src/output/report/message-view.ts';
 import type { Report } from '../../src/output/report/report.ts';
-import { messageOf, messageText } from '../../src/wording/message.ts';
-import { passagesOf } from '../../src/wording/passages.ts';
 import { type Chart, unlinked } from '../../src/wording/report.ts';
 import { aclChange } from '../helpers/cluster-lab.ts';
 import { connectionOnPort, join, range } from '../helpers/group-lab.ts';
@@ -24,7 +22,7 @@ import {
 import { linuxTest } from '../helpers/linux.ts';
 import { ended, runCli, startCli } from '../helpers/run-cli.ts';
 import { batch, commit, fetchExchange, legacyMessage, produce, topicNames } from '../helpers/traffic-lab.ts';
-import { captureFile, incident, pageOf, proofOf, removeCaptures, textUnder, unpackPage, viewOf } from './incident.ts';
+import { captureFile, incident, pageOf, printedAdvice, proofOf, removeCaptures, textUnder, unpackPage, viewOf } from './incident.ts';
 
 test.after.always(removeCaptures);
 
@@ -320,12 +318,9 @@ test('the findings are those of summary, with notices by cost and plaintext pass
     ...withCodes(notices, 'config-storm', 'topic-differs', 'kafka4-refuses', 'config-changed', 'request-refused', 'not-a-kafka-client'),
     ...withCodes(problems, 'secrets-readable'),
   ];
-  // As on a terminal, the punctuation around a command is left out.
-  const passagesIn = (row: object) => passagesOf(messageOf(row, 'advice') ?? []).map(({ text }) => messageText(text));
-  const adviceOf = (row: object) => passagesIn(row).join(' ') || null;
   t.deepEqual(
     report.findings.map((each) => [each.id, each.title, textUnder('Cause', each), textUnder('Probably', each), textUnder('Do', each)]),
-    rows.map((row) => [row.id, row.title, row.cause, row.probableCause, adviceOf(row)]),
+    rows.map((row) => [row.id, row.title, row.cause, row.probableCause, printedAdvice(row)]),
   );
   const apis = report.findings.map((finding) => proofOf(report, finding)?.api);
   for (const api of ['IncrementalAlterConfigs', 'SaslAuthenticate', 'DescribeConfigs']) t.true(apis.includes(api), api);

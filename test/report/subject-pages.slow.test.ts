@@ -12,7 +12,7 @@ import { connectionOnPort, range } from '../helpers/group-lab.ts';
 import { captureOf, metadata, type ScriptedConnection } from '../helpers/lab.ts';
 import { ended, runCli, startCli } from '../helpers/run-cli.ts';
 import { batch, produce } from '../helpers/traffic-lab.ts';
-import { captureFile, incident, manyTopics, pageOf, removeCaptures, textUnder, unpackPage } from './incident.ts';
+import { captureFile, incident, manyTopics, pageOf, printedAdvice, removeCaptures, textUnder, unpackPage } from './incident.ts';
 import { withTerminalPage } from './terminal-pages.ts';
 
 test.after.always(removeCaptures);
@@ -26,7 +26,7 @@ for (const name of ['broker-killed', 'poison-record', 'acl-deleted']) {
     const { report } = await pageOf(file);
     t.deepEqual(
       report.findings.map((each) => [each.title, textUnder('Do', each)]),
-      (await summary(file)).flatMap((row) => (row.type === 'finding' ? [[row.title, row.advice]] : [])),
+      (await summary(file)).flatMap((row) => (row.type === 'finding' ? [[row.title, printedAdvice(row)]] : [])),
     );
     for (const kind of ['topic', 'group', 'client', 'broker']) {
       const page = report.pages.find(({ subjects: [own] }) => own.startsWith(kind));
