@@ -41,7 +41,8 @@ export interface Slowdown {
 export function slowdownOf(model: Model, throttling: Throttling): Slowdown | null {
   const traffic = trafficOf(model, throttling);
   const { from, failures, latest } = throttling;
-  const to = Math.min(throttling.to, secondsAt(model.capture.end));
+  const captureEnd = secondsAt(model.capture.end);
+  const to = Math.min(throttling.to, captureEnd);
   const unthrottledUntil = from - bucketSecondsOf(traffic);
   const activeSeconds = maxOf(traffic, ({ first }) => unthrottledUntil - secondsOf(first));
   if (activeSeconds < MIN_UNTHROTTLED_SECONDS || to - from < MIN_THROTTLED_SECONDS) return null;
@@ -53,7 +54,7 @@ export function slowdownOf(model: Model, throttling: Throttling): Slowdown | nul
 
   // The quota may have been changed meanwhile, so the end of the throttling counts too.
   const finalPeriod = { from: Math.max(from, secondsOf(latest.last) - QUIET_SECONDS), to };
-  const during = Math.min(rateIn(traffic, 'records', { from, to }), rateIn(traffic, 'records', finalPeriod));
+  const during = Math.min(rateIn(traffic, 'records', { from, to }, captureEnd), rateIn(traffic, 'records', finalPeriod, captureEnd));
   // If the client had only just become busy, the mean over a whole window understates its demand.
   const isNear = during >= NEAR_FRACTION * Math.max(before, rateInLast(WINDOW_SECONDS / 2));
   if (isNear) return { before, during, verdict: 'near-demand' };
@@ -113,12 +114,12 @@ function bucketSecondsOf(traffic: readonly ClientTopicTraffic[]): number {
   return maxOf(traffic, ({ volume }) => volume.resolution.bucketSeconds);
 }
 
-/** The mean over the time buckets that a period touches. */
-function rateIn(traffic: readonly ClientTopicTraffic[], unit: 'records' | 'bytes', period: Period): number {
+/** The mean over the time buckets that a period touches. The last bucket counts only until `captureEnd`, since nothing later was seen. */
+function rateIn(traffic: readonly ClientTopicTraffic[], unit: 'records' | 'bytes', period: Period, captureEnd = Infinity): number {
   return sumOf(traffic, ({ volume }) => {
     const { resolution } = volume;
     const covered = { from: resolution.bucketStartOf(period.from), to: resolution.bucketStartOf(period.to) + resolution.bucketSeconds };
     const buckets = [...volume.buckets()].filter(({ time }) => time >= covered.from && time < covered.to);
-    return sumOf(buckets, (bucket) => bucket[unit]) / lengthOf(covered);
+    return sumOf(buckets, (bucket) => bucket[unit]) / (Math.min(covered.to, captureEnd) - covered.from);
   });
 }
