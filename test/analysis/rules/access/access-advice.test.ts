@@ -192,6 +192,12 @@ test('a rejoin loop is the symptom of refused fetches, but not of refused admin 
   t.is((await findingOf('group-unsettled', ...descriptions)).causedBy, null);
 });
 
+test('a rejoin loop that goes on after the refusals have ended is no symptom of them', async (t) => {
+  const fetches = restarts((at) => fetchExchange(at, { 'orders-0': {} }, { 'orders-0': { errorCode: at < 18 ? DENIED : 0 } }));
+  t.is((await findingOf('group-unsettled', ...fetches)).causedBy, null);
+  t.true((await findingOf('right-missing', ...fetches)).hasEnded);
+});
+
 test('what a client id could do as another user is no earlier access', async (t) => {
   const adviceAfterWriteAs = async (user: string) => {
     const earlier = connectionFrom('shop', [...login(0.1, user), write(1)]);

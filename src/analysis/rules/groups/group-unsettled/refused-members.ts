@@ -9,6 +9,9 @@ import { dataPathApis } from '../../../inference/requests/error-verdicts.ts';
 import { IntervalIndex, interval } from '../../../inference/statistics/intervals.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 
+/** A loop that ends with this many rejoins without a refusal has another cause. A single one may be the restart after a repair. */
+const UNEXPLAINED_FINAL_REJOINS = 2;
+
 /** Makes loops the symptom of authorization errors, if those explain each loop. The Java consumer throws an exception after such an error. */
 export function linkToRefusals(model: Model, loops: readonly RejoinLoop[]): Pick<Finding, 'explainedBy' | 'unresolved'> {
   const refusalsPerLoop = loops.map((loop) => refusalsBehind(model, loop));
@@ -21,9 +24,10 @@ export function linkToRefusals(model: Model, loops: readonly RejoinLoop[]): Pick
   return isCauseGone ? { explainedBy: refusals, unresolved: [] } : { explainedBy: refusals };
 }
 
-/** Empty unless the consumer was refused before most of its rejoins. */
+/** Empty unless the consumer was refused before most of its rejoins, and stopped rejoining when the refusals ended. */
 function refusalsBehind(model: Model, { rejoins }: RejoinLoop): Failure[] {
-  if (!mostly(rejoins, (rejoin) => refusalBefore(model, rejoin) !== undefined)) return [];
+  const followsRefusal = (rejoin: Rejoin) => refusalBefore(model, rejoin) !== undefined;
+  if (!mostly(rejoins, followsRefusal) || !rejoins.slice(-UNEXPLAINED_FINAL_REJOINS).some(followsRefusal)) return [];
 
   // An episode of errors may span rejoins during which there was none.
   const refusals = [...new Set(rejoins.flatMap((rejoin) => refusalBefore(model, rejoin) ?? []))];
