@@ -30,19 +30,19 @@ function identityOf(record: Buffer, header: Buffer): string {
   return ip.toString('hex', 2, 6) + ip.toString('hex', 24, 34);
 }
 
-for (const { name, knowsServer, secondCopies = [] } of [
+for (const { name, secondCopies = [] } of [
   // `secondCopies` are packet numbers: bare ACKs of both sides that data follows, and a request whose response has several segments.
-  { name: 'files/node_any_nat.pcap', knowsServer: true, secondCopies: [6, 10, 14, 28, 32, 36, 42] },
-  { name: 'places/k8s-broker-returns-with-a-new-address-on-the-node.pcap.gz', knowsServer: true },
-  // Without the handshake, a NodePort's connection may get the pod's address, from the half-translated reply on the bridge.
-  { name: 'places/k8s-healthy-on-the-node.pcap.gz', knowsServer: false },
+  { name: 'files/node_any_nat.pcap', secondCopies: [6, 10, 14, 28, 32, 36, 42] },
+  { name: 'places/k8s-broker-returns-with-a-new-address-on-the-node.pcap.gz' },
+  // From packet 110, it has a NodePort's connection, whose replies appear half translated on the bridge.
+  { name: 'places/k8s-healthy-on-the-node.pcap.gz' },
 ]) {
   test(`if ${name} begins at a later packet, each exchange counts once, with the addresses on the client's side`, async (t) => {
     const { header, records } = read(name);
     const exchangesOf = async (first: number, count: number) => {
       const capture = Buffer.concat([header, ...records.slice(first, first + count)]);
       const exchanges = await Array.fromAsync(dissect(capture, { apis: 'all' }));
-      return exchanges.map(({ client, server, correlationId }) => `${client} ${knowsServer ? server : ''} ${correlationId}`);
+      return exchanges.map(({ client, server, correlationId }) => `${client} ${server} ${correlationId}`);
     };
     const whole = await exchangesOf(0, records.length);
     const identities = records.slice(0, TRIED_PACKETS).map((record) => identityOf(record, header));
