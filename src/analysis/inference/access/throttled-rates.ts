@@ -41,20 +41,19 @@ export interface Slowdown {
 export function slowdownOf(model: Model, throttling: Throttling): Slowdown | null {
   const traffic = trafficOf(model, throttling);
   const { from, failures, latest } = throttling;
-  const captureEnd = secondsAt(model.capture.end);
-  const to = Math.min(throttling.to, captureEnd);
+  const to = Math.min(throttling.to, secondsAt(model.capture.end));
   const unthrottledUntil = from - bucketSecondsOf(traffic);
   const activeSeconds = maxOf(traffic, ({ first }) => unthrottledUntil - secondsOf(first));
   if (activeSeconds < MIN_UNTHROTTLED_SECONDS || to - from < MIN_THROTTLED_SECONDS) return null;
 
   const rateInLast = (seconds: number) =>
-    rateIn(traffic, 'records', { from: unthrottledUntil - Math.min(activeSeconds, seconds), to: unthrottledUntil });
+    rateIn(model, traffic, 'records', { from: unthrottledUntil - Math.min(activeSeconds, seconds), to: unthrottledUntil });
   const before = rateInLast(WINDOW_SECONDS);
   if (before === 0) return null;
 
   // The quota may have been changed meanwhile, so the end of the throttling counts too.
   const finalPeriod = { from: Math.max(from, secondsOf(latest.last) - QUIET_SECONDS), to };
-  const during = Math.min(rateIn(traffic, 'records', { from, to }, captureEnd), rateIn(traffic, 'records', finalPeriod, captureEnd));
+  const during = Math.min(rateIn(model, traffic, 'records', { from, to }), rateIn(model, traffic, 'records', finalPeriod));
   // If the client had only just become busy, the mean over a whole window understates its demand.
   const isNear = during >= NEAR_FRACTION * Math.max(before, rateInLast(WINDOW_SECONDS / 2));
   if (isNear) return { before, during, verdict: 'near-demand' };
@@ -77,17 +76,22 @@ function lagOf(model: Model, traffic: readonly ClientTopicTraffic[], time: numbe
   });
 }
 
-/** The client's rate in a period right after the throttling, divided by its rate at the end of the throttling. 0 if it was idle. */
-export function relativeRateIn(model: Model, throttling: Throttling, period: Period): number {
+/**
+ * The client's rate in a period right after the throttling, divided by its rate at the end of the throttling. 0 if it was idle, and null
+ * if the period is shorter than a time bucket.
+ */
+export function relativeRateIn(model: Model, throttling: Throttling, period: Period): number | null {
   if (!roleByKey.has(throttling.key)) return relativeRequestRate(throttling, period);
 
   const traffic = trafficOf(model, throttling);
   const after = { from: period.from + bucketSecondsOf(traffic), to: period.to };
-  const rateAfter = lengthOf(after) > 0 ? rateIn(traffic, 'bytes', after) : 0;
+  if (lengthOf(after) <= 0) return null;
+
+  const rateAfter = rateIn(model, traffic, 'bytes', after);
   if (rateAfter === 0) return 0;
 
   const lastThrottledAt = secondsOf(throttling.latest.last);
-  return rateAfter / rateIn(traffic, 'bytes', { from: lastThrottledAt - WINDOW_SECONDS, to: period.from });
+  return rateAfter / rateIn(model, traffic, 'bytes', { from: lastThrottledAt - WINDOW_SECONDS, to: period.from });
 }
 
 /** Heartbeats go on while a client is idle, so the API that was throttled most often decides. */
@@ -114,12 +118,17 @@ function bucketSecondsOf(traffic: readonly ClientTopicTraffic[]): number {
   return maxOf(traffic, ({ volume }) => volume.resolution.bucketSeconds);
 }
 
-/** The mean over the time buckets that a period touches. The last bucket counts only until `captureEnd`, since nothing later was seen. */
-function rateIn(traffic: readonly ClientTopicTraffic[], unit: 'records' | 'bytes', period: Period, captureEnd = Infinity): number {
+/** The mean over the time buckets that a period touches. The last bucket counts only until the capture's end. */
+function rateIn(model: Model, traffic: readonly ClientTopicTraffic[], unit: 'records' | 'bytes', period: Period): number {
+  const captureEnd = secondsAt(model.capture.end);
+
   return sumOf(traffic, ({ volume }) => {
     const { resolution } = volume;
     const covered = { from: resolution.bucketStartOf(period.from), to: resolution.bucketStartOf(period.to) + resolution.bucketSeconds };
     const buckets = [...volume.buckets()].filter(({ time }) => time >= covered.from && time < covered.to);
-    return sumOf(buckets, (bucket) => bucket[unit]) / (Math.min(covered.to, captureEnd) - covered.from);
+    const seenSeconds = Math.min(covered.to, captureEnd) - covered.from;
+    // One request in the first moment of a bucket would otherwise look like a high rate.
+    const leastSeconds = Math.min(resolution.bucketSeconds, WINDOW_SECONDS);
+    return sumOf(buckets, (bucket) => bucket[unit]) / Math.max(seenSeconds, leastSeconds);
   });
 }

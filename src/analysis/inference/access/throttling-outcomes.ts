@@ -20,9 +20,10 @@ export interface ThrottlingOutcome {
    * - `ended`: the client went on at about the same rate or faster, and was not throttled.
    * - `changed`: its quota was changed in its favour, but the capture doesn't show whether that is enough.
    * - `slowed`: it was not throttled any more, but had less traffic.
+   * - `unmeasured`: it was not throttled any more, but the time buckets of a long capture are too wide to tell at which rate it went on.
    * - `unresolved`: it was throttled until its last requests, or nearly so.
    */
-  readonly state: 'ended' | 'changed' | 'slowed' | 'unresolved';
+  readonly state: 'ended' | 'changed' | 'slowed' | 'unmeasured' | 'unresolved';
   /** For `ended` and `changed`, the change after which the throttling stopped. For the others, one that did not stop it. */
   readonly raise: QuotaChange | null;
   /** For how long the client got only responses without a throttle time. */
@@ -43,7 +44,8 @@ function outcomeOf(model: Model, throttling: Throttling): ThrottlingOutcome {
   const unthrottled = unthrottledPeriodOf(throttling, mayBeFixed);
   const unthrottledSeconds = Math.max(0, lengthOf(unthrottled));
   const isUnthrottledForLong = unthrottledSeconds >= (mayBeFixed ? WINDOW_SECONDS : QUIET_SECONDS);
-  const relativeRate = unthrottledSeconds > 0 ? relativeRateIn(model, throttling, unthrottled) : 0;
+  const measuredRate = unthrottledSeconds > 0 ? relativeRateIn(model, throttling, unthrottled) : 0;
+  const relativeRate = measuredRate ?? 0;
   const facts = { throttling, raise, unthrottledSeconds };
 
   // After a raise, a short burst is proof enough if the old quota would have needed `QUIET_SECONDS` for it.
@@ -53,7 +55,9 @@ function outcomeOf(model: Model, throttling: Throttling): ThrottlingOutcome {
   if (mayBeFixed) return { ...facts, state: 'changed' };
 
   const wasThrottledAfterRaise = raise !== null && isAfter(throttling.latest.last, raise.first);
-  return { ...facts, state: isUnthrottledForLong ? 'slowed' : 'unresolved', raise: wasThrottledAfterRaise ? raise : null };
+  const uncured = { ...facts, raise: wasThrottledAfterRaise ? raise : null };
+  if (!isUnthrottledForLong) return { ...uncured, state: 'unresolved' };
+  return { ...uncured, state: measuredRate === null ? 'unmeasured' : 'slowed' };
 }
 
 /** A throttle time mutes only its connection. So after a raise, a client that reconnects need not wait for it to run out. */

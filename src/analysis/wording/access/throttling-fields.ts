@@ -35,7 +35,7 @@ export function throttlingFields(model: Model, failures: readonly Failure[]): Th
 
   // Of the findings about one client, the one with its last throttled response has the advice.
   const ownFailures = new Set(failures);
-  const uncured = outcomes.filter(({ state }) => state === 'unresolved' || state === 'slowed');
+  const uncured = outcomes.filter(({ state }) => state !== 'ended' && state !== 'changed');
   const ownUncured = uncured.filter(({ throttling }) => ownFailures.has(throttling.latest));
   if (isNonEmpty(ownUncured)) return uncuredFields(model, ownUncured);
 
@@ -81,12 +81,18 @@ function uncuredFields(model: Model, outcomes: NonEmpty<ThrottlingOutcome>): Thr
     unresolved: unresolved.flatMap(({ throttling }) => signsOf(model, throttling)),
   };
 
-  const [{ raise, unthrottledSeconds }] = outcomes;
+  const [{ state, raise, unthrottledSeconds }] = outcomes;
   if (outcomes.length > 1) return { ...fields, outcome: null, raises: [] };
-  if (unresolved.length === 0) {
-    const duration = say.duration(unthrottledSeconds * 1000);
+
+  const duration = say.duration(unthrottledSeconds * 1000);
+  if (state === 'slowed')
     return { ...fields, outcome: message`the client then had less traffic for ${duration}, which was not throttled`, raises: [] };
-  }
+  if (state === 'unmeasured')
+    return {
+      ...fields,
+      outcome: message`the client was then not throttled for ${duration}, perhaps only because it was less busy`,
+      raises: [],
+    };
   if (raise === null) return { ...fields, outcome: null, raises: [] };
   return { ...fields, outcome: message`the throttling went on after ${changeClause(raise)}`, raises: [raise] };
 }
