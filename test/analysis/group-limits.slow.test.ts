@@ -33,7 +33,17 @@ test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others
 
 test('beyond MAX_PRODUCERS the oldest connection is dropped, and reported', (t) => {
   const { producers, limits } = new Model();
-  const event = { request, topic: 'orders', partition: 0, acks: 1, batches: noBatches(), errorCode: 0, logStartOffset: 0, baseOffset: 0 };
+  const event = {
+    request,
+    topic: 'orders',
+    partition: 0,
+    acks: 1,
+    batches: noBatches(),
+    errorCode: 0,
+    logStartOffset: 0,
+    baseOffset: 0,
+    appendTime: null,
+  };
   for (let stream = 0; stream <= MAX_PRODUCERS; stream++) producers.recordProduce(stream, event);
   t.false(producers.connections.has(0));
   t.is(limits.dropped.get('producing connections'), 1);

@@ -12,6 +12,7 @@ import { Gauge } from '../statistics/gauge.ts';
 import { Resolution } from '../statistics/resolution.ts';
 import { secondsOf } from '../statistics/series.ts';
 import type { Topics } from '../topics/topics.ts';
+import { timestampTypeOf } from '../traffic/traffic.ts';
 import type { PartitionEvent, Produced } from '../traffic/traffic-events.ts';
 
 /** Ages are rounded to this, so that the series of a healthy producer hardly changes. */
@@ -103,7 +104,9 @@ export class Producers extends PerClusterStore {
 
     // With acks=0 the broker sends no response, so the batch is assumed to be written.
     const isWritten = errorCode === 0 || acks === 0;
-    if (isWritten && maxTimestamp > 0 && isSkewed(request, maxTimestamp)) this.#recordSkewedBatch(event);
+    // With LogAppendTime, the broker replaces the producer's timestamps.
+    const hasOwnTimestamp = maxTimestamp > 0 && timestampTypeOf(event) !== 'LogAppendTime';
+    if (isWritten && hasOwnTimestamp && isSkewed(request, maxTimestamp)) this.#recordSkewedBatch(event);
     if (errorCode === 0) this.#recordBacklog(stream, event, throttleMillis);
   }
 

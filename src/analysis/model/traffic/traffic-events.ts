@@ -19,6 +19,8 @@ export interface Produced extends PartitionEvent {
   /** -1 unless it was accepted. */
   readonly baseOffset: number;
   readonly logStartOffset: number;
+  /** The response's `logAppendTimeMs`; null if there is none. */
+  readonly appendTime: number | null;
 }
 
 /** Offsets are -1 where the message has none. */

@@ -75,7 +75,7 @@ export function readProduce(
       const result = findResult?.(sentTopic.topic, sentPartition.partition);
       const event = producedPartition(context, sentTopic, sentPartition, result);
       reportProblem(decoded, 'request', sentPartition.partition, event.batches);
-      countProduced(context, clientTraffic, event, result?.logAppendTimeMs ?? null);
+      countProduced(context, clientTraffic, event);
       partitionHandler?.produced?.(event, exchange, model);
     }
   }
@@ -98,23 +98,19 @@ function producedPartition(
     errorCode: result?.errorCode ?? null,
     baseOffset: result?.offset ?? -1,
     logStartOffset: result?.logStartOffset ?? -1,
+    appendTime: result?.logAppendTimeMs ?? null,
     recordsEntry: sentPartition.records,
   };
 }
 
-function countProduced(
-  context: ProduceContext,
-  clientTraffic: StoredTraffic,
-  event: ProducedPartition,
-  logAppendTimeMs: number | null,
-): void {
+function countProduced(context: ProduceContext, clientTraffic: StoredTraffic, event: ProducedPartition): void {
   const { exchange, model, withVolumes, transactionalId, tracksLossesAndNames, connection } = context;
   const { traffic, errors } = context.counts;
   const { batches, errorCode } = event;
   const log = traffic.ensureLog(event);
 
   if (withVolumes) {
-    const isSentAgain = traffic.recordProduce(clientTraffic, log, event, logAppendTimeMs);
+    const isSentAgain = traffic.recordProduce(clientTraffic, log, event);
     if (isSentAgain) errors.recordResentRecords(event.request, event.topic, batches.records);
   }
 

@@ -68,7 +68,17 @@ test('offsets beyond MAX_COMMITTED_OFFSETS are dropped and reported', (t) => {
 
 test('a retry is recognised among the last MAX_RETRIED_BATCHES', (t) => {
   const retries = new Retries<number>();
-  const event = { request, topic: 't', partition: 0, acks: 1, batches: noBatches(), errorCode: 6, logStartOffset: 0, baseOffset: -1 };
+  const event = {
+    request,
+    topic: 't',
+    partition: 0,
+    acks: 1,
+    batches: noBatches(),
+    errorCode: 6,
+    logStartOffset: 0,
+    baseOffset: -1,
+    appendTime: null,
+  };
   for (let serial = 0; serial <= 2 * MAX_RETRIED_BATCHES; serial++) retries.recordFailedAttempt(serial, event, serial);
   t.deepEqual(
     [0, MAX_RETRIED_BATCHES].map((serial) => retries.takeFailedAttempt(serial, event)),
@@ -118,6 +128,7 @@ test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its c
       errorCode: 0,
       logStartOffset: 0,
       baseOffset: 0,
+      appendTime: null,
     });
     model.forgetReplacedConnections();
   }

@@ -20,6 +20,19 @@ export const scenes: readonly Scene[] = [
   },
   {
     code: 'timestamps-skewed',
+    about: 'seconds; not if the broker replaces them with LogAppendTime',
+    trigger: [onPort(1, writeBatch(0, 5, { timestamp: NOW / 1000 }, { logAppendTimeMs: -1 }))],
+    expected: /which is in 1970/,
+    nearMiss: [
+      onPort(
+        1,
+        writeBatch(0, 5, { timestamp: NOW / 1000 }, { logAppendTimeMs: NOW }),
+        writeBatch(9, 1, { timestamp: NOW / 1000 }, { logAppendTimeMs: NOW + 9000, baseOffset: 5, logStartOffset: 5 }),
+      ),
+    ],
+  },
+  {
+    code: 'timestamps-skewed',
     about: 'over a day old',
     trigger: [onPort(1, writeBatch(0, 5, { timestamp: NOW - DAY - 1000 }))],
     expected: /^notice: .* 24 h before the capture's clock\.$/,
