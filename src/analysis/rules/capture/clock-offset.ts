@@ -73,6 +73,8 @@ function describeOffset({ capture }: Model, { aheadCapture, behindCapture, milli
         message`packets that both points recorded show this`,
         consequence,
       ],
+      action:
+        'Give each capture point as a file of its own, so that the clocks are aligned: for example, unpack the archive. Also check NTP on the hosts.',
     };
   }
   return {

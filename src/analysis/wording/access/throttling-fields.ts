@@ -90,7 +90,7 @@ function uncuredFields(model: Model, outcomes: NonEmpty<ThrottlingOutcome>): Thr
   if (state === 'unmeasured')
     return {
       ...fields,
-      outcome: message`the client was then not throttled for ${duration}, perhaps only because it was less busy`,
+      outcome: message`the client was then not throttled for ${duration}. It is not known whether it was as busy as before`,
       raises: [],
     };
   if (raise === null) return { ...fields, outcome: null, raises: [] };

@@ -16,8 +16,8 @@ export const answersSlow: Rule = {
     title: 'Slow responses',
     what:
       'Responses were delayed by a second or more. Time that a request allows the broker to wait, such as fetch.max.wait.ms, is not ' +
-      'counted. A slow response also delays the requests behind it on its connection. The title counts all these late responses, and ' +
-      'the NDJSON count only the slow ones. Each episode is a finding, and ends after a minute without a slow response. ' +
+      'counted. A slow response also delays the requests behind it on its connection. The title counts those too, but the count ' +
+      'in NDJSON does not. Each episode is a finding, and ends after a minute without a slow response. ' +
       'Unless a network fault or an outage caused it, an episode needs five slow responses within a minute, or a delay of five seconds.',
     causes: [
       'The broker is short of CPU, its disks are slow, or its request queue is full.',
