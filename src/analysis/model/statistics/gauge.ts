@@ -66,9 +66,24 @@ export class Gauge {
 
   set(at: PacketPosition, value: number): void {
     this.lastSeenAt = at;
-    if (value === this.value) return;
+    if (value !== this.value) this.addPoint(secondsOf(at), value);
+  }
 
-    const isNewPoint = this.storeChange(secondsOf(at), value);
+  /**
+   * Like {@link set}, for a value that also changes between its measurements, such as a lag. If the previous value was measured repeatedly,
+   * its last measurement gets a point too, since a rise begins only there.
+   */
+  setMeasurement(at: PacketPosition, value: number): void {
+    const previous = this.value;
+    if (previous !== null && previous !== value) {
+      const lastSeenTime = secondsAt(this.lastSeenAt);
+      if (lastSeenTime - this.timeAt(this.pointCount - 1) >= PRECISION_SECONDS) this.addPoint(lastSeenTime, previous);
+    }
+    this.set(at, value);
+  }
+
+  private addPoint(time: number, value: number): void {
+    const isNewPoint = this.storeChange(time, value);
     if (!isNewPoint) return;
     this.widenToFit();
     const hasWidestBuckets = this.#resolution.bucketSeconds === PRECISION_SECONDS;

@@ -30,6 +30,17 @@ test('the lag of a consumer is followed across its connections', async (t) => {
   t.regex(finding?.text ?? '', /grew from 1\d to 205 records/);
 });
 
+for (const levelSeconds of [5, 100, 1000]) {
+  test(`a lag that was 0 in every Fetch for ${levelSeconds} s grows only from then on`, async (t) => {
+    const keepsUp = everySecond(levelSeconds, (n) => reads(n, { offset: 10 * n, count: 10, highWatermark: endAt(n) }));
+    const slow = everySecond(20, (n) =>
+      reads(levelSeconds + n, { offset: 10 * levelSeconds + 5 * n, count: 5, highWatermark: endAt(levelSeconds + n) }),
+    );
+    const findings = await findingsIn([consumerConnection(keepsUp, slow)]);
+    t.regex(findings.find(({ code }) => code === 'lag-growing')?.text ?? '', /grew from 0 to 105 records in 20 s/);
+  });
+}
+
 test('backlogs that partitions return at different times are no growing lag', async (t) => {
   const returns = (at: number, partition: number, offset: number, records: number) => {
     const name = `orders-${partition}`;
