@@ -36,8 +36,31 @@ const scenarios: fc.Arbitrary<Scenario> = fc
     return { ...scenario, changes: scenario.changes.map((each) => ({ ...each, level: existing.level })) };
   });
 
-for (const [index, scenario] of sweep(sample(scenarios, { numRuns: SCENARIO_COUNT, unbiased: true }).entries()))
-  test.serial(`the advice on quotas holds in scenario ${index}`, async (t) => {
+const CONSUMER = { role: 'consumer', bystander: 'unrelated', initial: [], listedAt: 'never', becomesIdle: false } as const;
+/** Few seeds produce these. */
+const RARE_SCENARIOS: Record<string, Scenario> = {
+  'with no lag for twice as long as it then grows': {
+    ...CONSUMER,
+    bystander: 'same user',
+    isLoginCaptured: true,
+    changes: [
+      { level: 2, rate: null, seenAs: 'kafka-configs' },
+      { level: 3, rate: 'severe', seenAs: 'request only' },
+    ],
+  },
+  'with a quota of an unknown user that takes precedence': {
+    ...CONSUMER,
+    isLoginCaptured: false,
+    changes: [
+      { level: 6, rate: 'mild', seenAs: 'kafka-configs' },
+      { level: 1, rate: 'severe', seenAs: 'request only' },
+    ],
+  },
+};
+const randomScenarios = sweep(sample(scenarios, { numRuns: SCENARIO_COUNT, unbiased: true }).entries());
+
+for (const [name, scenario] of [...Object.entries(RARE_SCENARIOS), ...randomScenarios])
+  test.serial(`the advice on quotas holds in scenario ${name}`, async (t) => {
     const simulation = simulate(scenario);
     const findings = await findingsIn(simulation.connections);
 

@@ -17,7 +17,7 @@ import { quotaMessage, quotaValueMessage } from '../../../wording/access.ts';
 import { fillPlaceholders } from '../../../wording/filled-commands.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { type QuotaChange, undoableChangeOf } from '../../inference/access/quota-changes.ts';
-import { quotaClientOf } from '../../inference/access/quota-decisions.ts';
+import { quotaClientOf, quotasOfPossibleUsers } from '../../inference/access/quota-decisions.ts';
 import { limitOf, type QuotaLimit } from '../../inference/access/quota-limits.ts';
 import { finalOutcomeOf, type ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
 import type { Throttling } from '../../inference/access/throttlings.ts';
@@ -66,11 +66,20 @@ function undoAdvice(model: Model, { target, oldEntry }: QuotaChange, throttlings
   const undo = oldEntry
     ? message`restore ${quotaMessage(target)} to ${quotaValueMessage(oldEntry)} (${filled(setQuotaCommand(target, oldEntry.value), target)})`
     : message`remove ${quotaMessage(target)} (${filled(deleteQuotaCommand(target), target)})`;
+  const advice = message`unless the change was meant to slow down ${who}, ${undo}`;
+
   const isDefault = target.entity.some(({ name }) => name === null);
+  if (isDefault)
+    return joinSentences(advice, ownQuotaInstruction(model, throttlings, message`to exempt only ${who} from that default, instead`));
+
+  const userQuotas = throttlings.flatMap(({ latest }) => quotasOfPossibleUsers(model, latest.lastRequest));
+  const otherQuota = userQuotas.find((quota) => quota.key === target.key && quotaId(quota) !== quotaId(target));
+  if (otherQuota === undefined) return advice;
 
   return joinSentences(
-    message`unless the change was meant to slow down ${who}, ${undo}`,
-    isDefault && ownQuotaInstruction(model, throttlings, message`to exempt only ${who} from that default, instead`),
+    advice,
+    message`the login is not in the capture, so ${quotaMessage(otherQuota)} may apply instead`,
+    ownQuotaInstruction(model, throttlings, message`if the throttling goes on,`),
   );
 }
 
