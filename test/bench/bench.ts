@@ -3,7 +3,7 @@ import yargs from 'yargs';
 import { CAPACITY_ROWS, isCapacityRow, measureCapacity } from './capacity/capacity.ts';
 import type { Figure } from './figure.ts';
 import { type Command, commandOf, measure, pairedRatio, type ReadCommand } from './measure.ts';
-import { builtRelease, confirmedRatio, isSlowdown, memoryFailures } from './regression.ts';
+import { builtRelease, confirmedMemoryFailures, confirmedRatio, isSlowdown } from './regression.ts';
 import { investigation, rows } from './rows.ts';
 
 const SHORT_FRACTION = 0.1;
@@ -60,7 +60,10 @@ else {
 
     const figures = (await rows[row]?.(scale)) ?? [];
     print(figures);
-    if (options.check) for (const failure of memoryFailures(figures)) fail(failure);
+    if (!options.check) continue;
+
+    const measureAgain = async () => (await rows[row]?.({ ...scale, measure })) ?? [];
+    for (const failure of await confirmedMemoryFailures(figures, measureAgain)) fail(failure);
   }
 }
 

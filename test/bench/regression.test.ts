@@ -1,6 +1,6 @@
 import test from 'ava';
 import { figure } from './figure.ts';
-import { confirmedRatio, isSlowdown, memoryFailures } from './regression.ts';
+import { confirmedMemoryFailures, confirmedRatio, isSlowdown, memoryFailures } from './regression.ts';
 
 for (const [title, ratios, expected] of [
   ['a command as fast as the last release passes in one run', [1.02], false],
@@ -27,3 +27,19 @@ test('a figure of memory fails above its limit, and without one', (t) => {
     '"new: peak memory" has no limit in test/bench/memory-limits.json',
   ]);
 });
+
+for (const [title, peaks, expected] of [
+  ['a peak within its limit passes in one run', [100], []],
+  ['a peak that is too high in a few runs passes', [130, 90, 120, 95, 100, 140], []],
+  ['a peak that is too high in most runs fails', [101, 110, 90, 105, 120, 99], ['"gz: peak memory" is 105 MB, and its limit is 100 MB']],
+] as const) {
+  test(title, async (t) => {
+    const left = [...peaks];
+    const measureRow = async () => [
+      figure('gz', 'peak memory', left.shift() as number, 'MB', null),
+      figure('gz', 'CPU / gzip', 500, '×', null),
+    ];
+    t.deepEqual(await confirmedMemoryFailures(await measureRow(), measureRow, { 'gz: peak memory': 100 }), [...expected]);
+    t.deepEqual(left, []);
+  });
+}

@@ -34,6 +34,27 @@ export async function confirmedRatio(measureRatio: () => Promise<number>): Promi
   return median(ratios);
 }
 
+/**
+ * Checks the figures of a row. If one is too high, the median of further runs decides, because V8's optimising compilers add a varying
+ * amount to a peak: 30 to 80 MB in the row `chatty`, compared with `node --no-maglev --max-optimized-bytecode-size=0`.
+ */
+export async function confirmedMemoryFailures(
+  figures: readonly Figure[],
+  measureRow: () => Promise<readonly Figure[]>,
+  limits = MEMORY_LIMITS,
+): Promise<string[]> {
+  if (memoryFailures(figures, limits).length === 0) return [];
+
+  const repeated: Figure[] = [];
+  for (let run = 0; run < CONFIRMING_RUNS; run++) repeated.push(...(await measureRow()));
+
+  const medians = figures.map((figure) => {
+    const values = repeated.filter(({ what }) => what === figure.what).map(({ value }) => value);
+    return { ...figure, value: median(values) };
+  });
+  return memoryFailures(medians, limits);
+}
+
 /** A sentence for each figure of memory that exceeds its limit, or has none. */
 export function memoryFailures(figures: readonly Figure[], limits = MEMORY_LIMITS): string[] {
   return figures.flatMap(({ row, what, value, unit }) => {
