@@ -9,7 +9,7 @@ import { secondsOf } from '../../model/statistics/series.ts';
 import { lastChangeTimeOf } from './quota-changes.ts';
 import { quotaClientOf, quotasFor, quotasOfPossibleUsers, showsAllOverridingQuotas, unknownOverridingEntities } from './quota-decisions.ts';
 import { heavierClientOf, isFarBelowQuota, isFarBelowQuotaDuring, WINDOW_SECONDS } from './quota-usage.ts';
-import type { ThrottlingOutcome } from './throttling-outcomes.ts';
+import { mayBeCured, type ThrottlingOutcome } from './throttling-outcomes.ts';
 import { QUIET_SECONDS, type Throttling } from './throttlings.ts';
 
 export interface QuotaLimit {
@@ -27,9 +27,10 @@ export interface QuotaLimit {
   readonly heavierClient: Client | null;
 }
 
-export function limitOf(model: Model, { throttling, state, raise }: ThrottlingOutcome): QuotaLimit {
+export function limitOf(model: Model, outcome: ThrottlingOutcome): QuotaLimit {
+  const { throttling, raise } = outcome;
   const { key, failures, latest } = throttling;
-  const isRaised = raise !== null && (state === 'ended' || state === 'changed');
+  const isRaised = raise !== null && mayBeCured(outcome);
   const mayHaveNewValue = isRaised && secondsOf(raise.first) < secondsOf(latest.last);
   const request = mayHaveNewValue ? failures[0].request : latest.lastRequest;
   const [quota] = quotasFor(model, request, key);

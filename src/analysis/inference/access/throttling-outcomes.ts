@@ -30,6 +30,11 @@ export interface ThrottlingOutcome {
   readonly unthrottledSeconds: number;
 }
 
+/** Whether the throttling has ended, or has stopped after its quota was raised. */
+export function mayBeCured({ state }: ThrottlingOutcome): boolean {
+  return state === 'ended' || state === 'changed';
+}
+
 const outcomes = memoized(() => new Map<Throttling, ThrottlingOutcome>());
 
 /** The outcome of the last throttling with the same sender and key, since only that tells what is still wrong. */

@@ -17,7 +17,7 @@ import {
 } from '../../inference/access/quota-decisions.ts';
 import { limitOf, type QuotaLimit } from '../../inference/access/quota-limits.ts';
 import { isFarBelowQuota } from '../../inference/access/quota-usage.ts';
-import type { ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
+import { mayBeCured, type ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
 import type { Throttling } from '../../inference/access/throttlings.ts';
 import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/statistics/series.ts';
@@ -42,9 +42,9 @@ const NO_EXPLANATION: Explanation = { sentences: [], quotas: [] };
 
 /** The quota that applied to a throttled client, or else the closest one. No sentences if the capture shows no quotas. */
 export function explainThrottling(model: Model, outcome: ThrottlingOutcome): Explanation {
-  const { throttling, state, raise } = outcome;
+  const { throttling, raise } = outcome;
   const limit = limitOf(model, outcome);
-  const isOver = state === 'ended' || state === 'changed';
+  const isOver = mayBeCured(outcome);
   const tense = isOver || lastChangeTimeOf(model, throttling) > secondsOf(limit.request.answeredAt) ? PAST : PRESENT;
 
   // If the capture doesn't show the client's user, the quota of any user may be the one that applied.

@@ -11,7 +11,7 @@ import type { FaultSign } from '../../findings/rule.ts';
 import type { QuotaChange } from '../../inference/access/quota-changes.ts';
 import { WINDOW_SECONDS } from '../../inference/access/quota-usage.ts';
 import { slowdownOf } from '../../inference/access/throttled-rates.ts';
-import { finalOutcomeOf, type ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
+import { finalOutcomeOf, mayBeCured, type ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
 import { type Throttling, throttlingsOf } from '../../inference/access/throttlings.ts';
 import type { Model } from '../../model/model.ts';
 import { instantAt, secondsAt } from '../../model/statistics/series.ts';
@@ -35,7 +35,7 @@ export function throttlingFields(model: Model, failures: readonly Failure[]): Th
 
   // Of the findings about one client, the one with its last throttled response has the advice.
   const ownFailures = new Set(failures);
-  const uncured = outcomes.filter(({ state }) => state !== 'ended' && state !== 'changed');
+  const uncured = outcomes.filter((outcome) => !mayBeCured(outcome));
   const ownUncured = uncured.filter(({ throttling }) => ownFailures.has(throttling.latest));
   if (isNonEmpty(ownUncured)) return uncuredFields(model, ownUncured);
 
