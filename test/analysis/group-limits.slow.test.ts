@@ -1,8 +1,7 @@
 import test from 'ava';
 import { Model } from '../../src/analysis/model/model.ts';
 import { MAX_FETCH_POSITIONS, MAX_GROUP_MEMBERS, MAX_PRODUCERS } from '../../src/limits.ts';
-import { noBatches } from '../../src/protocol/decode/records/batch-headers.ts';
-import { fetchRound, request } from '../helpers/model-facts.ts';
+import { fetchRound, produced, request } from '../helpers/model-facts.ts';
 
 test('beyond MAX_GROUP_MEMBERS the oldest member is dropped, and reported', (t) => {
   const { groups, limits } = new Model();
@@ -33,18 +32,7 @@ test('beyond MAX_FETCH_POSITIONS a further partition is reported, and the others
 
 test('beyond MAX_PRODUCERS the oldest connection is dropped, and reported', (t) => {
   const { producers, limits } = new Model();
-  const event = {
-    request,
-    topic: 'orders',
-    partition: 0,
-    acks: 1,
-    batches: noBatches(),
-    errorCode: 0,
-    logStartOffset: 0,
-    baseOffset: 0,
-    appendTime: null,
-  };
-  for (let stream = 0; stream <= MAX_PRODUCERS; stream++) producers.recordProduce(stream, event);
+  for (let stream = 0; stream <= MAX_PRODUCERS; stream++) producers.recordProduce(stream, produced);
   t.false(producers.connections.has(0));
   t.is(limits.dropped.get('producing connections'), 1);
 });

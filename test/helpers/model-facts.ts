@@ -1,6 +1,7 @@
 // Facts for the tests that fill a model directly, without a capture.
 
 import { Model } from '../../src/analysis/model/model.ts';
+import { noBatches } from '../../src/protocol/decode/records/batch-headers.ts';
 import { Server } from '../../src/request/server.ts';
 
 const at = { capture: 0, number: 1, seconds: 1, nanos: 0, fine: false };
@@ -26,4 +27,17 @@ export const fetchRound = {
   addsSession: false,
   throttleMillis: null,
   errorCode: 0,
+};
+
+/** An accepted write without batches. */
+export const produced = {
+  request,
+  topic: 'orders',
+  partition: 0,
+  acks: 1,
+  batches: noBatches(),
+  errorCode: 0,
+  logStartOffset: 0,
+  baseOffset: 0,
+  appendTime: null,
 };

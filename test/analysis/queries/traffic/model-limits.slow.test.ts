@@ -14,10 +14,9 @@ import {
   MAX_TRAFFIC_PARTITIONS,
   REPLACED_CONNECTION_SECONDS,
 } from '../../../../src/limits.ts';
-import { noBatches } from '../../../../src/protocol/decode/records/batch-headers.ts';
 import type { RequestInfo } from '../../../../src/request/request-info.ts';
 import { Server } from '../../../../src/request/server.ts';
-import { fetchRound } from '../../../helpers/model-facts.ts';
+import { fetchRound, produced } from '../../../helpers/model-facts.ts';
 
 const at = (seconds: number) => ({ capture: 0, number: 1, seconds, nanos: 0, fine: false });
 const request: RequestInfo = {
@@ -68,17 +67,7 @@ test('offsets beyond MAX_COMMITTED_OFFSETS are dropped and reported', (t) => {
 
 test('a retry is recognised among the last MAX_RETRIED_BATCHES', (t) => {
   const retries = new Retries<number>();
-  const event = {
-    request,
-    topic: 't',
-    partition: 0,
-    acks: 1,
-    batches: noBatches(),
-    errorCode: 6,
-    logStartOffset: 0,
-    baseOffset: -1,
-    appendTime: null,
-  };
+  const event = { ...produced, request, topic: 't', errorCode: 6, baseOffset: -1 };
   for (let serial = 0; serial <= 2 * MAX_RETRIED_BATCHES; serial++) retries.recordFailedAttempt(serial, event, serial);
   t.deepEqual(
     [0, MAX_RETRIED_BATCHES].map((serial) => retries.takeFailedAttempt(serial, event)),
@@ -119,17 +108,7 @@ test('the live view forgets a connection REPLACED_CONNECTION_SECONDS after its c
   for (let stream = 0; stream < MAX_FETCH_POSITIONS / 50; stream++) {
     const now = { ...request, answeredAt: at((stream * REPLACED_CONNECTION_SECONDS) / 10) };
     fetchers.ensurePosition(fetchers.beginRound(stream, { ...fetchRound, request: now }), topic, 0);
-    producers.recordProduce(stream, {
-      request: now,
-      topic,
-      partition: 0,
-      acks: 1,
-      batches: noBatches(),
-      errorCode: 0,
-      logStartOffset: 0,
-      baseOffset: 0,
-      appendTime: null,
-    });
+    producers.recordProduce(stream, { ...produced, request: now, topic });
     model.forgetReplacedConnections();
   }
   t.deepEqual([fetchers.all().length, producers.connections.size, limits.dropped.size], [12, 11, 0]);
