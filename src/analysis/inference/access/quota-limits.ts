@@ -17,6 +17,8 @@ export interface QuotaLimit {
   readonly request: RequestInfo;
   /** The known quota of the throttling's key with the highest precedence. */
   readonly quota: Quota | undefined;
+  /** If the capture doesn't show the client's user, the quotas of users that may have applied instead of `quota`. */
+  readonly userQuotas: Quota[];
   /** The captured clients used far too little of `quota` to be throttled for it. */
   readonly isUnused: boolean;
   /** The entities that would take precedence, and of which the capture doesn't show whether they have a quota. */
@@ -34,12 +36,14 @@ export function limitOf(model: Model, outcome: ThrottlingOutcome): QuotaLimit {
   const mayHaveNewValue = isRaised && secondsOf(raise.first) < secondsOf(latest.last);
   const request = mayHaveNewValue ? failures[0].request : latest.lastRequest;
   const [quota] = quotasFor(model, request, key);
-  const mayHaveUserQuota = quotasOfPossibleUsers(model, request).length > 0;
+  const userQuotas = quotasOfPossibleUsers(model, request);
+  const mayHaveUserQuota = userQuotas.length > 0;
   const showsNoQuota = quota === undefined && !mayHaveUserQuota && showsAllOverridingQuotas(model, request, key, quota);
 
   return {
     request,
     quota,
+    userQuotas,
     isUnused: quota !== undefined && !mayHaveNewValue && !mayHaveUserQuota && isUnused(model, quota, throttling),
     unknownEntities: unknownOverridingEntities(model, request, key, quota),
     hasNoQuota: showsNoQuota && isListedRecently(model, throttling),

@@ -8,13 +8,7 @@ import type { Failure } from '../../entities/failures.ts';
 import type { Finding, Sentences } from '../../findings/rule.ts';
 import { nearestBy } from '../../inference/access/nearest-entry.ts';
 import { lastChangeTimeOf } from '../../inference/access/quota-changes.ts';
-import {
-  quotaClientOf,
-  quotasFor,
-  quotasOfPossibleUsers,
-  showsAllOverridingQuotas,
-  userOfQuota,
-} from '../../inference/access/quota-decisions.ts';
+import { quotaClientOf, quotasFor, showsAllOverridingQuotas, userOfQuota } from '../../inference/access/quota-decisions.ts';
 import { limitOf, type QuotaLimit } from '../../inference/access/quota-limits.ts';
 import { isFarBelowQuota } from '../../inference/access/quota-usage.ts';
 import { mayBeCured, type ThrottlingOutcome } from '../../inference/access/throttling-outcomes.ts';
@@ -47,8 +41,7 @@ export function explainThrottling(model: Model, outcome: ThrottlingOutcome): Exp
   const isOver = mayBeCured(outcome);
   const tense = isOver || lastChangeTimeOf(model, throttling) > secondsOf(limit.request.answeredAt) ? PAST : PRESENT;
 
-  // If the capture doesn't show the client's user, the quota of any user may be the one that applied.
-  const userQuotas = quotasOfPossibleUsers(model, limit.request);
+  const { userQuotas } = limit;
   const explanation = isNonEmpty(userQuotas)
     ? explainUnknownUser(model, limit, userQuotas, tense)
     : explainLimit(model, throttling, limit, tense);
