@@ -1,10 +1,11 @@
 import { groupBy, sumOf } from '../../../base/collections.ts';
+import type { TimestampType } from '../../../contract/traffic-rows.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Transaction } from '../../model/producers/transactions/transaction.ts';
 import type { TransactionalWriter } from '../../model/producers/transactions/transactional-writer.ts';
 import type { FetchPosition } from '../consumers/positions.ts';
-import { type InPartition, inPartition, type Topic, topicAt } from '../topics/topics.ts';
+import { type InPartition, inPartition, logsOf, type Topic, topicAt } from '../topics/topics.ts';
 
 /** A transactional producer in one partition. */
 export type PartitionWriter = InPartition<TransactionalWriter>;
@@ -46,10 +47,18 @@ function hasSkippedOffsets(position: FetchPosition): boolean {
   return position.readsWithoutSkipSince !== firstFetchAt;
 }
 
-/** The records whose timestamps are far from the capture's clock, by client and topic. */
+/** The records whose timestamps are far from the capture's clock and were not replaced by the broker, by client and topic. */
 export function skewedRecordsOf(model: Model) {
-  return Array.from(model.producers.skewed.values(), (each) => inPartition(model, each));
+  const skewedRecords = Array.from(model.producers.skewed.values(), (each) => inPartition(model, each));
+  return skewedRecords.filter(({ hasResponse, topic }) => hasResponse || !topicsWithLogAppendTime(model).has(topic));
 }
+
+/** The topics for which Produce or Fetch responses show LogAppendTime, and never CreateTime. */
+const topicsWithLogAppendTime = memoized((model): ReadonlySet<Topic> => {
+  const logs = [...logsOf(model).values()];
+  const topicsWith = (type: TimestampType) => new Set(logs.filter((log) => log.timestampType === type).map((log) => log.partition.topic));
+  return topicsWith('LogAppendTime').difference(topicsWith('CreateTime'));
+});
 
 /** The Produce requests with acks=0 that were the last request of their connection. */
 export function unacknowledgedWrites(model: Model): { readonly request: RequestInfo; readonly topics: readonly Topic[] }[] {

@@ -45,6 +45,8 @@ export interface ProducingConnection {
 export interface SkewedRecords extends PartitionEvent {
   readonly timestamp: number;
   readonly baseOffset: number;
+  /** The broker answered one of these batches, and did not replace its timestamps. False if all were sent with acks=0. */
+  hasResponse: boolean;
   records: number;
   lastRequest: RequestInfo;
   /** The log start offset is now beyond the first batch. */
@@ -152,12 +154,14 @@ export class Producers extends PerClusterStore {
     connection.age.set(request.sentAt, ageMillis);
   }
 
-  #recordSkewedBatch({ request, topic, partition, baseOffset, logStartOffset, batches }: Produced): void {
+  #recordSkewedBatch({ request, topic, partition, acks, baseOffset, logStartOffset, batches }: Produced): void {
     const { maxTimestamp: timestamp, records } = batches;
-    const create = () => ({ request, topic, partition, baseOffset, timestamp, records: 0, lastRequest: request, isDeleted: false });
+    const firstBatch = { request, topic, partition, baseOffset, timestamp };
+    const create = () => ({ ...firstBatch, records: 0, lastRequest: request, hasResponse: false, isDeleted: false });
     const skewed = this.skewed.ensure(request.server, `${request.client.serial} ${topic}`, create);
     skewed.records += records;
     skewed.lastRequest = request;
+    skewed.hasResponse ||= acks !== 0;
 
     const areOffsetsComparable = partition === skewed.partition && skewed.baseOffset >= 0;
     if (areOffsetsComparable && logStartOffset > skewed.baseOffset) skewed.isDeleted = true;

@@ -18,14 +18,14 @@ export const timestampsSkewed: Rule = {
     title: 'Skewed record timestamps',
     what:
       "Records have timestamps more than a day before the capture's clock, or more than an hour after it. Retention is measured from " +
-      'these timestamps. Records are left out if the response shows that the topic uses LogAppendTime.',
+      'these timestamps. Records are left out if a response shows that the topic uses LogAppendTime.',
     causes: [
       'The producer sets timestamps in another unit than milliseconds.',
       "The producer's clock is wrong.",
       'The producer copies the timestamps of old events.',
     ],
     routineWhen:
-      "Old events are replayed or mirrored, or the capturing host's clock is wrong. With acks=0, the topic may use LogAppendTime.",
+      "Old events are replayed or mirrored, or the capturing host's clock is wrong. With acks=0, the topic may use LogAppendTime even if no response shows it.",
     action: "Check the producer's clock, and check that the producer sets timestamps in milliseconds.",
   },
   find(model) {

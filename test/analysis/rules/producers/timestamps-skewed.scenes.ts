@@ -1,7 +1,22 @@
+import { batch, fetchExchange, produce } from '../../../helpers/traffic-lab.ts';
 import type { Scene } from '../scene.ts';
 import { NOW, onPort, writeBatch } from './producer-lab.ts';
 
 const DAY = 86_400_000;
+const LOG_APPEND_TIME = 0x08;
+
+const unacknowledgedInSeconds = onPort(1, writeBatch(0, 5, { timestamp: NOW / 1000 }, {}, { acks: 0 }));
+const writeToOtherPartition = (logAppendTimeMs: number) =>
+  onPort(2, produce(1, { 'orders-1': { records: [batch(1, { timestamp: NOW })], logAppendTimeMs } }));
+const readWithAttributes = (attributes: number) =>
+  onPort(
+    3,
+    fetchExchange(
+      2,
+      { 'orders-0': { fetchOffset: 0 } },
+      { 'orders-0': { records: [batch(5, { timestamp: NOW, attributes })], highWatermark: 5 } },
+    ),
+  );
 
 export const scenes: readonly Scene[] = [
   {
@@ -30,6 +45,20 @@ export const scenes: readonly Scene[] = [
         writeBatch(9, 1, { timestamp: NOW / 1000 }, { logAppendTimeMs: NOW + 9000, baseOffset: 5, logStartOffset: 5 }),
       ),
     ],
+  },
+  {
+    code: 'timestamps-skewed',
+    about: "seconds with acks=0; not if another producer's response shows LogAppendTime",
+    trigger: [unacknowledgedInSeconds, writeToOtherPartition(-1)],
+    expected: /which is in 1970/,
+    nearMiss: [unacknowledgedInSeconds, writeToOtherPartition(NOW + 1000)],
+  },
+  {
+    code: 'timestamps-skewed',
+    about: 'seconds with acks=0 while responses show both timestamp types; not if a Fetch response shows only LogAppendTime',
+    trigger: [unacknowledgedInSeconds, writeToOtherPartition(-1), readWithAttributes(LOG_APPEND_TIME)],
+    expected: /which is in 1970/,
+    nearMiss: [unacknowledgedInSeconds, readWithAttributes(LOG_APPEND_TIME)],
   },
   {
     code: 'timestamps-skewed',
