@@ -83,7 +83,7 @@ export function errorTitle(code: number): string {
 
 function exceptionText({ meaning, routineWhen, action, kind }: ErrorFacts, general: ErrorFacts): Message | null {
   if (meaning === general.meaning) return null;
-  if (kind === 'failure' && general.kind !== 'failure') return [`${meaning}. It is never routine. `, ...asMessage(action)];
+  if (routineWhen === null && general.routineWhen !== null) return [`${meaning}. It is never routine. `, ...asMessage(action)];
 
   const routine = routineWhen === null || routineWhen === general.routineWhen ? '' : ` Routine: ${routineWhen}`;
   const hasOwnAction = kind !== 'success' && action !== general.action;

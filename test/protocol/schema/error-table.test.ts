@@ -36,12 +36,16 @@ test('overrides name real errors, and fields of their request', (t) => {
   }
 });
 
-test('a meaning is a clause, and only failures are never routine', (t) => {
+// The findings for these errors name a routine case.
+const routineFailures = ['OFFSET_OUT_OF_RANGE', 'MESSAGE_TOO_LARGE', 'INVALID_PRODUCER_EPOCH', 'FENCED_INSTANCE_ID', 'PRODUCER_FENCED'];
+
+test('a meaning is a clause, and every error has a routine case except most failures', (t) => {
   for (const api of Object.keys(errorsByApi))
-    for (const code of errorNames.keys()) {
+    for (const [code, name] of errorNames) {
       const { kind, meaning, routineWhen } = errorFacts(keyOf(api), code);
       t.regex(meaning, /^[a-z].*[^.]$/);
-      t.is(routineWhen === null, kind === 'failure');
+      const isRoutineFailure = routineFailures.includes(name) && meaning === errorFacts(keyOf('ApiVersions'), code).meaning;
+      t.is(routineWhen === null, kind === 'failure' && !isRoutineFailure, `${api} ${name}`);
     }
 });
 
