@@ -18,7 +18,7 @@ export const timestampsSkewed: Rule = {
     title: 'Skewed record timestamps',
     what:
       "Records have timestamps more than a day before the capture's clock, or more than an hour after it. Retention is measured from " +
-      'these timestamps. Records are left out if a response shows that the topic uses LogAppendTime.',
+      'these timestamps. They are not reported if a response shows that the topic uses LogAppendTime.',
     causes: [
       'The producer sets timestamps in another unit than milliseconds.',
       "The producer's clock is wrong.",
