@@ -1,4 +1,4 @@
-// A program that follows docs/library.md of 2.0.0. It must go on compiling in strict mode, and printing the same.
+// A program that follows docs/library.md of 3.0.0. It must go on compiling in strict mode, and printing the same.
 import { createReadStream, readFileSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { CaptureError, describe, diff, dissect, FilterError, records, summary, timeline, trace, traffic } from 'kafka-dissect';
@@ -37,6 +37,9 @@ const sides = { filter: retention, left: '@2026-11-29T18:14:30Z', right: '@2026-
 for (const row of await diff({ name: 'incident', stream: createReadStream(capture) }, sides)) console.log(row.key, row.left?.value, row.right?.value);
 
 await timeline('captures/kafka4.1-tls1.3.pcap', { onUnseen: ({ reason }) => console.log(reason) });
+
+const encrypted = ['captures/kafka4.1-tls1.3.pcap', 'captures/kafka4.1-tls1.3.pcap'];
+await diff(encrypted).catch((error) => console.log(error instanceof FilterError));
 
 const proxied = 'test/data/answers/places/compose-healthy.pcap.gz';
 for await (const { number, duplicateOf } of dissect(proxied, { showCopies: true })) console.log(number, duplicateOf !== undefined);
