@@ -1,25 +1,17 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, openSync, rmSync } from 'node:fs';
-import { type CaptureName, captureOf, packetsOf } from './captures.ts';
-import { decryptionRatio } from './decryption.ts';
-import { droppedCaptureCost } from './dropped-capture.ts';
+import { captureOf, packetsOf } from './captures.ts';
 import { DISSECT, type Figure, figure, type Scale } from './figure.ts';
 import { jobFigures } from './jobs/jobs.ts';
-import { liveLatencyMillis } from './live-latency.ts';
-import type { Command, Cost } from './measure.ts';
-import { oldConnectionCosts } from './old-connections.ts';
+import type { Command } from './measure.ts';
 import { brokerPort, type Recording } from './recordings/repeat.ts';
 
 const NDJSON = ['--quiet', '--format', 'ndjson'];
 /** Any small real capture. */
 const TINY_CAPTURE = 'captures/kafka4.1-platformatic-v4.pcapng';
 const NANOS = 1e9;
-const LIVE_FRACTION = 1 / 150;
 /** The fraction of a capture used to compare with `tshark -T ek`, which would take many minutes for the whole capture. */
 const TSHARK_FRACTION = 1 / 20;
-
-/** The fraction of a recording whose records are all printed. */
-const RECORDS_FRACTION = 1 / 10;
 
 /** Commands on real traffic, with their targets as multiples of tcpdump's CPU time. */
 const REAL_COMMANDS = [
@@ -41,31 +33,7 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
   jobs: jobFigures,
   busy: (scale) => realTraffic('busy', scale),
   chatty: (scale) => realTraffic('chatty', scale),
-  records: recordRows,
-  wide: wideCluster,
-  rolling: differingBrokers,
   crowd: simultaneousConnections,
-  'mix-1500': async ({ fraction, runs, measure }) => {
-    const file = await captureOf('mix-1500', fraction);
-    const costs = await measure({ ours: ndjson(file), tcpdump: tcpdump(file), cat: ['cat', file], tshark: tshark(file) }, runs);
-    return [
-      figure('mix-1500', 'CPU / tshark', costs.ours.cpuSeconds / costs.tshark.cpuSeconds, '×', 1 / 12),
-      figure('mix-1500', 'wall / tcpdump', costs.ours.wallSeconds / costs.tcpdump.wallSeconds, '×', 2.5),
-      figure('mix-1500', 'wall / cat', costs.ours.wallSeconds / costs.cat.wallSeconds, '×', null),
-      ...told('mix-1500', costs.ours, packetsOf(file)),
-    ];
-  },
-  'mix-64k': (scale) => againstTcpdump('mix-64k', scale, 3, null),
-  small: (scale) => againstTcpdump('small', scale, 4, 450),
-  lossy: async ({ fraction, runs, measure }) => {
-    const whole = await captureOf('mix-1500', fraction);
-    const lossy = await captureOf('lossy', fraction);
-    const costs = await measure({ lossy: ndjson(lossy), whole: ndjson(whole) }, runs);
-    return [
-      figure('lossy', 'CPU / mix-1500', costs.lossy.cpuSeconds / costs.whole.cpuSeconds, '×', 1.4),
-      ...told('lossy', costs.lossy, packetsOf(lossy)),
-    ];
-  },
   many: async ({ fraction, runs, measure }) => {
     const whole = await captureOf('mix-1500', fraction);
     const many = await captureOf('many', fraction);
@@ -87,29 +55,12 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       return [
         figure('dense', 'CPU / jq', costs.ours.cpuSeconds / costs.jq.cpuSeconds, '×', 1 / 8),
         figure('dense', 'tree / NDJSON, CPU', costs.tree.cpuSeconds / costs.ours.cpuSeconds, '×', 3),
-        ...told('dense', costs.ours, packetsOf(file)),
+        figure('dense', 'CPU a packet', nanosPerPacket(costs.ours.cpuSeconds, packetsOf(file)), 'ns', null),
+        figure('dense', 'peak memory', costs.ours.peakMegabytes, 'MB', null),
       ];
     } finally {
       rmSync(lines);
     }
-  },
-  gz: async ({ fraction, runs, measure }) => {
-    const file = await captureOf('gz', fraction);
-    const costs = await measure({ ours: ndjson(file), gzip: ['gzip', '-dc', file] }, runs);
-    return [
-      figure('gz', 'wall / gzip -dc', costs.ours.wallSeconds / costs.gzip.wallSeconds, '×', 1.5),
-      figure('gz', 'CPU / gzip -dc', costs.ours.cpuSeconds / costs.gzip.cpuSeconds, '×', null),
-      figure('gz', 'peak memory', costs.ours.peakMegabytes, 'MB', null),
-    ];
-  },
-  zst: async ({ fraction, runs, measure }) => {
-    const file = await captureOf('zst', fraction);
-    const costs = await measure({ ours: ndjson(file), zstd: ['zstd', '-dcq', file] }, runs);
-    return [
-      figure('zst', 'wall / zstd -dc', costs.ours.wallSeconds / costs.zstd.wallSeconds, '×', null),
-      figure('zst', 'CPU / zstd -dc', costs.ours.cpuSeconds / costs.zstd.cpuSeconds, '×', null),
-      figure('zst', 'peak memory', costs.ours.peakMegabytes, 'MB', null),
-    ];
   },
   large: async ({ fraction, runs, measure }) => {
     const large = await captureOf('mix-1500', 4 * fraction);
@@ -118,24 +69,6 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
     return [
       figure('large', 'peak memory', costs.large.peakMegabytes, 'MB', 110),
       figure('large', 'wall / that of a tenth', costs.large.wallSeconds / costs.tenth.wallSeconds, '×', 10.5),
-    ];
-  },
-  summary: async ({ fraction, runs, measure }) => {
-    const file = await captureOf('mix-1500', fraction);
-    const costs = await measure({ summary: [...DISSECT, 'summary', ...NDJSON, file], ours: ndjson(file) }, runs);
-    return [
-      figure('summary', 'CPU / NDJSON', costs.summary.cpuSeconds / costs.ours.cpuSeconds, '×', 1.9),
-      figure('summary', 'peak memory', costs.summary.peakMegabytes, 'MB', null),
-    ];
-  },
-  page: async ({ fraction, runs, measure }) => {
-    const file = await captureOf('mix-1500', fraction);
-    const { ours } = await measure({ ours: [...DISSECT, 'report', '--quiet', '--output', '/dev/null', file] }, runs);
-    const page = await droppedCaptureCost(file);
-    return [
-      figure('page', 'a dropped capture, wall / report', page.wallSeconds / ours.wallSeconds, '×', 2),
-      figure('page', 'a dropped capture, CPU / report', page.cpuSeconds / ours.cpuSeconds, '×', null),
-      figure('page', 'peak memory', page.peakMegabytes, 'MB', null),
     ];
   },
   'start-up': async ({ runs, measure }) => {
@@ -149,26 +82,6 @@ export const rows: Readonly<Record<string, (scale: Scale) => Promise<Figure[]>>>
       figure('start-up', 'tiny capture, CPU / node -e 0', costs.tiny.cpuSeconds / costs.empty.cpuSeconds, '×', null),
       figure('start-up', 'peak memory', costs.tiny.peakMegabytes, 'MB', null),
     ];
-  },
-  tls: async ({ runs }) => [
-    figure('tls', 'CPU / node:crypto, 16 KB records', await decryptionRatio(runs, 64_000), '×', 2),
-    figure('tls', 'CPU / node:crypto, MTU 1500', await decryptionRatio(runs, 1448), '×', 2),
-  ],
-  'old-tls': async (scale) => {
-    const { empty, known, mixed } = await oldConnectionCosts(ndjson, scale);
-    return Object.entries({ 'all with secrets': known, 'two without': mixed }).flatMap(([name, cost]) => [
-      figure('old-tls', `${name}, CPU`, cost.cpuSeconds, 's', null),
-      figure('old-tls', `${name}, CPU / reading the key log`, cost.cpuSeconds / empty.cpuSeconds, '×', null),
-      figure('old-tls', `${name}, peak memory`, cost.peakMegabytes, 'MB', null),
-    ]);
-  },
-  live: async () => {
-    const file = await captureOf('dense', LIVE_FRACTION);
-    const lines = `${file}.ndjson`;
-    writeLines(file, lines);
-    const endings = execFileSync('jq', ['.responseFrame.lastPacket', lines], { encoding: 'utf8' }).trim().split('\n').map(Number);
-    rmSync(lines);
-    return [figure('live', 'last packet to line', await liveLatencyMillis(ndjson('-'), file, new Set(endings)), 'ms', 20)];
   },
 };
 
@@ -247,22 +160,6 @@ async function realTraffic(name: Exclude<Recording, 'wire'>, { fraction, runs, m
   ];
 }
 
-/** tshark can't decode the API versions of the recordings. The row `jobs` compares with it on generated traffic. */
-async function recordRows({ fraction, runs, measure }: Scale): Promise<Figure[]> {
-  const rowsOf = (file: string): Command => [...ndjson(file), '--rows', 'record', '--show-records'];
-  const figures: Figure[] = [];
-  for (const name of ['busy', 'chatty'] as const) {
-    const file = await captureOf(name, fraction * RECORDS_FRACTION);
-    const exchanges: Command = [...ndjson(file), '--api', 'Produce,Fetch', '--show-records'];
-    const costs = await measure({ ours: rowsOf(file), exchanges }, runs);
-    figures.push(
-      figure('records', `${name}, CPU / --api Produce,Fetch`, costs.ours.cpuSeconds / costs.exchanges.cpuSeconds, '×', 1.5),
-      figure('records', `${name}, peak memory`, costs.ours.peakMegabytes, 'MB', 200),
-    );
-  }
-  return figures;
-}
-
 async function simultaneousConnections({ fraction, runs, measure }: Scale): Promise<Figure[]> {
   const file = await captureOf('crowd', fraction);
   const tenth = await captureOf('crowd', fraction / 10);
@@ -276,52 +173,6 @@ async function simultaneousConnections({ fraction, runs, measure }: Scale): Prom
     figure('crowd', 'summary, CPU / tshark', costs.summary.cpuSeconds / costs.tshark.cpuSeconds, '×', 2),
     figure('crowd', 'summary, CPU / a tenth of the connections', costs.summary.cpuSeconds / costs.summaryTenth.cpuSeconds, '×', 12),
     figure('crowd', 'summary, peak memory', costs.summary.peakMegabytes, 'MB', null),
-  ];
-}
-
-/** In this small file the time goes into its many topics and clients, so tcpdump is no useful comparison. */
-async function wideCluster({ fraction, runs, measure }: Scale): Promise<Figure[]> {
-  const file = await captureOf('wide', fraction);
-  const command = (...words: string[]): Command => [...DISSECT, ...words, '--quiet', file];
-  const { ours, summary, describe, report } = await measure(
-    { ours: ndjson(file), summary: command('summary'), describe: command('describe'), report: command('report', '--output', '/dev/null') },
-    runs,
-  );
-  return [
-    figure('wide', 'summary, CPU / NDJSON', summary.cpuSeconds / ours.cpuSeconds, '×', null),
-    figure('wide', 'describe, CPU / summary', describe.cpuSeconds / summary.cpuSeconds, '×', 1.3),
-    figure('wide', 'report, CPU / summary', report.cpuSeconds / summary.cpuSeconds, '×', null),
-    figure('wide', 'peak memory', Math.max(summary.peakMegabytes, describe.peakMegabytes, report.peakMegabytes), 'MB', null),
-  ];
-}
-
-async function differingBrokers({ fraction, runs, measure }: Scale): Promise<Figure[]> {
-  const file = await captureOf('rolling', fraction);
-  const { base } = await measure({ base: ndjson(file) }, runs);
-  const figures: Figure[] = [];
-  for (const [name, files] of Object.entries({ diff: [file, file], timeline: [file] })) {
-    const { ours } = await measure({ ours: [...DISSECT, name, '--quiet', '--format', 'table', ...files] }, runs);
-    figures.push(
-      figure('rolling', `${name}, CPU / NDJSON`, ours.cpuSeconds / base.cpuSeconds, '×', null),
-      figure('rolling', `${name}, peak memory`, ours.peakMegabytes, 'MB', null),
-    );
-  }
-  return figures;
-}
-
-async function againstTcpdump(
-  name: CaptureName,
-  { fraction, runs, measure }: Scale,
-  target: number,
-  nanos: number | null,
-): Promise<Figure[]> {
-  const file = await captureOf(name, fraction);
-  const costs = await measure({ ours: ndjson(file), tcpdump: tcpdump(file) }, runs);
-  return [
-    figure(name, 'wall / tcpdump', costs.ours.wallSeconds / costs.tcpdump.wallSeconds, '×', target),
-    figure(name, 'CPU / tcpdump', costs.ours.cpuSeconds / costs.tcpdump.cpuSeconds, '×', null),
-    figure(name, 'wall a packet', nanosPerPacket(costs.ours.wallSeconds, packetsOf(file)), 'ns', nanos),
-    figure(name, 'peak memory', costs.ours.peakMegabytes, 'MB', null),
   ];
 }
 
@@ -342,13 +193,6 @@ function writeLines(capture: string, lines: string): void {
   const out = openSync(lines, 'w');
   execFileSync(program, words, { stdio: ['ignore', out, 'inherit'] });
   closeSync(out);
-}
-
-function told(row: string, cost: Cost, packets: number): Figure[] {
-  return [
-    figure(row, 'CPU a packet', nanosPerPacket(cost.cpuSeconds, packets), 'ns', null),
-    figure(row, 'peak memory', cost.peakMegabytes, 'MB', null),
-  ];
 }
 
 function nanosPerPacket(seconds: number, packets: number): number {

@@ -1,7 +1,7 @@
 import { type Described, ResourceType } from './configs.ts';
 import { type ExchangeFrames, FrameMaker, setCorrelationId } from './exchange-frames.ts';
 import { interleave } from './interleave.ts';
-import { PACKET_HEADER_BYTES, type PacketFile } from './packet-file.ts';
+import type { PacketFile } from './packet-file.ts';
 import { Random } from './random.ts';
 import { type Steps, TcpPair } from './tcp-pair.ts';
 
@@ -27,7 +27,7 @@ interface Mix {
 }
 
 /** 200 connections that produce and fetch; one exchange in a thousand is DescribeConfigs. */
-export function writeMix(file: PacketFile, bytes: number, segmentBytes: number): void {
+export function writeMix(file: PacketFile, bytes: number): void {
   const random = new Random(SEED);
   const maker = new FrameMaker(random);
   const bulk = Array.from({ length: POOL }, (_, i) => {
@@ -36,18 +36,7 @@ export function writeMix(file: PacketFile, bytes: number, segmentBytes: number):
   });
   const described = describedPool(maker, (version) => [topics(1, version), topics(20, version), [broker(version)]]);
   const next = (from: Random) => (from.below(1000) === 0 ? from.pick(described) : from.pick(bulk));
-  writeConnections(file, bytes, { connections: 200, segmentBytes, mix: { next, pauseMicros: PAUSE_MICROS } });
-}
-
-/** Writes SyncGroup exchanges in which every request and every response is a single packet of about 200 bytes. */
-export function writeSmall(file: PacketFile, bytes: number): void {
-  const maker = new FrameMaker(new Random(SEED));
-  const exchange = maker.syncGroup(200 - PACKET_HEADER_BYTES);
-  writeConnections(file, bytes, {
-    connections: 200,
-    segmentBytes: ETHERNET_SEGMENT_BYTES,
-    mix: { next: () => exchange, pauseMicros: 2000 },
-  });
+  writeConnections(file, bytes, { connections: 200, mix: { next, pauseMicros: PAUSE_MICROS } });
 }
 
 /** Writes only DescribeConfigs exchanges, for topics and brokers, in a random mix of all versions. */
@@ -55,7 +44,7 @@ export function writeDense(file: PacketFile, bytes: number): void {
   const maker = new FrameMaker(new Random(SEED));
   const pool = describedPool(maker, (version) => [topics(1, version), topics(7, version), topics(60, version), [broker(version)]]);
   const next = (random: Random) => random.pick(pool);
-  writeConnections(file, bytes, { connections: 20, segmentBytes: ETHERNET_SEGMENT_BYTES, mix: { next, pauseMicros: PAUSE_MICROS } });
+  writeConnections(file, bytes, { connections: 20, mix: { next, pauseMicros: PAUSE_MICROS } });
 }
 
 /** Writes short connections, up to 300 at a time. Each sends one ApiVersions request and two SyncGroup requests, then closes. */
@@ -105,8 +94,8 @@ export function writeCrowd(file: PacketFile, bytes: number, seed = SEED): void {
   }
 }
 
-function writeConnections(file: PacketFile, bytes: number, options: { connections: number; segmentBytes: number; mix: Mix }): void {
-  const { connections, segmentBytes, mix } = options;
+function writeConnections(file: PacketFile, bytes: number, options: { connections: number; mix: Mix }): void {
+  const { connections, mix } = options;
   interleave(
     file,
     Array.from({ length: connections }, (_, index) => connection(index)),
@@ -114,7 +103,7 @@ function writeConnections(file: PacketFile, bytes: number, options: { connection
 
   function* connection(index: number): Steps {
     const random = new Random(SEED + index);
-    const pair = new TcpPair(file, clientOf(index), SERVER, firstSeqs(random), segmentBytes);
+    const pair = new TcpPair(file, clientOf(index), SERVER, firstSeqs(random), ETHERNET_SEGMENT_BYTES);
     yield random.below(mix.pauseMicros);
     yield* pair.open();
     for (let id = 0; file.bytes < bytes; id++) {

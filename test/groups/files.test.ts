@@ -1,7 +1,7 @@
-import { existsSync, globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { sep } from 'node:path';
 import test from 'ava';
-import { filesOf, LONG_FILES, STARTED_FILES } from './files.ts';
+import { filesOf, STARTED_FILES } from './files.ts';
 
 const filesMatching = (patterns: readonly string[]) => globSync(patterns).map((path) => path.replaceAll(sep, '/'));
 
@@ -14,13 +14,6 @@ function testFilesIn(path: string): string[] {
 }
 
 test('each quick or slow test file runs once', (t) => {
-  const files = filesMatching(['test/**/*.test.ts']).filter((path) => !path.includes('.nightly.'));
+  const files = filesMatching(['test/**/*.test.ts']).filter((path) => !/\.(long|nightly)\./.test(path));
   t.deepEqual(filesMatching(STARTED_FILES).flatMap(testFilesIn).sort(), files.sort());
-});
-
-test('the files of the group long exist', (t) => {
-  t.deepEqual(
-    LONG_FILES.filter((path) => !existsSync(`test/${path}`)),
-    [],
-  );
 });

@@ -187,7 +187,7 @@ export class ConnectionStates {
   }
 
   ensure(connection: KafkaConnection): ConnectionState {
-    // The last result is cached, because this is called several times for each exchange (`npm run bench -- --only summary`).
+    // The last result is cached, because this is called several times for each exchange (`npm run bench -- --only chatty`).
     if (this.#last !== null && this.#lastConnection === connection) return this.#last;
 
     let connectionState = this.#connectionStates.get(connection);

@@ -18,7 +18,7 @@ const YIELD_AFTER_BYTES = 1 << 20;
  * exiting. A file that grows meanwhile is read to its new end; one that shrinks ends early.
  *
  * Files are read synchronously, which saves a round trip through the thread pool for each read. The operating system reads ahead anyway
- * (`npm run bench -- --only mix-1500 mix-64k`).
+ * (`npm run bench -- --only busy large`).
  */
 export class DescriptorSource implements ByteSource {
   inputBytesRead = 0;

@@ -4,7 +4,7 @@ import type { Direction } from './stream-sink.ts';
 
 /** The two endpoints of a connection, with addresses as 32-bit words as in {@link Segment}. The first endpoint is `source`. */
 export class FlowKey {
-  // The fields that IPv4 uses come first, to be close together in memory (`npm run bench -- --only small`).
+  // The fields that IPv4 uses come first, to be close together in memory (`npm run bench -- --only chatty`).
   readonly ipVersion: 4 | 6;
   readonly sourcePort: number;
   readonly destinationPort: number;

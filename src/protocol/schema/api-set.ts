@@ -3,7 +3,7 @@ const TABLE_SIZE = 128;
 
 /**
  * A set of API keys, to which keys are only added. Dozens of these are tested for each exchange, so `has` reads a table, which V8 inlines, instead of hashing
- * (`npm run bench -- --only summary`).
+ * (`npm run bench -- --only chatty`).
  */
 export class ApiSet extends Set<number> {
   readonly #table = new Uint8Array(TABLE_SIZE);

@@ -27,7 +27,7 @@ export interface StallSink extends Readonly<SenderState['connection']> {
 
 /**
  * What one endpoint sent and what became of it, as one tap (capture point) saw it. Runs for each segment, so it must be fast
- * (`npm run bench -- --only summary`).
+ * (`npm run bench -- --only chatty`).
  */
 export class Sender {
   readonly view: PathView;

@@ -139,12 +139,7 @@ test('show marks retransmitted and out-of-order packets', async (t) => {
     ],
   });
   const whole = await show('1', scratchFile(t, 'whole.pcap', pcapFile(packets)));
-  const [first, second, ...rest] = (whole[0]?.detail.responsePackets ?? []).map(({ packet }) => packet - 1) as [
-    number,
-    number,
-    ...number[],
-  ];
-  t.true(rest.length >= 0);
+  const [first, second] = (whole[0]?.detail.responsePackets ?? []).map(({ packet }) => packet - 1) as [number, number];
   const at = (index: number) => packets[index] as Uint8Array;
   const shuffled = [
     ...packets.slice(0, first),
