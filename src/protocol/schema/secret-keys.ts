@@ -1,32 +1,29 @@
 import { isNonSecretBrokerConfig } from './broker-configs.ts';
 import { BROKER, codeName, configTypes } from './enums.ts';
 
-/**
- * Config keys whose values are secret: Kafka's configs of type PASSWORD, with or without a listener prefix, and the suffixes that other
- * software uses for secrets. Only the end of a key counts, so `password.encoder.iterations` is not a secret. Words may be joined in any
- * way, as in `client.secret`, `clientSecret`, `CLIENT_SECRET` and `PGPASSWORD`.
- */
-const SECRET_KEYS: readonly RegExp[] = [
-  /(passwords?|passwd|pass[._-]?phrase|secrets?|token|credentials?)$/i,
-  /(secret|master|private|access|api|encryption|account|shared|signing|hmac)[._-]?key$/i,
-  /(jaas[._-]?config|basic[._-]?auth[._-]?user[._-]?info|shared[._-]?access[._-]?signature)$/i,
-  /(keystore[._-]?(key|certificate[._-]?chain)|truststore[._-]?certificates)$/i,
-  // These abbreviations also end other words, such as `bypass`, so they need a boundary or a known word before them.
-  /(^|[._-]|db|user|admin|root|store|key|ssh)(pwd|pass)$/i,
-  /[A-Za-z\d](Pwd|Pass)$/,
-];
+// A name is compared by its words, in whatever way they are joined or numbered: `client.secret`, `clientSecret`, `CLIENT_SECRET_2` and
+// `X-Client-Secret` all end alike. Only the end counts, so `password.encoder.iterations` is not a secret.
 
-/** Keys that only end like those above. */
-const ORDINARY_KEYS: readonly RegExp[] = [
-  // A switch, such as `usePassword`.
-  /(^|[._-])(use|requires?|allow|is|has|include|hide|mask|show)[A-Z][A-Za-z]*$/,
-  // A position in a sequence.
-  /(next|next[._-]?page|continuation|resume|fencing)[._-]?token$/i,
-  /(^|[._-])(by|single|multi|one|two|first|second|last)[._-]?pass$/i,
+const WORD = /[A-Z]+(?![a-z])|[A-Z]?[a-z]+/g;
+
+/** Kafka's configs of type PASSWORD, and the names that other software uses. They match the letters of all words, as in `PGPASSWORD`. */
+const SECRET_ENDINGS: readonly RegExp[] = [
+  /(passwords?|passwd|passphrase|secrets?|token|credentials?|authorization)$/,
+  /(secret|master|private|access|api|encryption|account|shared|signing|hmac)key$/,
+  /(jaasconfig|basicauthuserinfo|sharedaccesssignature|keystore(key|certificatechain)|truststorecertificates)$/,
+  /(db|user|admin|root|store|key|ssh)(pwd|pass)$/,
 ];
+/** These abbreviations also end other words, such as `bypass`. */
+const SECRET_LAST_WORD = /^(pwd|pass)$/i;
+
+/** Names that only end like those above. */
+const ORDINARY_ENDINGS: readonly RegExp[] = [/(next|nextpage|continuation|resume|fencing)token$/, /(enable|disable|skip)authorization$/];
+const COUNTED_PASS = /(^|[._-])(by|single|multi|one|two|first|second|last)[._-]?pass$/i;
+/** Such as `usePassword`. With a separator, the verb could be a prefix, as in `is.db.password`. */
+const SWITCH = /(^|[._-])(use|requires?|allow|is|has|include|hide|mask|show)[A-Z][A-Za-z]*$/;
 
 /** The last three letters of the secret keys. `certificates` is tested separately, because it ends like every `.bytes` key. */
-const ENDINGS = new Set('ord rds swd ase ret ets ken ial als key fig nfo ure ain pwd ass'.split(' ').map(endingOf));
+const ENDINGS = new Set('ord rds swd ase ret ets ken ial als key fig nfo ure ain ion pwd ass'.split(' ').map(endingOf));
 const CERTIFICATES = endingOf('ate');
 
 function endingOf(letters: string): number {
@@ -38,9 +35,21 @@ function endingAt(bytes: Uint8Array, end: number): number {
   return ((bytes[end - 3] as number) << 16) | ((bytes[end - 2] as number) << 8) | (bytes[end - 1] as number) | 0x202020;
 }
 
-/** Rules out nearly all keys without decoding them. The key ends at `bytes[end]`. */
-export function mayBeSecretKey(bytes: Uint8Array, end: number): boolean {
+/** Whether the letters before `bytes[end]` may be the last ones of a secret key. */
+export function endsLikeSecretKey(bytes: Uint8Array, end: number): boolean {
   return ENDINGS.has(endingAt(bytes, end)) || endingAt(bytes, end - 1) === CERTIFICATES;
+}
+
+/** Rules out nearly all keys without decoding them. */
+export function mayBeSecretKey(bytes: Uint8Array, start: number, end: number): boolean {
+  let lettersEnd = end;
+  while (lettersEnd > start && !isLetter(bytes[lettersEnd - 1] as number)) lettersEnd--;
+  return endsLikeSecretKey(bytes, lettersEnd);
+}
+
+function isLetter(byte: number): boolean {
+  const lowerCase = byte | 0x20;
+  return lowerCase >= 0x61 && lowerCase <= 0x7a;
 }
 
 /** Whether a config of this type (a code of `configTypes`) can be a secret. Numbers and booleans can't, whatever their key. */
@@ -50,8 +59,12 @@ export function mayHoldSecret(configType: number): boolean {
 
 /** Whether a config key is named like a secret. */
 export function isSecretKey(key: string): boolean {
-  const matches = (pattern: RegExp) => pattern.test(key);
-  return SECRET_KEYS.some(matches) && !ORDINARY_KEYS.some(matches);
+  const words = key.match(WORD) ?? [];
+  const letters = words.join('').toLowerCase();
+  const hasEnding = (pattern: RegExp) => pattern.test(letters);
+  if (!SECRET_ENDINGS.some(hasEnding) && !SECRET_LAST_WORD.test(words.at(-1) ?? '')) return false;
+
+  return !ORDINARY_ENDINGS.some(hasEnding) && !COUNTED_PASS.test(key) && !SWITCH.test(key);
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { apiKeysOf, SASL_AUTHENTICATE } from './api-keys.ts';
 import { findToken } from './sasl-tokens.ts';
-import { isSecretKey, mayBeSecretKey } from './secret-keys.ts';
+import { endsLikeSecretKey, isSecretKey } from './secret-keys.ts';
 import { containsCredentials } from './secret-texts.ts';
 
 /** The APIs whose requests may carry a secret. */
@@ -35,7 +35,7 @@ export function showsSignOfSecret({ buffer, byteOffset, length }: Uint8Array, sh
 /** Whether any text among these bytes ends like the key of a secret. */
 function containsSecretKey(bytes: Buffer): boolean {
   for (let end = 1; end <= bytes.length; end++)
-    if (mayBeSecretKey(bytes, end) && isSecretKey(bytes.toString('latin1', Math.max(0, end - KEY_SUFFIX_BYTES), end))) return true;
+    if (endsLikeSecretKey(bytes, end) && isSecretKey(bytes.toString('latin1', Math.max(0, end - KEY_SUFFIX_BYTES), end))) return true;
   return false;
 }
 

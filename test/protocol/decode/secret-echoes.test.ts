@@ -119,7 +119,7 @@ for (const [writes, message] of errorMessages) {
 
 test('the quick test passes every kind of secret key, and not the usual ones', (t) => {
   const words = 'password PASSWD passphrase secret secrets token credential credentials apiKey jaas.config keystore.certificate.chain';
-  const passes = (key: string) => mayBeSecretKey(Buffer.from(key), key.length);
+  const passes = (key: string) => mayBeSecretKey(Buffer.from(key), 0, key.length);
   for (const key of [...words.split(' '), 'truststore.certificates', 'basic.auth.user.info']) t.true(isSecretKey(key) && passes(key), key);
   t.false(['retention.ms', 'segment.bytes', 'cleanup.policy'].some(passes));
 });

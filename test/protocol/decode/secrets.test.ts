@@ -82,7 +82,7 @@ const keys: readonly (readonly [key: string, secret: boolean])[] = [
 for (const [key, secret] of keys) {
   test(`the value of "${key}" is ${secret ? 'a secret' : 'shown'}`, (t) => {
     t.is(isSecretConfig(TOPIC, key), secret);
-    if (secret) t.true(mayBeSecretKey(Buffer.from(key), key.length));
+    if (secret) t.true(mayBeSecretKey(Buffer.from(key), 0, key.length));
   });
 }
 

@@ -4,7 +4,7 @@ import test from 'ava';
 import { isMaskedValue } from '../../../src/protocol/decode/inline-secrets.ts';
 import { BROKER, TOPIC } from '../../../src/protocol/schema/enums.ts';
 import { keyTable } from '../../../src/protocol/schema/generated/key-table.ts';
-import { isSecretKey } from '../../../src/protocol/schema/secret-keys.ts';
+import { isSecretKey, mayBeSecretKey } from '../../../src/protocol/schema/secret-keys.ts';
 import { secretStartIn, secretStartInKey } from '../../../src/protocol/schema/secret-texts.ts';
 
 /** `|` marks where the secret begins. A text without it has none. */
@@ -50,8 +50,27 @@ for (const example of [
   String.raw`{"yaml":"user: bob\npassword:| x"}`,
   'user:bob,password:|x',
   'backup --user bob --password |x',
-  'Authorization: Basic |Ym9iOng=',
+  'Authorization:| Basic Ym9iOng=',
+  'with the header Authorization: Token |x',
+  'Accept:json,X-API-Key:|x',
+  'headers=X-Auth-Token:|x',
+  'curl -H "Private-Token:| x" host',
+  '- name: DB_PASSWORD\n  value:| x',
   'Bearer |eyJhbGciOiJIUzI1NiJ9.e30.x',
+  // XML.
+  '<server><username>a</username><password>|x</password></server>',
+  '<wsse:Password Type="a/b#PasswordText">|x</wsse:Password>',
+  '<entry key="db.password">|x</entry>',
+  '<property><name>fs.s3a.secret.key</name>\n  <value>|x</value></property>',
+  '<property name="password" value=|"x"/>',
+  // Escapes.
+  'https://idp/cb?next=client_id%3Da%26client_secret%3D|x',
+  'next=client_secret%253d|x',
+  'to=https%3A%2F%2Fbob%3A|x%40host',
+  'https://bob:|12%2Fx@host',
+  '{&quot;password&quot;:|&quot;x&quot;}',
+  '&lt;password&gt;|x&lt;/password&gt;',
+  String.raw`\u003cpassword\u003e|x`,
   // JAAS.
   'a.PlainLoginModule required \\\n  |user_alice="x";',
   'a.PlainLoginModule \\\r\n required\\\r\n |user_alice="x";',
@@ -86,7 +105,31 @@ for (const example of [
   String.raw`url=https\://bob\:|x@host`,
   'jdbc:oracle:thin:|scott/x@db:1521:app',
   'jdbc:sqlserver://db:1433;user=bob@corp;password=|x',
+  'jdbc:oracle:thin:|c##scott/x:y@//db:1521/app',
+  'bob:|x@tcp(db:3306)/app',
+  'dsn=bob:|x@/app',
+  'https://a.blob.core.windows.net/c?sv=2022-11-02&amp;sig=|x',
+  'https://s3.amazonaws.com/b?X-Amz-Date=1&X-Amz-Signature=|x',
   // Ordinary values.
+  'oauth2=a,sha256=b,maxTokens2=c',
+  'https://host/page?design=a&sigma=b',
+  'signature=SHA256withRSA',
+  'https://idp/cb?next=topic%3Dorders',
+  '100%,50%',
+  '<server><passwordFile>/etc/a</passwordFile></server>',
+  '<a><password></password><secret>false</secret><token/></a>',
+  '<property><name>fs.s3a.endpoint</name><value>a</value></property>',
+  '<fields><field>password</field><field>id</field></fields>',
+  'password -> hash',
+  'Accept:json,X-Request-Id:a',
+  'my-secret:9092,vault-token:8200',
+  '${aws-secret:kafka/db}',
+  'team:a@example.com',
+  'root@tcp(db:3306)/app',
+  'jdbc:oracle:thin:@//db:1521/app',
+  'RULE:[2:$1@$0](.*)s/@/_/',
+  'Topic authorization failed.',
+  'kafka_enable_authorization=on',
   '1@CONTROLLER://a:9093,2@CONTROLLER://b:9093',
   '1@CONTROLLER://a:19093,2@b:19093, 3@PLAINTEXT://c:19093',
   '1@CONTROLLER://[::1]:9093,2@CONTROLLER://[::2]:9093',
@@ -162,6 +205,57 @@ for (const [resourceType, example] of [
   });
 }
 
+const SPELLINGS: readonly ((words: string[]) => string)[] = [
+  (words) => words.join('.'),
+  (words) => words.join('_').toUpperCase(),
+  (words) => words.map(capitalized).join('-'),
+  (words) => words.map(capitalized).join(''),
+];
+const FORMS: readonly ((name: string) => string)[] = [
+  (name) => `a=1&${name}=§`,
+  (name) => `{"${name}": "§"}`,
+  (name) => `a: 1\n${name}: §`,
+  (name) => `<a><${name}>§</${name}></a>`,
+  (name) => `<a name="${name}" value="§"/>`,
+  (name) => `<name>${name}</name><value>§</value>`,
+];
+const ESCAPINGS: readonly ((text: string) => string)[] = [
+  (text) => text,
+  (text) => JSON.stringify(text),
+  (text) => encodeURIComponent(text),
+  (text) => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;'),
+];
+
+function capitalized(word: string): string {
+  return word.charAt(0).toUpperCase() + word.slice(1);
+}
+
+for (const [phrase, isSecret] of [
+  ['db password', true],
+  ['client secret', true],
+  ['x api key', true],
+  ['redis pwd', true],
+  ['http authorization', true],
+  ['password file', false],
+  ['partition key', false],
+  ['next page token', false],
+  ['cache bypass', false],
+] as const) {
+  test(`the name "${phrase}" is ${isSecret ? 'secret' : 'ordinary'} in every spelling, form and escaping, also with a number`, (t) => {
+    const names = SPELLINGS.flatMap((spell) => ['', '2', '_10'].map((number) => spell(phrase.split(' ')) + number));
+    for (const name of names) {
+      t.is(isSecretKey(name), isSecret, name);
+      if (isSecret) t.true(mayBeSecretKey(Buffer.from(name), 0, name.length), name);
+
+      for (const text of FORMS.flatMap((form) => ESCAPINGS.map((escaped) => escaped(form(name).replace('§', 'hunter'))))) {
+        const shown = text.slice(0, secretStartIn(text) ?? text.length);
+        t.is(shown.includes('hunter'), !isSecret, text);
+        if (isSecret) t.true(isMaskedValue(`${shown}***`), text);
+      }
+    }
+  });
+}
+
 test("of Kafka's config keys, only those of type PASSWORD are named like secrets, and no default or list of valid values has one", (t) => {
   for (const line of keyTable.trim().split('\n')) {
     const [key = '', , , , type, defaultValue, , , validValues = ''] = line.split('|');
@@ -172,8 +266,41 @@ test("of Kafka's config keys, only those of type PASSWORD are named like secrets
 });
 
 test('the search for secrets takes linear time in crafted texts', (t) => {
-  const starts = ['', 'password', 'password=', 'password"', '://', '://a:', '://a:1?', ' required', ' required a', 'LoginModule ', 'use'];
-  const units = [' ', '\\', '\\n', 'a', '1', '.useA', '"', '://a:', ':\\/\\/a:', ' required', '\\nrequired', 'LoginModule', 'token=${env:'];
+  const starts = [
+    '',
+    'password',
+    'password=',
+    'password"',
+    '://',
+    '://a:',
+    '://a:1?',
+    ' required',
+    ' required a',
+    'LoginModule ',
+    'use',
+    '<',
+    'jdbc:oracle:a:',
+  ];
+  const units = [
+    ' ',
+    '\\',
+    '\\n',
+    'a',
+    '1',
+    '.useA',
+    '"',
+    '://a:',
+    ':\\/\\/a:',
+    ' required',
+    '\\nrequired',
+    'LoginModule',
+    'token=${env:',
+    '25',
+    '%25',
+    ' a:',
+    '<a ',
+    'A',
+  ];
   const started = process.cpuUsage();
   for (const start of starts) for (const unit of units) secretStartIn(start + unit.repeat(50_000 / unit.length));
 
