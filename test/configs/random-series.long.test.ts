@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import { scratchFile } from '../helpers/scratch.ts';
-import { type Disturbances, seedsFromEnvironment, seriesOf } from './simulation/series.ts';
+import { type Disturbances, seedsFromEnvironment, seriesOf, withHalfAppliedReads } from './simulation/series.ts';
 import { minimalReport, simulatedFaults } from './simulation/simulate.ts';
 
 // Random series of config reads and writes against a simulated cluster. test/live/README.md says how to try other seeds.
@@ -50,3 +50,14 @@ for (const scenario of scenarios)
       t.deepEqual(faults, [], faults[0] && `seed ${seed}, reduced to:\n${await minimalReport(series, faults[0].kind, file)}`);
     }
   });
+
+test('a response from a broker that is applying a change shows no change of its own', async (t: ExecutionContext) => {
+  const file = scratchFile(t, 'series.pcap', '');
+  for (const seed of seedsFromEnvironment() ?? [...SEEDS, 7, 8, 15, 19, 21, 24, 30, 44, 48]) {
+    const series = withHalfAppliedReads(seriesOf(seed), seed);
+    const hasSynonyms = series.steps.some(({ isHalfApplied, request }) => isHalfApplied && 'keys' in request && request.includeSynonyms);
+    // The terminal view judges each response as it arrives, so it needs the synonyms.
+    const faults = (await simulatedFaults(series, file)).filter(({ kind }) => hasSynonyms || !kind.startsWith('closing list'));
+    t.deepEqual(faults, [], faults[0] && `seed ${seed}, reduced to:\n${await minimalReport(series, faults[0].kind, file)}`);
+  }
+});

@@ -12,6 +12,8 @@ export interface ConfigEntry extends Synonym {
   readonly fallbacks: readonly Synonym[] | null;
   /** The value may not be the one in the broker's file, and is null if it surely isn't; see `maskedValue`. */
   readonly isMasked?: boolean;
+  /** It is a copy of an earlier entry, in place of a half-applied one. The rest of its response may already show the change. */
+  readonly isHalfApplied?: boolean;
 }
 
 /** The configs of one resource in one response. Equal sets are one object. */
@@ -27,6 +29,11 @@ export class ConfigSet {
   get(key: string): ConfigEntry | undefined {
     const position = this.#positions.get(key);
     return position === undefined ? undefined : this.entries[position];
+  }
+
+  /** A set with other entries for the same keys. */
+  map(replace: (entry: ConfigEntry) => ConfigEntry): ConfigSet {
+    return new ConfigSet(this.entries.map(replace), this.#positions);
   }
 
   /** Whether a key has another value or source in the other set. */

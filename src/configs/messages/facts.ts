@@ -45,7 +45,8 @@ interface AtCluster {
 
 /** Identical DescribeConfigs results from one server. `first` and `last` are the last packets of the first and the latest response. */
 export interface ResourceDescription extends AtCluster {
-  readonly configs: ConfigSet;
+  /** `correctHalfApplied` may replace it. */
+  configs: ConfigSet;
   /** The server evidently lists all keys, so a key that is missing is not set. Null if only some keys were requested. */
   readonly isComplete: boolean | null;
   /**

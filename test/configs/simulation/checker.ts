@@ -170,7 +170,9 @@ class Checker {
 
   #shownChanges(config: Config, broker: BrokerId): ShownChange[] {
     const truth = this.#truth;
-    const isRead = (step: number) => truth.step(step).broker === broker && truth.isReadInCapture(step, config);
+    // A half-applied response is of neither state.
+    const isRead = (step: number) =>
+      truth.step(step).broker === broker && !truth.step(step).isHalfApplied && truth.isReadInCapture(step, config);
     const reads = range(0, truth.end - 1).filter(isRead);
     return reads.slice(1).flatMap((later, index) => {
       const earlier = reads[index] as number;

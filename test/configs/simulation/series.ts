@@ -27,6 +27,8 @@ export interface Step {
   readonly missing: 'nothing' | 'connection' | 'request' | 'response';
   /** Broker 2 applies no metadata during this step, and so answers from an earlier state. */
   readonly isDelayed: boolean;
+  /** The broker answers this read while it applies the write of the previous step. */
+  readonly isHalfApplied?: boolean;
 }
 
 export interface Series {
@@ -80,6 +82,35 @@ export function seriesOf(seed: number, { losesPackets = false, delaysBroker = fa
     });
   }
   return { past, steps };
+}
+
+/**
+ * The series with a client that polls around each write to the brokers: before it, while the broker applies it, and after it. That
+ * client asks for synonyms in every second series.
+ */
+export function withHalfAppliedReads({ past, steps }: Series, seed: number): Series {
+  const random = new Random(seed);
+  const includeSynonyms = random.chance(0.5);
+  let addedSeconds = 0;
+
+  const polledSteps = steps.flatMap((step): Step[] => {
+    const { request } = step;
+    const at = step.at + addedSeconds;
+    if (request.api === 'DescribeConfigs' || isTopic(request.resource)) return [{ ...step, at }];
+
+    const broker = random.pick(brokersOf(request.resource));
+    const resources = [random.pick([...TOPICS.slice(0, 2), `broker:${broker}`])];
+    const read = { api: 'DescribeConfigs', resources, keys: null, includeSynonyms } as const;
+    const poll = { clientId: 'poller', broker, request: read, version: 4, missing: 'nothing', isDelayed: false } as const;
+    addedSeconds += 3;
+    return [
+      { ...poll, at },
+      { ...step, at: at + 1 },
+      { ...poll, at: at + 2, isHalfApplied: true },
+      { ...poll, at: at + 3 },
+    ];
+  });
+  return { past, steps: polledSteps };
 }
 
 /** The seeds that an environment variable asks for: a list such as `7,12`, or `fresh:30` for that many random ones. */

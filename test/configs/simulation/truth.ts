@@ -54,9 +54,10 @@ export class Truth {
     return effectiveValue(this.state(index), config, broker);
   }
 
-  /** The state from which a step is answered. It is an earlier one for a read at a delayed broker. */
+  /** The state from which a step is answered. It is an earlier one for a read at a delayed broker, and for the values of a half-applied one. */
   answeredFrom(index: number): number {
-    const { at, isDelayed, broker, request } = this.step(index);
+    const { at, isDelayed, isHalfApplied, broker, request } = this.step(index);
+    if (isHalfApplied) return Math.max(0, index - 1);
     if (!isDelayed || broker !== 2 || request.api !== 'DescribeConfigs') return index;
     return this.steps.slice(0, index).findLastIndex((step) => !step.isDelayed || at - step.at >= DELAY_SECONDS) + 1;
   }
@@ -100,12 +101,13 @@ export class Truth {
 
   /** One line for each request. */
   story(): string[] {
-    const lines = this.steps.map(({ at, clientId, broker, request, version, missing }, index) => {
+    const lines = this.steps.map(({ at, clientId, broker, request, version, missing, isHalfApplied }, index) => {
       const errorCode = request.api === 'DescribeConfigs' ? 0 : errorCodeOf(this.state(index), request);
       const notes = [
         errorCode !== 0 && `error ${errorCode}`,
         missing !== 'nothing' && `${missing} not captured`,
         this.answeredFrom(index) < index && `answered as before step ${this.answeredFrom(index)}`,
+        isHalfApplied && 'but with the new sources',
       ];
       return [
         `step ${index} at ${at} s, ${clientId} to broker ${broker}, v${version}: ${requestText(request)}`,

@@ -36,18 +36,28 @@ export const METADATA = metadata(
 
 const resourceMembers = (resource: string) => ({ resourceType: isTopic(resource) ? 2 : 4, resourceName: nameOf(resource) });
 
-/** A request, with the response of a broker that is in this state. */
-export function exchangeOf({ request, version, broker }: Pick<Step, 'request' | 'version' | 'broker'>, state: State): ScriptedExchange {
-  const [asked, answered] = request.api === 'DescribeConfigs' ? readMessages(request, state, broker) : writeMessages(request, state);
+/** A request, with the response of a broker that is in `state`, and in `laterState` by the time it looks up the sources. */
+export function exchangeOf(
+  { request, version, broker }: Pick<Step, 'request' | 'version' | 'broker'>,
+  state: State,
+  laterState = state,
+): ScriptedExchange {
+  const [asked, answered] =
+    request.api === 'DescribeConfigs' ? readMessages(request, state, laterState, broker) : writeMessages(request, state);
   return exchange(0, request.api, version, { timeoutMs: 30_000, ...asked }, answered);
 }
 
-function readMessages(read: Read, state: State, broker: BrokerId): [EncodableStruct, EncodableStruct] {
+function readMessages(read: Read, state: State, laterState: State, broker: BrokerId): [EncodableStruct, EncodableStruct] {
   const { resources, keys, includeSynonyms } = read;
   const results = resources.map((resource) => {
     const result = { ...resourceMembers(resource), errorMessage: null };
     if (!exists(state, resource)) return { ...result, errorCode: ErrorCode.unknownTopic, configs: [] };
-    const entries = [...configsOf(resource).flatMap((config) => entryOf(state, config, broker) ?? []), ...otherEntries(resource)];
+    const simulated = configsOf(resource).flatMap((config) => {
+      const entry = entryOf(state, config, broker);
+      const { source = Source.default, synonyms = [] } = entryOf(laterState, config, broker) ?? {};
+      return entry === null ? [] : { ...entry, source, synonyms };
+    });
+    const entries = [...simulated, ...otherEntries(resource)];
     const asked = entries.filter(({ name }) => keys?.includes(name) ?? true);
     return { ...result, errorCode: ErrorCode.none, configs: asked.map((entry) => entryMembers(entry, includeSynonyms)) };
   });
@@ -100,7 +110,8 @@ export function timed(packets: readonly Uint8Array[], at: number): CapturedPacke
 export function simulatedCapture(truth: Truth): Uint8Array {
   const connections = truth.steps.map((step, index) => {
     if (step.missing === 'connection') return [];
-    const packets = packetsOf(exchangeOf(step, truth.state(truth.answeredFrom(index))), step);
+    const state = truth.state(truth.answeredFrom(index));
+    const packets = packetsOf(exchangeOf(step, state, step.isHalfApplied ? truth.state(index) : state), step);
     if (step.missing !== 'nothing') packets.splice(PACKET_INDEX[step.missing], 1);
     return timed(packets, step.at);
   });
