@@ -24,6 +24,7 @@ const CASES = [
   ['the third change is shown by the second broker', '1A 2B 2A 2B', 30, 'A→B B→A A→B', false],
   ['a broker skips a value', '1A 2B 1C 1A', 30, 'A→B B→C C→A', false],
   ['a stale broker goes on to a third value', '1A 1B 2A 2C', 30, 'A→B B→C', true],
+  ['a broker is stale from the start, and the other one changes', '1A 2B 1C 2B', 30, 'A→C', true],
   ['a stale broker catches up', '1A 2A 1B 2A 2B', 100, 'A→B', true],
   ['two brokers have the old value long after a change', '1A 1B 1B 2A 3A', 30, 'A→B B→A', false],
   ['a broker that has shown a change returns within seconds', '1A 1B 2C 1A', 3, 'A→B B→C C→A', false],

@@ -1,6 +1,7 @@
 // Decides whether a state that no known change explains is a change without a captured request, or whether servers only disagree. The rest
 // follows: a topic inherits such a change (conclusions/key-changes.ts), and what no change explains is a dispute (conclusions/disputes.ts).
 
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import { elapsed } from '../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../request/timings.ts';
 import { MAX_SEARCHED_ITEMS } from '../messages/facts.ts';
@@ -26,7 +27,7 @@ export function comparisonOf(level: LevelHistory, report: LevelReport, view: Bro
     // A value without a source may be a broker's own, unless an override of this level should have taken precedence over it.
     if (report.state.isSet === null && !baseline.state.isSet) return { kind: 'not-comparable' };
     if (!level.servers.isOneCluster(baseline.server, report.server)) return { kind: 'changed-or-other-cluster' };
-    if (isKeptByOtherBroker(level, baseline.state, report)) return { kind: 'disputed' };
+    if (isKeptByOtherBroker(level, baseline.state, report) || isKeptByOwnBrokerAlone(level, report)) return { kind: 'disputed' };
   }
 
   // A value without a source may be that of any level.
@@ -82,4 +83,30 @@ function isKeptByOtherBroker(level: LevelHistory, oldState: ConfigValue, report:
     lagging.add(broker);
   }
   return lagging.size > 0;
+}
+
+/**
+ * Whether the broker of a report keeps its state after another broker has shown a later change, and no other broker ever has that state.
+ * That broker misses changes, so its state may be older than the capture.
+ */
+function isKeptByOwnBrokerAlone(level: LevelHistory, report: LevelReport): boolean {
+  const { servers } = level;
+  const ownBroker = servers.of(report.server).id;
+  let otherStateAt: PacketPosition | null = null;
+  let hasOutlastedPropagation = false;
+
+  for (const { server, state, at, isWrite, isOfController } of level.reportsAfter(report.at, MAX_COMPARED_RUNS)) {
+    if (isWrite) break;
+    if (isOfController || !servers.isOneCluster(server, report.server)) continue;
+
+    const isSameState = mayBeSameState(level.key, state, report.state);
+    if (servers.of(server).id === ownBroker) {
+      if (!isSameState) break;
+      hasOutlastedPropagation ||= elapsed(otherStateAt, at) >= PROPAGATION_MILLIS;
+    } else {
+      if (isSameState) return false;
+      otherStateAt ??= at;
+    }
+  }
+  return hasOutlastedPropagation;
 }
