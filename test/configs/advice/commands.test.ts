@@ -157,3 +157,15 @@ test('an address does not become the name of a broker resource', async (t) => {
     ['orders'],
   );
 });
+
+test("a broker's cut is repaired with the safer old value, if the default may have been raised before it", async (t) => {
+  const before = [1, 2].map((node) => atBroker(node, retention(1, week)));
+  const write = ops(set(100, 'log.retention.ms', hour, 'broker:1'));
+  const after = [
+    { ...atBroker(1, retention(200, hour, Source.broker)), client: '10.0.0.9:41001' },
+    { ...atBroker(2, retention(200, MONTH, Source.allBrokers)), client: '10.0.0.9:41002' },
+  ];
+
+  const [cut] = await cutsIn(...before, write, ...after);
+  t.deepEqual(commandsIn(cut), [`--broker 1 --add-config log.retention.ms=${MONTH}`]);
+});
