@@ -40,5 +40,5 @@ test.serial('the command describe and the function refuse the same filter option
     t.is(failure.includes(refusal), stderr.includes(refusal), name);
     if (!stderr.includes(refusal)) accepted.push(name);
   }
-  t.deepEqual(accepted, ['clientId', 'client', 'resource', 'topic', 'group', 'key', 'since', 'until', 'localTime']);
+  t.deepEqual(accepted, ['clientId', 'client', 'resource', 'topic', 'group', 'key', 'nonDefault', 'since', 'until', 'localTime']);
 });

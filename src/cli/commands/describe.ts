@@ -68,7 +68,7 @@ async function printRows(run: Run, parsed: Parsed, answer: DescribeAnswer & Answ
     if (!isEmpty || !answer.subject || isUnreadable(record)) return;
     const hasPage = answer.pages(record, NO_STYLE).length > 0;
     const onlyOnPage = [
-      `${subjectText(parsed, answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}.`,
+      `${subjectText(parsed, answer.subject, run)} has no rows${parsed.key ? ' for that key' : ''}${parsed.nonDefault ? ' with --non-default' : ''}.`,
       `Its facts are only on its page: use -f table${parsed.rows ? ' without --rows' : ''}.`,
     ];
     run.note(hasPage ? onlyOnPage : missingSubjectLines(run, parsed, answer, record));
@@ -76,13 +76,13 @@ async function printRows(run: Run, parsed: Parsed, answer: DescribeAnswer & Answ
   await printAnswer(run, parsed, { ...answer, rows, hasExplainedNoRows: () => isEmpty && answer.subject !== null }, () => '');
 }
 
-/** Checks the options of a list. With `--key` the question is about configs, which the overview answers. */
+/** Checks the options of a list. With `--key` or `--non-default` the question is about configs, which the overview answers. */
 function withList(parsed: Parsed): Parsed {
-  const { listedKind: kind, key } = parsed;
+  const { listedKind: kind, key, nonDefault } = parsed;
   if (kind === undefined) return parsed;
   if (hasSubjectOption(parsed))
     throw new UsageError(`describe ${kind}s lists all ${kind}s: leave out either ${kind}s or the option that names a subject`);
-  if (key === undefined) return parsed;
+  if (key === undefined && !nonDefault) return parsed;
 
   if (kind === 'client') throw new UsageError("describe clients shows no configs: for a client's settings, use describe client NAME");
   return { ...parsed, listedKind: undefined };

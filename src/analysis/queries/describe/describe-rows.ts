@@ -6,9 +6,10 @@ import type { TrafficRow } from '../../../contract/traffic-rows.ts';
 import { logsOf } from '../../entities/topics/topics.ts';
 import type { SubjectChoice } from '../../scope/subject-choice.ts';
 import { profileRow } from '../shared/clients/profiles.ts';
+import { mayBeNonDefault } from '../shared/configs/config-text.ts';
 import { lastValueRow, lastValuesOf } from '../shared/configs/last-values.ts';
 import { involves } from '../shared/replication/replicas.ts';
-import { type DescribeOptions, ScopeFacts } from '../shared/scope-facts.ts';
+import { type DescribeOptions, isAboutConfigs, ScopeFacts } from '../shared/scope-facts.ts';
 import { chosenSubjects, hasAnySubject, type Subjects } from '../shared/subjects.ts';
 import { hostText } from '../shared/tables/host-text.ts';
 import { NO_STYLE } from '../shared/tables/section-style.ts';
@@ -24,8 +25,7 @@ export function* describeRows(options: DescribeOptions, choice: SubjectChoice): 
   const subjects = chosenSubjects(facts, choice);
   const isUnfiltered = choice.filter === null;
 
-  // With --key, the question is about configs alone.
-  if (options.keyFilter) {
+  if (isAboutConfigs(options)) {
     yield* configRows(facts, choice, subjects);
     return;
   }
@@ -48,7 +48,8 @@ function* configRows(facts: ScopeFacts, choice: SubjectChoice, { clients }: Subj
 
   for (const configured of chosenResources(facts, choice)) {
     for (const last of lastValuesOf(configured, options)) {
-      if (isChosenKey(last.key)) yield lastValueRow(configured, last, options);
+      const isChosenValue = !options.onlySet || mayBeNonDefault(configured.resource.type, last);
+      if (isChosenKey(last.key) && isChosenValue) yield lastValueRow(configured, last, options);
     }
   }
 

@@ -12,7 +12,7 @@ import * as say from '../../names/say.ts';
 import { loadShareSection } from '../shared/brokers/load-section.ts';
 import { unconfirmedWriteRows } from '../shared/configs/unseen.ts';
 import { openConnectionsSection } from '../shared/connections/open-connections-section.ts';
-import type { ScopeFacts } from '../shared/scope-facts.ts';
+import { isAboutConfigs, type ScopeFacts } from '../shared/scope-facts.ts';
 import type { Subjects } from '../shared/subjects.ts';
 import { punctuated } from '../shared/tables/table.ts';
 import { captureCaveats, clusterCaveats, damageCaveat, inferredNameCaveats, soleClientHostNote } from './capture/coverage.ts';
@@ -37,8 +37,7 @@ export function overviewPage(facts: ScopeFacts, subjects: Subjects, resources: r
   const heading = { title, introduction: say.joined(', ', ...subjectCounts(subjects)) };
   const overrides = overrideSections(facts, resources);
 
-  // With --key, the question is about configs alone.
-  if (facts.options.keyFilter) return pageOfConfigs(facts, heading, overrides);
+  if (isAboutConfigs(facts.options)) return pageOfConfigs(facts, heading, overrides);
 
   return pageWithTraffic(facts, heading, [
     ...besideFindings(facts, subjects, findingSection(facts, NO_SUBJECT_FILTER)),
@@ -56,7 +55,7 @@ export function matchesPage(facts: ScopeFacts, subjects: Subjects, resources: re
   const hasSubjects = counts.length > 0;
   const heading = { title: matchesTitle(resources, hasSubjects), introduction: say.joined(', ', ...counts) };
   const overrides = resources.length > 0 ? overrideSections(facts, resources) : [];
-  if (facts.options.keyFilter || !hasSubjects) return pageOfConfigs(facts, heading, overrides);
+  if (isAboutConfigs(facts.options) || !hasSubjects) return pageOfConfigs(facts, heading, overrides);
 
   const findings = findingSection(facts, subjects);
   return pageWithTraffic(facts, heading, [

@@ -12,7 +12,7 @@ import * as say from '../../../names/say.ts';
 import { symptomsOf } from '../../shared/configs/config-symptoms.ts';
 import { isBuiltIn, isNonDefault, overriddenText } from '../../shared/configs/config-text.ts';
 import type { LastValue } from '../../shared/configs/last-values.ts';
-import type { ScopeFacts } from '../../shared/scope-facts.ts';
+import { isAboutConfigs, type ScopeFacts } from '../../shared/scope-facts.ts';
 import { table } from '../../shared/tables/table.ts';
 import { textSection } from '../empty-sections.ts';
 import { type PageConfigRow, remarksBelow, valueColumns, valuesOf } from './config-rows.ts';
@@ -93,7 +93,10 @@ function noteOf({ options }: ScopeFacts, rows: readonly PageConfigRow[], describ
     '; ',
     describedAt && message`described at ${describedAt}`,
     rows.some(({ config }) => config.defaultOf === 'controller') && literal("the defaults are the controller's"),
-    omittedDefaults > 0 && !options.keyFilter && message`${say.pluralize(omittedDefaults, 'other key')} not overridden`,
+    options.onlySet === true &&
+      rows.length === 0 &&
+      literal(`no ${options.keyFilter ? 'matching ' : ''}key is known to have a non-default value`),
+    omittedDefaults > 0 && !isAboutConfigs(options) && message`${say.pluralize(omittedDefaults, 'other key')} not overridden`,
   );
 }
 

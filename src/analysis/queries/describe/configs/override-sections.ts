@@ -91,7 +91,8 @@ function rowlessResourcesNote({ options }: ScopeFacts, entries: readonly Resourc
   if (resources.length === 0) return undefined;
 
   const share = message`${say.number(resources.length)} of ${say.pluralize(entries.length, 'resource')}`;
-  const note = options.keyFilter ? message`no matching key was seen for ${share}` : message`no current override is known for ${share}`;
+  const wanted = literal(options.onlySet ? 'matching key with a non-default value' : 'matching key');
+  const note = options.keyFilter ? message`no ${wanted} was seen for ${share}` : message`no current override is known for ${share}`;
 
   const partialCount = resources.filter((resource) => allDescriptions(resource).every(requestedOnlySomeKeys)).length;
   if (partialCount === 0) return note;
