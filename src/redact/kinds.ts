@@ -27,7 +27,7 @@ export const keptMembers: ReadonlySet<string> = new Set([
   ...['version', 'cipher', 'notAfter', 'reason', 'tlsReason', 'diagnostic', 'limits', 'from', 'id', 'causedBy'],
   ...['patternTypeName', 'operationName', 'permissionTypeName'],
   ...['faults', 'evidence', 'effect', 'explanation'],
-  ...['stages', 'unusual', 'endedBy', 'endState', 'measure'],
+  ...['stages', 'unusual', 'endedBy', 'endState', 'measure', 'side'],
   ...['role', 'compression', 'committedTime', 'highWatermarkTime', 'stateTime', 'longestSilenceTime', 'timestampType', 'progress'],
   ...['capture', 'firstCapture', 'lastCapture', 'time', 'firstTime', 'lastTime', 'firstSeen', 'lastSeen', 'notBefore', 'notAfter'],
 ]);

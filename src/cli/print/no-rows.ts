@@ -45,6 +45,7 @@ const MEANINGS: Readonly<Record<RowType, string | null>> = {
   quotaChange: 'quotas that were set or removed',
   unseen: 'reasons why the result may be incomplete',
   difference: null,
+  unpaired: 'topics or groups without a partner, if the sides are patterns',
 };
 
 /** These rows need no decoded request. */

@@ -31,9 +31,13 @@ export function checkDiff(
   run: Run,
 ): void {
   if (conditions.length === 0) return;
-  const { rows = [], compared = 0 } = comparison;
+  const { rows = [], unpaired = [], compared = 0 } = comparison;
+  const missingCount = unpaired.filter(({ isPartnerMissing }) => isPartnerMissing).length;
   const reasons = {
-    difference: rows.length === 0 ? [] : [`The two sides differ in ${pluralize(rows.length, 'config')}`],
+    difference: [
+      ...(rows.length === 0 ? [] : [`The two sides differ in ${pluralize(rows.length, 'config')}`]),
+      ...(missingCount === 0 ? [] : [`The partner of ${pluralize(missingCount, 'topic')} does not exist`]),
+    ],
     incomplete: difference.caveats({ ...comparison, compared }).map(({ explanation }) => explanation),
   };
   for (const condition of conditions) failOn(run, condition, reasons[condition]);
