@@ -1,23 +1,25 @@
+import { viewOf } from './bytes.ts';
+
 /**
  * The ones' complement sum of RFC 1071 over the 16-bit big-endian words of `bytes[start, end)`, folded to 16 bits. An odd last byte is
  * padded with a zero. Sums of parts that begin at even offsets can be added: see {@link foldInternetSum}.
- *
- * High and low bytes are summed separately, four words per iteration, which is a third faster than word by word. Exact up to 16 MiB.
  */
 export function internetSum(bytes: Uint8Array, start: number, end: number): number {
-  let high = 0;
-  let low = 0;
+  return internetSumOfView(viewOf(bytes), start, end);
+}
+
+/** {@link internetSum} for code that runs for every packet, since a view is slow to make. Words are read faster than single bytes. */
+export function internetSumOfView(view: DataView, start: number, end: number): number {
+  let sum = 0;
   let offset = start;
   for (const last = end - 7; offset < last; offset += 8) {
-    high += (bytes[offset] as number) + (bytes[offset + 2] as number) + (bytes[offset + 4] as number) + (bytes[offset + 6] as number);
-    low += (bytes[offset + 1] as number) + (bytes[offset + 3] as number) + (bytes[offset + 5] as number) + (bytes[offset + 7] as number);
+    const front = view.getInt32(offset);
+    const back = view.getInt32(offset + 4);
+    sum += (front >>> 16) + (front & 0xffff) + (back >>> 16) + (back & 0xffff);
   }
-  for (; offset < end - 1; offset += 2) {
-    high += bytes[offset] as number;
-    low += bytes[offset + 1] as number;
-  }
-  if (offset < end) high += bytes[offset] as number;
-  return foldInternetSum(high * 0x100 + low);
+  for (; offset < end - 1; offset += 2) sum += view.getUint16(offset);
+  if (offset < end) sum += view.getUint8(offset) << 8;
+  return foldInternetSum(sum);
 }
 
 /** Folds a sum of 16-bit words to 16 bits by adding the carries back in (RFC 1071). `sum` is a safe integer, not negative. */
