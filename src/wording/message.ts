@@ -77,7 +77,9 @@ export function isCommand(part: Message[number] | undefined): part is Command {
 }
 
 /** The message with each command as ordinary text. */
-export function textParts(words: Message): TextPart[] {
+export function textParts(words: Message): readonly TextPart[] {
+  // Few messages have a command, and `flatMap` is slow.
+  if (words.every((part): part is TextPart => !isCommand(part))) return words;
   return words.flatMap((part) => (isCommand(part) ? part.parts : part));
 }
 

@@ -1,7 +1,7 @@
 import { unwrapped } from '../../../base/text/no-break.ts';
 import type { Server } from '../../../request/server.ts';
 import { inferredMark } from '../../../wording/inferred-name.ts';
-import { type Message, type TextPart, textParts, typed } from '../../../wording/message.ts';
+import { type Message, type Term, type TextPart, type TypedValue, textParts, typed } from '../../../wording/message.ts';
 import type { LinkedText, Series, SubjectKey } from '../../../wording/report.ts';
 import { type Broker, brokerAt, brokerWithId } from '../../entities/brokers/brokers.ts';
 import type { Group } from '../../entities/groups/groups.ts';
@@ -51,8 +51,13 @@ export class Labels {
     const parts: LinkedText[number][] = [];
     let plainText = '';
     for (const part of textParts(message)) {
-      const text = this.text([part]);
-      const subject = this.#subjectOf(part);
+      if (typeof part === 'string') {
+        plainText += cut(part, LONGEST_TEXT);
+        continue;
+      }
+
+      const text = this.#show([shortened(part)]);
+      const subject = this.#subjectOf(part, text);
       if (subject === null) {
         plainText += text;
         continue;
@@ -61,22 +66,24 @@ export class Labels {
       // A node id alone is too small to click, so the word "broker" before it becomes part of the link.
       const textBeforeLink = plainText.replace(/[Bb]roker $/, '');
       const linkText = plainText.slice(textBeforeLink.length) + text;
-      parts.push(textBeforeLink, [linkText, subject]);
+      if (textBeforeLink !== '') parts.push(textBeforeLink);
+      parts.push([linkText, subject]);
       plainText = '';
     }
-    return [...parts, plainText].filter((part) => part !== '');
+
+    if (plainText !== '') parts.push(plainText);
+    return parts;
   }
 
   /**
-   * The key to which a part of a message links, if any. A message doesn't say which cluster a name belongs to, so the key has no cluster,
-   * and leads to the pages of that name in all clusters.
+   * The key to which a part of a message links, if any. `text` is the part as it is shown. A message doesn't say which cluster a name
+   * belongs to, so the key has no cluster, and leads to the pages of that name in all clusters.
    */
-  #subjectOf(part: TextPart): SubjectKey | null {
-    if (typeof part === 'string') return null;
+  #subjectOf(part: Term | TypedValue, text: string): SubjectKey | null {
     if (part.kind === 'broker') return `broker ${part.name}`;
-    if (part.kind === 'endpoint') return `broker ${this.text([part])}`;
+    if (part.kind === 'endpoint') return `broker ${text}`;
     // A client id pattern, such as `cart-*`, stands for all instances of a service.
-    if ('isPattern' in part) return `service ${this.text([part])}`;
+    if ('isPattern' in part) return `service ${text}`;
 
     const { kind } = part;
     const hasPage = kind === 'topic' || kind === 'group' || kind === 'client' || kind === 'host';
