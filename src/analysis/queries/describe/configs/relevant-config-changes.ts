@@ -79,10 +79,8 @@ function isOfBroker({ type }: Resource): boolean {
 
 function relevanceTest(facts: ScopeFacts, subjects: Subjects): (target: Target) => boolean {
   const includesPageSubject = concerning(subjects);
-  return (target) => {
-    const affected = isOfBroker(target.resource) ? subjectsOfBrokerConfig(facts, target, subjects) : directSubjectsOf(facts, target);
-    return includesPageSubject(affected);
-  };
+  // The index has found all other candidates by one of the page's subjects.
+  return (target) => !isOfBroker(target.resource) || includesPageSubject(subjectsOfBrokerConfig(facts, target, subjects));
 }
 
 /** The sender, and the topic or group whose config it is. */

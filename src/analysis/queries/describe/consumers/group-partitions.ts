@@ -77,10 +77,10 @@ function entriesOfGroup(
   const { offsets, owners, expectedPartitions } = groupStateOf(facts, group, pageClients);
 
   // A Fetch names no group. So if a client is in several groups, its partitions get an entry in each group, but without its reads.
-  const attributableTraffic = traffic.filter((each) => facts.groupsOf(each).length < 2);
-  const reads = byPartition(attributableTraffic.flatMap((each) => partitionReadsOf(facts, each)));
+  const readers = traffic.map((each) => ({ reads: partitionReadsOf(facts, each), isAttributable: facts.groupsOf(each).length < 2 }));
+  const reads = byPartition(readers.flatMap((reader) => (reader.isAttributable ? reader.reads : [])));
 
-  const readPartitions = traffic.flatMap((each) => partitionReadsOf(facts, each)).map(({ partition }) => partition);
+  const readPartitions = readers.flatMap((reader) => reader.reads).map(({ partition }) => partition);
   return [...new Set([...readPartitions, ...expectedPartitions])]
     .sort((one, other) => one.topic.serial - other.topic.serial || one.index - other.index)
     .map((partition) => ({

@@ -24,8 +24,6 @@ export interface PartitionRead {
   readonly began: ReadStart | null;
   /** The highest offset of a record that it got. */
   readonly lastRecord: number | null;
-  /** The records before its fetch offset, which it got only because a broker returns whole batches. */
-  readonly discarded: number;
 }
 
 /** The first offset that a client fetched or acquired. */
@@ -48,6 +46,11 @@ export function partitionReadsOf(facts: ScopeFacts, clientTraffic: ClientTopicTr
   return [...fetchReads, ...deliveries.map(shareRead)];
 }
 
+/** The records of a topic that a client got only because a broker returns whole batches. They lie before its fetch offsets. */
+export function discardedRecordsOf(facts: ScopeFacts, clientTraffic: ClientTopicTraffic): number {
+  return sumOf(offsetsByClientTopic(facts).get(clientTopicKey(clientTraffic)) ?? [], ({ discarded }) => discarded);
+}
+
 /** A partition has two `entries` if some requests had the topic's name and others its id. */
 function fetchRead(facts: ScopeFacts, partition: Partition, entries: readonly SeenOffsets[]): PartitionRead {
   const start = earliestStart(entries);
@@ -55,7 +58,6 @@ function fetchRead(facts: ScopeFacts, partition: Partition, entries: readonly Se
     partition,
     began: start && { ...start, reason: reasonForStart(facts, start, entries) },
     lastRecord: lastRecordOf(entries),
-    discarded: sumOf(entries, ({ discarded }) => discarded),
   };
 }
 
@@ -77,7 +79,7 @@ function explainsStart(lookup: SeenOffset | undefined, start: SeenOffset): boole
 
 function shareRead({ partition, request, firstOffset, lastOffset }: ShareDelivery): PartitionRead {
   const began = firstOffset === null ? null : { offset: firstOffset, request, reason: null };
-  return { partition, began, lastRecord: lastOffset, discarded: 0 };
+  return { partition, began, lastRecord: lastOffset };
 }
 
 export function earliestStart<Start extends SeenOffset>(reads: readonly { readonly began: Start | null }[]): Start | null {

@@ -23,7 +23,7 @@ import {
   type TrafficView,
   trafficRows,
 } from '../traffic/traffic-rows.ts';
-import { beginningText, type PartitionRead, partitionReadsOf } from './partition-reads.ts';
+import { beginningText, discardedRecordsOf, type PartitionRead, partitionReadsOf } from './partition-reads.ts';
 
 /** What each consumer read from each topic. A row sums the traffic of its `instances`. */
 export function readSection(facts: ScopeFacts, title: string, view: TrafficView): Section {
@@ -77,8 +77,8 @@ function readsOf(facts: ScopeFacts, { instances }: TrafficTableRow): PartitionRe
   return instances.flatMap((each) => partitionReadsOf(facts, each));
 }
 
-function discardedRecords(facts: ScopeFacts, row: TrafficTableRow): number {
-  return sumOf(readsOf(facts, row), ({ discarded }) => discarded);
+function discardedRecords(facts: ScopeFacts, { instances }: TrafficTableRow): number {
+  return sumOf(instances, (each) => discardedRecordsOf(facts, each));
 }
 
 function rereadRecords(facts: ScopeFacts, row: TrafficTableRow): number {

@@ -23,15 +23,17 @@ export function notesReplacingColumns<Item>(
 /** A column's note, if all items have the same cell in it, including those whose rows are left out. */
 function commonCellNote<Item>({ of, titleNoteIfAllEqual }: Column<Item>, items: readonly Item[], width: number): Message | null {
   const [first] = items;
-  if (titleNoteIfAllEqual === undefined || first === undefined || of(first) === null) return null;
+  if (titleNoteIfAllEqual === undefined || first === undefined) return null;
 
-  const textOf = (item: Item) => messageText(cellText(of(item)));
-  const firstText = textOf(first);
-  if (items.some((item) => textOf(item) !== firstText)) return null;
+  const firstCell = of(first);
+  if (firstCell === null) return null;
+
+  const firstText = messageText(cellText(firstCell));
+  if (items.some((item) => item !== first && messageText(cellText(of(item))) !== firstText)) return null;
 
   // The note shares its line with the title, so the cell doesn't get the whole width.
   const cellWidth = width - MIN_LIST_WIDTH;
-  return titleNoteIfAllEqual(shortened(of(first), cellWidth), first);
+  return titleNoteIfAllEqual(shortened(firstCell, cellWidth), first);
 }
 
 /** `the capture doesn't show commits or the lag`, for the columns without any value. Empty if there are none. */
