@@ -6,6 +6,7 @@ import { fileSha256 } from '../../src/cli/io/file-digest.ts';
 import { summary } from '../../src/index.ts';
 import { provenanceText } from '../../src/wording/provenance.ts';
 import { type Ended, runCli, spawnCli } from '../helpers/run-cli.ts';
+import { scratchFile } from '../helpers/scratch.ts';
 import { pageOf } from '../report/incident.ts';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
@@ -75,4 +76,10 @@ test('a checksum covers the stated size, or is left out', async (t) => {
   t.is(await fileSha256(PLAIN, fileOf(PLAIN).bytes + 1, signal), null);
   t.is(await fileSha256('missing.pcap', 100, signal), null);
   t.is(await fileSha256(PLAIN, 100, AbortSignal.abort()), null);
+});
+
+test('the checksum of a file that takes several reads ends at the stated size', async (t) => {
+  const bytes = Uint8Array.from({ length: 3 << 20 }, (_, at) => at % 251);
+  const size = 2_500_000;
+  t.is(await fileSha256(scratchFile(t, 'large.pcap', bytes), size, new AbortController().signal), sha256(bytes.subarray(0, size)));
 });

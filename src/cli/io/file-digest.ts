@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+import { open } from 'node:fs/promises';
 
 const READ_BYTES = 1 << 20;
 
@@ -9,13 +9,18 @@ const READ_BYTES = 1 << 20;
  */
 export async function fileSha256(path: string, bytes: number, signal: AbortSignal): Promise<string | null> {
   const hash = createHash('sha256');
-  if (bytes === 0) return hash.digest('hex');
-  if (signal.aborted) return null;
-  const stream = createReadStream(path, { end: bytes - 1, highWaterMark: READ_BYTES, signal });
+  // A read stream would allocate a buffer for each chunk, which makes V8 collect the whole heap about seven times for each gigabyte.
+  const buffer = new Uint8Array(Math.min(bytes, READ_BYTES));
   try {
-    for await (const chunk of stream) hash.update(chunk);
+    await using file = await open(path);
+    for (let left = bytes; left > 0;) {
+      const { bytesRead } = await file.read(buffer, 0, Math.min(left, buffer.length));
+      if (bytesRead === 0 || signal.aborted) return null;
+      hash.update(buffer.subarray(0, bytesRead));
+      left -= bytesRead;
+    }
   } catch {
     return null;
   }
-  return stream.bytesRead === bytes ? hash.digest('hex') : null;
+  return hash.digest('hex');
 }
