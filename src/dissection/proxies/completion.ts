@@ -2,7 +2,12 @@
 
 import type { Call, Exchange, Frame, KafkaConnection, Original } from '../../pipeline/kafka/exchange.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
-import type { Outcome } from './leg.ts';
+
+/** What the sinks get. A lone response has no call, and an API that nobody wants has no exchange. */
+export interface Outcome {
+  readonly call: Call | null;
+  readonly exchange: Exchange | null;
+}
 
 /** Whether the capture lacks bytes of the request, or of a response that the client may have got. */
 export function isIncomplete(outcome: Outcome): boolean {

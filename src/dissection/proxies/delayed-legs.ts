@@ -1,11 +1,12 @@
 import type { WaitingConnection } from '../../pipeline/tcp/stream-sink.ts';
 import type { WaitingConnections } from '../../pipeline/tcp/waiting-connections.ts';
-import type { LegExchange } from './leg.ts';
+import type { Fingerprint } from './fingerprint.ts';
+import type { Leg, LegExchange } from './leg.ts';
 import { mayForward, type Route, routeOf } from './route.ts';
 
 /**
  * Finds the other leg of an exchange while TCP reassembly holds it back, as it does after a loss and at the start of a capture. Legs that
- * are linked know each other without this.
+ * are linked know each other without this. `requestBytes` is null for a lone response.
  */
 export class DelayedLegs {
   readonly #waiting: () => WaitingConnections;
@@ -14,32 +15,38 @@ export class DelayedLegs {
     this.#waiting = waiting;
   }
 
+  /** A connection that may hold back the original of a request. */
+  frontOf({ transport, route }: Fingerprint | Leg, requestBytes: number): WaitingConnection | null {
+    const mayHaveOriginal = (other: WaitingConnection) => mayForward(waitingRouteOf(other), route) && other.holdsFrame(requestBytes);
+    return this.#waiting().findOther(transport.connection.stream, mayHaveOriginal);
+  }
+
+  /** A connection that may hold back the copy of an exchange. */
+  backOf({ transport, route }: Fingerprint | Leg, requestBytes: number | null): WaitingConnection | null {
+    const { stream } = transport.connection;
+    return this.#waiting().findOther(stream, (other) => {
+      if (other.natTwinStream === stream) return true;
+      return requestBytes !== null && mayForward(route, waitingRouteOf(other)) && other.holdsFrame(requestBytes);
+    });
+  }
+
   /** Updates `delayedFront` of the exchange's leg, and returns whether it has one. */
-  findFront({ leg, request }: LegExchange): boolean {
-    const { stream } = leg.connection;
+  updateFront({ leg, request }: LegExchange): boolean {
     if (leg.delayedFront?.isWaiting) return true;
 
-    leg.delayedFront = null;
-    if (request === null || leg.front !== null || leg.isRuledOut || !this.#waiting().hasOthers(stream)) return false;
-
-    const mayHaveOriginal = (other: WaitingConnection) => mayForward(waitingRouteOf(other), leg.route) && other.holdsFrame(request.bytes);
-    leg.delayedFront = this.#waiting().findOther(stream, mayHaveOriginal);
+    const needsFront = request !== null && leg.front === null && !leg.isRuledOut;
+    leg.delayedFront = needsFront ? this.frontOf(leg, request.bytes) : null;
     return leg.delayedFront !== null;
   }
 
-  /** Updates `delayedBack` of the exchange's leg. */
-  findBack({ leg, request }: LegExchange): void {
-    const { stream } = leg.connection;
+  /** Updates `delayedBack` of a leg. */
+  updateBack(leg: Leg, requestBytes: number | null): void {
     if (leg.delayedBack?.isWaiting) return;
 
     leg.delayedBack = null;
-    if (leg.backs.length > 0 || !this.#waiting().hasOthers(stream)) return;
+    if (leg.backs.length > 0) return;
 
-    const mayHaveCopy = (other: WaitingConnection) => {
-      if (other.natTwinStream === stream) return true;
-      return request !== null && mayForward(leg.route, waitingRouteOf(other)) && other.holdsFrame(request.bytes);
-    };
-    leg.delayedBack = leg.possibleBack?.isWaiting ? leg.possibleBack : this.#waiting().findOther(stream, mayHaveCopy);
+    leg.delayedBack = leg.possibleBack?.isWaiting ? leg.possibleBack : this.backOf(leg, requestBytes);
     if (leg.delayedBack !== null) leg.noteSign();
   }
 }

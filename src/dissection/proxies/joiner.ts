@@ -2,8 +2,8 @@ import { isLater } from '../../pipeline/capture/packet.ts';
 import type { Original } from '../../pipeline/kafka/exchange.ts';
 import type { Schemas } from '../../protocol/schema/schemas.ts';
 import { addressApis, criticalApis, proxyApis } from './apis.ts';
-import { completed, hasWholeResponse } from './completion.ts';
-import type { LegExchange, Outcome } from './leg.ts';
+import { completed, hasWholeResponse, type Outcome } from './completion.ts';
+import type { LegExchange } from './leg.ts';
 import { LikelyBrokers } from './likely-brokers.ts';
 import { areOne, compareResponses, mayRepeat } from './matching.ts';
 import { RewrittenResponses } from './rewritten-responses.ts';
@@ -22,7 +22,7 @@ export class Joiner {
   originalOf(copy: LegExchange, mayWait: boolean): LegExchange | null {
     let best: LegExchange | null = null;
     for (const original of copy.originals) {
-      if (original.ending === null || !mayRepeat(copy, original)) continue;
+      if (original.state.name === 'pending' || !mayRepeat(copy, original)) continue;
       if (!areOne(copy, original, compareResponses(copy, original, this.#rewritten))) continue;
       if (best === null || isLikelier(copy, original, best)) best = original;
     }
@@ -34,7 +34,7 @@ export class Joiner {
 
   /** An exchange that is incomplete on one leg proves nothing, but the next one of its leg may prove that the legs belong together. */
   linkByLaterExchange(copy: LegExchange): void {
-    const next = copy.leg.queue?.[1];
+    const next = copy.leg.queue[1];
     if (next === undefined || !next.isWhole || !hasUnprovenOriginal(copy)) return;
 
     const original = this.originalOf(next, false);
@@ -55,14 +55,13 @@ export class Joiner {
     if (isRewritten) back.isRewritten = true;
     else back.link(front);
 
+    const { state } = original;
     const mayBeRewritten = back.isRewritten && addressApis.has(copy.apiKey);
-    const whole = original.outcome && !mayBeRewritten ? completed(original.outcome, outcome) : original.outcome;
-    const lacksResponse = whole === null ? original.lacksResponse : !hasWholeResponse(whole);
-    // The client got no response, and only the copy shows what the broker did.
-    if (lacksResponse && hasWholeResponse(outcome) && criticalApis.has(copy.apiKey)) return;
+    if (state.name === 'queued' && !mayBeRewritten) state.outcome = completed(state.outcome, outcome);
 
+    // The client got no response, and only the copy shows what the broker did.
+    if (!showsWholeResponse(original) && hasWholeResponse(outcome) && criticalApis.has(copy.apiKey)) return;
     copy.duplicateOf = duplicateOf;
-    original.outcome = whole;
   }
 
   /** The supposed proxy has answered other requests itself, so the match may be chance. */
@@ -74,7 +73,7 @@ export class Joiner {
   #countForwarded(copy: LegExchange, original: LegExchange): boolean {
     const isAtBroker = this.#isAtBroker(copy, original);
     copy.leg.matches++;
-    this.brokers.forwarded(original);
+    this.brokers.forwarded(original.apiKey, original.leg.route);
     if (isAtBroker) return false;
 
     original.leg.connection.forwardedTo = copy.leg.connection.server;
@@ -97,6 +96,10 @@ export class Joiner {
   #hasOtherResponse(copy: LegExchange, original: LegExchange): boolean {
     return !original.hasProxyCopy && compareResponses(copy, original, this.#rewritten) === 'different';
   }
+}
+
+function showsWholeResponse({ state }: LegExchange): boolean {
+  return state.name === 'queued' ? hasWholeResponse(state.outcome) : state.name === 'passed' && state.hadWholeResponse;
 }
 
 /** Prefers an exchange whose response could be compared, then the linked leg, then the one that began first. */

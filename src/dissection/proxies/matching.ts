@@ -72,7 +72,7 @@ function liesWithin(copy: LegExchange, original: LegExchange): boolean {
 
   const answered = original.response?.first;
   if (answered === undefined) return true;
-  if (copy.ending !== null && wasLeftWaiting(copy.ending.state)) return false;
+  if (copy.ending !== null && wasLeftWaiting(copy.ending.responseState)) return false;
   return !isLater(copy.response?.first ?? copy.first, answered);
 }
 
@@ -81,7 +81,7 @@ function liesWithin(copy: LegExchange, original: LegExchange): boolean {
  * exchange must stay visible, so that an analysis can report it. Call this when `copy` ends.
  */
 export function isRejectedByBroker(copy: LegExchange, original: LegExchange): boolean {
-  return original.ending === null && isRenumbered(copy, original) && isClosed(copy.ending?.whyMissing ?? null);
+  return original.state.name === 'pending' && isRenumbered(copy, original) && isClosed(copy.ending?.whyMissing ?? null);
 }
 
 /** `unknown`: a response is missing. `rewritten`: they differ, but only as a Kafka proxy may change them. */

@@ -1,5 +1,5 @@
-// Says how long an exchange waits for its counterpart on another leg. Nothing here changes state. `waited` is the capture time since the
-// exchange ended, in nanoseconds.
+// Says how long an exchange waits for its counterpart on another leg. Nothing here changes state. `now` is the stage's time, in
+// nanoseconds.
 //
 // After a lost packet, TCP reassembly delivers one leg up to a minute later than the other. So a counterpart may still come for three
 // reasons: its request is pending, its leg is held back, or the proxy has not had the time to pass the message on.
@@ -14,24 +14,31 @@ import { MAX_FORWARDING_NANOS } from './route.ts';
 /** Longer than TCP reassembly waits for missing bytes. */
 const MAX_WAIT_NANOS = 2 * WAIT_NANOS_UNSEEN;
 
+function nanosWaited({ ending }: LegExchange, now: number): number {
+  return ending === null ? 0 : now - ending.at;
+}
+
 /** The possible originals of an exchange that have not ended. */
 export function pendingOriginalsOf(copy: LegExchange): LegExchange[] {
-  return copy.originals.filter((original) => original.ending === null && mayRepeat(copy, original));
+  return copy.originals.filter((original) => original.state.name === 'pending' && mayRepeat(copy, original));
 }
 
 /** Whether it matches an exchange of a leg that is not known to be its front, but one of the two is incomplete. */
 export function hasUnprovenOriginal(copy: LegExchange): boolean {
   if (copy.leg.trustedFront !== null) return false;
-  return copy.originals.some((original) => original.ending !== null && !(original.isWhole && copy.isWhole) && mayRepeat(copy, original));
+
+  const isUnproven = (original: LegExchange) => original.state.name !== 'pending' && !(original.isWhole && copy.isWhole);
+  return copy.originals.some((original) => isUnproven(original) && mayRepeat(copy, original));
 }
 
 /** Whether an exchange without an original must stay in its queue, because it may still get one. */
-export function awaitsOriginal(copy: LegExchange, waited: number): boolean {
+export function awaitsOriginal(copy: LegExchange, now: number): boolean {
   const { leg } = copy;
+  const waited = nanosWaited(copy, now);
   const pending = pendingOriginalsOf(copy);
   // This wait has no time limit: the original's lost response shows only when its connection is used again or closed, and nothing is
   // queued behind this copy.
-  if (leg.queue?.length === 1 && pending.some((original) => original.leg === leg.front)) return true;
+  if (leg.queue.length === 1 && pending.some((original) => original.leg === leg.front)) return true;
 
   if (waited > MAX_WAIT_NANOS) return false;
   if (pending.length > 0 || leg.delayedFront?.isWaiting) return true;
@@ -56,7 +63,7 @@ export function isOriginalHeldBack(copy: LegExchange, front: Leg): boolean {
 
 /** Servers respond in order, so the original would have ended before a later request. */
 function isOvertaken(copy: LegExchange, { lastAnswered }: Leg): boolean {
-  return lastAnswered !== null && isLater(lastAnswered.first, copy.first);
+  return lastAnswered !== null && isLater(lastAnswered, copy.first);
 }
 
 /** If the twin lacks the request, only a later exchange can confirm that it is this connection before NAT. */
@@ -68,14 +75,15 @@ function awaitsTwin({ leg, seq }: LegExchange, waited: number): boolean {
 }
 
 /** Whether an incomplete exchange must stay in its queue, because a copy may have what it lacks. */
-export function awaitsCompletion(original: LegExchange, waited: number): boolean {
-  if (waited > MAX_WAIT_NANOS) return false;
-  return original.copies.some((copy) => isUndecided(copy, original)) || expectsCopy(original, waited);
+export function awaitsCompletion(original: LegExchange, now: number): boolean {
+  if (nanosWaited(original, now) > MAX_WAIT_NANOS) return false;
+  return original.copies.some((copy) => isUndecided(copy, original)) || expectsCopy(original, now);
 }
 
 /** Whether a copy may still need to find this exchange. One that has found it keeps its own reference. */
-export function expectsCopy(original: LegExchange, waited: number): boolean {
+export function expectsCopy(original: LegExchange, now: number): boolean {
   const { leg, request } = original;
+  const waited = nanosWaited(original, now);
   if (waited > MAX_WAIT_NANOS) return false;
   if (leg.delayedBack?.isWaiting) return true;
 

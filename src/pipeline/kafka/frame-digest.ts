@@ -9,8 +9,8 @@ const KEPT_BYTES = 16 << 10;
 const KEPT_RECORD_API_BYTES = 256;
 
 /** The 32-bit parameters of FNV-1a (draft-eastlake-fnv). */
-const FNV_OFFSET_BASIS = 0x811c9dc5 | 0;
-const FNV_PRIME = 0x01000193;
+export const FNV_OFFSET_BASIS = 0x811c9dc5 | 0;
+export const FNV_PRIME = 0x01000193;
 
 const NO_BYTES = new Uint8Array();
 

@@ -17,12 +17,11 @@ export interface LegTransport {
   readonly natTwin: NatTwin | null;
   /** The TCP sequence number of the byte at a stream offset; null if the input has no sequence numbers for it. */
   seqAt(side: 'client' | 'server', streamOffset: number): number | null;
-}
 
-/** The sink's state for one connection. */
-export interface ComparedConnection {
-  /** Call it once for each request. Returns the digest that its bytes must be added to; null if it is not compared. */
-  digestFor(ordinal: number, apiKey: number, frameBytes: number): FrameDigest | null;
+  // Only the sink uses these three. They are here because most connections need no other state, and an object for it would cost time.
+  leg: object | null;
+  route: object | null;
+  misses: number;
 }
 
 /** The sink's state for one request. */
@@ -30,7 +29,7 @@ export interface ComparedRequest {
   /** The sink announces the request when it passes it on. Until then, the traffic sink must not hear of it. */
   readonly isPostponed: boolean;
   /** Set if the request seems to be a copy so far. */
-  readonly likelyOriginal: Original | undefined;
+  readonly likelyOriginal?: Original | undefined;
 }
 
 export interface LegRequest extends Required<Omit<RequestHead, 'duplicateOf'>> {
@@ -38,28 +37,29 @@ export interface LegRequest extends Required<Omit<RequestHead, 'duplicateOf'>> {
   readonly first: PacketPosition;
   /** A Produce with acks=0. */
   readonly expectsNoResponse: boolean;
-  /** The sink sets this when the request begins, and resets it if it loses interest. */
+  /** The sink sets this when the request begins, and may replace or reset it until the request ends. */
   compared: ComparedRequest | null;
 }
 
 /**
- * Takes the calls and exchanges of compared requests in place of the other sinks, and passes them on. Each {@link ComparedConnection} and
- * {@link ComparedRequest} that it gets is one that it has made.
+ * Takes the calls and exchanges of compared requests in place of the other sinks, and passes them on. Each {@link ComparedRequest} that
+ * it gets is one that it has made.
  */
 export interface LegSink {
-  open(transport: LegTransport): ComparedConnection;
+  /** Call it once for each request. Returns the digest that its bytes must be added to; null if it is not compared. */
+  digestFor(transport: LegTransport, ordinal: number, apiKey: number, frameBytes: number): FrameDigest | null;
   /** A compared request begins at a stream offset. The digest is updated as the rest of it arrives. */
-  began(connection: ComparedConnection, request: LegRequest, digest: FrameDigest, offset: number): void;
+  began(transport: LegTransport, request: LegRequest, digest: FrameDigest, offset: number): void;
   /** Whether another connection may have the same exchange. Only then does the response need a digest. */
   mayHaveCounterpart(request: ComparedRequest): boolean;
   /** Call it when a request ends. The sink resets `compared` unless the request may have a counterpart. */
-  dismissIfAlone(request: ComparedRequest, hasResponse: boolean): void;
+  forgetIfAlone(request: ComparedRequest, hasResponse: boolean): void;
   /** `exchange` is null if it isn't wanted, or if it must wait for the end of the request's frame. */
   ended(request: ComparedRequest, call: Call, exchange: Exchange | null, response: FrameDigest | null): void;
   /** An exchange that had to wait for the end of the request's frame. */
   lateExchange(request: ComparedRequest, exchange: Exchange): void;
   /** The other sinks get the call and the exchange of such a request. `reason` says why its response is missing or incomplete. */
   endedUncompared(connection: KafkaConnection, request: LegRequest, hasResponse: boolean, reason: Reason | null): void;
-  loneResponse(connection: ComparedConnection, exchange: Exchange): void;
-  closed(connection: ComparedConnection, closing: Closing): void;
+  loneResponse(transport: LegTransport, exchange: Exchange): void;
+  closed(transport: LegTransport, closing: Closing): void;
 }

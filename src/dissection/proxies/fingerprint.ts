@@ -1,0 +1,56 @@
+import { isLoopback } from '../../contract/address.ts';
+import type { FrameDigest } from '../../pipeline/kafka/frame-digest.ts';
+import type { ComparedRequest, LegRequest } from '../../pipeline/kafka/leg-sink.ts';
+import { currentRouteOf, type Leg, LegExchange, type Transport } from './leg.ts';
+import type { Route } from './route.ts';
+
+/** All that is kept of a pending request until its connection becomes a leg. Every connection needs some, so it must be cheap. */
+export class Fingerprint implements ComparedRequest {
+  readonly transport: Transport;
+  readonly request: LegRequest;
+  readonly apiKey: number;
+  readonly digest: FrameDigest;
+  /** The stream offset of the request's first byte. */
+  readonly offset: number;
+  readonly route: Route;
+  readonly isPostponed: boolean;
+  /** Its place in `RecentRequests`; -1 if it has none. */
+  slot = -1;
+
+  constructor(transport: Transport, request: LegRequest, digest: FrameDigest, offset: number) {
+    this.transport = transport;
+    this.request = request;
+    this.apiKey = request.apiKey;
+    this.digest = digest;
+    this.offset = offset;
+    this.route = currentRouteOf(transport);
+    this.isPostponed = !transport.connection.fromStart && hasUncertainAddresses(this.route, request.ordinal);
+  }
+
+  /** Puts a pending exchange in its place. */
+  toExchange(leg: Leg): LegExchange {
+    const { request, digest, offset } = this;
+    const { ordinal, apiVersion, bytes, clientId, expectsNoResponse } = request;
+    const facts = { ordinal, apiVersion, bytes, clientId, expectsNoResponse, digest, offset };
+    const exchange = new LegExchange(leg, request, leg.transport.seqAt('client', offset), facts, this.isPostponed);
+    request.compared = exchange;
+    return exchange;
+  }
+
+  /** Whether the other request may have the same bytes. A lone response matches every request of its API. */
+  matches(other: Fingerprint | LegExchange): boolean {
+    if (other.apiKey !== this.apiKey) return false;
+    if (other.request === null) return true;
+
+    const digest = other instanceof Fingerprint ? other.digest : other.request.digest;
+    return other.request.bytes === this.request.bytes && !digest.differsFrom(this.digest);
+  }
+}
+
+/**
+ * Without a handshake, later packets may change whom a request belongs to. A reply shows the address that a redirected connection is meant
+ * for, and the second packet of a connection may be the first that the capture has before NAT.
+ */
+function hasUncertainAddresses({ client, server, endsOnLoopback }: Route, ordinal: number): boolean {
+  return ordinal === 0 || (endsOnLoopback && isLoopback(server) && !isLoopback(client));
+}

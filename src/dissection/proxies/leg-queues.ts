@@ -1,0 +1,194 @@
+import { MAX_HELD_COPY_BYTES } from '../../limits.ts';
+import { assignPosition, isLater, nanosBetween, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Call, Closing, Exchange, ExchangeSink } from '../../pipeline/kafka/exchange.ts';
+import { findOriginalsAgain } from './candidates.ts';
+import { hasWholeResponse, isIncomplete, markedAsCopy, movedTo, type Outcome, owned } from './completion.ts';
+import type { Joiner } from './joiner.ts';
+import { type Leg, type LegExchange, NONE, type Queued } from './leg.ts';
+import { isRejectedByBroker } from './matching.ts';
+import { awaitsCompletion, awaitsOriginal, expectsCopy, isUndecided } from './waiting.ts';
+
+/** An estimate of the memory that a waiting exchange takes beside its bytes. */
+const EXCHANGE_BYTES = 2048;
+/** How often, in capture time, the waits are checked. */
+const CHECK_NANOS = 1e8;
+/** What a packet without a time counts, so that waits end in such a capture too. */
+const UNTIMED_PACKET_NANOS = 1e6;
+
+export interface QueueSink extends Required<ExchangeSink> {
+  /** `isPostponed`: the traffic sink has not heard of the request's beginning. */
+  call(call: Call, isPostponed: boolean): void;
+}
+
+/** Takes the exchanges that have ended from `queued` to `passed`, in the order of each leg, and forgets them once no copy can come. */
+export class LegQueues {
+  /** Capture time in nanoseconds, which doesn't go back if the packets do. It was advanced last at `#checkedAt`. */
+  now = 0;
+  readonly #checkedAt = noPosition();
+  readonly #sink: QueueSink;
+  readonly #joiner: Joiner;
+  /** The legs with queued or passed exchanges. */
+  readonly #legs = new Set<Leg>();
+  #keptBytes = 0;
+
+  constructor(sink: QueueSink, joiner: Joiner) {
+    this.#sink = sink;
+    this.#joiner = joiner;
+  }
+
+  /** Appends an exchange that has just become `queued`. Its bytes are borrowed. */
+  add(exchange: LegExchange): void {
+    const { leg } = exchange;
+    if (exchange.response !== null && exchange.request !== null && leg.backs.length > 0) leg.lastAnswered = exchange.first;
+    if (exchange.originals.length > 0) exchange.originals = exchange.originals.filter((each) => !isRejectedByBroker(exchange, each));
+
+    leg.queue.push(exchange);
+    for (const back of waitingBacksOf(exchange)) this.#release(back);
+    this.#release(leg);
+
+    const { state } = exchange;
+    if (state.name === 'queued') this.#keepFrames(exchange, state, state.outcome.exchange);
+    if (this.#keptBytes > MAX_HELD_COPY_BYTES) this.flush();
+  }
+
+  /** Adds the frames of an exchange whose call ended before its request did. */
+  addFrames(exchange: LegExchange, frames: Exchange): void {
+    const { state } = exchange;
+    if (state.name === 'queued') this.#keepFrames(exchange, state, frames);
+    else this.#emitAs(exchange, { call: null, exchange: frames });
+  }
+
+  close(leg: Leg, closing: Closing): void {
+    leg.isClosed = true;
+    for (const back of leg.backs) this.#release(back);
+
+    leg.closing = closing;
+    this.#release(leg);
+  }
+
+  /** Advances the time, and ends the waits that are over. */
+  advanceTo(packet: PacketPosition): void {
+    const nanos = nanosBetween(this.#checkedAt, packet);
+    if (Math.abs(nanos) < CHECK_NANOS) return;
+
+    assignPosition(this.#checkedAt, packet);
+    this.now += Number.isNaN(nanos) ? UNTIMED_PACKET_NANOS : Math.max(0, nanos);
+    for (const leg of this.#legs) {
+      this.#release(leg);
+      this.#forgetPassed(leg, (exchange) => !expectsCopy(exchange, this.now));
+    }
+  }
+
+  /** Ends all waits. Copies come first, so that they can still complete their originals. */
+  flush(): void {
+    for (const leg of this.#legs) if (leg.front !== null) this.#release(leg, false);
+    for (const leg of this.#legs) {
+      this.#release(leg, false);
+      this.#forgetPassed(leg, () => true);
+    }
+  }
+
+  /** Passes on the exchanges of a leg's queue up to the first that waits, and then the originals that have waited for them. */
+  #release(leg: Leg, mayWait = true): void {
+    let fronts: readonly Leg[] = NONE;
+    for (let [head] = leg.queue; head?.state.name === 'queued'; [head] = leg.queue) {
+      if (!this.#decide(head, head.state.outcome, mayWait)) break;
+
+      for (const { leg: front } of head.originals) if (!fronts.includes(front)) fronts = [...fronts, front];
+      this.#pass(head, head.state);
+    }
+
+    if (leg.queue.length === 0 && leg.closing !== null) {
+      const { closing } = leg;
+      leg.closing = null;
+      this.#sink.closed(leg.connection, closing);
+    }
+    for (const front of fronts) this.#release(front);
+  }
+
+  /** Decides whether the head of a queue is a copy. Returns false if it must wait instead. */
+  #decide(exchange: LegExchange, outcome: Outcome, mayWait: boolean): boolean {
+    if (mayWait && isIncomplete(outcome) && awaitsCompletion(exchange, this.now)) return false;
+
+    if (exchange.isPostponed) {
+      this.#joiner.linkByLaterExchange(exchange);
+      findOriginalsAgain(exchange);
+      const original = this.#joiner.originalOf(exchange, mayWait);
+      if (original !== null) {
+        this.#joiner.join(exchange, outcome, original);
+        if (original.state.name === 'passed' && !expectsCopy(original, this.now)) this.#forget(original);
+        return true;
+      }
+      if (mayWait && awaitsOriginal(exchange, this.now)) return false;
+    }
+
+    this.#joiner.withoutOriginal(exchange);
+    return true;
+  }
+
+  #pass(exchange: LegExchange, { ending, outcome }: Queued): void {
+    exchange.leg.queue.shift();
+    exchange.state = { name: 'passed', ending, hadWholeResponse: hasWholeResponse(outcome) };
+    exchange.originals = NONE;
+
+    this.#emitAs(exchange, outcome);
+
+    if (expectsCopy(exchange, this.now)) this.#keep(exchange, null);
+    else this.#forget(exchange);
+  }
+
+  /** If the capture lacks the original, emits the copy a second time, unmarked, on the original's connection. */
+  #emitAs({ leg, duplicateOf, isPostponed }: LegExchange, outcome: Outcome): void {
+    this.#emit(duplicateOf === undefined ? outcome : markedAsCopy(outcome, duplicateOf), isPostponed);
+    if (duplicateOf?.isLost && leg.front !== null) this.#emit(movedTo(leg.front.connection, outcome), true);
+  }
+
+  #emit({ call, exchange }: Outcome, isPostponed: boolean): void {
+    if (call !== null) this.#sink.call(call, isPostponed);
+    if (exchange !== null) this.#sink.exchange(exchange);
+  }
+
+  #keepFrames(exchange: LegExchange, state: Queued, frames: Exchange | null): void {
+    state.outcome = { call: state.outcome.call, exchange: frames && owned(frames) };
+    this.#keep(exchange, frames);
+  }
+
+  /** Counts the memory of an exchange that stays. */
+  #keep(exchange: LegExchange, frames: Exchange | null): void {
+    const frameBytes = (frames?.request?.bytes.length ?? 0) + (frames?.response?.bytes.length ?? 0);
+    const digestBytes = (exchange.request?.digest.keptBytes ?? 0) + (exchange.ending?.digest?.keptBytes ?? 0);
+    const bytes = EXCHANGE_BYTES + frameBytes + digestBytes;
+
+    this.#keptBytes += bytes - exchange.keptBytes;
+    exchange.keptBytes = bytes;
+    this.#legs.add(exchange.leg);
+  }
+
+  #forget(exchange: LegExchange): void {
+    const { leg, apiKey, request, response, duplicateOf, copies } = exchange;
+    const isAnswered = request !== null && response !== null && duplicateOf === undefined;
+    const mayBeForwarded = exchange.hasProxyCopy || leg.delayedBack !== null || copies.some((copy) => isUndecided(copy, exchange));
+    if (isAnswered && !mayBeForwarded) this.#joiner.brokers.answeredWithoutCopy(apiKey, leg.route);
+
+    this.#keptBytes -= exchange.keptBytes;
+    exchange.keptBytes = 0;
+    exchange.copies = NONE;
+    leg.remove(exchange);
+    if (leg.open.length === 0) this.#legs.delete(leg);
+  }
+
+  #forgetPassed(leg: Leg, isOver: (exchange: LegExchange) => boolean): void {
+    const passed = leg.open.filter(({ state }) => state.name === 'passed');
+    const over = passed.filter(isOver);
+    for (const exchange of over) this.#forget(exchange);
+    if (leg.queue.length === 0 && over.length === passed.length) this.#legs.delete(leg);
+  }
+}
+
+/** The legs that may wait for an exchange. Of identical copies, that of a linked leg gets it, and then the one that began first. */
+function waitingBacksOf({ leg, copies }: LegExchange): readonly Leg[] {
+  if (copies.every((copy) => copy.leg.front === leg)) return leg.backs;
+
+  const unlinked = copies.filter((copy) => copy.leg.front !== leg).sort((one, other) => (isLater(one.first, other.first) ? 1 : -1));
+  return [...leg.backs, ...unlinked.map((copy) => copy.leg)];
+}

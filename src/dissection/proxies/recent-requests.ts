@@ -1,0 +1,123 @@
+import { isLater, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
+import { Fingerprint } from './fingerprint.ts';
+import { Leg, NONE, type Transport, twinStreamOf } from './leg.ts';
+import { mayForward } from './route.ts';
+
+/** This many requests are searched. Few are enough, since a proxy forwards a request within milliseconds. */
+const SLOTS = 256;
+/** One addition passes over at most this many legs that must stay. */
+const MAX_SPARED_LEGS = 16;
+
+/** A leg has one entry, for all its requests. */
+type Entry = Fingerprint | Leg;
+
+/** The latest compared requests of all connections, among which a new one finds its other leg by the addresses. */
+export class RecentRequests {
+  /** A ring buffer. Addition N has the slot N % SLOTS. */
+  readonly #entries: (Entry | null)[] = new Array(SLOTS).fill(null);
+  #additions = 0;
+  readonly #onDisplaced: (fingerprint: Fingerprint) => void;
+
+  // The number of the last addition of each kind. They spare nearly all searches in a capture without a proxy or NAT.
+  readonly #lastByReceiver = new Map<number, number>();
+  #lastToLoopback = -SLOTS;
+  #lastInbound = -SLOTS;
+  #lastLeg = -SLOTS;
+  #lastUnlinkedTwin = -SLOTS;
+  /** The latest packet in which an exchange of an added leg began. */
+  #latest: PacketPosition = noPosition();
+
+  constructor(onDisplaced: (fingerprint: Fingerprint) => void) {
+    this.#onDisplaced = onDisplaced;
+  }
+
+  /** Adds an entry, or makes it the newest. */
+  add(entry: Entry): void {
+    this.remove(entry);
+
+    let oldest = this.#advance();
+    for (let spared = 0; spared < MAX_SPARED_LEGS && oldest instanceof Leg && oldest.seeksOtherLeg; spared++) {
+      this.#place(oldest);
+      oldest = this.#advance();
+    }
+
+    if (oldest !== null) oldest.slot = -1;
+    if (oldest instanceof Fingerprint) this.#onDisplaced(oldest);
+    this.#place(entry);
+  }
+
+  remove(entry: Entry): void {
+    if (entry.slot >= 0) this.#entries[entry.slot] = null;
+    entry.slot = -1;
+  }
+
+  /** In the order of their requests. */
+  fingerprintsOf(transport: Transport): Fingerprint[] {
+    const own = this.#entries.filter((entry): entry is Fingerprint => entry instanceof Fingerprint && entry.transport === transport);
+    return own.sort((one, other) => one.request.ordinal - other.request.ordinal);
+  }
+
+  /** The entries whose addresses allow that `back` repeats their requests. */
+  frontsOf(back: Entry): readonly Entry[] {
+    const { sender, proxiedFor, endsOnLoopback, isOutbound } = back.route;
+    const hasLocalFront = !endsOnLoopback && (this.#isRecent(this.#lastToLoopback) || (isOutbound && this.#isRecent(this.#lastInbound)));
+    const isFrontNamed = proxiedFor !== undefined || twinStreamOf(back.transport) !== null;
+    if (!hasLocalFront && !isFrontNamed && !this.#isRecent(this.#lastByReceiver.get(sender) ?? -SLOTS)) return NONE;
+
+    return this.#entries.filter((front): front is Entry => front !== null && mayBeLegs(front, back));
+  }
+
+  /**
+   * The legs that are not linked with `front`, and may already have the copy of a request that began in the packet `first`; that is null for
+   * a lone response. A copy is captured after its original, so it is added earlier only if the original is delivered late. But if the
+   * capture lacks the first packets on the client's side of NAT, the twin on the server's side may count as the original.
+   */
+  backsOf(front: Entry, first: PacketPosition | null): readonly Leg[] {
+    if (!this.#isRecent(this.#lastLeg)) return NONE;
+    if (first !== null && !isLater(this.#latest, first) && !this.#isRecent(this.#lastUnlinkedTwin)) return NONE;
+
+    const mayHaveCopy = (back: Leg) => back.front !== front && (back.hasSign || isTwin(front, back)) && mayBeLegs(front, back);
+    return this.#entries.filter((back): back is Leg => back instanceof Leg && mayHaveCopy(back));
+  }
+
+  #isRecent(addition: number): boolean {
+    return this.#additions - addition < SLOTS;
+  }
+
+  /** Moves on to the next slot, and returns its entry. */
+  #advance(): Entry | null {
+    const slot = ++this.#additions % SLOTS;
+    if (slot === 0) this.#forgetOldReceivers();
+    return this.#entries[slot] ?? null;
+  }
+
+  #forgetOldReceivers(): void {
+    for (const [receiver, addition] of this.#lastByReceiver) if (!this.#isRecent(addition)) this.#lastByReceiver.delete(receiver);
+  }
+
+  /** Puts an entry into the current slot. */
+  #place(entry: Entry): void {
+    const addition = this.#additions;
+    entry.slot = addition % SLOTS;
+    this.#entries[entry.slot] = entry;
+
+    const { receiver, endsOnLoopback, isInbound } = entry.route;
+    if (receiver !== null) this.#lastByReceiver.set(receiver, addition);
+    if (endsOnLoopback) this.#lastToLoopback = addition;
+    if (isInbound) this.#lastInbound = addition;
+    if (entry instanceof Fingerprint) return;
+
+    this.#lastLeg = addition;
+    if (entry.front === null && twinStreamOf(entry.transport) !== null) this.#lastUnlinkedTwin = addition;
+    const first = entry.open.at(-1)?.first;
+    if (first !== undefined && !isLater(this.#latest, first)) this.#latest = first;
+  }
+}
+
+function mayBeLegs(front: Entry, back: Entry): boolean {
+  return front.transport !== back.transport && (mayForward(front.route, back.route) || isTwin(front, back));
+}
+
+function isTwin(front: Entry, back: Entry): boolean {
+  return twinStreamOf(back.transport) === front.transport.connection.stream;
+}
