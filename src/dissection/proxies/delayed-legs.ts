@@ -1,7 +1,6 @@
 import type { WaitingConnection } from '../../pipeline/tcp/stream-sink.ts';
 import type { WaitingConnections } from '../../pipeline/tcp/waiting-connections.ts';
-import type { Fingerprint } from './fingerprint.ts';
-import type { Leg, LegExchange } from './leg.ts';
+import { currentRouteOf, type Leg, type LegExchange, type Transport } from './leg.ts';
 import { mayForward, type Route, routeOf } from './route.ts';
 
 /**
@@ -16,13 +15,15 @@ export class DelayedLegs {
   }
 
   /** A connection that may hold back the original of a request. */
-  frontOf({ transport, route }: Fingerprint | Leg, requestBytes: number): WaitingConnection | null {
+  frontOf(transport: Transport, requestBytes: number): WaitingConnection | null {
+    const route = currentRouteOf(transport);
     const mayHaveOriginal = (other: WaitingConnection) => mayForward(waitingRouteOf(other), route) && other.holdsFrame(requestBytes);
     return this.#waiting().findOther(transport.connection.stream, mayHaveOriginal);
   }
 
   /** A connection that may hold back the copy of an exchange. */
-  backOf({ transport, route }: Fingerprint | Leg, requestBytes: number | null): WaitingConnection | null {
+  backOf(transport: Transport, requestBytes: number | null): WaitingConnection | null {
+    const route = currentRouteOf(transport);
     const { stream } = transport.connection;
     return this.#waiting().findOther(stream, (other) => {
       if (other.natTwinStream === stream) return true;
@@ -35,7 +36,7 @@ export class DelayedLegs {
     if (leg.delayedFront?.isWaiting) return true;
 
     const needsFront = request !== null && leg.front === null && !leg.isRuledOut;
-    leg.delayedFront = needsFront ? this.frontOf(leg, request.bytes) : null;
+    leg.delayedFront = needsFront ? this.frontOf(leg.transport, request.bytes) : null;
     return leg.delayedFront !== null;
   }
 
@@ -46,7 +47,7 @@ export class DelayedLegs {
     leg.delayedBack = null;
     if (leg.backs.length > 0) return;
 
-    leg.delayedBack = leg.possibleBack?.isWaiting ? leg.possibleBack : this.backOf(leg, requestBytes);
+    leg.delayedBack = leg.possibleBack?.isWaiting ? leg.possibleBack : this.backOf(leg.transport, requestBytes);
     if (leg.delayedBack !== null) leg.noteSign();
   }
 }

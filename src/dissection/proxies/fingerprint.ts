@@ -1,4 +1,5 @@
 import { isLoopback } from '../../contract/address.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { FrameDigest } from '../../pipeline/kafka/frame-digest.ts';
 import type { ComparedRequest, LegRequest } from '../../pipeline/kafka/leg-sink.ts';
 import { currentRouteOf, type Leg, LegExchange, type Transport } from './leg.ts';
@@ -25,6 +26,10 @@ export class Fingerprint implements ComparedRequest {
     this.offset = offset;
     this.route = currentRouteOf(transport);
     this.isPostponed = !transport.connection.fromStart && hasUncertainAddresses(this.route, request.ordinal);
+  }
+
+  get first(): PacketPosition {
+    return this.request.first;
   }
 
   /** Puts a pending exchange in its place. */

@@ -23,7 +23,7 @@ export class Joiner {
     let best: LegExchange | null = null;
     for (const original of copy.originals) {
       if (original.state.name === 'pending' || !mayRepeat(copy, original)) continue;
-      if (!areOne(copy, original, compareResponses(copy, original, this.#rewritten))) continue;
+      if (!areOne(copy, original, this.#rewritten)) continue;
       if (best === null || isLikelier(copy, original, best)) best = original;
     }
 
@@ -52,6 +52,7 @@ export class Joiner {
     original.joinedLegs = [...original.joinedLegs, back];
     if (duplicateOf.cause === 'proxy' && !this.#countForwarded(copy, original)) return;
 
+    back.isRenumbered = copy.correlationId !== original.correlationId;
     if (isRewritten) back.isRewritten = true;
     else back.link(front);
 
@@ -66,7 +67,7 @@ export class Joiner {
 
   /** The supposed proxy has answered other requests itself, so the match may be chance. */
   #isAtBroker(copy: LegExchange, original: LegExchange): boolean {
-    return !copy.leg.isConclusive && this.brokers.has(original.leg.route.listener);
+    return !copy.leg.isConclusive && this.brokers.has(original.leg.route.listener, copy.transport.lacksBytes);
   }
 
   /** Returns false if the match may be chance. */
@@ -85,6 +86,8 @@ export class Joiner {
     const { leg, apiKey, request } = exchange;
     if (exchange.isPostponed) exchange.duplicateOf = presumedOriginalOf(exchange) ?? lostOriginalOf(exchange);
     if (exchange.duplicateOf !== undefined || request === null) return;
+    // A limit has ended the wait before the responses could be compared, which says nothing against the legs.
+    if (pendingOriginalsOf(exchange).length > 0) return;
 
     if (exchange.originals.some((original) => this.#hasOtherResponse(exchange, original))) leg.isInDoubt = true;
     if (proxyApis.has(apiKey)) return;

@@ -6,6 +6,7 @@ import { hasWholeResponse, isIncomplete, markedAsCopy, movedTo, type Outcome, ow
 import type { Joiner } from './joiner.ts';
 import { type Leg, type LegExchange, NONE, type Queued } from './leg.ts';
 import { isRejectedByBroker } from './matching.ts';
+import type { RecentRequests } from './recent-requests.ts';
 import { awaitsCompletion, awaitsOriginal, expectsCopy, isUndecided } from './waiting.ts';
 
 /** An estimate of the memory that a waiting exchange takes beside its bytes. */
@@ -27,13 +28,19 @@ export class LegQueues {
   readonly #checkedAt = noPosition();
   readonly #sink: QueueSink;
   readonly #joiner: Joiner;
+  readonly #recent: RecentRequests;
   /** The legs with queued or passed exchanges. */
   readonly #legs = new Set<Leg>();
   #keptBytes = 0;
+  /** The limit doesn't count this exchange, so that a response of any size can wait for its original. */
+  #largest: LegExchange | null = null;
+  /** Nothing is passed on from this leg until {@link resume}. */
+  #paused: Leg | null = null;
 
-  constructor(sink: QueueSink, joiner: Joiner) {
+  constructor(sink: QueueSink, joiner: Joiner, recent: RecentRequests) {
     this.#sink = sink;
     this.#joiner = joiner;
+    this.#recent = recent;
   }
 
   /** Appends an exchange that has just become `queued`. Its bytes are borrowed. */
@@ -48,7 +55,7 @@ export class LegQueues {
 
     const { state } = exchange;
     if (state.name === 'queued') this.#keepFrames(exchange, state, state.outcome.exchange);
-    if (this.#keptBytes > MAX_HELD_COPY_BYTES) this.flush();
+    if (this.#keptBytes - (this.#largest?.keptBytes ?? 0) > MAX_HELD_COPY_BYTES) this.flush();
   }
 
   /** Adds the frames of an exchange whose call ended before its request did. */
@@ -66,6 +73,17 @@ export class LegQueues {
     this.#release(leg);
   }
 
+  pause(leg: Leg): void {
+    this.resume();
+    this.#paused = leg;
+  }
+
+  resume(): void {
+    const leg = this.#paused;
+    this.#paused = null;
+    if (leg !== null) this.#release(leg);
+  }
+
   /** Advances the time, and ends the waits that are over. */
   advanceTo(packet: PacketPosition): void {
     const nanos = nanosBetween(this.#checkedAt, packet);
@@ -81,6 +99,7 @@ export class LegQueues {
 
   /** Ends all waits. Copies come first, so that they can still complete their originals. */
   flush(): void {
+    this.resume();
     for (const leg of this.#legs) if (leg.front !== null) this.#release(leg, false);
     for (const leg of this.#legs) {
       this.#release(leg, false);
@@ -90,6 +109,8 @@ export class LegQueues {
 
   /** Passes on the exchanges of a leg's queue up to the first that waits, and then the originals that have waited for them. */
   #release(leg: Leg, mayWait = true): void {
+    if (leg === this.#paused) return;
+
     let fronts: readonly Leg[] = NONE;
     for (let [head] = leg.queue; head?.state.name === 'queued'; [head] = leg.queue) {
       if (!this.#decide(head, head.state.outcome, mayWait)) break;
@@ -161,6 +182,7 @@ export class LegQueues {
 
     this.#keptBytes += bytes - exchange.keptBytes;
     exchange.keptBytes = bytes;
+    if (bytes > (this.#largest?.keptBytes ?? 0)) this.#largest = exchange;
     this.#legs.add(exchange.leg);
   }
 
@@ -174,7 +196,10 @@ export class LegQueues {
     exchange.keptBytes = 0;
     exchange.copies = NONE;
     leg.remove(exchange);
-    if (leg.open.length === 0) this.#legs.delete(leg);
+    if (leg.open.length > 0) return;
+
+    this.#legs.delete(leg);
+    this.#recent.remove(leg);
   }
 
   #forgetPassed(leg: Leg, isOver: (exchange: LegExchange) => boolean): void {

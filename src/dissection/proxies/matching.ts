@@ -107,20 +107,27 @@ export function compareResponses(copy: LegExchange, original: LegExchange, rewri
 }
 
 /** Whether two exchanges that have ended are one, given that {@link mayRepeat} holds. */
-export function areOne(copy: LegExchange, original: LegExchange, responses: Likeness): boolean {
+export function areOne(copy: LegExchange, original: LegExchange, rewritten: RewrittenResponses): boolean {
+  const responses = compareResponses(copy, original, rewritten);
   if (responses === 'different') return false;
 
   const isLinked = copy.leg.trustedFront === original.leg;
   const isNat = copy.leg.isTwinOf(original.leg) && isAtSamePlace(copy, original);
   if (copy.request === null || original.request === null) {
     if (responses === 'equal') return isLinked || isNat;
-    // Neither the requests nor the responses can be compared, so only the correlation id connects them.
-    return isLinked && !isRenumbered(copy, original);
+    // Neither the requests nor the responses can be compared. If a Kafka proxy has changed the correlation id too, only the times remain.
+    return isLinked && (!isRenumbered(copy, original) || isOnlyOriginal(copy, original, rewritten));
   }
 
   if (isLinked || isNat) return true;
   if (responses === 'rewritten') return isRenumbered(copy, original);
   return (copy.isWhole && original.isWhole) || lackTheSame(copy, original);
+}
+
+/** Whether a Kafka proxy's legs have no other exchange at that time that could be the original. */
+function isOnlyOriginal(copy: LegExchange, original: LegExchange, rewritten: RewrittenResponses): boolean {
+  const isPossible = (other: LegExchange) => mayRepeat(copy, other) && compareResponses(copy, other, rewritten) !== 'different';
+  return copy.leg.isRenumbered && copy.originals.every((other) => other === original || !isPossible(other));
 }
 
 /** The snapshot length, a capture filter or a close can affect both legs alike. A lost packet affects one, and may hide a difference. */

@@ -1,7 +1,7 @@
 import { isLater, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import { Fingerprint } from './fingerprint.ts';
 import { Leg, NONE, type Transport, twinStreamOf } from './leg.ts';
-import { mayForward } from './route.ts';
+import { mayForward, type Route } from './route.ts';
 
 /** This many requests are searched. Few are enough, since a proxy forwards a request within milliseconds. */
 const SLOTS = 256;
@@ -31,7 +31,7 @@ export class RecentRequests {
     this.#onDisplaced = onDisplaced;
   }
 
-  /** Adds an entry, or makes it the newest. */
+  /** Adds an entry, or makes it the newest. A leg needs one only while it has open exchanges. */
   add(entry: Entry): void {
     this.remove(entry);
 
@@ -59,12 +59,21 @@ export class RecentRequests {
 
   /** The entries whose addresses allow that `back` repeats their requests. */
   frontsOf(back: Entry): readonly Entry[] {
-    const { sender, proxiedFor, endsOnLoopback, isOutbound } = back.route;
-    const hasLocalFront = !endsOnLoopback && (this.#isRecent(this.#lastToLoopback) || (isOutbound && this.#isRecent(this.#lastInbound)));
-    const isFrontNamed = proxiedFor !== undefined || twinStreamOf(back.transport) !== null;
-    if (!hasLocalFront && !isFrontNamed && !this.#isRecent(this.#lastByReceiver.get(sender) ?? -SLOTS)) return NONE;
+    const { transport, route } = back;
+    const twinStream = twinStreamOf(transport);
+    if (twinStream === null && !this.#mayHaveProxyFront(route)) return NONE;
 
-    return this.#entries.filter((front): front is Entry => front !== null && mayBeLegs(front, back));
+    const fronts: Entry[] = [];
+    for (const front of this.#entries) {
+      if (front === null || front.transport === transport) continue;
+      if (mayForward(front.route, route) || (twinStream !== null && front.transport.connection.stream === twinStream)) fronts.push(front);
+    }
+    return fronts;
+  }
+
+  #mayHaveProxyFront({ sender, proxiedFor, endsOnLoopback, isOutbound }: Route): boolean {
+    if (proxiedFor !== undefined || this.#isRecent(this.#lastByReceiver.get(sender) ?? -SLOTS)) return true;
+    return !endsOnLoopback && (this.#isRecent(this.#lastToLoopback) || (isOutbound && this.#isRecent(this.#lastInbound)));
   }
 
   /**
@@ -74,10 +83,16 @@ export class RecentRequests {
    */
   backsOf(front: Entry, first: PacketPosition | null): readonly Leg[] {
     if (!this.#isRecent(this.#lastLeg)) return NONE;
-    if (first !== null && !isLater(this.#latest, first) && !this.#isRecent(this.#lastUnlinkedTwin)) return NONE;
+    if (first !== null && !isLater(this.#latest, first) && !this.hasUnlinkedTwin) return NONE;
 
-    const mayHaveCopy = (back: Leg) => back.front !== front && (back.hasSign || isTwin(front, back)) && mayBeLegs(front, back);
-    return this.#entries.filter((back): back is Leg => back instanceof Leg && mayHaveCopy(back));
+    const { transport, route } = front;
+    const mayHaveCopy = (back: Leg) =>
+      twinStreamOf(back.transport) === transport.connection.stream || (back.hasSign && mayForward(route, back.route));
+    return this.#entries.filter((back): back is Leg => back instanceof Leg && back !== front && back.front !== front && mayHaveCopy(back));
+  }
+
+  get hasUnlinkedTwin(): boolean {
+    return this.#isRecent(this.#lastUnlinkedTwin);
   }
 
   #isRecent(addition: number): boolean {
@@ -112,12 +127,4 @@ export class RecentRequests {
     const first = entry.open.at(-1)?.first;
     if (first !== undefined && !isLater(this.#latest, first)) this.#latest = first;
   }
-}
-
-function mayBeLegs(front: Entry, back: Entry): boolean {
-  return front.transport !== back.transport && (mayForward(front.route, back.route) || isTwin(front, back));
-}
-
-function isTwin(front: Entry, back: Entry): boolean {
-  return twinStreamOf(back.transport) === front.transport.connection.stream;
 }

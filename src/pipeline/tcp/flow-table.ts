@@ -106,7 +106,11 @@ export class FlowKey {
 
 /** The lower its rank, the likelier a port is a server's. */
 export function portRank(port: number): number {
-  return port < 1024 || isKafkaPort(port) ? port : port + 0x10000;
+  return isServerPort(port) ? port : port + 0x10000;
+}
+
+export function isServerPort(port: number): boolean {
+  return port < 1024 || isKafkaPort(port);
 }
 
 const FIRST_BUCKETS = 1024;

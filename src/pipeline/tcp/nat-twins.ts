@@ -1,13 +1,21 @@
 // NAT changes addresses, but not sequence numbers. A twin is a connection whose numbers are those of another one. `redirects.ts` finds the
 // twins that begin with the same segment. This file also finds those of which the capture lacks the first segment on one side.
 
+import { int16, int32 } from '../../base/wire/bytes.ts';
+import { hasNoControls } from '../../base/wire/text.ts';
 import { MAX_HELD_BYTES } from '../../limits.ts';
 import { type Segment, TcpFlag } from '../net/segment.ts';
 import type { FlowEntry } from './flow-entry.ts';
-import { type FlowKey, portRank } from './flow-table.ts';
+import { type FlowKey, isServerPort, portRank } from './flow-table.ts';
 import type { HalfStream } from './half-stream.ts';
 import { seqAdd, seqDiff, seqGe, seqLe, seqLt } from './seq.ts';
 import { type Direction, type NatTwin, opposite } from './stream-sink.ts';
+
+/** Of a Kafka request: the offsets of its API key, version and client id. A larger size is taken for bytes from the middle of a frame. */
+const API_KEY_AT = 4;
+const API_VERSION_AT = 6;
+const CLIENT_ID_AT = 14;
+const MAX_LIKELY_FRAME_BYTES = 64 << 20;
 
 /** The connection that is probably this one before NAT. Only their data can confirm that. */
 export function natTwinOf({ natCandidate, lateNatCandidate }: FlowEntry): FlowEntry | null {
@@ -21,7 +29,7 @@ export function natTwinOf({ natCandidate, lateNatCandidate }: FlowEntry): FlowEn
  */
 export function isNearerClient(segment: Segment, twin: FlowEntry, ttlRise: number): boolean {
   const isFirstCapture = followsBareAck(segment, twin);
-  if (isFromServer(segment, twin.key)) return !isFirstCapture && ttlRise <= 0;
+  if (isFromServer(segment, twin.key, 0)) return !isFirstCapture && ttlRise <= 0;
   return isFirstCapture && ttlRise >= 0;
 }
 
@@ -30,13 +38,34 @@ export function followsBareAck(segment: Segment, twin: FlowEntry): boolean {
   return segment.payloadLength > 0 && twin.connection.half(0).highestSeen === segment.seq;
 }
 
-/** Without a handshake, the ports of both sides decide, since NAT may publish a broker on a port that looks like a client's. */
-function isFromServer(segment: Segment, twin: FlowKey): boolean {
+/**
+ * `direction` is the segment's in `twin`. Without a handshake, the ports of both sides decide, since NAT may publish a broker on a port
+ * that looks like a client's. If all look like that, the payload decides.
+ */
+function isFromServer(segment: Segment, twin: FlowKey, direction: Direction): boolean {
   if (isSyn(segment)) return (segment.flags & TcpFlag.ack) !== 0;
 
-  const sourceRank = Math.min(portRank(segment.sourcePort), portRank(twin.sourcePort));
-  const destinationRank = Math.min(portRank(segment.destinationPort), portRank(twin.destinationPort));
-  return sourceRank < destinationRank;
+  const sourcePorts = [segment.sourcePort, direction === 0 ? twin.sourcePort : twin.destinationPort];
+  const destinationPorts = [segment.destinationPort, direction === 0 ? twin.destinationPort : twin.sourcePort];
+  const hasServerPort = sourcePorts.some(isServerPort) || destinationPorts.some(isServerPort);
+  if (!hasServerPort && beginsFrame(segment)) return !beginsRequest(segment);
+
+  return Math.min(...sourcePorts.map(portRank)) < Math.min(...destinationPorts.map(portRank));
+}
+
+function beginsFrame({ bytes, start, end }: Segment): boolean {
+  if (end - start < CLIENT_ID_AT) return false;
+
+  const size = int32(bytes, start);
+  return size >= CLIENT_ID_AT - 4 && size <= MAX_LIKELY_FRAME_BYTES;
+}
+
+/** A response with a small correlation id begins like a Produce request, so the client id must be text too. Nearly all clients send one. */
+function beginsRequest({ bytes, start, end }: Segment): boolean {
+  const idBytes = int16(bytes, start + CLIENT_ID_AT - 2);
+  const idStart = start + CLIENT_ID_AT;
+  const hasClientId = idBytes > 0 && idStart + idBytes <= end && hasNoControls(bytes, idStart, idStart + idBytes);
+  return hasClientId && bytes[start + API_KEY_AT] === 0 && bytes[start + API_VERSION_AT] === 0;
 }
 
 /** The direction of a connection whose last segment this one repeats, or whose next it is; null if there is none. */
@@ -72,16 +101,18 @@ export function noteLateTwins(opened: FlowEntry, segment: Segment, earlier: Flow
 /** A client's segment is captured before NAT first, and a server's segment after NAT first. */
 function isBeforeNat(segment: Segment, earlier: FlowEntry, direction: Direction): boolean {
   const { connection, key } = earlier;
-  const server = opposite(connection.lifetime.opener ?? key.likelyClient);
+  const { opener } = connection.lifetime;
+  const isServers = opener === null ? isFromServer(segment, key, direction) : direction !== opener;
+  const server = isServers ? direction : opposite(direction);
   const fromServer = connection.half(server);
   const hasResponse = connection.delivery.sink !== null && fromServer.seen && fromServer.highestSeen !== fromServer.lowestSeen;
-  const isFirstResponse = direction === server && segment.seq === fromServer.lowestSeen;
+  const isFirstResponse = isServers && segment.seq === fromServer.lowestSeen;
   // Earlier responses may have been passed on with the addresses of `earlier`, which must then stay the original.
   if ((hasResponse && !isFirstResponse) || natTwinOf(earlier) !== null) return false;
 
   const half = connection.half(direction);
   const isSecondCapture = isRepeated(segment, half) && connection.half(opposite(direction)).acked === segment.ack;
-  return direction === server ? isSecondCapture : !isSecondCapture;
+  return isServers ? isSecondCapture : !isSecondCapture;
 }
 
 /** The directions of twins may be opposite, so a sequence number is looked for in both. */

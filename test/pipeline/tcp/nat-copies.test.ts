@@ -1,6 +1,6 @@
 import test from 'ava';
 import { TcpAnalyzer } from '../../../src/pipeline/tcp/analyzer/tcp-analyzer.ts';
-import { describeConfigsRequest } from '../../helpers/kafka-script.ts';
+import { describeConfigsRequest, describeConfigsResponse } from '../../helpers/kafka-script.ts';
 import { type Endpoint, pcapFile, tcpConversation } from '../../helpers/packets.ts';
 import { readAll } from '../../helpers/read-all.ts';
 import { run } from '../../helpers/segment-table.ts';
@@ -60,6 +60,65 @@ for (const [title, packets] of Object.entries({
     );
   });
 }
+
+/** Three exchanges without a handshake or bare ACKs, each packet on both sides of NAT. */
+function translatedPackets(brokerPort: number, valueBytes: number): Uint8Array[] {
+  const messages = [1, 2, 3].flatMap((id) => [
+    { from: 'client' as const, bytes: describeConfigsRequest(id, `topic${id}`) },
+    { from: 'server' as const, bytes: describeConfigsResponse(id, `topic${id}`, valueBytes) },
+  ]);
+  const packetsOf = (client: Endpoint, address: string) =>
+    tcpConversation({ client, server: { address, port: brokerPort }, messages, handshake: false, close: false });
+  const after = packetsOf(GATEWAY, BROKER.address);
+  const packetsPerExchange = after.length / 3;
+
+  return packetsOf(CLIENT, '10.0.0.5').flatMap((before, index) => {
+    const copies = [before, after[index] as Uint8Array];
+    return index % packetsPerExchange === 0 ? copies : copies.toReversed();
+  });
+}
+
+for (const brokerPort of [9092, 31_234, 55_001]) {
+  test(`with a broker on port ${brokerPort}, each exchange counts once for the real client, wherever the capture begins`, async (t) => {
+    const [complete, partial] = [`10.0.9.9:40000 complete`, `10.0.9.9:40000 partial`];
+    for (const [skipped, valueBytes, first] of [
+      [0, 1, complete],
+      [1, 1, complete],
+      [2, 1, partial],
+      [3, 1, partial],
+      [0, 3000, complete],
+      [1, 3000, complete],
+      [2, 3000, partial],
+    ] as const) {
+      const { exchanges } = await readAll(pcapFile(translatedPackets(brokerPort, valueBytes).slice(skipped)));
+      const listed = exchanges.map(({ client, status }) => `${client} ${status}`);
+      t.deepEqual(listed, [first, complete, complete], `without ${skipped} packets, and with a value of ${valueBytes} bytes`);
+    }
+  });
+}
+
+test('an exchange that waited for a twin in vain keeps its place', async (t) => {
+  const [first, second] = [1, 2].map((id) => {
+    const messages = [
+      { from: 'client' as const, bytes: describeConfigsRequest(id, 'orders') },
+      { from: 'server' as const, bytes: describeConfigsResponse(id, 'orders') },
+    ];
+    return tcpConversation({
+      client: { ...CLIENT, port: id + 40_000 },
+      clientIsn: id << 24,
+      serverIsn: id << 28,
+      messages,
+      handshake: id === 2,
+      close: false,
+    });
+  }) as [Uint8Array[], Uint8Array[]];
+
+  const { exchanges } = await readAll(pcapFile([...second.slice(0, -1), ...first, ...second.slice(-1)]));
+  t.deepEqual(
+    exchanges.map(({ correlationId }) => correlationId),
+    [1, 2],
+  );
+});
 
 test("if the server is heard first, only the client's side of NAT is analysed", (t) => {
   const analyzer = new TcpAnalyzer();
