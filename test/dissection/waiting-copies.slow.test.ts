@@ -66,7 +66,7 @@ async function clientsBehindProxy(...groups: readonly number[][]): Promise<strin
 
   const packets = [...front.splice(0, 3), ...back.splice(0, 3)];
   for (const [index, burst] of bursts.entries()) {
-    const count = sumOf(burst, ({ bytes }) => Math.ceil(bytes.length / shared.mss));
+    const count = sumOf<{ bytes: Uint8Array }>(burst, ({ bytes }) => Math.ceil(bytes.length / shared.mss));
     for (const leg of index % 2 === 0 ? [front, back] : [back, front]) packets.push(...leg.splice(0, count));
   }
   const { exchanges } = await readAll(pcapFile(packets));
