@@ -25,5 +25,11 @@ export function withoutMalformed(decoded: DecodedExchange): DecodedExchange {
   const response = isMalformed(decoded.response) ? null : decoded.response;
   if (request === decoded.request && response === decoded.response) return decoded;
 
-  return { ...decoded, request, response, hadMalformedRequest: request !== decoded.request };
+  return {
+    ...decoded,
+    request,
+    response,
+    hadMalformedRequest: request !== decoded.request,
+    hadMalformedResponse: response !== decoded.response,
+  };
 }

@@ -1,5 +1,6 @@
 import { utf8Text } from '../base/wire/text.ts';
 import type { PastedFrame } from '../paste/pasted-frame.ts';
+import { decodedAsVersion } from '../protocol/decode/newer-version.ts';
 import type { StructValue } from '../protocol/decode/values.ts';
 import { apiNameOf } from '../protocol/schema/enums.ts';
 import { recordTail } from './exchange-members.ts';
@@ -12,8 +13,10 @@ export interface FrameLine {
   readonly side: 'request' | 'response';
   readonly apiKey: Integer;
   readonly apiName: string;
-  /** The version in which the body was decoded. */
+  /** The message's version. The body was decoded in it, unless `decodedAsVersion` is present. */
   readonly apiVersion: Integer;
+  /** Present if `apiVersion` is newer than kafka-dissect knows: the older version whose schema fits, and was used for decoding. */
+  readonly decodedAsVersion?: Integer;
   /** For a response without its request or `--api-version`: the versions in which it decodes exactly to its last byte. */
   readonly fittingVersions?: readonly Integer[];
   /** Null for a response body that was given without its header. */
@@ -23,7 +26,7 @@ export interface FrameLine {
   /** The value of the size prefix; null if the frame has none. */
   readonly size: Integer | null;
   /**
-   * The body, in the same form as `request` or `response` of an exchange. Null if none of it was decoded, as in a version without a schema.
+   * The body, in the same form as `request` or `response` of an exchange. Null if none of it was decoded, as in a version that no schema fits.
    */
   readonly body: StructValue | null;
   /** The message inside an Envelope. */
@@ -40,12 +43,14 @@ export interface FrameLine {
 /** All members but the bodies. */
 export function frameHead(frame: PastedFrame): Omit<FrameLine, 'body' | 'forwarded'> {
   const { side, apiKey, apiVersion, fittingVersions, correlationId, clientId, size, decoded } = frame;
+  const schemaVersion = decodedAsVersion(decoded);
   return {
     type: 'frame',
     side,
     apiKey,
     apiName: apiNameOf(apiKey),
     apiVersion,
+    ...(schemaVersion !== undefined && { decodedAsVersion: schemaVersion }),
     ...(fittingVersions && { fittingVersions }),
     correlationId,
     clientId: clientId && utf8Text(clientId),

@@ -5,10 +5,16 @@ import { encodingHint } from '../protocol/decode/encoding-hint.ts';
 import { apiNames } from '../protocol/schema/api-keys.ts';
 import { SIZE_PREFIX_BYTES } from '../protocol/schema/headers.ts';
 import { encodingNotes, versionsText } from '../wording/encoding-notes.ts';
+import { newerVersionText } from '../wording/reasons.ts';
 
 /** `Metadata v12 request` */
 export function frameTitle({ apiKey, apiVersion, side }: PastedFrame): string {
   return `${apiNames.get(apiKey)} v${apiVersion} ${side}`;
+}
+
+/** Empty unless the frame was decoded with the schema of an older version. */
+export function newerVersionNote({ apiVersion, decoded }: PastedFrame): string {
+  return decoded?.plan.isForNewerVersion ? newerVersionText(apiVersion, decoded.plan.version) : '';
 }
 
 /** Describes the problems of a frame given to `decode`, and the versions that fit it. Empty if there is nothing to report. */

@@ -18,7 +18,7 @@ export interface PastedFrame {
   readonly size: number | null;
   /** How many bytes follow the frame in the same piece of the paste. */
   readonly followingBytes?: number;
-  /** Null if the version has no schema. */
+  /** Null if no schema fits the version. */
   readonly decoded: Decoded | null;
   /** For a frame that was read as having no size prefix, but begins with the length of its rest: the malformed message with that prefix. */
   readonly withSizePrefix?: Decoded | null;

@@ -1,6 +1,6 @@
 import { pluralize } from '../../base/text/quantities.ts';
 import { DIAGNOSTICS_SHOWN_PER_CODE } from '../../limits.ts';
-import { frameNotes, frameTitle } from '../../output/frame-notes.ts';
+import { frameNotes, frameTitle, newerVersionNote } from '../../output/frame-notes.ts';
 import { NdjsonPrinter } from '../../output/ndjson/ndjson.ts';
 import { TreePrinter } from '../../output/tree/tree.ts';
 import { FrameReader, type UnknownBytes } from '../../paste/frame-reader.ts';
@@ -48,6 +48,7 @@ export async function run(parsed: Arguments<typeof decodeOptions>, streams: Stre
   const side = chosenSide(parsed);
   let number = 0;
   let isLossy = false;
+  let hasNotedNewerVersion = false;
   let unknown: { readonly text: string; laterBytes: number } | undefined;
   for (const frame of new FrameReader(schemas, { side, apiKey, apiVersion, showSecrets: parsed.showSecrets }).read(pieces)) {
     if ('offset' in frame) {
@@ -67,7 +68,10 @@ export async function run(parsed: Arguments<typeof decodeOptions>, streams: Stre
     writer.recordEnded();
     number++;
     isLossy ||= !isWhole(frame) || problems.size > 0;
-    for (const text of [frameNotes(frame), ...problems]) if (text !== '') note(`frame ${number}, ${frameTitle(frame)}: ${text}`);
+    const versionNote: string = hasNotedNewerVersion ? '' : newerVersionNote(frame);
+    hasNotedNewerVersion ||= versionNote !== '';
+    for (const text of [versionNote, frameNotes(frame), ...problems])
+      if (text !== '') note(`frame ${number}, ${frameTitle(frame)}: ${text}`);
   }
   writer.flush();
   const later = unknown?.laterBytes ? `  Nor could ${pluralize(unknown.laterBytes, 'later byte')} be decoded.` : '';

@@ -27,7 +27,13 @@ export interface ClosingSettings {
 }
 
 /** Warnings that say how to correct the command or its input. They are printed in full even on a terminal. */
-const ACTIONABLE: ReadonlySet<DiagnosticCode> = new Set(['topic-id-unnamed', 'topic-name-inferred', 'key-log-damaged', 'capture-unsorted']);
+const ACTIONABLE: ReadonlySet<DiagnosticCode> = new Set([
+  'topic-id-unnamed',
+  'topic-name-inferred',
+  'key-log-damaged',
+  'capture-unsorted',
+  'version-newer',
+]);
 
 /** Words for the codes that would otherwise seem to be about the whole capture. */
 const WARNING_WORDS: Partial<Record<DiagnosticCode, string>> = {

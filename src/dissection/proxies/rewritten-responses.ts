@@ -16,7 +16,7 @@ export class RewrittenResponses {
 
   /** Either frame may be only a beginning. They are then compared as far as both can be decoded. */
   differOnlyInAddresses(apiKey: number, apiVersion: number, oneFrame: Uint8Array, otherFrame: Uint8Array): boolean {
-    const plan = this.#schemas.plan(apiKey, apiVersion, 'response');
+    const plan = this.#schemas.decodingPlan(apiKey, apiVersion, 'response');
     if (plan === null) return false;
 
     const one = this.#decoders[0].decode(plan, oneFrame);

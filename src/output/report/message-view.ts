@@ -5,9 +5,11 @@ import { ForwardedDecoder } from '../../protocol/decode/forwarded.ts';
 import { MessageContext } from '../../protocol/decode/message-context.ts';
 import { auxAt, nodeAt } from '../../protocol/decode/walk.ts';
 import { DESCRIBE_CONFIGS, ENVELOPE } from '../../protocol/schema/api-keys.ts';
+import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
 import { Kind } from '../../protocol/schema/plan.ts';
 import type { Schemas } from '../../protocol/schema/schemas.ts';
+import { newerVersionText } from '../../wording/reasons.ts';
 import { schemaJson } from '../explain/schema-json.ts';
 import { quoteUtf8Within } from '../text.ts';
 import { messageRows } from '../tree/message-rows.ts';
@@ -36,6 +38,8 @@ export interface MessageView {
   readonly rows: readonly FieldRow[];
   /** Set for a DescribeConfigs response with at least one resource. `missing` says why it was not decoded to its end. */
   readonly configs: { readonly tables: readonly ConfigTable[]; readonly missing: string | null } | null;
+  /** Set if the message was decoded with the schema of an older version. */
+  readonly versionNote: string | null;
   /** Kafka's definition of the message, as JSON with comments; null where none is known. */
   readonly schema: string | null;
 }
@@ -56,7 +60,8 @@ export function messageView(schemas: Schemas, choice: MessageChoice): MessageVie
   const definition = schemas.definition(apiKey, side);
   const schema = definition && schemaJson(definition, version).join('\n');
   const decoded = decodeRestored(schemas, facts, side, bytes);
-  if (decoded === null) return { bytes, hidden, regions: [...undecodedRegions(bytes.length)], rows: [], configs: null, schema };
+  if (decoded === null)
+    return { bytes, hidden, regions: [...undecodedRegions(bytes.length)], rows: [], configs: null, versionNote: null, schema };
 
   const rows: FieldRow[] = [];
   // Redaction overwrites byte fields with zeros, so don't try to interpret them.
@@ -76,7 +81,8 @@ export function messageView(schemas: Schemas, choice: MessageChoice): MessageVie
   }
 
   const configs = apiKey === DESCRIBE_CONFIGS && side === 'response' ? describedConfigs(decoded, frame) : null;
-  return { bytes, hidden, regions: [...decodedRegions(decoded)], rows, configs, schema };
+  const versionNote = decoded.plan.isForNewerVersion ? `${apiNameOf(apiKey)} ${newerVersionText(version, decoded.plan.version)}.` : null;
+  return { bytes, hidden, regions: [...decodedRegions(decoded)], rows, configs, versionNote, schema };
 }
 
 /** The message inside an Envelope request or response. Only the request says which API it has, so no part of the request may be hidden. */

@@ -99,6 +99,8 @@ export interface StoredFrameFacts {
   readonly length: number;
   /** In ascending order. */
   readonly hidden: readonly ByteRange[];
+  /** Present if no schema fits the original frame. */
+  readonly isUndecoded?: boolean;
   /** Where decoding of the original frame stopped. Without the hidden bytes it might stop elsewhere. */
   readonly error: DecodeError | null;
   /** Why the frame is shorter than its size. */

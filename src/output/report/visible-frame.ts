@@ -42,11 +42,23 @@ export function visibleFrame(exchange: DecodedExchange, side: MessageSide, frame
     length = Math.max(length, end);
   }
   const { apiKey, apiVersion } = exchange.exchange;
+  // An ApiVersions response may have an older version than its request (KIP-511).
+  const version = decoded?.plan.isForNewerVersion === false ? decoded.plan.version : apiVersion;
   const error = decoded?.error && decoded.error.offset <= length ? decoded.error : null;
   const missing = missingText(frame, length);
   const verdicts = side === 'response' && exchange.brokerDefaults?.size ? { brokerDefaults: [...exchange.brokerDefaults] } : {};
   return {
-    facts: { apiKey, version: decoded?.plan.version ?? apiVersion, size: frame.size, length, hidden, error, missing, ...verdicts },
+    facts: {
+      apiKey,
+      version,
+      size: frame.size,
+      length,
+      hidden,
+      error,
+      missing,
+      ...verdicts,
+      ...(decoded === null && { isUndecoded: true }),
+    },
     bytes: withCorrelationId(Buffer.concat(parts), side, 0),
   };
 }
@@ -87,10 +99,10 @@ export function restoredBytes({ facts, bytes }: VisibleFrame, side: MessageSide,
   return withCorrelationId(restored, side, correlationId);
 }
 
-/** Decodes the result of {@link restoredBytes} as far as the original frame was decoded; null if there is no schema. */
+/** Decodes the result of {@link restoredBytes} as far as the original frame was decoded; null if that was not decoded. */
 export function decodeRestored(schemas: Schemas, facts: StoredFrameFacts, side: MessageSide, bytes: Uint8Array): Decoded | null {
-  const { apiKey, version, error, length } = facts;
-  const plan = schemas.plan(apiKey, version, side);
+  const { apiKey, version, error, length, isUndecoded } = facts;
+  const plan = isUndecoded ? null : schemas.decodingPlan(apiKey, version, side);
   const decoded = plan && decodeFrame(plan, bytes, 0, error?.offset ?? length);
   return decoded && error ? { ...decoded, error, length } : decoded;
 }

@@ -12,7 +12,7 @@ import { type Decoded, ENTRY_WORDS } from './decoded.ts';
 import { isMalformed } from './malformed.ts';
 import { firstImplausibleEntry } from './plausibility.ts';
 import { mayHoldSecrets } from './secrets.ts';
-import { auxAt, bodyEntry, headerEntry, isUnknownTag, memberEntry, NO_ENTRY, nodeAt } from './walk.ts';
+import { auxAt, bodyEntry, headerEntry, isUnexpectedTag, memberEntry, NO_ENTRY, nodeAt } from './walk.ts';
 
 /** The characters that Kafka allows in a topic name (`Topic.LEGAL_CHARS`). Its config keys and node ids have no others. */
 const NAME = /^[\w.-]+$/;
@@ -93,7 +93,7 @@ function* valueEntries(message: Decoded): Generator<number> {
   if (first === NO_ENTRY) return;
 
   for (let entry = first; entry < message.tapeLength; entry += ENTRY_WORDS)
-    if (nodeAt(message, entry).kind < Kind.array || isUnknownTag(message, entry)) yield entry;
+    if (nodeAt(message, entry).kind < Kind.array || isUnexpectedTag(message, entry)) yield entry;
 }
 
 /** Whether Kafka defines this config key, perhaps with the prefix of a listener. */

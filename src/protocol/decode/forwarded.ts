@@ -5,7 +5,7 @@ import { clientIdMayBeSecret, MASKED_CLIENT_ID } from '../schema/secret-client-i
 import { contentBuffer, contentBytes, textAt } from './content.ts';
 import { FrameDecoder } from './decode-frame.ts';
 import { type Decoded, Word } from './decoded.ts';
-import { withoutMisreadSecrets } from './secret-masking.ts';
+import { usableMessage } from './secret-masking.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from './walk.ts';
 
 /** Offsets of the fields in a request header. */
@@ -27,7 +27,7 @@ export interface Forwarded {
   readonly principal: string | null;
   /** The client's address, 4 or 16 bytes; null if the field has another length. */
   readonly clientAddress: Uint8Array | null;
-  /** Offsets count from the start of the Envelope's frame. Null if the version has no schema. */
+  /** Offsets count from the start of the Envelope's frame. Null if no schema fits the version. */
   readonly request: Decoded | null;
   readonly response: Decoded | null;
 }
@@ -69,7 +69,7 @@ export class ForwardedDecoder {
     if (plan === null || data === NO_ENTRY || auxAt(outer, data) < 0) return null;
     const { bytes, origin, tape } = outer;
     const message = decoder.decodeInside(plan, bytes, origin, origin + auxAt(outer, data), origin + (tape[data + Word.end] as number));
-    return withoutMisreadSecrets(message, this.#showSecrets);
+    return usableMessage(message, this.#showSecrets);
   }
 
   /** Reads the format of `DefaultKafkaPrincipalBuilder`. Brokers with a custom principal builder may write another. */

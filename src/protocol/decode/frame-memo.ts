@@ -1,4 +1,4 @@
-import { int32 } from '../../base/wire/bytes.ts';
+import { int16, int32 } from '../../base/wire/bytes.ts';
 import { MAX_MEMO_BYTES } from '../../limits.ts';
 import { recordApis } from '../schema/api-keys.ts';
 import { SIZE_PREFIX_BYTES } from '../schema/headers.ts';
@@ -18,6 +18,7 @@ const MAX_CACHED_BYTES = 2 << 20;
 /** A frame with more bytes per field than this, typically records, is decoded as fast as it is compared. */
 const MAX_BYTES_PER_FIELD = 64;
 const ID_BYTES = 4;
+const VERSION_OFFSET = 6;
 
 /** A cached frame, and the tape index of its correlation id. */
 interface CachedFrame {
@@ -38,9 +39,9 @@ export class FrameMemo {
     const { length } = bytes;
     const isSmall = length < MIN_FRAME_BYTES || (length < MIN_RECORD_FRAME_BYTES && recordApis.has(plan.apiKey));
     if (isSmall || int32(bytes, 0) !== length - SIZE_PREFIX_BYTES) return this.#decoder.decode(plan, bytes, 0, length);
-    // The bytes before the correlation id need no comparison: the plan and the length determine them.
+    // The bytes before the correlation id need no comparison: the plan, the version and the length determine them.
     const id = plan.side === 'request' ? 8 : 4;
-    const cached = this.#memo.get(plan.root, plan.version, bytes, id + ID_BYTES, length);
+    const cached = this.#memo.get(plan.root, versionKey(plan, bytes), bytes, id + ID_BYTES, length);
     if (cached !== null) {
       cached.decoded.tape[cached.idEntry + Word.aux] = int32(bytes, id);
       return copyOf(cached.decoded, bytes, cached.decoded.tape, cached.decoded.stableTape);
@@ -60,6 +61,12 @@ export class FrameMemo {
     secretEntries(decoded, false);
     const idEntry = memberEntry(decoded, headerEntry(decoded), 'correlationId');
     const kept = copyOf(decoded, new Uint8Array(0), tape, tape);
-    this.#memo.keep(plan.root, plan.version, bytes, start, bytes.length, { decoded: kept, idEntry }, tape.byteLength);
+    this.#memo.keep(plan.root, versionKey(plan, bytes), bytes, start, bytes.length, { decoded: kept, idEntry }, tape.byteLength);
   }
+}
+
+/** Newer versions share the nodes of the newest plan, so this keeps their frames apart. Only a request has its version on the tape. */
+function versionKey({ version, isForNewerVersion, side }: MessagePlan, bytes: Uint8Array): number {
+  if (!isForNewerVersion) return version;
+  return side === 'request' ? int16(bytes, VERSION_OFFSET) : version + 1;
 }

@@ -2,12 +2,13 @@
 // doubtful fields of such a message before anything else reads it, so that no command or format can print them.
 
 import { Kind, type MessagePlan } from '../schema/plan.ts';
-import { copyOf, type Decoded, type DecodeError, Word } from './decoded.ts';
+import { copyOf, type Decoded, type DecodeError, ENTRY_WORDS, Word } from './decoded.ts';
 import { doubtfulFields, mayBeMisread } from './doubtful-fields.ts';
 import { withoutInlineSecrets } from './inline-secrets.ts';
+import { needsNewerSchema } from './newer-version.ts';
 import { configApis, frameShowsSignOfSecret, mayBeSecret, mayHoldSecrets, secretEntries } from './secrets.ts';
 import { tagContent } from './unknown-tags.ts';
-import { auxAt, nodeAt } from './walk.ts';
+import { auxAt, isUnexpectedTag, nodeAt } from './walk.ts';
 
 /** The numbers that `Interpreter` quotes from the wire. Each can be up to five bytes of a misread value. */
 const QUOTED_NUMBER = /\b(length|count|size|tag) -?\d+/g;
@@ -20,17 +21,35 @@ export function maskQuotedNumbers(errorText: string): string {
   return errorText.replaceAll(QUOTED_NUMBER, '$1 **');
 }
 
+/** What the rest of the program may read of a message that was just decoded; null if it needs a newer schema. */
+export function usableMessage(message: Decoded, showSecrets: boolean): Decoded | null {
+  return needsNewerSchema(message) ? null : withoutMisreadSecrets(message, showSecrets);
+}
+
 /**
  * The message itself, or a masked copy if a secret would be read as something else: because the message may be misread, or because the
  * secret is inside a config key or value (`inline-secrets.ts`). With `showSecrets`, only SASL tokens count.
  */
 export function withoutMisreadSecrets(message: Decoded, showSecrets: boolean): Decoded {
-  const masked = withoutDoubtfulFields(message, showSecrets);
+  const masked = mayBeMisread(message) ? withoutDoubtfulFields(message, showSecrets) : withoutNewFields(message, showSecrets);
   return showSecrets ? masked : withoutInlineSecrets(masked);
 }
 
+/** A newer version of an API with secrets may have one in a tagged field that the schema lacks. */
+function withoutNewFields(message: Decoded, showSecrets: boolean): Decoded {
+  const { plan, tapeLength } = message;
+  if (!plan.isForNewerVersion || !mayHoldSecrets(plan.apiKey, showSecrets)) return message;
+
+  const fields: number[] = [];
+  for (let entry = 0; entry < tapeLength; entry += ENTRY_WORDS) if (isUnexpectedTag(message, entry)) fields.push(entry);
+  if (fields.length === 0) return message;
+
+  const hides = mayHoldSecrets(plan.apiKey, true) ? 'token' : 'secret';
+  return { ...withMaskedFields(message, fields), masking: { original: message, fields, hides } };
+}
+
 function withoutDoubtfulFields(message: Decoded, showSecrets: boolean): Decoded {
-  if (!mayBeMisread(message) || !needsMasking(message, showSecrets)) return message;
+  if (!needsMasking(message, showSecrets)) return message;
 
   // Records, and fields that are always secret, are skipped: the output hides them anyway, and reading logins and Envelopes needs their bytes.
   const alwaysSecret = configApis.has(message.plan.apiKey) ? null : secretEntries(message, false);

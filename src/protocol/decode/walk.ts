@@ -25,6 +25,11 @@ export function isUnknownTag(decoded: Decoded, index: number): boolean {
   return nodeAt(decoded, index).kind === Kind.tag && nextAt(decoded, index) === index + ENTRY_WORDS;
 }
 
+/** Whether an entry is an unknown tagged field that may be the result of misreading. Newer versions do add them to the header (KIP-1313). */
+export function isUnexpectedTag(decoded: Decoded, index: number): boolean {
+  return isUnknownTag(decoded, index) && !(decoded.plan.isForNewerVersion && index < nextAt(decoded, headerEntry(decoded)));
+}
+
 /** Where the entry at `index` lies in the message's `bytes`. */
 export function byteRangeOf({ origin, tape }: Decoded, index: number): [start: number, end: number] {
   return [origin + (tape[index + Word.start] ?? 0), origin + (tape[index + Word.end] ?? 0)];

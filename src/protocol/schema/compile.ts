@@ -221,6 +221,7 @@ export function compileMessage(
     definition,
     apiKey,
     version,
+    isForNewerVersion: false,
     side,
     flexible: compiler.flexible,
     headerVersion,

@@ -74,7 +74,10 @@ export interface MessagePlan {
   readonly name: string;
   readonly definition: MessageDefinition;
   readonly apiKey: number;
+  /** The version of the schema. */
   readonly version: number;
+  /** The plan stands in for the versions above {@link version}, whose schemas aren't known: see `decode/newer-version.ts`. */
+  readonly isForNewerVersion: boolean;
   readonly side: 'request' | 'response';
   readonly flexible: boolean;
   /** The version of the `RequestHeader` or `ResponseHeader`. */

@@ -8,7 +8,7 @@ import { useMedia } from './use-media.ts';
 
 /** A message as a tree and as bytes. Selecting on one side highlights the other. The first error code, if any, is selected initially. */
 export function Message({ message }: { readonly message: MessageView }) {
-  const { rows, regions, hidden, schema } = message;
+  const { rows, regions, hidden, versionNote, schema } = message;
   const [chosen, setChosen] = useState(() => rows.findIndex(({ field, code }) => field.isError && code !== ''));
   const [folded, setFolded] = useState(() => without(initiallyFolded(rows), ancestorsOf(rows, chosen)));
   const legend = useMemo(() => [...new Set(regions.map(({ region }) => region))], [regions]);
@@ -23,6 +23,7 @@ export function Message({ message }: { readonly message: MessageView }) {
   const toggle = (index: number) => setFolded(folded.has(index) ? without(folded, [index]) : new Set(folded).add(index));
   return (
     <>
+      {versionNote && <p class="soft">{versionNote}</p>}
       <p id="field" aria-live="polite">
         {row ? <ChosenField row={row} /> : <span class="soft">Choose a field or a byte: the other side lights up.</span>}
       </p>
