@@ -1,4 +1,4 @@
-import { CREATE_ACLS, METADATA } from '../../../protocol/schema/api-keys.ts';
+import { CREATE_ACLS, isControllerOffer } from '../../../protocol/schema/api-keys.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Model } from '../../model/model.ts';
 
@@ -12,7 +12,6 @@ export function authorizerOf({ servers, profiles }: Model, { server, client, pri
   // MSK has a listener of its own for IAM, so one login there also tells about those before the capture. An IAM login shows no principal.
   if (principal === null && (hasIamLogins || hasIamMechanism)) return 'iam';
 
-  // A server without Metadata is a controller.
-  const lacksAcls = offer?.versions.has(METADATA) && !offer.versions.has(CREATE_ACLS);
+  const lacksAcls = offer !== null && !isControllerOffer(offer.versions) && !offer.versions.has(CREATE_ACLS);
   return lacksAcls ? 'service' : 'acls';
 }

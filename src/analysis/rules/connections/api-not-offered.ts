@@ -52,7 +52,7 @@ export const apiNotOffered: Rule = {
   find: (model) => [...missingApiFindings(model), ...missingVersionFindings(model)],
 };
 
-/** The brokers without DescribeConfigs. A server without Metadata is a controller, and is left out. */
+/** The brokers without DescribeConfigs. A server without Metadata is left to `not-a-broker`. */
 function* missingApiFindings(model: Model): Generator<Finding> {
   for (const { server, offer } of model.servers.states.values()) {
     if (!offer?.versions.has(METADATA) || offer.versions.has(DESCRIBE_CONFIGS)) continue;

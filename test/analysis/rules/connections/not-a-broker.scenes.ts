@@ -20,8 +20,15 @@ export const scenes: readonly Scene[] = [
   {
     code: 'not-a-broker',
     about: 'a controller, unless the client has a request for it',
-    trigger: [{ script: [offer(18, 32)] }],
+    trigger: [{ script: [offer(18, 32, 52)] }],
     expected: /is a KRaft controller/,
-    nearMiss: [{ script: [offer(18, 32), read(2)] }],
+    nearMiss: [{ script: [offer(18, 32, 52), read(2)] }],
+  },
+  {
+    code: 'not-a-broker',
+    about: 'a server that offers neither Metadata nor the APIs of a controller',
+    trigger: [{ script: [offer(0, 1, 18)] }],
+    expected: /^(?!.*controller)problem: .* whose ApiVersions response does not list Metadata/,
+    nearMiss: [{ script: [offer(0, 1, 3, 18, 32)] }],
   },
 ];

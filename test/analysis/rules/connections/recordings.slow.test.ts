@@ -4,6 +4,7 @@ import { findingsIn } from '../scene.ts';
 /** The one problem in each recording of Kafka 4.3.0: its code, its number of connections or clients, and its text. */
 const problems: Readonly<Record<string, RegExp>> = {
   'advertised-address-drops-packets': /^server-silent 2: .* Probably the advertised address is unreachable from host 10.62.5.21\.$/,
+  'server-without-metadata': /^not-a-broker 1: (?!.*controller).* whose ApiVersions response does not list Metadata/,
   'bootstrap-from-a-controller': /^not-a-broker 1: .* KRaft controller .* Probably the client has that address in its bootstrap.servers\.$/,
   'bootstrap-from-a-web-server': /^not-a-broker 1: .* replied in HTTP.* Probably the client has that address in its bootstrap.servers\.$/,
   'client-without-sasl':
