@@ -25,6 +25,7 @@ export function frameNotes(frame: PastedFrame): string {
   if (frame.correlationId === null) notes.push('read as a body without its response header, so the correlation id is unknown');
   notes.push(...versionNotes(frame));
   if (size === null && !isWhole(frame)) notes.push('read as having no size prefix');
+  if (frame.isShortened && decoded?.error?.code === 'truncated') notes.push('the paste ends in an ellipsis, so the frame is cut off');
   if (frame.withSizePrefix) notes.push(twoReadingsNote(frame.withSizePrefix));
   if (decoded === null) notes.push('no schema for this version');
   if (size !== null && !matchesSizePrefix(frame)) {

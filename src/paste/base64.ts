@@ -1,4 +1,4 @@
-import { countLines, errorAt, type Paste } from './paste.ts';
+import { countLines, errorAt, hasEllipsisAt, type Paste } from './paste.ts';
 
 /** A frame begins with a zero byte, so its base64 begins with `A` and a letter near `A`. In hex it would begin with `0`. */
 const WHOLE_TEXT = /^"?A[A-F][\w+/\n-]{10,}={0,2}"?$/;
@@ -17,14 +17,18 @@ const MIN_ZEROS = 3;
 /** Reads base64, alone or inside a sentence or log line, as Go and Jackson write bytes in JSON. Null if the text has none. */
 export function readBase64(text: string): Paste | null {
   if (WHOLE_TEXT.test(text.trim().replaceAll(LINE_BREAK, '\n')))
-    return { form: 'base64', pieces: [Buffer.from(text, 'base64')], lines: countLines(text) };
+    return { form: 'base64', pieces: [Buffer.from(text, 'base64')], shortened: new Set(), lines: countLines(text) };
   const words = [...text.matchAll(WORD)].filter(([word]) => !RESERVED_UUID.test(word) && /[^\dA-F]/.test(word) && beginsLikeFrame(word));
   if (words.length === 0) return null;
+
+  const shortened = new Set<Uint8Array>();
   const pieces = words.map(({ 0: word, index }) => {
-    if (word.replaceAll(/[\s=]/g, '').length % 4 === 1) throw errorAt(text, index, 'this base64 has a character too many or too few');
-    return Buffer.from(word, 'base64');
+    const bytes = Buffer.from(word, 'base64');
+    if (hasEllipsisAt(text, index + word.length)) shortened.add(bytes);
+    else if (word.replaceAll(/[\s=]/g, '').length % 4 === 1) throw errorAt(text, index, 'this base64 has a character too many or too few');
+    return bytes;
   });
-  return { form: 'base64', pieces, lines: words.reduce((sum, [word]) => sum + countLines(word), 0) };
+  return { form: 'base64', pieces, shortened, lines: words.reduce((sum, [word]) => sum + countLines(word), 0) };
 }
 
 function beginsLikeFrame(word: string): boolean {

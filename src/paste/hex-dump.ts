@@ -1,5 +1,5 @@
 import { MAX_PASTE_BYTES } from '../limits.ts';
-import { INNER_BREAK, type Paste, PasteError } from './paste.ts';
+import { hasEllipsisAt, INNER_BREAK, type Paste, PasteError } from './paste.ts';
 
 /** An offset and what follows it, in the dumps of xxd, hexdump, od, Wireshark, tcpdump and Netty, or in a table with bars. */
 const ROW = /^( *)(?:\| ?)?(?:0x)?([\da-f]{4,8})(:? {0,3}\||:|)((?:(?<=\|)| ).{0,300})?$/i;
@@ -36,7 +36,9 @@ export function readHexDump(text: string): Paste | null {
 
   const radix = offsetRadix(rows);
   const offsetOf = (row: Row) => Number.parseInt(row.offset, radix);
+  const textLines = text.split('\n');
   const pieces: Buffer[][] = [];
+  const areShortened: boolean[] = [];
   let repeatedBytes = 0;
   for (const [index, row] of rows.entries()) {
     const fail = (problem: string) => new PasteError(`line ${row.line}: ${problem}`);
@@ -68,10 +70,12 @@ export function readHexDump(text: string): Paste | null {
       const causes = 'bytes are missing or repeated, or the lines of two dumps are mixed';
       throw fail(`offset ${row.offset} doesn't follow the ${previousBytes.length} bytes at ${previous.offset}: ${causes}`);
     }
+    areShortened[pieces.length - 1] = hasEllipsisAt(textLines[row.line] ?? '', 0);
   }
 
   const lines = new Set(rows.flatMap(({ line, endsRepeat }) => (endsRepeat ? [line - 1, line] : line))).size;
-  return { form: 'a hex dump', pieces: pieces.map((parts) => Buffer.concat(parts)), lines };
+  const joined = pieces.map((parts) => Buffer.concat(parts));
+  return { form: 'a hex dump', pieces: joined, shortened: new Set(joined.filter((_, index) => areShortened[index])), lines };
 }
 
 function offsetRadix(rows: readonly Row[]): number {

@@ -1,5 +1,5 @@
 import { byteOfPlaceholder, placeholderOf } from './character-literals.ts';
-import { countLines, errorAt, type Paste } from './paste.ts';
+import { countLines, errorAt, hasEllipsisAt, type Paste } from './paste.ts';
 
 /** A part of the text that should hold only numbers. */
 type Span = [start: number, end: number];
@@ -25,6 +25,7 @@ export function readLists(given: string): Paste | null {
   const text = blanked(given);
   const lists = [...text.matchAll(LIST)].filter(([list]) => isData(list) && isLongEnough(list) && mayBeFrame(list));
   return pasteOf(
+    given,
     text,
     lists.map(({ 0: list, index }) => [index, index + list.length]),
   );
@@ -46,7 +47,7 @@ export function readBareNumbers(given: string): Paste | null {
     if (last !== undefined && label === 0 && !/\S|[\n\u2028]{2}/.test(text.slice(last[1], index))) last[1] = index + line.length;
     else spans.push([index + label, index + line.length]);
   }
-  return pasteOf(text, spans);
+  return pasteOf(given, text, spans);
 }
 
 /** Replaces everything that `NO_DATA` matches with spaces, so that positions don't change. */
@@ -77,11 +78,15 @@ function isLongEnough(text: string): boolean {
   return text.split(TOKEN, MIN_BYTES + 1).length > MIN_BYTES || /^\W*(?:0x)?00[\da-f ]{10}/i.test(text);
 }
 
-function pasteOf(text: string, spans: readonly Span[]): Paste | null {
+/** `text` is `given` after {@link blanked}. */
+function pasteOf(given: string, text: string, spans: readonly Span[]): Paste | null {
   if (spans.length === 0) return null;
   const read = spans.map((span) => bytesOf(text, span));
   const lines = spans.reduce((sum, span) => sum + countLines(text.slice(...span)), 0);
-  return { form: [...new Set(read.map(({ form }) => form))].join(' and '), pieces: read.map(({ bytes }) => bytes), lines };
+  const pieces = read.map(({ bytes }) => bytes);
+  const areShortened = spans.map(([start, end]) => hasEllipsisAt(given, start + text.slice(start, end).trimEnd().length));
+  const shortened = new Set(pieces.filter((_, index) => areShortened[index]));
+  return { form: [...new Set(read.map(({ form }) => form))].join(' and '), pieces, shortened, lines };
 }
 
 /** How the numbers of a span are written. If only some have `0x`, as in source code, the others are decimal. */

@@ -9,6 +9,8 @@ export interface Paste {
   readonly form: string;
   /** One for each dump, list or paragraph. A piece may hold several frames, or a part of one. */
   readonly pieces: readonly Uint8Array[];
+  /** The pieces that end in an ellipsis, by which a program shows that it printed only their beginning. */
+  readonly shortened: ReadonlySet<Uint8Array>;
   /** The number of lines that contained bytes. */
   readonly lines: number;
 }
@@ -25,6 +27,13 @@ export function errorAt(text: string, index: number, problem: string): PasteErro
   // After unescaping, columns no longer match those of the input.
   const column = before.includes(INNER_BREAK) ? '' : `, column ${before.length + 1}`;
   return new PasteError(`line ${lines.length}${column}: ${problem}`);
+}
+
+/** Whether an ellipsis is the next thing in `text` from `index` on, after at most a quote and separators: `, ...>>`, `"...`. */
+export function hasEllipsisAt(text: string, index: number): boolean {
+  const ellipsis = /["']?[\s,;]*(?:<> )?(?:\.{3}|…)/y;
+  ellipsis.lastIndex = index;
+  return ellipsis.test(text);
 }
 
 /** Counts the lines that aren't blank. */

@@ -16,6 +16,8 @@ export interface PastedFrame {
   readonly bytes: Uint8Array;
   /** The value of the size prefix; null if there is none. */
   readonly size: number | null;
+  /** The paste has an ellipsis after the bytes. */
+  readonly isShortened?: boolean;
   /** How many bytes follow the frame in the same piece of the paste. */
   readonly followingBytes?: number;
   /** Null if no schema fits the version. */

@@ -1,9 +1,14 @@
-import { countLines, errorAt, type Paste } from './paste.ts';
+import { int32 } from '../base/wire/bytes.ts';
+import { countLines, errorAt, hasEllipsisAt, type Paste } from './paste.ts';
+import { matchesSizePrefix } from './pasted-frame.ts';
 
 const ZERO = /\\(?:x00|0|u0000)/;
 /** A quote that isn't an apostrophe in a word, with Python's and Rust's `b`. */
 const OPENING = /(?<!\w)b?(['"])/g;
 const ESCAPE = /\\(?:x([\da-fA-F]{2})|u00([0-7][\da-fA-F])|([0-3][0-7]{2}|[0-7]{1,2})|(.?))|[^\0-\x7f]+/g;
+/** Three dots, or the bytes of `…` in UTF-8, read as Latin-1. */
+const FINAL_ELLIPSIS = /(?:\.{3}|\xe2\x80\xa6)$/;
+const ELLIPSIS_BYTES = 3;
 const NAMED: Readonly<Record<string, string>> = { a: '\x07', b: '\b', e: '\x1b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
 
 /** Whether a text has an escaped zero byte, as every frame in a string does. */
@@ -18,7 +23,7 @@ export function byteOfEscape(content: string): number {
 
 /** Reads strings with escapes, as Python, Go, Rust, Ruby and strace print bytes. Null if the text has none. */
 export function readStringLiterals(text: string): Paste | null {
-  const pieces: Buffer[][] = [];
+  const strings: { readonly parts: Buffer[]; end: number }[] = [];
   let lines = 0;
   let previousEnd = Number.NaN;
   for (const [start, end] of literalsIn(text)) {
@@ -26,11 +31,28 @@ export function readStringLiterals(text: string): Paste | null {
     const goesOn = gap !== null && /^[\s+\\]*b?$/.test(gap);
     previousEnd = goesOn || ZERO.test(text.slice(start, end)) ? end : Number.NaN;
     if (Number.isNaN(previousEnd)) continue;
-    if (!goesOn) pieces.push([]);
-    pieces.at(-1)?.push(unescaped(text, start, end));
+
+    const string = (goesOn && strings.at(-1)) || { parts: [], end };
+    if (!goesOn) strings.push(string);
+    string.parts.push(unescaped(text, start, end));
+    string.end = end;
     lines += countLines(text.slice(start, end));
   }
-  return pieces.length === 0 ? null : { form: 'a string with escapes', pieces: pieces.map((parts) => Buffer.concat(parts)), lines };
+  if (strings.length === 0) return null;
+
+  const shortened = new Set<Uint8Array>();
+  const pieces = strings.map(({ parts, end }) => {
+    const content = Buffer.concat(parts);
+    const bytes = endsInEllipsis(content) ? content.subarray(0, -ELLIPSIS_BYTES) : content;
+    if (bytes !== content || hasEllipsisAt(text, end)) shortened.add(bytes);
+    return bytes;
+  });
+  return { form: 'a string with escapes', pieces, shortened, lines };
+}
+
+/** An ellipsis inside the quotes is data if the size prefix counts it. */
+function endsInEllipsis(bytes: Buffer): boolean {
+  return FINAL_ELLIPSIS.test(bytes.subarray(-ELLIPSIS_BYTES).toString('latin1')) && !matchesSizePrefix({ bytes, size: int32(bytes, 0) });
 }
 
 /** The start and end of each literal's content. A shell may have removed the quotes, and a log may have truncated the end. */

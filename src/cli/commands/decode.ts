@@ -33,7 +33,7 @@ export async function run(parsed: Arguments<typeof decodeOptions>, streams: Stre
   const writer = new StdoutWriter(streams.stdout);
   const style = { ...(await treeOptions(printing, streams)), hex: true, captures: [] };
   const printer = new (chosenFormat(printing, streams, 'tree') === 'tree' ? TreePrinter : NdjsonPrinter)(writer.buffer, style);
-  const { pieces, notes, failure } = await readPastes(parsed.inputs, streams);
+  const { pieces, shortened, notes, failure } = await readPastes(parsed.inputs, streams);
   if (!parsed.noPager) streams.allowPager();
   if (failure) streams.stderr(noteText([`error: ${failure}`]), true);
   const note = (text: string) => {
@@ -50,7 +50,7 @@ export async function run(parsed: Arguments<typeof decodeOptions>, streams: Stre
   let isLossy = false;
   let hasNotedNewerVersion = false;
   let unknown: { readonly text: string; laterBytes: number } | undefined;
-  for (const frame of new FrameReader(schemas, { side, apiKey, apiVersion, showSecrets: parsed.showSecrets }).read(pieces)) {
+  for (const frame of new FrameReader(schemas, { side, apiKey, apiVersion, showSecrets: parsed.showSecrets }).read(pieces, shortened)) {
     if ('offset' in frame) {
       if (unknown === undefined) unknown = { text: unknownText(frame, side), laterBytes: 0 };
       else unknown.laterBytes += frame.length;

@@ -31,11 +31,11 @@ export class FrameDecoder {
 
   /**
    * Like {@link decode}, for an embedded message at `bytes[start, end)`, which has no size prefix. Offsets count from `origin`, the size
-   * prefix of the enclosing frame.
+   * prefix of the enclosing frame. If the message is cut off, `missingBytes` is the most that it may lack.
    */
-  decodeInside(plan: MessagePlan, bytes: Uint8Array, origin: number, start: number, end: number): Decoded {
+  decodeInside(plan: MessagePlan, bytes: Uint8Array, origin: number, start: number, end: number, missingBytes = 0): Decoded {
     const interpreter = this.#interpreter;
-    const bodyEnd = interpreter.message(plan, bytes, origin, start, end);
+    const bodyEnd = interpreter.message(plan, bytes, origin, start, end, missingBytes);
     const { tape, tapeLength, error, hasErrorCode } = interpreter;
     if (tapeLength > MAX_KEPT_TAPE_WORDS) interpreter.tape = new Int32Array(FIRST_TAPE_WORDS);
     const unknownTags = interpreter.unknownTagCount === 0 ? NO_TAGS : collectUnknownTags(plan, bytes, origin, tape, tapeLength);
