@@ -70,7 +70,7 @@ const RESOURCE_KINDS = new Map<string, ValueKind>([
 /** `topic "orders"`, `broker 1`, `all brokers`. */
 export function resource(typeName: string, name: string): Message {
   if (typeName === 'BROKER' && name === '') return literal('all brokers');
-  if (typeName.startsWith('UNKNOWN')) return message`resource ${typed('resource', name)} of unknown type`;
+  if (typeName.startsWith('UNKNOWN')) return message`resource ${typed('resource', name)} of type ${literal(typeName)}`;
 
   const kind = RESOURCE_KINDS.get(typeName) ?? 'resource';
   const isNodeId = typeName.startsWith('BROKER') && /^\d+$/.test(name);
