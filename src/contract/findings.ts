@@ -55,6 +55,7 @@ export const findingCodes = [
   'login-ran-out',
   'login-refused',
   'login-wanted',
+  'message-malformed',
   'nagle-delay',
   'never-acknowledged',
   'not-a-broker',

@@ -28,6 +28,14 @@ export function encodingNotes(message: Decoded, hint: EncodingHint | null): stri
   return [...positionNotes(message), hint && hintText(hint, message), maskingNote(message)].filter((note) => note !== null);
 }
 
+/** Where a malformed message goes wrong, as the predicate of a sentence. It has none of the message's values. */
+export function faultPlaceText(message: Decoded): string {
+  const { error, trailingBytes } = message;
+  if (error !== null) return `stops matching its schema at ${error.path === '' ? 'its start' : `the field ${error.path}`}`;
+  if (trailingBytes > 0) return `has ${pluralizeRaw(trailingBytes, 'byte')} after the end of its body`;
+  return `has a size prefix that is ${excessSize(message)} too large`;
+}
+
 /** Explains the placeholders in a message that may be misread; null if it has none. */
 export function maskingNote({ masking, error }: Decoded): string | null {
   if (masking === undefined) return null;

@@ -4,8 +4,12 @@ import { frame, type Raw, type ScriptedExchange } from './lab.ts';
 type Change = (frame: Uint8Array) => Uint8Array;
 
 /** The frames of an exchange, of which one is changed. */
-export function withChanged(side: MessageSide, change: Change, { api, version, at, request, response }: ScriptedExchange): Raw[] {
-  const header = { correlationId: 7, clientId: 'tool' };
+export function withChanged(
+  side: MessageSide,
+  change: Change,
+  { api, version, at, request, response, correlationId = 7 }: ScriptedExchange,
+): Raw[] {
+  const header = { correlationId, clientId: 'tool' };
   const changed = (each: MessageSide, bytes: Uint8Array) => (each === side ? change(bytes) : bytes);
   const sent: Raw = { from: 'client', at, bytes: changed('request', frame(api, version, 'request', header, request)) };
   if (response === null) return [sent];

@@ -15,8 +15,11 @@ import type { NamedResource } from '../model/requests/stored-failure.ts';
 export type Evidence = View & EvidenceSelection;
 
 type View =
-  /** One line per exchange of these API keys, or of all APIs if `apis` is absent. `withRecords`: one line per record instead. */
-  | { readonly view: 'lines'; readonly apis?: Iterable<number>; readonly withRecords?: boolean }
+  /**
+   * One line per exchange of these API keys, or of all APIs if `apis` is absent. `withRecords`: one line per record instead. `withFaults`:
+   * only the malformed exchanges, each with the field at which decoding stopped.
+   */
+  | { readonly view: 'lines'; readonly apis?: Iterable<number>; readonly withRecords?: boolean; readonly withFaults?: boolean }
   /** `trace` also shows connects, closes and stalls, which are not exchanges. */
   | { readonly view: 'trace' | 'timeline' }
   /** The record at one offset. */

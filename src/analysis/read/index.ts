@@ -33,6 +33,7 @@ import { partitionStates } from './replication/metadata.ts';
 import { metadataLog } from './replication/metadata-log.ts';
 import { brokerClients, followerFetches, replication } from './replication/replication.ts';
 import { errors } from './requests/errors.ts';
+import { malformedMessages } from './requests/malformed-messages.ts';
 import { requests } from './requests/requests.ts';
 
 const keySamples = keySampler((model) => model.keySamples);
@@ -52,6 +53,7 @@ export const handlersWith = (describeConfigsHandler: Handler): readonly Handler[
   pathUses,
   requests,
   connections,
+  malformedMessages,
   loginOutcomes,
   errors,
   admin,

@@ -87,6 +87,7 @@ import { leaderChanged } from './replication/leader-changed/leader-changed.ts';
 import { offsetsWentBack } from './replication/offsets-went-back.ts';
 import { recordsLost } from './replication/records-lost.ts';
 import { changeBrokeRequests } from './requests/change-broke-requests/change-broke-requests.ts';
+import { messageMalformed } from './requests/message-malformed.ts';
 import { requestRefused } from './requests/request-refused.ts';
 import { topicByAsking } from './topics/topic-by-asking.ts';
 import { topicReplaced } from './topics/topic-replaced.ts';
@@ -186,6 +187,7 @@ export const rules: readonly Rule[] = [
   versionRefused,
   responseTooLarge,
   responsesOutOfOrder,
+  messageMalformed,
   secretsReadable,
   addressShared,
   clustersMixed,

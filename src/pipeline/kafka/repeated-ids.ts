@@ -15,6 +15,10 @@ export class RepeatedIds {
   /** The ordinal of the last request before the latest gap in the requests; -1 without one. */
   #lastBeforeGap = -1;
 
+  isLastId(correlationId: number): boolean {
+    return correlationId === this.#lastId;
+  }
+
   noteRequest({ correlationId, ordinal }: PendingRequest, isFirstOfConnection: boolean): void {
     this.haveChanged ||= this.#lastId !== null && correlationId !== this.#lastId;
     this.#mayBeConstant = isFirstOfConnection || correlationId === this.#lastId;

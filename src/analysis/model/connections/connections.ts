@@ -122,6 +122,21 @@ export interface WrongId {
   readonly responseId: number;
 }
 
+/** A request or response that violates its schema or its size prefix. */
+export interface MalformedMessage {
+  readonly request: RequestInfo;
+  readonly side: 'request' | 'response';
+  readonly apiVersion: number;
+  /** See `faultPlaceText`. */
+  readonly fault: string;
+  /** Its body is valid, and is followed only by zeros. */
+  readonly isPadded: boolean;
+  /** The capture lacks earlier bytes of the connection. */
+  readonly mayFollowLoss: boolean;
+  /** As of the connection's latest exchange, not this one. */
+  readonly connectionState: { readonly connection: { readonly repeatsIds?: boolean }; readonly lastResponseAt: PacketPosition | null };
+}
+
 type ForeignConnection = Pick<NotKafkaRow, 'client' | 'server' | 'protocol'> & {
   readonly at: PacketPosition;
   readonly mistake?: FirstRequestMistake | undefined;
@@ -160,6 +175,7 @@ export class Connections extends Store {
   readonly overtaken = this.list<Overtaken>('responses out of order', MAX_SUMMARY_ROWS, textLengthOf);
   /** These requests are not in {@link unanswered}, since the server did respond. */
   readonly wrongIds = this.list<WrongId>('responses with a wrong correlation id', MAX_SUMMARY_ROWS, textLengthOf);
+  readonly malformed = this.list<MalformedMessage>('malformed messages', MAX_SUMMARY_ROWS, textLengthOf);
   /** The latest possible trigger of a close on each connection, by stream number. */
   readonly closeTriggers = this.map<number, CloseTrigger>(
     'last requests of connections',
