@@ -61,7 +61,7 @@ const contents: readonly (readonly [string, string, string | null, number, reado
     '0 4 5',
     'raw-uns',
     4,
-    ['api-versions-fallback', 'body-malformed', 'unanswered: connection-closed', 'partial: malformed'],
+    ['api-versions-fallback', 'version-newer', 'body-malformed', 'unanswered: connection-closed', 'partial: malformed'],
   ],
   ['kafka4.1-frames-in-records.pcap', '2 3 4', 'raw-pay', 4, []],
   ['kafka4.1-franz-v4.pcap.zst', '4', 'franz-v4', 11, ['api-versions-fallback', 'api-versions-fallback']],

@@ -57,20 +57,20 @@ for (const [name, ...facts] of [
   });
 }
 
-for (const [name, code, exitCode] of [
-  ['old-header', 'closed-unanswered', 4],
-  ['null-name', 'closed-unanswered', 4],
-  ['request-size', 'closed-unanswered', 4],
-  ['no-login', 'login-wanted', 0],
-  ['tag-in-old-header', null, 4],
-  ['size-counts-itself', null, 4],
-  ['field-of-v3', null, 0],
+for (const [name, codes, exitCode] of [
+  ['old-header', ['message-malformed', 'closed-unanswered'], 4],
+  ['null-name', ['message-malformed', 'closed-unanswered'], 4],
+  ['request-size', ['message-malformed', 'closed-unanswered'], 4],
+  ['no-login', ['login-wanted'], 0],
+  ['tag-in-old-header', ['message-malformed'], 4],
+  ['size-counts-itself', ['message-malformed'], 4],
+  ['field-of-v3', [], 0],
 ] as const) {
-  test(`the summary of ${name} has ${code ?? 'no finding'}, and --fail-on incomplete exits with ${exitCode}`, async (t) => {
+  test(`the summary of ${name} has ${codes.join(' and ') || 'no finding'}, and --fail-on incomplete exits with ${exitCode}`, async (t) => {
     const findings = (await strictSummary([recording(name)])).filter((row) => row.type === 'finding');
     t.deepEqual(
       findings.map((finding) => [finding.code, finding.text.includes('malformed')]),
-      code === null ? [] : [[code, code === 'closed-unanswered']],
+      codes.map((code) => [code, code !== 'login-wanted']),
     );
     t.is((await runCli(['summary', '--fail-on', 'incomplete', recording(name)])).code, exitCode);
   });
@@ -82,7 +82,7 @@ test('a valid request that waits behind a malformed one shows no missing login',
   const rows = await strictSummary([scratchFile(t, 'a.pcap', captureOf({ script, closedBy: 'server' }))]);
   t.deepEqual(
     rows.flatMap((row) => (row.type === 'finding' ? row.code : [])),
-    ['closed-unanswered'],
+    ['message-malformed', 'closed-unanswered'],
   );
 });
 

@@ -1,6 +1,5 @@
 import { int16 } from '../../../base/wire/bytes.ts';
 import type { Frame, Reason } from '../../../pipeline/kafka/exchange.ts';
-import { RESPONSE_HEAD_BYTES } from '../../../pipeline/kafka/request-head.ts';
 import type { Decoded } from '../../../protocol/decode/decoded.ts';
 import { isMalformed } from '../../../protocol/decode/malformed.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
@@ -10,6 +9,8 @@ import { faultPlaceText } from '../../../wording/encoding-notes.ts';
 import type { Model } from '../../model/model.ts';
 import type { Handler, ReadExchange } from '../handler.ts';
 
+/** In an ApiVersions response of any version, the error code follows the size prefix and the correlation id. */
+const ERROR_CODE_OFFSET = 8;
 /** With these, the bytes end where the sender's did. A size prefix that is too large makes the receiver wait until one of them. */
 const ENDS_OF_STREAM: readonly Reason[] = ['connection-closed', 'connection-reset', 'capture-ended'];
 
@@ -47,7 +48,7 @@ function isCapturedWhole({ damage }: Frame): boolean {
 
 /** A server that doesn't know the version of an ApiVersions request can't respond in it, and clients then need only the error (KIP-511). */
 function refusesVersion({ plan, bytes, origin }: Decoded): boolean {
-  return plan.apiKey === API_VERSIONS && plan.side === 'response' && int16(bytes, origin + RESPONSE_HEAD_BYTES) === UNSUPPORTED_VERSION;
+  return plan.apiKey === API_VERSIONS && plan.side === 'response' && int16(bytes, origin + ERROR_CODE_OFFSET) === UNSUPPORTED_VERSION;
 }
 
 function isPadded({ bytes, origin, length, trailingBytes }: Decoded): boolean {

@@ -14,7 +14,7 @@ export const scenes: readonly Scene[] = [
     code: 'message-malformed',
     about: 'responses on a connection that is older than the capture, unlike those of an unknown version',
     trigger: [{ script: [1, 2, 3].flatMap(shortened), handshake: false, closedAt: 60 }],
-    expected: /^problem: Broker 10.0.0.1:9092 sent 3 malformed DescribeConfigs v4 responses .* results\[0\]\.configs\[0\]\.documentation/,
+    expected: /^problem: Broker 10.0.0.1:9092 sent 3 malformed DescribeConfigs v4 responses .* results\[0\]\.configs\[0\]\.taggedFields/,
     nearMiss: [{ script: inNextVersion(read(1)).map(withNewField), handshake: false, closedAt: 60 }],
   },
   {
