@@ -14,12 +14,11 @@ export interface SummaryStyle {
 
 /** The closing summary: a headline, and one indented line for each kind of count. */
 export function summaryLines(summary: SummaryRecord, style: SummaryStyle = {}): string[] {
-  const { connections, frames, firstTime, lastTime } = summary;
-  const span = firstTime === null || lastTime === null ? 'no timestamps' : `${firstTime} to ${lastTime}`;
+  const { connections, frames } = summary;
   const lost = lossCounts(summary.unread);
   const skipped = skippedText(summary.unread, (bytes) => pluralizeRaw(bytes, 'byte'));
   return [
-    `read ${pluralizeRaw(summary.packets, 'packet')}, ${pluralizeRaw(summary.bytes, 'byte')}, ${span}`,
+    headline(summary),
     `  connections  ${connections.kafka} Kafka, ${connections.tls} TLS, ${connections.other} other`,
     `  frames       ${pluralizeRaw(frames.requests, 'request')}, ${pluralizeRaw(frames.responses, 'response')}`,
     ...(style.isAnalysis ? [] : [`  exchanges    ${exchangesText(summary, style)}`]),
@@ -27,6 +26,15 @@ export function summaryLines(summary: SummaryRecord, style: SummaryStyle = {}): 
     ...(skipped === null ? [] : [`  skipped      ${skipped}`]),
     `  lost         ${lost.join(', ') || (skipped === null ? 'nothing' : 'nothing, apart from the skipped bytes')}`,
   ];
+}
+
+/** With a time range, the record counts only the packets in it, but all connections that were read. */
+function headline({ packets, bytes, firstTime, lastTime, filter }: SummaryRecord): string {
+  const hasTimeRange = /--(since|until)\b/.test(filter ?? '');
+  if (hasTimeRange && packets === 0) return 'found no packets in the time range';
+
+  const span = firstTime === null || lastTime === null ? 'no timestamps' : `${firstTime} to ${lastTime}`;
+  return `read ${pluralizeRaw(packets, 'packet')}, ${pluralizeRaw(bytes, 'byte')}, ${span}`;
 }
 
 /** `tcp-gap 3 (1448 bytes)` for each diagnostic code, and then the TLS connections. */
