@@ -1,7 +1,7 @@
-import { type AlignedCell, alignedLine } from '../aligned-line.ts';
+import { unwrapped } from '../../base/text/no-break.ts';
 import { safeText } from '../safe-text.ts';
 import { columnsOf } from '../text.ts';
-import type { Style } from '../theme.ts';
+import { paint, type Style } from '../theme.ts';
 import { type ExchangeView, STEP, textLines } from './view.ts';
 
 /** One config. Its strings may come from the wire, and are not yet escaped. */
@@ -19,18 +19,28 @@ export interface ConfigRow {
 
 export const OVERRIDE_MARK = '*';
 const GAP = 2;
-/** A longer value, such as a list of listeners, pushes its source aside instead of widening the column for all rows. */
-const WIDEST_VALUE_COLUMN = 32;
-/** Used if the terminal is too narrow for the widest cells. Fits `604800000 (7 days)` and most other values. */
-const NARROW_VALUE_COLUMN = 17;
-const SHORT_VALUE_COLUMN = 11;
-/** Fits `Kafka's default` and `set on the topic`, the sources of most rows. */
-const NARROW_SOURCE_COLUMN = 16;
+/** Fits a change of a duration. A longer value, such as a list of listeners, doesn't widen the column for all rows. */
+const WIDEST_VALUE_COLUMN = 44;
+/** Fits every source, such as `static broker config`, but not a list of topics in its place. */
+const SOURCE_COLUMN = 20;
+
+interface Cell {
+  /** Safe for a terminal. */
+  readonly text: string;
+  readonly style: Style;
+  /** Null for a remark, which follows the cell before it. */
+  readonly column: number | null;
+}
+
+/** The widths of a row's first two cells, or of their columns. */
+interface Widths {
+  readonly key: number;
+  readonly value: number;
+}
 
 /** Key, value and source in columns that begin at `indent`. With `marksOverrides`, the mark goes into the indentation. Nothing is cut. */
 export function configTableLines(given: readonly ConfigRow[], indent: number, marksOverrides: boolean, view: ExchangeView): string[] {
   const { theme } = view;
-  const width = view.width ?? Number.POSITIVE_INFINITY;
   const rows = given.map((row) => ({
     ...row,
     key: safeText(row.key),
@@ -38,18 +48,18 @@ export function configTableLines(given: readonly ConfigRow[], indent: number, ma
     change: safeText(row.change),
     note: safeText(row.note),
   }));
-  const [keyWidth, valueWidth] = columnWidths(rows, width - indent);
-  const valueColumn = indent + keyWidth + GAP;
-  const sourceColumn = valueColumn + valueWidth + GAP;
+  const widths = columnWidths(rows, (view.width ?? Number.POSITIVE_INFINITY) - indent);
+  const valueColumn = indent + widths.key + GAP;
+  const sourceColumn = widths.value === 0 ? null : valueColumn + widths.value + GAP;
+
   return rows.flatMap(({ key, value, source, change, note, isOverride }) => {
     const mark = marksOverrides && isOverride ? `${OVERRIDE_MARK} ` : '';
-    const cell = (text: string, style: Style, column: number): AlignedCell => ({ text, style, column });
     const cells = [
-      cell(mark + key, mark || change ? theme.heading : theme.name, indent - mark.length),
-      cell(value, change ? theme.code : theme.value, valueColumn),
-      cell(source, isOverride ? theme.name : theme.about, sourceColumn),
-      cell(change, theme.heading, 0),
-      cell(note && `(${note})`, theme.code, 0),
+      { text: mark + key, style: mark || change ? theme.heading : theme.name, column: indent - mark.length },
+      { text: value, style: change ? theme.code : theme.value, column: valueColumn },
+      { text: source, style: isOverride ? theme.name : theme.about, column: sourceColumn },
+      { text: change, style: theme.heading, column: null },
+      { text: note && `(${note})`, style: theme.code, column: null },
     ];
     return rowLines(cells, indent + STEP, view);
   });
@@ -57,40 +67,50 @@ export function configTableLines(given: readonly ConfigRow[], indent: number, ma
 
 /** How many of `columns` are left for a source beside the keys and values of these rows. */
 export function sourceRoom(rows: readonly ConfigRow[], columns: number): number {
-  const [key, value] = columnWidths(rows, Number.POSITIVE_INFINITY);
+  const { key, value } = columnWidths(rows, Number.POSITIVE_INFINITY);
   return columns - key - value - 2 * GAP;
 }
 
-/** As many cells as fit into the first line, and the others below it. */
-function rowLines(cells: readonly AlignedCell[], hanging: number, view: ExchangeView): string[] {
-  const [first, ...others] = cells.filter(({ text }) => text !== '');
-  if (first === undefined) return [];
-  const below = (rest: readonly AlignedCell[]) =>
-    rowLines(
-      rest.map((cell) => ({ ...cell, column: hanging })),
-      hanging,
-      view,
-    );
-  for (let count = others.length; count >= 0; count--) {
-    const line = alignedLine([first, ...others.slice(0, count)], GAP, view.width ?? Number.POSITIVE_INFINITY);
-    if (line !== null) return [line, ...below(others.slice(count))];
+/**
+ * A cell begins in its column, on the next line if the cell before it is too long. If it doesn't fit there, it begins a line at `hanging`.
+ * Without a terminal, a row is one line, and a long cell pushes the next ones aside.
+ */
+function rowLines(cells: readonly Cell[], hanging: number, view: ExchangeView): string[] {
+  const width = view.width ?? Number.POSITIVE_INFINITY;
+  const lines: string[] = [];
+  let end = 0;
+  for (const { text, style, column } of cells) {
+    if (text === '') continue;
+
+    const columns = columnsOf(text);
+    const start = Math.max(column ?? 0, end + GAP);
+    const keepsColumn = column === null || start === column || view.width === null;
+    if (lines.length > 0 && keepsColumn && start + columns <= width) {
+      lines.push(lines.pop() + ' '.repeat(start - end) + paint(style, unwrapped(text)));
+      end = start + columns;
+      continue;
+    }
+
+    const indent = column !== null && (lines.length === 0 || column + columns <= width) ? column : hanging;
+    lines.push(...textLines(text, style, view, indent, hanging));
+    end = indent + columns;
   }
-  return [...textLines(first.text, first.style, view, first.column, hanging), ...below(others)];
+  return lines;
 }
 
-/** If the widest cells don't fit side by side, the columns are sized for typical rows. */
-function columnWidths(rows: readonly ConfigRow[], room: number): [key: number, value: number] {
-  let key = 0;
-  let value = 0;
-  let source = 0;
-  for (const row of rows) {
-    key = Math.max(key, columnsOf(row.key));
-    if (columnsOf(row.value) <= WIDEST_VALUE_COLUMN) value = Math.max(value, columnsOf(row.value));
-    source = Math.max(source, row.source.length);
+/** The widths with which the most rows fit into one line. The value column has none if no row fits. */
+function columnWidths(rows: readonly ConfigRow[], room: number): Widths {
+  const cells = rows.map(({ key, value }) => ({ key: columnsOf(key), value: columnsOf(value) }));
+  const sourceWidth = Math.min(SOURCE_COLUMN, Math.max(0, ...rows.map(({ source }) => source.length)));
+  const widestValue = Math.max(WIDEST_VALUE_COLUMN, Math.min(...cells.map(({ value }) => value)));
+  const keyWidths = [...new Set(cells.map(({ key }) => key))].sort((one, other) => other - one);
+
+  let best = { key: keyWidths[0] ?? 0, fitting: [] as Widths[] };
+  for (const key of keyWidths) {
+    const valueRoom = Math.min(widestValue, room - key - sourceWidth - 2 * GAP);
+    const fitting = cells.filter((cell) => cell.key <= key && cell.value <= valueRoom);
+    if (fitting.length > best.fitting.length) best = { key, fitting };
+    if (fitting.length === cells.length) break;
   }
-  if (key + value + source + 2 * GAP <= room) return [key, value];
-  value = Math.min(value, NARROW_VALUE_COLUMN);
-  key = Math.min(key, room - value - NARROW_SOURCE_COLUMN - 2 * GAP);
-  // A long source would be shifted left to fit. Narrow the value column so that all sources align, but keep room for short values.
-  return [key, Math.min(value, Math.max(SHORT_VALUE_COLUMN, room - key - source - 2 * GAP))];
+  return { key: best.key, value: Math.max(0, ...best.fitting.map(({ value }) => value)) };
 }
