@@ -1,6 +1,7 @@
 import { MAX_CLIENTS } from '../../limits.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
+import type { PauseDetector } from '../../request/pause-detector.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { hasSeveralClusters } from '../entities/brokers/brokers.ts';
 import { isLongLived } from '../model/clients/clients.ts';
@@ -8,7 +9,6 @@ import type { LifeCycle } from '../model/clients/life-cycle.ts';
 import { PerCluster } from '../model/memory/per-cluster.ts';
 import type { Model } from '../model/model.ts';
 import type { TraceMemoryBudget } from './memory-budget.ts';
-import type { PauseDetector } from './pause-detector.ts';
 import { StepMerger } from './step-merger.ts';
 import type { TraceFilter } from './trace-filter.ts';
 

@@ -1,8 +1,8 @@
 import type { StepRow } from '../../contract/step-row.ts';
 import { elapsed } from '../../request/instants.ts';
+import { isPause } from '../../request/pause-detector.ts';
 import type { Model } from '../model/model.ts';
 import { heartbeatApis } from './api-classes.ts';
-import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
 import { mergeRules, type TraceStep } from './step.ts';
 import { isLongPending, isOfApi, isStorm } from './step-kinds.ts';
 import type { Tracer } from './tracer.ts';
@@ -42,7 +42,7 @@ export class SteadySteps {
     const showsUsualGap = step.count >= (isContinual(step) ? 2 : MIN_REGULAR_REQUESTS);
     if (!showsUsualGap || !this.#lastSteps.has(step)) return false;
 
-    return elapsed(step.last, this.#model.capture.end) > Math.max(PAUSE_MILLIS, PAUSE_FACTOR * step.longestGapMillis);
+    return isPause(elapsed(step.last, this.#model.capture.end), step.longestGapMillis);
   }
 }
 

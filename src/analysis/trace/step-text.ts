@@ -3,13 +3,13 @@ import { countText, durationText, pluralize } from '../../base/text/quantities.t
 import { apiKeysOf } from '../../protocol/schema/api-keys.ts';
 import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { elapsed } from '../../request/instants.ts';
+import { isPause } from '../../request/pause-detector.ts';
 import { type ExchangePhrases, phraseText } from '../../wording/exchanges/description.ts';
 import type { Transfer } from '../../wording/exchanges/transfer.ts';
 import { transferPhrase, transferRequest } from '../../wording/exchanges/transfer-text.ts';
 import { clauses, joined, shortList } from '../../wording/exchanges/words.ts';
 import type { Member } from '../model/groups/members.ts';
 import { abortsText } from './aborts.ts';
-import { PAUSE_FACTOR, PAUSE_MILLIS } from './pause-detector.ts';
 import { isSuccessfulTransfer, type TraceStep } from './step.ts';
 
 const UNKNOWN_API_KEY = -1;
@@ -133,6 +133,5 @@ function hasNotableGap({ entry, count, first, last, longestGapMillis, isRecurrin
   if (isRecurring || entry.mergeRule.kind !== 'routine' || !isSuccessfulTransfer(entry)) return false;
 
   // For example, 20 requests in 100 s are about 5 s apart, so a gap of more than 15 s is notable.
-  const notableGapMillis = (PAUSE_FACTOR * elapsed(first, last)) / count;
-  return longestGapMillis > notableGapMillis && longestGapMillis > PAUSE_MILLIS;
+  return isPause(longestGapMillis, elapsed(first, last) / count);
 }

@@ -68,6 +68,9 @@ export interface PartitionTransfer {
   /** The records' offsets: from `first` up to, but not including, `next`. */
   first: number;
   next: number;
+  /** Of a single Fetch response. */
+  highWatermark: number;
+  lastStableOffset: number;
   /** The checksum and the maximum timestamp of the produced batches. */
   checksum: number;
   maxTimestamp: number;
@@ -134,6 +137,8 @@ export class Partitions {
       bytes: 0,
       first: -1,
       next: -1,
+      highWatermark: -1,
+      lastStableOffset: -1,
       checksum: -1,
       maxTimestamp: -1,
       errorCode: null,
@@ -171,18 +176,19 @@ export function addTransfer(run: Transfer, later: Transfer): void {
   run.refetched += later.refetched;
   run.newSessions += later.newSessions;
   run.throttleMillis += later.throttleMillis;
-  for (const entry of later.partitions.all) {
-    const sum = run.partitions.ensure(entry.topic, entry.partition);
-    if (entry.offset >= 0) sum.offset = entry.offset;
-    if (entry.first >= 0 && (sum.first < 0 || entry.first < sum.first)) sum.first = entry.first;
-    sum.next = Math.max(sum.next, entry.next);
-    sum.records += entry.records;
-    sum.skippedRecords += entry.skippedRecords;
-    sum.abortedRecords += entry.abortedRecords;
-    sum.isUncounted ||= entry.isUncounted;
-    sum.hasPartialBatch ||= entry.hasPartialBatch;
-    sum.bytes += entry.bytes;
-  }
+  for (const entry of later.partitions.all) addPartition(run.partitions.ensure(entry.topic, entry.partition), entry);
+}
+
+export function addPartition(sum: PartitionTransfer, entry: PartitionTransfer): void {
+  if (entry.offset >= 0) sum.offset = entry.offset;
+  if (entry.first >= 0 && (sum.first < 0 || entry.first < sum.first)) sum.first = entry.first;
+  sum.next = Math.max(sum.next, entry.next);
+  sum.records += entry.records;
+  sum.skippedRecords += entry.skippedRecords;
+  sum.abortedRecords += entry.abortedRecords;
+  sum.isUncounted ||= entry.isUncounted;
+  sum.hasPartialBatch ||= entry.hasPartialBatch;
+  sum.bytes += entry.bytes;
 }
 
 function eachPartition(
@@ -288,6 +294,8 @@ function fetched({ exchange, request, response }: DecodedExchange, asked: Outlin
     entry.bytes = batches.bytes;
     entry.first = batches.firstOffset + skipped;
     entry.next = batches.nextOffset;
+    entry.highWatermark = outlined.highWatermark;
+    entry.lastStableOffset = outlined.lastStableOffset;
     batching.count(batches, batches.count);
     bytes += batches.bytes;
   });

@@ -1,10 +1,14 @@
-import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { elapsed, isAfter } from '../../request/instants.ts';
+import type { PacketPosition } from '../pipeline/capture/packet.ts';
+import { elapsed, isAfter } from './instants.ts';
 
 /** The shortest pause. It is longer than the 5 s at which consumers commit and send heartbeats by default. */
-export const PAUSE_MILLIS = 6000;
+const PAUSE_MILLIS = 6000;
 /** A pause is more than this many times as long as the usual gap. */
-export const PAUSE_FACTOR = 3;
+const PAUSE_FACTOR = 3;
+
+export function isPause(gapMillis: number, usualGapMillis: number): boolean {
+  return gapMillis > Math.max(PAUSE_MILLIS, PAUSE_FACTOR * usualGapMillis);
+}
 
 /**
  * Detects pauses: unusually long gaps between a client's requests of one API. The usual gap is the second longest so far (or the only one),
@@ -24,14 +28,18 @@ export class PauseDetector {
     // There is no gap before the first exchange, or without timestamps.
     if (Number.isNaN(gapMillis)) return null;
 
-    const usualMillis = this.#secondLongestMillis ?? this.#longestMillis;
-    this.#recordGap(gapMillis);
-
-    const isPause = usualMillis !== null && gapMillis > Math.max(PAUSE_MILLIS, PAUSE_FACTOR * usualMillis);
-    return isPause ? gapMillis : null;
+    const pauseMillis = this.isUnusual(gapMillis) ? gapMillis : null;
+    this.recordGap(gapMillis);
+    return pauseMillis;
   }
 
-  #recordGap(millis: number): void {
+  /** Whether a gap of this length would be a pause. The first gap never is. */
+  isUnusual(gapMillis: number): boolean {
+    const usualMillis = this.#secondLongestMillis ?? this.#longestMillis;
+    return usualMillis !== null && isPause(gapMillis, usualMillis);
+  }
+
+  recordGap(millis: number): void {
     if (this.#longestMillis === null || millis > this.#longestMillis) {
       this.#secondLongestMillis = this.#longestMillis;
       this.#longestMillis = millis;
