@@ -125,5 +125,5 @@ export class Redactor {
 function redactFrame(frame: Frame, decoded: Decoded | null): Frame {
   if (decoded === null) return { ...frame, bytes: new Uint8Array(frame.bytes.length) };
   const missing = SIZE_PREFIX_BYTES + frame.size - frame.bytes.length;
-  return { ...frame, bytes: decoded.bytes, size: decoded.length + missing - SIZE_PREFIX_BYTES };
+  return { ...frame, bytes: decoded.bytes, size: decoded.length + missing - SIZE_PREFIX_BYTES, originalSize: frame.size };
 }

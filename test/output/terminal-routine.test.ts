@@ -2,8 +2,19 @@ import test from 'ava';
 import { crc32c } from '../../src/base/wire/crc32c.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { changed, endTxn, epoch, heartbeat, range } from '../helpers/group-lab.ts';
-import { alter, captureOf, metadata, type ScriptedExchange, saslAuthenticate, saslHandshake, timeAt } from '../helpers/lab.ts';
-import { spawnCli } from '../helpers/run-cli.ts';
+import {
+  alter,
+  captureOf,
+  metadata,
+  type ScriptedConnection,
+  type ScriptedExchange,
+  saslAuthenticate,
+  saslHandshake,
+  timeAt,
+} from '../helpers/lab.ts';
+import { numbered, without } from '../helpers/lost-packets.ts';
+import { runCli, spawnCli, startCli } from '../helpers/run-cli.ts';
+import { scratchFile } from '../helpers/scratch.ts';
 import { type BatchOptions, batch, commit, fetchExchange, idOf, produce } from '../helpers/traffic-lab.ts';
 import { inTurn, screenOf } from './terminal-screen.ts';
 
@@ -29,6 +40,14 @@ const refusedWrite = write(-1, { errorCode: errorCodeOf('NOT_ENOUGH_REPLICAS') }
 const poll = (asked: object = {}, answered: object = {}) => fetchExchange(0, { 'orders-0': { ...asked } }, { 'orders-0': { ...answered } });
 const read = (offset: number) => poll({ fetchOffset: offset }, { records: [validBatch({ offset })], highWatermark: 100 });
 const inSession = (sessionEpoch: number, sessionId = 5) => fetchExchange(0, {}, {}, { fields: { sessionId, sessionEpoch } });
+/** A `read_committed` consumer at the last stable offset, which gets no records. */
+const heldAt = (offset: number, highWatermark = 100) =>
+  changed(poll({ fetchOffset: offset }, { lastStableOffset: offset, highWatermark }), { isolationLevel: 1 });
+const readCommitted = (offset: number) =>
+  changed(poll({ fetchOffset: offset }, { records: [validBatch({ offset })], lastStableOffset: offset + 1, highWatermark: 100 }), {
+    isolationLevel: 1,
+  });
+const times = (count: number, scripted: ScriptedExchange) => range(count).map(() => scripted);
 const committed = (committedOffset: number, group = 'billing') => commit(0, group, { 'orders-0': { committedOffset } });
 
 const brokerBeat = (currentMetadataOffset: number, isFenced = false): ScriptedExchange => ({
@@ -100,6 +119,22 @@ const cases: [title: string, script: ScriptedExchange[], shown: number[], remark
   ['another version', [beat, { ...beat, version: 3 }], [1, 2]],
   ['another client id', [beat, { ...beat, clientId: 'other' }], [1, 2]],
   ['a fetch that goes back', [poll({ fetchOffset: 9 }), poll({ fetchOffset: 4 })], [1, 2], 'fetchOffset goes back from 9 to 4'],
+  ['a fetch that skips records', [read(0), read(1), read(50), read(51)], [1, 3], 'skipped   orders-0: 48 offsets from @2 on'],
+  ['an open transaction', [readCommitted(0), ...times(20, heldAt(1))], [1, 9], 'since #2 at 22:13:21, because a transaction is open at @1'],
+  [
+    'the end of an open transaction',
+    [...times(20, heldAt(1)), readCommitted(1)],
+    [1, 8, 21],
+    'resumed   orders-0: the first records in the 20 s',
+  ],
+  ['records that a broker withholds', times(20, poll({ fetchOffset: 1 }, { highWatermark: 9 })), [1, 8], 'at 22:13:20 (high watermark 9)'],
+  ['short transactions', range(9).flatMap((offset) => [...times(3, heldAt(offset)), readCommitted(offset)]), [1]],
+  [
+    'long transactions, once they are usual',
+    range(9).flatMap((offset) => [...times(9, heldAt(offset)), readCommitted(offset)]),
+    [1, 8, 10, 18, 20],
+  ],
+  ['a consumer that has caught up', times(20, poll({ fetchOffset: 9 }, { highWatermark: 9 })), [1]],
   ['a commit that goes back', [committed(9), committed(4), committed(5)], [1, 2], 'goes back from @9 to @4'],
   ['a lower high watermark', [poll({}, { highWatermark: 9 }), poll({}, { highWatermark: 4 })], [1, 2]],
   ['records that are fetched again', [read(0), read(0), read(0)], [1, 2, 3], 'fetched again'],
@@ -118,6 +153,69 @@ for (const [title, script, shown, remark] of cases) {
     if (remark !== undefined) t.true(screen.includes(remark), screen);
   });
 }
+
+const heldInSession = fetchExchange(0, {}, { 'orders-0': { lastStableOffset: 1, highWatermark: 9 } });
+const forgotten = { forgottenTopicsData: [{ topic: 'orders', topicId: idOf('orders'), partitions: [0] }] };
+for (const [title, second, isBlocked] of [
+  ['omits the blocked partition', {}, true],
+  ['has dropped the blocked partition', forgotten, false],
+] as const) {
+  test.serial(`routine: a fetch session that ${title}`, async (t) => {
+    const script = [heldInSession, changed(inSession(0), second), ...times(20, inSession(0))].map((each, index) =>
+      changed(each, { isolationLevel: 1, sessionId: 5, sessionEpoch: index + 1 }),
+    );
+    t.is(/blocked +orders-0/.test(await screenOf(t, inTurn(script), ALL)), isBlocked);
+  });
+}
+
+const readsAt = (...seconds: number[]) => seconds.map((at, offset) => ({ ...read(offset), at }));
+const writesAt = (...seconds: number[]) => seconds.map((at) => ({ ...write(at), at }));
+const member = { client: '10.0.1.7:40001', script: range(20).map((turn) => heartbeat(3 * turn + 0.5)) };
+const silences: [title: string, connections: ScriptedConnection[], args: string[], lines: string[]][] = [
+  ['a pause', [{ script: readsAt(0, 1, 2, 42, 43) }], [], ['paused no Fetch on this connection for 40 s after #3 at 22:13:22']],
+  [
+    'a pause under --redact',
+    [{ script: readsAt(0, 1, 2, 42) }],
+    ['--redact=key'],
+    ['paused no Fetch on this connection for 40 s after #3 at 22:13:22'],
+  ],
+  ['a producer that pauses', [{ script: writesAt(0, 1, 2, 42) }], [], ['paused no Produce from this client for 40 s after #3 at 22:13:22']],
+  [
+    'a producer that writes to another broker in between',
+    [{ script: writesAt(0, 1, 2, 12) }, { client: '10.0.0.9:40001', server: '10.0.0.2:9092', script: writesAt(5, 8, 11) }],
+    [],
+    [],
+  ],
+  ['a consumer that is always slow', [{ script: readsAt(0, 40, 80, 120) }], [], []],
+  [
+    'fetches that a filter hides',
+    [{ script: [...readsAt(0, 1), { ...inSession(1), at: 20 }, { ...read(2), at: 40 }] }],
+    ['--topic', 'orders'],
+    [],
+  ],
+  [
+    'fetches that stop',
+    [{ script: readsAt(0, 1, 2), closedBy: null }, member],
+    [],
+    ['Stopped: no Fetch on the connection from "reader" to 10.0.0.1:9092 in the 55.5 s after #4 at 22:13:22'],
+  ],
+  ['a consumer that disconnects', [{ script: readsAt(0, 1, 2) }, member], [], []],
+  ['a producer that has nothing to write', [{ script: writesAt(0, 1, 2), closedBy: null }, member], [], []],
+];
+
+for (const [title, connections, args, lines] of silences) {
+  test.serial(`routine: ${title}`, async (t) => {
+    const screen = await screenOf(t, connections, [...ALL, ...args], 200);
+    t.deepEqual(screen.replaceAll(/ +/g, ' ').match(/(paused|skipped|Stopped:) .*/g) ?? [], lines);
+  });
+}
+
+test.serial('routine: a request that the capture lacks is neither a pause nor a skip', async (t) => {
+  const script = readsAt(0, 1, 2, 20, 40, 41).map((each) => (each.at === 20 ? { ...each, clientId: 'lost' } : each));
+  const { stdout } = await runCli([...ALL, '-f', 'table', '-q', scratchFile(t, 'a.pcap', without('lost', numbered({ script })))]);
+  t.regex(stdout, /routine, last at 22:14:01/);
+  t.notRegex(stdout, /paused|skipped {3}/);
+});
 
 test.serial('routine: the first exchange of another principal is shown', async (t) => {
   const screen = await screenOf(t, inTurn([...login('alice'), beat, beat, ...login('bob'), beat, beat]), ALL);
@@ -174,4 +272,17 @@ test.serial('routine: live input gets a line at once, and then every five second
   const input = captureOf(...inTurn(range(16).map(() => beat)));
   const { stdout } = await spawnCli([...ALL, '-f', 'table', '-q', '-'], { input });
   t.deepEqual(stdout.match(/^#.*(?= {2}routine)/gm), ['#2', '#3 to #8', '#9 to #14', '#15 to #16']);
+});
+
+test.serial('routine: live input gets its last line although no further packet comes', async (t) => {
+  const child = startCli([...ALL, '-f', 'table', '-q', '-']);
+  t.teardown(() => child.kill());
+  child.stdin?.write(captureOf({ script: range(4).map((at) => heartbeat(at)), closedBy: null }));
+
+  let printed = '';
+  for await (const chunk of child.stdout ?? []) {
+    printed += chunk;
+    if (printed.includes('#4')) break;
+  }
+  t.regex(printed, /^#3 to #4 {2}routine/m);
 });

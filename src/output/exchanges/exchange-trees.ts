@@ -13,6 +13,7 @@ import { INDENT, textLines } from './view.ts';
 
 const FOLDED_CONFIGS_NOTE = 'Each config is one line of the tree below; -f tree shows all its fields.';
 const SHORT_TREE_NOTE = 'The tree below is shortened; -f tree prints all of it.';
+const NO_TREES_NOTE = '-f tree prints all fields of each exchange.';
 /** A record takes about ten lines of a tree. */
 const MAX_RECORDS = 5;
 
@@ -21,6 +22,13 @@ export interface TreeCandidate {
   readonly decoded: DecodedExchange;
   readonly isRepeat: boolean;
   readonly hasRecordFault: boolean;
+}
+
+export interface TreeChoice {
+  /** A tree is printed at once, since the list may not end for hours. */
+  readonly isLive: boolean;
+  /** There are no trees, except for `--hex` and `--show-records`. */
+  readonly omitsTrees: boolean;
 }
 
 interface Printers {
@@ -34,8 +42,7 @@ interface Printers {
  */
 export class ExchangeTrees {
   readonly #out: ByteBuffer;
-  readonly #options: TreeOptions;
-  readonly #isLive: boolean;
+  readonly #options: TreeOptions & TreeChoice;
   readonly #held = new ByteBuffer();
   readonly #toOutput: Printers;
   readonly #toHeld: Printers;
@@ -45,10 +52,9 @@ export class ExchangeTrees {
   #hasNotedFolding = false;
   #omittedCount = 0;
 
-  constructor(out: ByteBuffer, options: TreeOptions, isLive: boolean) {
+  constructor(out: ByteBuffer, options: TreeOptions & TreeChoice) {
     this.#out = out;
     this.#options = options;
-    this.#isLive = isLive;
     this.#toOutput = printersFor(out, options);
     this.#toHeld = printersFor(this.#held, { ...options, maxRecords: MAX_RECORDS });
     // This limits the held trees to OUTPUT_SPILL_BYTES.
@@ -60,7 +66,7 @@ export class ExchangeTrees {
     if (this.#options.hex) return true;
     if (decoded.request === null && decoded.response === null) return false;
     if (this.#isPrintedAtOnce(decoded)) return !isRepeat;
-    return !this.#outcomesWithTree.has(outcomeOf(candidate));
+    return !this.#options.omitsTrees && !this.#outcomesWithTree.has(outcomeOf(candidate));
   }
 
   /** Prints the trees of an exchange, or holds them back. The caller has printed the exchange's lines. */
@@ -77,7 +83,7 @@ export class ExchangeTrees {
     this.#hold(decoded);
     this.#outcomesWithTree.add(outcomeOf(candidate));
     const isPartlyPrinted = this.#held.clears > clearsBefore;
-    if (this.#isLive || isPartlyPrinted) this.#printHeld();
+    if (this.#options.isLive || isPartlyPrinted) this.#printHeld();
   }
 
   /** Counts an exchange that gets no tree. */
@@ -90,7 +96,9 @@ export class ExchangeTrees {
     this.#printHeld();
     if (this.#omittedCount === 0) return;
 
-    const note = `-f tree also prints the fields of the ${this.#omittedCount === 1 ? 'other exchange' : pluralize(this.#omittedCount, 'other exchange')}.`;
+    const others = this.#omittedCount === 1 ? 'other exchange' : pluralize(this.#omittedCount, 'other exchange');
+    const hasTrees = this.#describedVersions.size + this.#outcomesWithTree.size > 0;
+    const note = hasTrees ? `-f tree also prints the fields of the ${others}.` : NO_TREES_NOTE;
     this.#out.utf8(`\n${textLines(note, this.#options.theme.about, this.#options, 0, 0).join('\n')}\n`);
   }
 

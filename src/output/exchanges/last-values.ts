@@ -46,8 +46,8 @@ const IGNORED_FIELDS = new Set([
 ]);
 /** The `preferredReadReplica` of a response that doesn't redirect the consumer (KIP-392). */
 const NO_REPLICA = -1;
-/** The estimated memory of the numbers that are remembered for a partition. */
-const LEVEL_BYTES = 600;
+/** The estimated memory of the numbers that are remembered for a partition, here and in `FetchProgress`. */
+const LEVEL_BYTES = 800;
 
 /** The rules of each plan, indexed by node id. */
 const rulesByPlan = new WeakMap<MessagePlan, readonly Rule[]>();

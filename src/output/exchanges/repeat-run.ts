@@ -3,7 +3,7 @@ import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { TOPIC } from '../../protocol/schema/enums.ts';
 import { shownResources } from '../shown-configs.ts';
 import { ExchangeSpan } from './exchange-span.ts';
-import type { Repeat } from './repeats.ts';
+import type { News, Repeat } from './repeats.ts';
 import { type ExchangeView, INDENT, textLines } from './view.ts';
 
 /** A run of consecutive exchanges that say nothing new. It is printed as one line. */
@@ -16,6 +16,7 @@ export class RepeatRun {
   #original: number | null = null;
   /** What the first exchange describes, if it repeats only values. */
   #resources = '';
+  #hasOnlyErrors = true;
 
   constructor(newServer: string | null, view: ExchangeView) {
     this.newServer = newServer;
@@ -27,7 +28,8 @@ export class RepeatRun {
     return this.#span.count;
   }
 
-  add(decoded: DecodedExchange, { firstNumber, hasError }: Repeat): void {
+  add(decoded: DecodedExchange, { firstNumber, hasError, known }: Repeat & News): void {
+    this.#hasOnlyErrors &&= hasError && known.size === 0;
     if (this.count === 0 && firstNumber === null) this.#resources = resourcesText(decoded);
     if (this.count === 0 || this.#original !== null) this.#original = firstNumber;
     this.#span.add(decoded, hasError);
@@ -46,7 +48,8 @@ export class RepeatRun {
     if (server !== null && count > 1) return `${pluralize(count, 'response')} from ${server}${time}, the same as another server's`;
     if (this.#original === null) {
       if (server !== null) return `${server}${time} gave the same values as another server for ${this.#resources}`;
-      return `${count === 1 ? this.#resources : pluralize(count, 'exchange')}${time}, same values as before`;
+      const results = this.#hasOnlyErrors ? 'errors' : 'values';
+      return `${count === 1 ? this.#resources : pluralize(count, 'exchange')}${time}, same ${results} as before`;
     }
     if (server !== null) return `${server}${time} gave the same response as another server in #${this.#original}`;
     return count === 1 ? `repeat of #${this.#original}${time}, same response` : `${pluralize(count, 'repeat')}${time}, same responses`;

@@ -21,7 +21,7 @@ const MAX_FIELDS = 300;
 
 /** What the tree of an exchange leaves out. Null if it is short enough. */
 export function hiddenInLongTree(decoded: DecodedExchange): HiddenEntries | null {
-  if (decoded.exchange.apiKey === DESCRIBE_CONFIGS) return hasManyConfigsOrResources(decoded) ? allButOneResource(decoded) : null;
+  if (decoded.exchange.apiKey === DESCRIBE_CONFIGS) return needsOnlyOneResource(decoded) ? allButOneResource(decoded) : null;
 
   const { request, response, leftOut } = decoded;
   const hiddenInRequest = furtherElements(request, leftOut?.request);
@@ -50,7 +50,9 @@ function furtherElements(message: Decoded | null, leftOut: ReadonlySet<number> |
   return hidden.size > (leftOut?.size ?? 0) ? hidden : null;
 }
 
-function hasManyConfigsOrResources({ request, response, leftOut }: DecodedExchange): boolean {
+function needsOnlyOneResource({ request, response, leftOut, otherResources }: DecodedExchange): boolean {
+  if (otherResources?.response?.size) return true;
+
   const resources = request === null ? 0 : [...resourceEntries(request)].length;
   if (resources >= GROUPED_RESOURCES) return true;
 
