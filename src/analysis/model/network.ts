@@ -23,17 +23,21 @@ const BYTES_PER_CHARACTER = 1;
 
 /** The bytes over time in one direction of a network path, which is a pair of a client host and a server. */
 export class PathMeter implements ByteMeter {
-  readonly #counter: Counter;
+  readonly #resolution: Resolution;
+  /** Null while all bytes are in one bucket, as on a path with a single short connection. */
+  #counter: Counter | null = null;
   /** Bytes are summed here for a short time bucket, so that the counter needn't be updated for each segment. */
   #bucketStart = 0;
   #bucketEnd = 0;
   #pendingBytes = 0;
 
   constructor(resolution: Resolution) {
-    this.#counter = new Counter(resolution);
+    this.#resolution = resolution;
   }
 
   get counter(): Counter {
+    if (this.#counter === null) return this.withPendingBytes(new Counter(this.#resolution));
+
     this.flush();
     return this.#counter;
   }
@@ -43,7 +47,7 @@ export class PathMeter implements ByteMeter {
     if (time < this.#bucketStart || time >= this.#bucketEnd) {
       this.flush();
       // However coarse its resolution, the counter needs times to PRECISION_SECONDS to record when it was active.
-      const seconds = Math.min(this.#counter.resolution.bucketSeconds, PRECISION_SECONDS);
+      const seconds = Math.min((this.#counter?.resolution ?? this.#resolution).bucketSeconds, PRECISION_SECONDS);
       this.#bucketStart = Math.floor(time / seconds) * seconds;
       this.#bucketEnd = this.#bucketStart + seconds;
     }
@@ -51,9 +55,14 @@ export class PathMeter implements ByteMeter {
   }
 
   private flush(): void {
-    const records = 0;
-    if (this.#pendingBytes > 0) this.#counter.add(this.#bucketStart, records, this.#pendingBytes);
+    if (this.#pendingBytes > 0) this.#counter = this.withPendingBytes(this.#counter ?? new Counter(this.#resolution));
     this.#pendingBytes = 0;
+  }
+
+  private withPendingBytes(counter: Counter): Counter {
+    const records = 0;
+    if (this.#pendingBytes > 0) counter.add(this.#bucketStart, records, this.#pendingBytes);
+    return counter;
   }
 }
 

@@ -19,9 +19,12 @@ import { epochSeconds, firstEndingAfter } from '../statistics/intervals.ts';
 /** Times in seconds since 1970 are rounded, so a stall that ends with the last packet of a file may seem to end slightly later. */
 const TIME_ERROR_MILLIS = 1;
 
-export interface PathDirection extends Omit<DirectionFacts, 'meter'> {
-  /** The sum of these counters gives the bytes sent over time. */
-  readonly counters: readonly Counter[];
+/** Shared by the many paths that have no stalls, or no known clients. */
+const NONE: readonly never[] = [];
+
+export interface PathDirection extends DirectionFacts {
+  /** The records that it combines, if there are several. Their meters then replace its own. */
+  readonly parts?: readonly DirectionFacts[];
 }
 
 /** The network between a client host and a server. */
@@ -78,7 +81,7 @@ export const paths = memoized((model): Map<string, NetworkPath> => {
   const stallsByPath = groupBy(stalls(model), pathKey);
 
   const pathsByKey = new Map<string, NetworkPath>();
-  for (const [key, parts] of groupBy(kafkaPaths, pathKey)) pathsByKey.set(key, combinedPath(model, parts, stallsByPath.get(key) ?? []));
+  for (const [key, parts] of groupBy(kafkaPaths, pathKey)) pathsByKey.set(key, combinedPath(model, parts, stallsByPath.get(key) ?? NONE));
   return pathsByKey;
 });
 
@@ -94,14 +97,14 @@ function combinedPath(model: Model, parts: NonEmpty<AtServer<PathFacts>>, pathSt
   return {
     host,
     server,
-    clients: model.network.useOf(host, server)?.clients ?? [],
+    clients: model.network.useOf(host, server)?.clients ?? NONE,
     connections: sumOf(parts, ({ connections }) => connections),
     resets: sumOf(parts, ({ resets }) => resets),
     taps: maxOf(parts, ({ taps }) => taps),
     rttMillis,
     toServer,
     toClient,
-    episodes: parts.flatMap(({ episodes }) => episodes),
+    episodes: parts.length === 1 ? parts[0].episodes : parts.flatMap(({ episodes }) => episodes),
     stalls: pathStalls,
   };
 }
@@ -134,13 +137,14 @@ function withoutAcks(facts: PathFacts): PathFacts {
 }
 
 function combinedDirection(parts: readonly DirectionFacts[]): PathDirection {
+  const [first, second] = parts;
+  if (first !== undefined && second === undefined) return first;
+
   // The part with the fastest ACK gives both that ACK's delay (`ackMillis`) and whether it came without data (`isAckBare`).
   const [fastest] = parts
     .filter(({ ackMillis }) => ackMillis !== null)
     .sort((one, other) => Number(one.ackMillis) - Number(other.ackMillis));
   const mtus = parts.flatMap(({ mtu }) => mtu ?? []);
-  // Avoid `flatMap` here: every path keeps its `counters`, and V8 gives each result of `flatMap` 16 spare slots.
-  const meters = parts.map(({ meter }) => meter).filter((meter) => meter instanceof PathMeter);
 
   return {
     isSeen: parts.some(({ isSeen }) => isSeen),
@@ -153,8 +157,15 @@ function combinedDirection(parts: readonly DirectionFacts[]): PathDirection {
     isAckBare: fastest?.isAckBare ?? false,
     isQueueing: parts.some(({ isQueueing }) => isQueueing),
     mtu: mtus.length === 0 ? null : Math.min(...mtus),
-    counters: meters.map(({ counter }) => counter),
+    meter: null,
+    parts,
   };
+}
+
+/** The sum of these counters gives the bytes that a direction carried over time. */
+export function countersOf(direction: PathDirection): Counter[] {
+  const { parts = [direction] } = direction;
+  return parts.flatMap(({ meter }) => (meter instanceof PathMeter ? meter.counter : []));
 }
 
 /** The sum of a counter over both directions. */
@@ -163,7 +174,7 @@ export function bothWays({ toServer, toClient }: NetworkPath, count: 'bytes' | '
 }
 
 /** Whether a direction certainly carried new data within `millis` after a time. */
-export function hasDataWithin({ counters }: PathDirection, at: PacketTime, millis: number): boolean {
+export function hasDataWithin(direction: PathDirection, at: PacketTime, millis: number): boolean {
   const from = secondsOf(at);
-  return counters.some((counter) => counter.hasAddedWithin(from, from + millis / 1000));
+  return countersOf(direction).some((counter) => counter.hasAddedWithin(from, from + millis / 1000));
 }

@@ -111,8 +111,8 @@ export class StoredFailure {
   lastRequest: RequestInfo;
   /** The servers that returned the error too, apart from that of `request`. Null if there are none, which is usual. */
   otherServers: Server[] | null = null;
-  /** The partitions of the latest error that have not succeeded since; null after the recovery. */
-  #failingPartitions: Set<number> | null = null;
+  /** The partitions of the latest error that have not succeeded since; null after the recovery. A single one needs no Set. */
+  #failingPartitions: Set<number> | number | null = null;
 
   constructor(request: RequestInfo, code: number, resource: NamedResource | null, details: ErrorDetails) {
     this.request = this.lastRequest = request;
@@ -146,7 +146,7 @@ export class StoredFailure {
     this.count++;
     this.isResent = false;
     this.comparableSuccess = null;
-    this.#failingPartitions = new Set(partitions);
+    this.#failingPartitions = partitions.length === 1 ? (partitions[0] as number) : new Set(partitions);
   }
 
   private beginRun(millisSincePreviousError: number): void {
@@ -184,9 +184,9 @@ export class StoredFailure {
     const isAsLargeAsRefused = this.smallestBatchBytes > 0 && batchBytes >= this.smallestBatchBytes;
     if (isSizeError && isAsLargeAsRefused) this.comparableSuccess ??= request;
 
-    if (!this.#failingPartitions?.has(partition)) return false;
-    this.#failingPartitions.delete(partition);
-    if (this.#failingPartitions.size > 0) return false;
+    const failing = this.#failingPartitions;
+    const wasLastToFail = failing instanceof Set ? failing.delete(partition) && failing.size === 0 : failing === partition;
+    if (!wasLastToFail) return false;
 
     this.recoveredAt = request.answeredAt;
     if (!isSizeError) this.comparableSuccess = request;

@@ -5,7 +5,7 @@ import { groupByFields, maxOf, sumOf, unique } from '../../../base/collections.t
 import { durationText } from '../../../base/text/quantities.ts';
 import type { Band, Chart, Lane, TimeSpan } from '../../../wording/report.ts';
 import type { LinkSubject } from '../../findings/rule.ts';
-import { bothWays, type NetworkPath } from '../../inference/network/paths.ts';
+import { bothWays, countersOf, type NetworkPath } from '../../inference/network/paths.ts';
 import { chosenPaths } from '../shared/paths.ts';
 import { millisOf } from './axis.ts';
 import { band, flattened, MIN_BAND_SHARE } from './bands.ts';
@@ -76,7 +76,7 @@ function faultlessLanes(matchingPaths: readonly NetworkPath[], background: Band)
 /** TCP payload bytes by client host. This chart needs no TLS keys. */
 export function bytesChart(context: ReportContext): Chart[] {
   const candidates = groupByFields(chosenPaths(context.scope), ({ host }) => host).map((hostPaths) => {
-    const counters = hostPaths.flatMap(({ toServer, toClient }) => [...toServer.counters, ...toClient.counters]);
+    const counters = hostPaths.flatMap(({ toServer, toClient }) => [...countersOf(toServer), ...countersOf(toClient)]);
     const weight = sumOf(hostPaths, (path) => bothWays(path, 'bytes'));
     return { ...context.label('host', hostPaths[0].host), weight, values: () => context.counts(counters, 'bytes') };
   });

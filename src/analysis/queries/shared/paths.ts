@@ -4,7 +4,7 @@ import type { CapturedConnection } from '../../entities/connections/connections.
 import { tcpConnections } from '../../entities/connections/connections.ts';
 import { lacksPureAcks } from '../../inference/capture/tcp-coverage.ts';
 import { faultKinds, pathFaults } from '../../inference/network/path-faults.ts';
-import { bothWays, type NetworkPath, type PathDirection, pathKey, paths } from '../../inference/network/paths.ts';
+import { bothWays, countersOf, type NetworkPath, type PathDirection, pathKey, paths } from '../../inference/network/paths.ts';
 import type { Scope } from '../../scope/scope.ts';
 import { chosenHeaderOnly, headerFields } from './connections/header-facts.ts';
 import { bytesOverTime } from './traffic/over-time.ts';
@@ -59,7 +59,7 @@ function lossShareOf(path: NetworkPath): number {
 }
 
 function directionFields({ model, span }: Scope, direction: PathDirection, opposite: PathDirection): PathDirectionMembers {
-  const { bytes, segments, lost, zeroWindows, counters, isSeen } = direction;
+  const { bytes, segments, lost, zeroWindows, isSeen } = direction;
   // Losses and zero windows are detected from the ACKs, which travel in the opposite direction.
   const hasAcks = opposite.isSeen && !lacksPureAcks(model);
   return {
@@ -67,7 +67,7 @@ function directionFields({ model, span }: Scope, direction: PathDirection, oppos
     segments: isSeen ? segments : null,
     lost: isSeen && hasAcks ? lost : null,
     zeroWindows: hasAcks ? zeroWindows : null,
-    bytesOverTime: bytesOverTime(counters, span),
+    bytesOverTime: bytesOverTime(countersOf(direction), span),
   };
 }
 

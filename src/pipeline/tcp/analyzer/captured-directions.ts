@@ -5,7 +5,6 @@ import type { Direction } from '../stream-sink.ts';
 /** Tells a connection of which the capture has only one direction from one whose other side is silent, such as a dead server. */
 export class CapturedDirections {
   #sender: Direction | null = null;
-  #hasBoth = false;
   #hasSyn = false;
   #firstAck: number | null = null;
   /** The sender completed the handshake, or acknowledged new bytes. */
@@ -13,11 +12,14 @@ export class CapturedDirections {
   #next: number | null = null;
   #hasRetransmitted = false;
 
-  segment({ flags, seq, ack, payloadLength, packet }: Segment, side: Direction): void {
-    if (this.#hasBoth) return;
-    this.#sender ??= side;
-    // An extract omits packets on purpose.
-    this.#hasBoth = side !== this.#sender || packet.extract !== null;
+  /** Whether this segment settles that the capture has both directions. So does any of an extract, which omits packets on purpose. */
+  showsBothWith({ packet }: Segment, side: Direction): boolean {
+    return side !== (this.#sender ?? side) || packet.extract !== null;
+  }
+
+  /** Handles a segment while only one direction has been seen. */
+  segment({ flags, seq, ack, payloadLength }: Segment, side: Direction): void {
+    this.#sender = side;
     this.#hasSyn ||= (flags & TcpFlag.syn) !== 0;
     if ((flags & (TcpFlag.ack | TcpFlag.rst)) !== TcpFlag.ack) return;
     this.#firstAck ??= ack;
@@ -31,6 +33,6 @@ export class CapturedDirections {
 
   /** False for an unanswered SYN and for a lone reset. A sender that gets no reply retransmits, so one that doesn't was getting replies. */
   get isOneWay(): boolean {
-    return !this.#hasBoth && this.#firstAck !== null && (this.#wasAnswered || !this.#hasRetransmitted);
+    return this.#firstAck !== null && (this.#wasAnswered || !this.#hasRetransmitted);
   }
 }

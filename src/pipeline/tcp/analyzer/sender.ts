@@ -8,7 +8,7 @@ import { Retransmissions } from './retransmissions.ts';
 import { RttSampler } from './rtt-sampler.ts';
 import { SegmentSizes } from './segment-sizes.ts';
 import type { Tap } from './tap.ts';
-import type { Watchers } from './watchers.ts';
+import { Watchers } from './watchers.ts';
 
 /** A sequence number farther than this from the expected one is damaged, or belongs to another connection. */
 export const MAX_JUMP_BYTES = 1 << 26;
@@ -219,6 +219,7 @@ export class Sender {
       isFirstData: this.#isAtFirstByte && this.sums.sender === 'client' && this.peer.#isAtFirstByte,
     };
     this.#recovery = new Recovery(start, this, this.tap);
+    this.sums.watchers ??= new Watchers();
     this.sums.watchers.add(this.#recovery);
     this.#receiverWatchers().add(this.#recovery);
     return this.#recovery;
@@ -226,7 +227,7 @@ export class Sender {
 
   #endRecovery(): void {
     if (this.#recovery === null) return;
-    this.sums.watchers.delete(this.#recovery);
+    this.sums.watchers?.delete(this.#recovery);
     this.#receiverWatchers().delete(this.#recovery);
     this.#recovery = null;
   }
@@ -302,7 +303,7 @@ export class Sender {
     this.#retransmissions?.acknowledged(segment, this, this.#recovery, tap);
     if (this.#recovery !== null) this.#recovered(packet);
     this.#endRecovery();
-    if (!sums.watchers.isEmpty) sums.watchers.pathDelivered(this.#sizes.largestWithin(this.#acked, ack));
+    if (sums.watchers?.isEmpty === false) sums.watchers.pathDelivered(this.#sizes.largestWithin(this.#acked, ack));
     if (seqDiff(ack, this.#acked) > 1) this.#isAtFirstByte = false;
     if (this.#unseen !== null && seqGt(ack, this.#unseen.seq)) this.#unseen = null;
     this.#acked = ack;
