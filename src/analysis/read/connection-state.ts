@@ -171,33 +171,29 @@ export class ConnectionState {
   }
 }
 
-/** The states of all connections. Each is garbage-collected with its connection. */
+/**
+ * The states of all connections. Each is stored in its connection, and is garbage-collected with it. In a WeakMap, a value that refers to
+ * its key would last until the next full collection, however short the connection was.
+ */
 export class ConnectionStates {
-  readonly #connectionStates = new WeakMap<KafkaConnection, ConnectionState>();
-  #lastConnection: KafkaConnection | null = null;
-  #last: ConnectionState | null = null;
   readonly #directory: ServerDirectory;
 
   constructor(directory: ServerDirectory) {
     this.#directory = directory;
   }
 
-  find(connection: KafkaConnection): ConnectionState | undefined {
-    return this.#connectionStates.get(connection);
+  find({ observerState }: KafkaConnection): ConnectionState | undefined {
+    return observerState instanceof ConnectionState ? observerState : undefined;
   }
 
   ensure(connection: KafkaConnection): ConnectionState {
-    // The last result is cached, because this is called several times for each exchange (`npm run bench -- --only chatty`).
-    if (this.#last !== null && this.#lastConnection === connection) return this.#last;
+    return this.find(connection) ?? this.#add(connection);
+  }
 
-    let connectionState = this.#connectionStates.get(connection);
-    if (connectionState === undefined) {
-      const server = this.#directory.recordKafkaConnection(connection.server, connection.stream, connection.serverName ?? null);
-      connectionState = new ConnectionState(connection, server);
-      this.#connectionStates.set(connection, connectionState);
-    }
-    this.#lastConnection = connection;
-    this.#last = connectionState;
+  #add(connection: KafkaConnection): ConnectionState {
+    const server = this.#directory.recordKafkaConnection(connection.server, connection.stream, connection.serverName ?? null);
+    const connectionState = new ConnectionState(connection, server);
+    connection.observerState = connectionState;
     return connectionState;
   }
 }

@@ -4,8 +4,9 @@ import type { DirectionFacts, PathFacts } from '../../../pipeline/tcp/connection
 import { STALL_MILLIS } from '../../../pipeline/tcp/connection-facts.ts';
 import { inOrder } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
-import type { AtServer, Server } from '../../../request/server.ts';
+import type { Server } from '../../../request/server.ts';
 import { carriesKafka } from '../../entities/brokers/kafka-servers.ts';
+import { serverAt } from '../../entities/brokers/servers.ts';
 import { isReversed, pathFacts } from '../../entities/connections/connection-sides.ts';
 import { otherSide, peerHost, type TcpStall, withServerAndHost } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -76,19 +77,19 @@ export const paths = memoized((model): Map<string, NetworkPath> => {
   const kafkaPaths = pathFacts(model)
     .map((facts) => (isReversed(model, facts) ? reversed(facts) : facts))
     .map((facts) => (lacksPureAcks(model) ? withoutAcks(facts) : facts))
-    .map((facts) => withServerAndHost(model, facts))
-    .filter(({ server }) => carriesKafka(model, server));
+    .filter(({ server }) => carriesKafka(model, serverAt(model, server)));
   const stallsByPath = groupBy(stalls(model), pathKey);
+  const keyOf = ({ client, server }: PathFacts) => pathKey({ client, server: serverAt(model, server) });
 
   const pathsByKey = new Map<string, NetworkPath>();
-  for (const [key, parts] of groupBy(kafkaPaths, pathKey)) pathsByKey.set(key, combinedPath(model, parts, stallsByPath.get(key) ?? NONE));
+  for (const [key, parts] of groupBy(kafkaPaths, keyOf)) pathsByKey.set(key, combinedPath(model, parts, stallsByPath.get(key) ?? NONE));
   return pathsByKey;
 });
 
 /** The TCP analysis can have several records of one path, for example if it guessed the sides of some connections wrongly. */
-function combinedPath(model: Model, parts: NonEmpty<AtServer<PathFacts>>, pathStalls: readonly TcpStall[]): NetworkPath {
+function combinedPath(model: Model, parts: NonEmpty<PathFacts>, pathStalls: readonly TcpStall[]): NetworkPath {
   const host = peerHost(parts[0]);
-  const server = parts[0].server;
+  const server = serverAt(model, parts[0].server);
   const toServer = combinedDirection(parts.map((part) => part.toServer));
   const toClient = combinedDirection(parts.map((part) => part.toClient));
   // Each direction measures the round trip from the capture point to one end.
