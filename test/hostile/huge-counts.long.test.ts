@@ -58,9 +58,19 @@ function offsetFetch(): Buffer {
   return frameOf(Buffer.concat([Buffer.from('0009000100000001000161000167', 'hex'), arrayOf(240, topic)]));
 }
 
-for (const [about, frames, commands] of [
-  ['24 million partitions', () => [offsetFetch(), frameOf(Buffer.from('0000000100000000', 'hex'))], ['trace -f ndjson', 'report']],
-  ['7 million synonyms', () => [frameOf(REQUEST), responseWith(arrayOf(140, configWithNamedSynonyms))], ['--redact -f line']],
+for (const [about, frames, commands, limit] of [
+  [
+    '24 million partitions',
+    () => [offsetFetch(), frameOf(Buffer.from('0000000100000000', 'hex'))],
+    ['trace -f ndjson', 'report'],
+    'partitions',
+  ],
+  [
+    '7 million synonyms',
+    () => [frameOf(REQUEST), responseWith(arrayOf(140, configWithNamedSynonyms))],
+    ['--redact -f line'],
+    `more than ${MAX_FRAME_ELEMENTS} array elements`,
+  ],
 ] as const) {
   for (const command of commands) {
     test.serial(`${command} refuses a frame with ${about} in a heap of 1 GiB, and reads the next exchange`, async (t) => {
@@ -77,7 +87,7 @@ for (const [about, frames, commands] of [
       const { code, stderr } = await spawnCli([...command.split(' '), '--verbose', scratchFile(t, 'a.pcapng', capture)], { environment });
 
       t.is(code, 0);
-      t.true(stderr.includes(`more than ${MAX_FRAME_ELEMENTS} array elements in one frame`), stderr);
+      t.true(stderr.includes(`${limit} in one frame`), stderr);
       t.regex(stderr, /frames +2 requests, 2 responses$/m);
       t.regex(stderr, /lost +frame-size-invalid 1 \(\d+ bytes\)$/m);
     });

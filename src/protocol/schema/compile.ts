@@ -94,6 +94,7 @@ class Nodes {
       holdsErrors: facts.kind === Kind.tag || names === errorNames || children.some((child) => child?.holdsErrors),
       role,
       holdsNames: (role !== null && role !== 'brokerId' && role !== 'producerId') || children.some((child) => child?.holdsNames),
+      isPartition: role === 'partition' || fields.some((field) => field.role === 'partition'),
       element,
       fields,
       known,

@@ -57,6 +57,8 @@ export interface PlanNode {
   readonly role: Role | null;
   /** The field names a resource or a partition, or contains a field that does. */
   readonly holdsNames: boolean;
+  /** It is the number of a partition, or a struct with such a field. */
+  readonly isPartition: boolean;
   /** The element of an array. For {@link Kind.tags}, the {@link Kind.tag} node that all its tagged fields share. */
   readonly element: PlanNode | null;
   /** The fields of a struct, in wire order. In flexible versions the last is a {@link Kind.tags} node. */
