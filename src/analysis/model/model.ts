@@ -6,7 +6,7 @@
 //   capture. entities/ resolves them for each query.
 // - Names and ids are unique only within a cluster. All state that is kept under one is in a PerCluster (memory/per-cluster.ts).
 // - Each store has its own limit and reports what it drops (memory/bounded.ts), so that 50,000 described topics can't displace one error.
-//   It drops what has ended first. With a small heap, the limits are lower (memory/heap-budget.ts).
+//   It drops what has ended first. With a small heap, the limits are lower (base/platform/heap-budget.ts).
 // - producers/transactions/ tracks the latest transactions of each transactional id. When the user gives a filter, the matching traffic is
 //   counted separately, but transactions are still looked up in this unfiltered store. So a filter can't hide an abort.
 // - configs/messages/completeness.ts decides whether a key that is missing from a DescribeConfigs result means anything.

@@ -1,3 +1,5 @@
+import { scaledToHeap } from '../../base/platform/heap.ts';
+
 /** Estimated memory of one remembered entry, not counting its strings. */
 const ENTRY_BYTES = 200;
 
@@ -5,8 +7,9 @@ const ENTRY_BYTES = 200;
 export class MemoryLimit {
   #bytesLeft: number;
 
+  /** With a small heap, the limit is lower than `bytes`. */
   constructor(bytes: number) {
-    this.#bytesLeft = bytes;
+    this.#bytesLeft = scaledToHeap(bytes);
   }
 
   get isReached(): boolean {

@@ -61,6 +61,10 @@ export function resume(evicted: EvictedConnection, openSink: SinkOpener): FlowEn
 export class EvictedConnections {
   readonly #table = new FlowTable<EvictedConnection>();
 
+  get size(): number {
+    return this.#table.size;
+  }
+
   add(connection: EvictedConnection): void {
     this.#table.add(connection);
   }

@@ -58,6 +58,7 @@ for (const [title, rows, end, missing = []] of cases) {
       const { events, ends } = run(rows, { ...options, analyzer });
       const analysed = analyzer
         .facts()
+        .toArray()
         .map(({ endedBy, isReset, ended }) => ended && `${endedBy} ${isReset ? 'reset' : 'closed'} ${ended.number}`);
       t.deepEqual({ analysed, ends }, { analysed: [end], ends: [end] });
       const gaps = events.filter((event) => event.includes('gap'));

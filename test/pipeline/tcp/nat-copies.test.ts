@@ -124,7 +124,10 @@ test("if the server is heard first, only the client's side of NAT is analysed", 
   const analyzer = new TcpAnalyzer();
   run(['< 1 abc host=3', '< 1 abc', '> 1 de', '> 1 de host=3'], { analyzer });
   t.deepEqual(
-    analyzer.facts().map(({ server, clientBytes, serverBytes }) => [server, clientBytes, serverBytes]),
+    analyzer
+      .facts()
+      .map(({ server, clientBytes, serverBytes }) => [server, clientBytes, serverBytes])
+      .toArray(),
     [['0.0.0.2:9092', 2, 3]],
   );
   t.deepEqual(

@@ -17,7 +17,7 @@ test('beyond MAX_WATCHED_CONNECTIONS, early and late failures are kept, and the 
     );
   }).flat();
   const analyzer = analyzerOf(rows);
-  const facts = analyzer.facts();
+  const facts = analyzer.facts().toArray();
   t.is(facts.length + analyzer.dropped, MAX_WATCHED_CONNECTIONS + 1);
   t.deepEqual([facts[0]?.answer, facts.at(-1)?.answer], ['refused', 'refused']);
   const reported: unknown[] = [];
@@ -27,14 +27,17 @@ test('beyond MAX_WATCHED_CONNECTIONS, early and late failures are kept, and the 
 
 test('connections that are open at once are all watched', (t) => {
   const rows = Array.from({ length: MAX_WATCHED_CONNECTIONS + 100 }, (_, i) => `< ${i} abc port=${10_000 + i}`);
-  t.is(analyzerOf(rows).facts().length, rows.length);
+  t.is(analyzerOf(rows).facts().toArray().length, rows.length);
 });
 
 test('a connection that is captured before and after NAT is reported once', (t) => {
   const rows = ['> 0 SYN', '> 0 SYN host=3', '< 0 RST ack=1 host=3', '< 0 RST ack=1', '> 0 SYN host=3 isn=70000'];
   const analyzer = analyzerOf(rows);
   t.deepEqual(
-    analyzer.facts().map(({ server, answer }) => [server, answer]),
+    analyzer
+      .facts()
+      .map(({ server, answer }) => [server, answer])
+      .toArray(),
     [
       ['0.0.0.2:9092', 'refused'],
       ['0.0.0.3:9092', null],

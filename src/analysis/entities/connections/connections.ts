@@ -71,15 +71,20 @@ export function otherSide<Other>(side: TcpSide | Other): TcpSide | Other {
 }
 
 /** The TCP connections, in the order in which they began. */
-export const tcpConnections = memoized((model): CapturedConnection[] =>
-  model.connections.watched.facts().flatMap((facts) => {
-    if (facts.synCount > 0) return connectionFrom(model, facts);
+export const tcpConnections = memoized((model): CapturedConnection[] => {
+  const connections: CapturedConnection[] = [];
+  for (const facts of model.connections.watched.facts()) {
+    if (facts.synCount > 0) {
+      connections.push(connectionFrom(model, facts));
+      continue;
+    }
 
     // Without a SYN, the sides were guessed, and the connection counts only if it may carry Kafka.
     const corrected = isReversed(model, facts) ? withSidesSwapped(facts) : facts;
-    return kafkaServers(model).has(corrected.server) ? connectionFrom(model, corrected) : [];
-  }),
-);
+    if (kafkaServers(model).has(corrected.server)) connections.push(connectionFrom(model, corrected));
+  }
+  return connections;
+});
 
 function withSidesSwapped(facts: ConnectionFacts): ConnectionFacts {
   const { lastData } = facts;

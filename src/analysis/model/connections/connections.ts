@@ -148,7 +148,7 @@ const textLengthOf = ({ request }: { readonly request: RequestInfo }) => senderT
 export class Connections extends Store {
   /** The results of the TCP analysis. This empty stand-in is replaced if the command runs that analysis. */
   watched: WatchedConnections = {
-    facts: () => [],
+    facts: () => Iterator.from([]),
     paths: () => [],
     stalls: () => [],
     pauses: () => [],
@@ -157,7 +157,6 @@ export class Connections extends Store {
     clockOffsets: () => [],
     openMeter: null,
     timesReply: null,
-    mostOpen: 0,
     dropObserver: null,
     dropped: 0,
   };

@@ -1,6 +1,7 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { type Call, type Closing, wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
+import { SmallMap } from '../memory/small-map.ts';
 import type { ApiUsage } from './api-usage.ts';
 
 /** The most requests in flight that are tracked on a connection. The Java client allows 5 for a producer by default, and otherwise 100. */
@@ -25,7 +26,7 @@ export interface SentRequest {
  */
 export class ConnectionLog {
   /** By API key. */
-  readonly usages: (ApiUsage | undefined)[] = [];
+  readonly usages = new SmallMap<number, ApiUsage>();
   requests = 0;
   latest: SentRequest | null = null;
   /** The oldest request that never got a whole response. It is reset to null when a later request is answered. */

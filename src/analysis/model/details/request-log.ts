@@ -6,7 +6,7 @@ import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { senderTextLength } from '../clients/clients.ts';
 import { Store } from '../memory/bounded.ts';
 import { isConnected } from '../memory/bounded-map.ts';
-import { StoreSize } from '../memory/heap-budget.ts';
+import { StoreSize } from '../memory/store-size.ts';
 import { ApiUsage } from './api-usage.ts';
 import type { SentRequest } from './connection-log.ts';
 

@@ -1,5 +1,5 @@
-import { ENTRY_BYTES, StoreSize } from './heap-budget.ts';
 import type { Limits, Priority } from './store-limits.ts';
+import { ENTRY_BYTES, StoreSize } from './store-size.ts';
 
 // An entry's priority is `chosen` if it matches the user's filter, `unrelated` if it can't matter to that filter, and otherwise `context`.
 

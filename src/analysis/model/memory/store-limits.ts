@@ -1,7 +1,7 @@
+import { HeapBudget } from '../../../base/platform/heap-budget.ts';
 import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import type { Resource } from '../../../protocol/decode/resources.ts';
 import type { Client } from '../../../request/request-info.ts';
-import { HeapBudget } from './heap-budget.ts';
 
 /**
  * The members of a store's entry that say which request, topic, group or resource it is about. They determine its {@link Priority}.
