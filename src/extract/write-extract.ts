@@ -8,8 +8,8 @@
 import { ignoreDiagnostics } from '../diagnostics.ts';
 import { MAX_FRAGMENT_BYTES } from '../limits.ts';
 import { type ExtractNote, extractComment } from '../pipeline/capture/extract-note.ts';
-import { openCaptures } from '../pipeline/capture/open-captures.ts';
 import { isSamePacket, type Packet, type PacketPosition, Step } from '../pipeline/capture/packet.ts';
+import type { CaptureReader } from '../pipeline/capture/record-reader.ts';
 import { PacketDecoder } from '../pipeline/net/packet-decoder.ts';
 import type { Segment } from '../pipeline/net/segment.ts';
 import type { ExtractedPackets } from './extracted-packets.ts';
@@ -18,9 +18,9 @@ import type { PcapngWriter } from './pcapng-writer.ts';
 /** A pcapng option holds at most 65,535 bytes (draft-ietf-opsawg-pcapng, section 3.5), and a part takes at most 60 bytes of a comment. */
 const PARTS_PER_COMMENT = 1000;
 
-/** Reads the captures again, and writes the selected packets unchanged and in time order. Returns how many it wrote. */
+/** Writes the selected packets of a second reading of the captures unchanged, and closes the reader. Returns how many it wrote. */
 export async function writeExtract(
-  captures: readonly string[],
+  reader: CaptureReader,
   chosen: ExtractedPackets,
   writer: PcapngWriter,
   signal?: AbortSignal,
@@ -38,7 +38,6 @@ export async function writeExtract(
     write(found.packet, taken.note);
   };
   const packets = new PacketDecoder({ segment }, ignoreDiagnostics);
-  const reader = await openCaptures(captures, ignoreDiagnostics);
   try {
     for (;;) {
       const step = reader.next();

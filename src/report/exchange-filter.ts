@@ -20,7 +20,7 @@ export function exchangeFilter(report: Report, { search, failed, time }: FilterC
 
   return (exchange) => {
     if (failed && !exchange.isBad) return false;
-    if (!isSelected(axisMillis(exchange.time, report.clockShiftsMs[exchange.first[0]]), selection)) return false;
+    if (!isSelected(axisMillis(exchange.time, exchange.shiftMs), selection)) return false;
 
     const isInRow = rowTest(exchange);
     return words.every(({ word, isInFrame }) => isInRow(word) || isInFrame(exchange.request) || isInFrame(exchange.response));

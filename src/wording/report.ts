@@ -29,8 +29,6 @@ export interface ReportAnalysis {
   readonly capturedAt: CapturePoint | null;
   /** The boundaries of the intervals of the time axis. Empty if the packets have no timestamps. */
   readonly edges: readonly number[];
-  /** How far the clock of each file is ahead of the time axis; empty unless the clocks were aligned. */
-  readonly clockShiftsMs: readonly number[];
   readonly findings: readonly ReportFinding[];
   /** The errors and failed connection attempts that no finding reports, the most frequent first. */
   readonly failures: readonly ReportFailure[];

@@ -1,13 +1,13 @@
 import { portOf } from '../../base/text/endpoint.ts';
 import type { FramePacket } from '../../contract/exchange-detail.ts';
 import { ignoreDiagnostics } from '../../diagnostics.ts';
-import { openCaptures } from '../../pipeline/capture/open-captures.ts';
 import { copyPosition, isSamePacket, type PacketPosition, Step } from '../../pipeline/capture/packet.ts';
 import type { Frame } from '../../pipeline/kafka/exchange.ts';
 import { hostPort } from '../../pipeline/net/address.ts';
 import { PacketDecoder } from '../../pipeline/net/packet-decoder.ts';
 import type { Segment, SegmentSink } from '../../pipeline/net/segment.ts';
 import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
+import { openSources } from '../sources/sources.ts';
 
 /** A frame whose packets are looked for. */
 export interface WantedFrame {
@@ -32,7 +32,7 @@ export async function findFramePackets(captures: readonly string[], wanted: read
     },
   };
   const packets = new PacketDecoder(sink, ignoreDiagnostics);
-  const reader = await openCaptures(captures, ignoreDiagnostics);
+  const reader = await openSources(captures);
   try {
     while (searches.some((search) => !search.isOver)) {
       const step = reader.next();

@@ -1,11 +1,8 @@
-import { nanosBetween, type Packet, type PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { Packet, PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { OffsetChange } from '../../pipeline/tcp/connection-facts.ts';
 import type { AlignedTimes } from '../interfaces.ts';
-import type { ClockAlignment } from './clock-alignment.ts';
-import { PacketTimeSpan } from './time-span.ts';
-
-/** Rotated files may overlap for a moment, because packets of different CPUs are not written in order of time. */
-const MIN_OVERLAP_NANOS = 1e9;
+import type { ClockAlignment } from '../sources/clocks.ts';
+import { haveOverlappingClocks, PacketTimeSpan } from './time-span.ts';
 
 /** Follows the times of the packets, as they are after the alignment of the clocks. */
 export class CaptureTimes implements AlignedTimes {
@@ -31,8 +28,8 @@ export class CaptureTimes implements AlignedTimes {
     return this.#all.last;
   }
 
-  get shiftsNanos(): number[] {
-    return Array.from(this.alignment?.clocks ?? [], (clock) => clock?.shiftNanos ?? 0);
+  get shiftsNanos(): readonly number[] {
+    return this.alignment?.shiftsNanos ?? [];
   }
 
   get offsetChanges(): readonly OffsetChange[] {
@@ -40,16 +37,9 @@ export class CaptureTimes implements AlignedTimes {
   }
 
   get hasUnalignedClocks(): boolean {
-    const spans = this.#spans.flatMap((byTap, capture) =>
-      byTap.flatMap(({ first, last }, tap) =>
-        first && last ? { first, last, reference: this.alignment?.clocks[capture]?.reference ?? tap } : [],
-      ),
-    );
-    const endByReference = new Map<number, PacketPosition>();
-    for (const { first, last, reference } of spans.sort((one, other) => nanosBetween(other.first, one.first))) {
-      for (const [other, end] of endByReference) if (other !== reference && nanosBetween(first, end) >= MIN_OVERLAP_NANOS) return true;
-      if (nanosBetween(endByReference.get(reference) ?? last, last) >= 0) endByReference.set(reference, last);
-    }
-    return false;
+    if (this.alignment !== null) return this.alignment.hasUnalignedClocks;
+
+    const spans = this.#spans.flatMap((byTap) => byTap.flatMap(({ first, last }, clock) => (first && last ? { first, last, clock } : [])));
+    return haveOverlappingClocks(spans);
   }
 }

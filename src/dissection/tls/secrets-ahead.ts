@@ -32,7 +32,7 @@ export class SecretsAhead {
   async read(): Promise<void> {
     const reader = this.#reader;
     if (reader === null) {
-      this.#reader = await openCaptures(this.#files.splice(0, 1), ignoreDiagnostics, undefined, this.#secrets);
+      this.#reader = await openCaptures(this.#files.splice(0, 1), ignoreDiagnostics, { secrets: this.#secrets });
       return;
     }
     let step = reader.next();

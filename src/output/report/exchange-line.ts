@@ -23,6 +23,7 @@ export function exchangeLine(decoded: DecodedExchange, description: ExchangePhra
     api,
     version: exchange.apiVersion,
     time: isoTime(first),
+    ...(first.shiftNanos && { shiftMs: first.shiftNanos / 1e6 }),
     latencyMs: latencyMillis(exchange),
     client: connection.client,
     clientId: clientId && shortened(utf8Text(clientId)),

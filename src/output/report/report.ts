@@ -65,6 +65,8 @@ export interface ExchangeLine {
   readonly api: string;
   readonly version: number;
   readonly time: string | null;
+  /** How far the clock of its source is ahead of the time axis, if the clocks were aligned. */
+  readonly shiftMs?: number;
   readonly latencyMs: number | null;
   readonly client: string;
   readonly clientId: string | null;

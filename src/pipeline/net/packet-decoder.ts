@@ -47,6 +47,7 @@ export interface DnsSink {
 export class PacketDecoder {
   /** Receives ICMP "packet too big" messages. Network analysis sets it before the first packet. */
   icmp: IcmpSink | null = null;
+  readonly order: PacketOrder;
   readonly #sink: SegmentSink;
   readonly #diagnostics: DiagnosticSink;
   readonly #dns: DnsSink | null;
@@ -56,7 +57,6 @@ export class PacketDecoder {
   readonly #exported = new ExportedPdus();
   readonly #mislabelled = new MislabelledPackets();
   readonly #others: OtherTraffic;
-  readonly #order: PacketOrder;
   #hasTcp = false;
 
   constructor(sink: SegmentSink, diagnostics: DiagnosticSink, dns: DnsSink | null = null) {
@@ -66,7 +66,7 @@ export class PacketDecoder {
     this.#fragments = new Fragments(diagnostics);
     this.#unsupported = new UnsupportedLinkTypes(diagnostics);
     this.#others = new OtherTraffic(diagnostics);
-    this.#order = new PacketOrder(diagnostics);
+    this.order = new PacketOrder(diagnostics);
   }
 
   /**
@@ -89,7 +89,7 @@ export class PacketDecoder {
     if (layer !== Layer.segment && layer !== Layer.fragment && packet.linkType === LINKTYPE_ETHERNET) layer = this.#parseAgain(layer);
     if (layer === Layer.segment) {
       this.#hasTcp = true;
-      this.#order.segment(segment);
+      this.order.segment(segment);
       this.#sink.segment(segment);
     } else if (layer === Layer.malformed) this.#reportMalformed(packet);
     else if (layer === Layer.unsupported) this.#unsupported.count(packet, segment.problem);
@@ -104,7 +104,7 @@ export class PacketDecoder {
   end(): void {
     this.#fragments.end();
     this.#unsupported.end();
-    this.#order.end();
+    this.order.end();
     if (!this.#hasTcp) this.#others.reportAll();
   }
 

@@ -40,14 +40,6 @@ test('reads gzip members that each hold a whole capture', async (t) => {
   t.deepEqual(await readBytes(concat(...parts.map((part) => gzipSync(part)))), await readBytes(concat(...parts)));
 });
 
-test('says so where the captures are in another order than that of time', async (t) => {
-  const at = (seconds: number) => pcapFile([{ bytes: Uint8Array.of(1), seconds }]);
-  const { packets, diagnostics } = await readBytes(concat(at(5000), at(5001), at(4000), at(4001)));
-  t.is(packets.length, 4);
-  t.deepEqual(brief(diagnostics), [`record-suspicious 3@${2 * at(0).length + 24} -`]);
-  t.regex(diagnostics[0]?.message ?? '', /older than the one before it.*give them as separate files/);
-});
-
 test('continues with the next capture after a truncated one', async (t) => {
   const cut = captures['pcap in microseconds'].subarray(0, -10);
   const { packets, diagnostics } = await readBytes(concat(cut, captures['big-endian pcapng']));

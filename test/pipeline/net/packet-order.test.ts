@@ -1,4 +1,6 @@
+import { gzipSync } from 'node:zlib';
 import test from 'ava';
+import { MAX_PREVIEW_BYTES } from '../../../src/limits.ts';
 import { dissectPackets, readPackets } from '../../helpers/dissect-packets.ts';
 import { type CapturedPacket, pcapFile } from '../../helpers/packets.ts';
 import { runCli } from '../../helpers/run-cli.ts';
@@ -45,12 +47,22 @@ for (const [title, packets, code] of cases) {
   });
 }
 
-test('an unsorted file is not called complete, and its gaps are not blamed on the capture', async (t) => {
+test('a compressed file that is too large to be sorted loses no exchange inside its parts, and is not called complete', async (t) => {
   const packets = await readPackets('captures/incident-max-message-bytes.pcap.gz');
-  const file = scratchFile(t, 'joined.pcap', pcapFile(joined(packets, '0213')));
+  const captured = packets.map(({ bytes, start, end, seconds, nanos }) => ({ bytes: bytes.subarray(start, end), seconds, nanos }));
+  const unsorted = joined(captured, '201');
+  const filler = { ...unsorted[0], bytes: new Uint8Array(1 << 16).fill(0xee) };
+  const bytes = pcapFile([...Array.from({ length: MAX_PREVIEW_BYTES >> 15 }, () => filler), ...unsorted]);
+  const file = scratchFile(t, 'joined.pcap.gz', gzipSync(bytes));
+
+  const linesOf = async (path: string) => (await runCli(['--api', 'all', '--status', 'complete', '-f', 'line', path])).stdout.split('\n');
+  const lost = (await linesOf(scratchFile(t, 'joined.pcap', bytes))).length - (await linesOf(file)).length;
+  // These were in flight when the last part ended and the first began.
+  t.is(lost, 6);
+
   const { code, stderr } = await runCli([file]);
   t.is(code, 0);
-  t.regex(stderr, /packet 711: capture-unsorted: .*reordercap/);
+  t.regex(stderr, /packet \d+: capture-unsorted: .*reordercap/);
   t.regex(stderr, /lost .*capture-unsorted 1/);
   const { stdout } = await runCli(['summary', '--rows', 'finding', file]);
   t.regex(stdout, /not in time order: sort it with reordercap/);

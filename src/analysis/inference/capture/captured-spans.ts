@@ -1,7 +1,7 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { Period } from '../../../base/period.ts';
 import type { Instant } from '../../../contract/time.ts';
-import type { PacketPosition, PacketTime } from '../../../pipeline/capture/packet.ts';
+import { type PacketPosition, type PacketTime, sourceOf } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isKnownBefore, spanOf } from '../../../request/instants.ts';
 import type { Server } from '../../../request/server.ts';
 import { tcpConnections } from '../../entities/connections/connections.ts';
@@ -66,8 +66,8 @@ const serverCaptures = memoized((model) => {
   const captures = new Map<Server, ServerCapture>();
   for (const [server, connections] of groupBy(tcpConnections(model), (each) => each.server)) {
     const traffic = spanOf(connections);
-    const firstFile = captureSpans[traffic.first.capture] ?? traffic;
-    const lastFile = captureSpans[traffic.last.capture] ?? traffic;
+    const firstFile = captureSpans[sourceOf(traffic.first)] ?? traffic;
+    const lastFile = captureSpans[sourceOf(traffic.last)] ?? traffic;
     // A file's span covers only its requests, so the server's TCP traffic may reach beyond it.
     const { first, last } = spanOf([traffic, firstFile, lastFile]);
     captures.set(server, {

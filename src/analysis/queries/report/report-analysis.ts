@@ -55,7 +55,6 @@ export function reportAnalysis(model: Model, activity: ChartActivity, options: R
   return {
     capturedAt: capturePoint(model),
     edges: context.axis.millis,
-    clockShiftsMs: model.capture.shiftsNanos.map((nanos) => nanos / 1e6),
     findings: findings.map((finding) => (idsInLanes.includes(finding.id) ? { ...finding, isInLane: true } : finding)),
     failures: context
       .takeAndCountOmitted(otherFailures(scope, unfolded), MAX_REPORT_ROWS, 'failure')

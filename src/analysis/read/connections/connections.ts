@@ -1,4 +1,4 @@
-import { copyPosition } from '../../../pipeline/capture/packet.ts';
+import { copyPosition, isLater, sourceOf } from '../../../pipeline/capture/packet.ts';
 import { type Call, type Frame, wasLeftWaiting } from '../../../pipeline/kafka/exchange.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { elapsed } from '../../../request/instants.ts';
@@ -109,12 +109,12 @@ function closeHoleIfIntact({ decoded, connectionState }: ReadExchange, response:
   connectionState.hole = null;
 }
 
-/** Keeps the first and the latest request of each capture file. */
+/** Keeps the first and the latest request of each source, such as a file. */
 function extendCaptureSpan({ first: packet }: Call, model: Model): void {
   const spans = model.connections.captureSpans;
-  const span = spans[packet.capture];
-  if (span === undefined) spans[packet.capture] = { first: packet, last: packet };
-  else if (packet.number > span.last.number) span.last = packet;
+  const span = spans[sourceOf(packet)];
+  if (span === undefined) spans[sourceOf(packet)] = { first: packet, last: packet };
+  else if (isLater(packet, span.last)) span.last = packet;
 }
 
 /** Records a request that was answered after a later one. */

@@ -21,8 +21,8 @@ export const clockOffset: Rule = {
     title: 'Clock offset between captures',
     what:
       'Two captures hold the same packets, and their clocks differ by at least 100 ms after allowing for the travel time. ' +
-      'Files are then analysed on one clock, but each time is printed as its file has it. ' +
-      'The clocks of pipes, and of the files in one archive, are not corrected. ' +
+      'They are then analysed on one clock, also if they were archived or joined, but each time is printed as its file has it. ' +
+      'The clocks of live captures are not corrected. ' +
       'Also reported if the offset changes, or if captures overlap in time and their clocks could not be compared.',
     routineWhen: 'The offset was corrected, or NTP keeps the clocks of the hosts in step.',
     action: 'Check NTP on the hosts. Correct a known offset with editcap -t SECONDS.',
@@ -37,34 +37,29 @@ export const clockOffset: Rule = {
     const offsets = connections.watched.clockOffsets();
     for (const offset of offsets) {
       const isSignificant = offset.millis - offset.errorMillis >= MIN_OFFSET_MILLIS;
-      if (isSignificant && !isReportedAsChanging(model, offset)) yield { ...commonFields, ...describeOffset(model, offset) };
+      if (isSignificant && !isReportedAsChanging(model, offset)) yield { ...commonFields, ...describeOffset(offset) };
     }
 
-    // The times of pipes and archives are not corrected, so their clocks are unaligned even if they could be compared.
+    // The times of live captures are not corrected, so their clocks are unaligned even if they could be compared.
     const isComparedButUncorrected = offsets.length > 0 && capture.shiftsNanos.length === 0;
     if (capture.hasUnalignedClocks && !isComparedButUncorrected) yield { ...commonFields, ...CLOCKS_NOT_COMPARED };
   },
 };
 
 /** Whether the offset between the same two clocks changed, which has a finding of its own. */
-function isReportedAsChanging({ capture }: Model, { aheadCapture, behindCapture }: ClockOffset): boolean {
-  const hasEitherCapture = (captures: readonly number[]) => captures.includes(aheadCapture) || captures.includes(behindCapture);
-  return capture.clockOffsetChanges.some(({ capturesByClock }) => {
-    const [referenceCaptures, otherCaptures] = capturesByClock;
-    return hasEitherCapture(referenceCaptures) && hasEitherCapture(otherCaptures);
-  });
+function isReportedAsChanging({ capture }: Model, { sources }: ClockOffset): boolean {
+  const hasEitherSource = (sourcesOfClock: readonly number[]) => sources.some((source) => sourcesOfClock.includes(source));
+  return capture.clockOffsetChanges.some(({ sourcesByClock }) => sourcesByClock.every(hasEitherSource));
 }
 
-function describeOffset({ capture }: Model, { aheadCapture, behindCapture, millis, errorMillis }: ClockOffset): PartialNotice {
-  // A shift is subtracted from the times of its capture, so a correction gives the larger shift to the clock that is ahead.
-  const isCorrected = (capture.shiftsNanos[aheadCapture] ?? 0) > (capture.shiftsNanos[behindCapture] ?? 0);
+function describeOffset({ aheadCapture, behindCapture, isCorrected, millis, errorMillis }: ClockOffset): PartialNotice {
   const consequence = isCorrected ? CORRECTED : NOT_CORRECTED;
   const offset = say.duration(millis);
   const offsetWithError = errorMillis >= 1 ? message`${offset} (± ${say.duration(errorMillis)})` : offset;
   const aheadNumber = aheadCapture + 1;
   const behindNumber = behindCapture + 1;
 
-  // The files of an archive count as one capture, so two different clocks can have the same index.
+  // An archive or a joined file counts as one capture, so two different clocks can have the same index.
   if (aheadCapture === behindCapture) {
     return {
       title: message`the clocks of two capture points in capture ${aheadNumber} are ${offset} apart`,
@@ -73,8 +68,6 @@ function describeOffset({ capture }: Model, { aheadCapture, behindCapture, milli
         message`packets that both points recorded show this`,
         consequence,
       ],
-      action:
-        'Give each capture point as a file of its own, so that the clocks are aligned: for example, unpack the archive. Also check NTP on the hosts.',
     };
   }
   return {
@@ -87,17 +80,18 @@ function describeOffset({ capture }: Model, { aheadCapture, behindCapture, milli
   };
 }
 
-function describeChange({ capturesByClock, lowMillis, highMillis }: OffsetChange): PartialNotice {
-  // Several captures may share a clock. The text names the first.
-  const [referenceCaptures, otherCaptures] = capturesByClock;
-  const referenceIndex = referenceCaptures[0] ?? 0;
-  const otherIndex = otherCaptures[0] ?? 0;
+function describeChange({ captures, lowMillis, highMillis }: OffsetChange): PartialNotice {
+  const [referenceIndex, otherIndex] = captures;
+  const clocks =
+    referenceIndex === otherIndex
+      ? message`compared with one capture point in capture ${referenceIndex + 1}, the clock of another`
+      : message`compared with capture ${referenceIndex + 1}, the clock of capture ${otherIndex + 1}`;
   const change = say.duration(highMillis - lowMillis);
 
   return {
     title: message`the offset between two clocks changed by ${change}, so events may be out of order`,
     text: [
-      message`compared with capture ${referenceIndex + 1}, the clock of capture ${otherIndex + 1} was ${leadText(lowMillis)} at one time, and ${leadText(highMillis)} at another`,
+      message`${clocks} was ${leadText(lowMillis)} at one time, and ${leadText(highMillis)} at another`,
       message`durations may be wrong by ${change}, and events less than ${change} apart may be in the wrong order`,
     ],
     action: 'Check NTP on both hosts: a clock was set or is drifting. Confirm other findings by reading each capture alone.',

@@ -36,20 +36,22 @@ export async function isStream(): Promise<boolean> {
   return false;
 }
 
-export async function secondCopy(input: CaptureInput): Promise<CaptureInput> {
-  return input;
+export function bytesInMemory(): null {
+  return null;
 }
 
 /** Reads a blob as a stream, so that the browser fetches the next bytes while the previous ones are processed. */
 class BlobSource implements ByteSource {
   inputBytesRead = 0;
   readonly inputBytes: number;
-  readonly #chunks: Chunks;
+  readonly #blob: Blob;
+  #chunks: Chunks;
   #chunk = new Uint8Array();
   #used = 0;
 
   constructor(blob: Blob) {
     this.inputBytes = blob.size;
+    this.#blob = blob;
     this.#chunks = chunksOf(blob.stream());
   }
 
@@ -63,6 +65,20 @@ class BlobSource implements ByteSource {
     this.#used += taken.length;
     this.inputBytesRead += taken.length;
     return taken.length;
+  }
+
+  seek(bytes: number): number {
+    const moved = Math.min(bytes, this.inputBytes - this.inputBytesRead);
+    this.inputBytesRead += moved;
+    if (moved <= this.#chunk.length - this.#used) {
+      this.#used += moved;
+      return moved;
+    }
+
+    this.#chunks.cancel().catch(() => {});
+    this.#chunks = chunksOf(this.#blob.slice(this.inputBytesRead).stream());
+    this.#used = this.#chunk.length;
+    return moved;
   }
 
   async close(): Promise<void> {

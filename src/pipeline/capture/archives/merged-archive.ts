@@ -18,8 +18,9 @@ export interface ArchiveFile {
   /** The captures that are open now, including those of enclosing and nested archives. */
   readonly reading: Set<CaptureReader>;
   reopen(warn: SourceWarning): Promise<Archive>;
-  /** Returns a reader for a file in the archive, or throws a {@link CaptureError}. `reopen` opens the same file again. */
+  /** Returns a reader for the archive's file with that index, or throws a {@link CaptureError}. `reopen` opens the same file again. */
   read(
+    index: number,
     window: SlidingWindow,
     reopen: () => Promise<ByteSource>,
     context: Pick<ArchiveFile, 'diagnostics' | 'reading'>,
@@ -34,8 +35,7 @@ const ignore = () => {};
  *
  * `listing` is a first pass over the archive, which finds the time of each capture's first packet. After that, each open capture has its
  * own pass over the archive (`archive-passes.ts`), so nothing is unpacked to disk. If a compressed archive is small enough, those passes
- * read it from memory (`kept-archive.ts`). An archive from a pipe can't be read twice:
- * `ArchiveReader` reads its captures in archive order, and a capture that is older than the one before it is reported.
+ * read it from memory (`kept-bytes.ts`). If an archive can't be read twice, `ArchiveReader` reads its captures in archive order.
  */
 export async function mergeArchive(listing: Archive, file: ArchiveFile): Promise<CaptureReader | null> {
   const { capture, diagnostics } = file;
@@ -50,7 +50,7 @@ export async function mergeArchive(listing: Archive, file: ArchiveFile): Promise
     { report: (each) => listed.push(each) },
     async (source, index) => {
       const window = new SlidingWindow(source, MERGED_READ_BYTES, listingBuffer);
-      const reader = await file.read(window, reopener(index), { diagnostics: { report: ignore }, reading: new Set() });
+      const reader = await file.read(index, window, reopener(index), { diagnostics: { report: ignore }, reading: new Set() });
       const one = new MergedCapture(index);
       // A capture that ends before its first packet is sorted last, so that it doesn't shift the packet numbers of the others.
       if (!(await one.begin(reader))) one.seconds = Number.POSITIVE_INFINITY;
@@ -75,10 +75,10 @@ export async function mergeArchive(listing: Archive, file: ArchiveFile): Promise
       diagnostics.report(diagnostic);
     },
   };
-  const open: CaptureOpener = async ({ capture: index }) => {
+  const open: CaptureOpener = async ({ index }) => {
     try {
       const source = await passes.open(index, (code, message, bytes) => sink.report({ code, message, capture, bytes }));
-      const reader = await file.read(new SlidingWindow(source, MERGED_READ_BYTES), reopener(index), {
+      const reader = await file.read(index, new SlidingWindow(source, MERGED_READ_BYTES), reopener(index), {
         diagnostics: sink,
         reading: file.reading,
       });
@@ -98,7 +98,6 @@ export async function mergeArchive(listing: Archive, file: ArchiveFile): Promise
 
 /** Presents an archive as one capture, whose packets are numbered in merged order. */
 class MergedArchive extends MergedReader {
-  readonly #onClose: () => Promise<void>;
   readonly #file: ArchiveFile;
   #hasReportedOverlap = false;
   #number = 0;
@@ -111,9 +110,8 @@ class MergedArchive extends MergedReader {
     open: CaptureOpener,
     onClose: () => Promise<void>,
   ) {
-    super(captures, inputBytes, open);
+    super(captures, inputBytes, open, onClose);
     this.#file = file;
-    this.#onClose = onClose;
   }
 
   override next(): Step {
@@ -147,10 +145,5 @@ class MergedArchive extends MergedReader {
   override get inputBytesRead(): number {
     const { inputBytes = super.inputBytesRead } = this;
     return this.#isEnded ? inputBytes : Math.min(inputBytes, super.inputBytesRead);
-  }
-
-  override async close(): Promise<void> {
-    await super.close();
-    await this.#onClose();
   }
 }

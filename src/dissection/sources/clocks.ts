@@ -1,0 +1,130 @@
+// Gives the analysis one clock. If one tap (capture point) has all the segments that it shares with another later, its clock is ahead, and
+// its times are lowered by the smallest difference.
+//
+// That leaves about the travel time between the two taps. The shifted tap's copy of a packet therefore still comes second, so the analysis
+// uses the same copy as the main command, which doesn't align. Clocks that agree, and taps that share no segment, are not shifted.
+//
+// One shift can't correct a clock that is set during the capture, or that drifts. Such a change is measured, so that the user is told.
+
+import { addNanos, nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts';
+import type { OffsetChange } from '../../pipeline/tcp/connection-facts.ts';
+import { haveOverlappingClocks, MIN_OVERLAP_NANOS, type PacketTimeSpan } from '../time/time-span.ts';
+import type { FoundSource } from './order.ts';
+import { betweenGroups, type Comparison } from './shared-segments.ts';
+
+/** NTP keeps hosts closer than this, so a smaller change of their offset is not reported. */
+const MIN_CHANGE_NANOS = 100e6;
+
+/** What the analysis needs to know of the alignment. `AlignedTimes` in `interfaces.ts` explains the members. */
+export interface ClockAlignment {
+  readonly shiftsNanos: readonly number[];
+  readonly offsetChanges: readonly OffsetChange[];
+  readonly hasUnalignedClocks: boolean;
+  /** The first and the last time as the captures have them. */
+  readonly span: PacketTimeSpan;
+}
+
+/** A capture point, with one clock. */
+export interface Tap {
+  readonly id: number;
+  /** They follow each other, as rotated files do. */
+  readonly sources: FoundSource[];
+  /** Clocks that were aligned with each other have the same reference: the id of the tap whose times stay as they are. */
+  reference: number;
+  /** What is subtracted from the tap's times. It is never negative. */
+  shiftNanos: number;
+}
+
+export interface Clocks {
+  /** A source without times has no tap. */
+  readonly taps: ReadonlyMap<FoundSource, Tap>;
+  /** The pairs of taps whose offset changed. */
+  readonly unsteady: readonly Comparison<Tap>[];
+  readonly hasUnalignedClocks: boolean;
+}
+
+/** `sources` are in the order in which they were named or stored. */
+export function alignClocks(sources: readonly FoundSource[], comparisons: readonly Comparison<FoundSource>[]): Clocks {
+  const usable = comparisons.filter((each) => overlap(...each.pair) || each.provesOffset(MIN_OVERLAP_NANOS));
+  const taps = tapsOf(sources, usable);
+  const reliable = betweenGroups(usable, (source) => taps.get(source)).filter(({ isReliable }) => isReliable);
+  shiftClocks(new Set(taps.values()), reliable);
+
+  const spans = [...taps].map(([source, { shiftNanos, reference }]) => {
+    const { first, last } = timesOf(source);
+    return { first: lowered(first, shiftNanos), last: lowered(last, shiftNanos), clock: reference };
+  });
+  const unsteady = reliable.filter(({ lowNanos, highNanos }) => highNanos - lowNanos >= MIN_CHANGE_NANOS);
+  return { taps, unsteady, hasUnalignedClocks: haveOverlappingClocks(spans) };
+}
+
+/**
+ * Sources that follow each other may be rotated files. A few segments can be in both of those, when they are forwarded or sent again, so
+ * it takes more proof to call them different taps.
+ */
+function overlap(one: FoundSource, other: FoundSource): boolean {
+  return !endsBefore(one, other) && !endsBefore(other, one);
+}
+
+function endsBefore(one: FoundSource, other: FoundSource): boolean {
+  return nanosBetween(timesOf(one).last, timesOf(other).first) >= 0;
+}
+
+/**
+ * A source continues a tap that has ended and has none of its packets, or else begins a new one. Of several such taps it continues the nearest
+ * in the given order, since the rotated files of one tap are listed together.
+ */
+function tapsOf(sources: readonly FoundSource[], comparisons: readonly Comparison<FoundSource>[]): Map<FoundSource, Tap> {
+  const partners = new Map<FoundSource, FoundSource[]>();
+  for (const { pair } of comparisons.filter(({ isReliable }) => isReliable)) {
+    partners.getOrInsert(pair[0], []).push(pair[1]);
+    partners.getOrInsert(pair[1], []).push(pair[0]);
+  }
+
+  const places = new Map(sources.map((source, place) => [source, place]));
+  const timed = sources.filter(({ span }) => span.first !== null);
+  const taps: Tap[] = [];
+  const tapBySource = new Map<FoundSource, Tap>();
+  for (const source of timed.sort((one, other) => nanosBetween(timesOf(other).first, timesOf(one).first))) {
+    const others = new Set(partners.get(source)?.map((partner) => tapBySource.get(partner)));
+    const latestOf = (tap: Tap) => tap.sources.at(-1) as FoundSource;
+    const distance = (tap: Tap) => Math.abs((places.get(source) ?? 0) - 1 - (places.get(latestOf(tap)) ?? 0));
+    const [continued] = taps
+      .filter((tap) => !others.has(tap) && endsBefore(latestOf(tap), source))
+      .sort((a, b) => distance(a) - distance(b));
+
+    const tap = continued ?? { id: taps.length, sources: [], reference: taps.length, shiftNanos: 0 };
+    taps[tap.id] = tap;
+    tap.sources.push(source);
+    tapBySource.set(source, tap);
+  }
+  return tapBySource;
+}
+
+/** Joins the taps pair by pair, beginning with the clocks that differ least. The clock that is furthest behind becomes the reference. */
+function shiftClocks(taps: ReadonlySet<Tap>, comparisons: readonly Comparison<Tap>[]): void {
+  for (const { pair, leadNanos } of comparisons.toSorted((one, other) => Math.abs(one.leadNanos) - Math.abs(other.leadNanos))) {
+    const [first, second] = pair;
+    if (first.reference === second.reference) continue;
+
+    const remainingLead = leadNanos + first.shiftNanos - second.shiftNanos;
+    const behind = remainingLead >= 0 ? first.reference : second.reference;
+    const ahead = remainingLead >= 0 ? second.reference : first.reference;
+    for (const tap of taps) {
+      if (tap.reference !== ahead) continue;
+      tap.reference = behind;
+      tap.shiftNanos += Math.abs(remainingLead);
+    }
+  }
+}
+
+/** Only for a source that has times. */
+function timesOf({ span }: FoundSource): { first: PacketTime; last: PacketTime } {
+  return { first: span.first as PacketTime, last: span.last as PacketTime };
+}
+
+function lowered({ seconds, nanos }: PacketTime, shiftNanos: number): PacketTime {
+  const time = { seconds, nanos };
+  addNanos(time, -shiftNanos);
+  return time;
+}

@@ -1,0 +1,135 @@
+// A first look at a capture, to see whether it is worth a survey. It must cost an ordinary file next to nothing, so it reads only record
+// headers: all of a small capture, and a sample of a large one. A compressed capture is decompressed only once, since a small one stays in memory.
+
+import { ignoreDiagnostics } from '../../diagnostics.ts';
+import { CaptureError } from '../../errors.ts';
+import { MAX_KEPT_ARCHIVE_BYTES, MAX_PREVIEW_BYTES, MAX_SEARCHED_RECORD_BYTES, MERGED_READ_BYTES, READ_BYTES } from '../../limits.ts';
+import type { Input } from '../../pipeline/capture/input.ts';
+import { ArchiveFound, openCapture } from '../../pipeline/capture/open-capture.ts';
+import { epochMillis, type Packet, Step } from '../../pipeline/capture/packet.ts';
+import type { CaptureReader } from '../../pipeline/capture/record-reader.ts';
+import { MIN_MISPLACED_MILLIS, MIN_STEP_MILLIS } from '../../pipeline/net/packet-order.ts';
+
+/** A misplaced part is found if it is longer than the distance between two samples. Rotated files are rarely smaller than this. */
+const MAX_SAMPLE_DISTANCE_BYTES = 32 << 20;
+const MIN_SAMPLE_DISTANCE_BYTES = 1 << 19;
+const USUAL_SAMPLES = 16;
+/** Captures rarely shrink by more when they are compressed. */
+const MAX_USUAL_RATIO = 16;
+/** The last sample has all packets of this many bytes at the end, so that a ring that has wrapped around is found whatever the size of its files. */
+const LAST_SAMPLE_BYTES = MAX_SEARCHED_RECORD_BYTES;
+
+/** Finds the places at which the time of a file goes back by more than is routine. */
+export class TimeSteps {
+  #millis = Number.NaN;
+  #interfaceId = 0;
+
+  /** Call this for each packet. */
+  goesBackAt(packet: Packet): boolean {
+    if (Number.isNaN(packet.seconds)) return false;
+
+    const millis = epochMillis(packet);
+    const goesBack = this.#millis - millis >= (packet.interfaceId === this.#interfaceId ? MIN_MISPLACED_MILLIS : MIN_STEP_MILLIS);
+    this.#millis = millis;
+    this.#interfaceId = packet.interfaceId;
+    return goesBack;
+  }
+}
+
+/** What suggests that a capture has more than one source. */
+export class Signs {
+  goesBack = false;
+  /** It has packets of several files or interfaces. */
+  hasSeveralParts = false;
+  /** The time of the first packet, in milliseconds since 1970; NaN if it has none, and null before it. */
+  firstMillis: number | null = null;
+  readonly #steps = new TimeSteps();
+  #part: Packet['part'] | null = null;
+  #interfaceId = 0;
+
+  add(packet: Packet): void {
+    if (this.#steps.goesBackAt(packet)) this.goesBack = true;
+    if (packet.part === this.#part && packet.interfaceId === this.#interfaceId) return;
+
+    this.firstMillis ??= epochMillis(packet);
+    if (this.#part !== null) this.hasSeveralParts = true;
+    this.#part = packet.part;
+    this.#interfaceId = packet.interfaceId;
+  }
+}
+
+interface PreviewOptions {
+  readonly inputCount: number;
+  readonly isStopped: () => boolean;
+}
+
+/** Looks at an input that can be opened again. */
+export async function previewFile(input: Input, { inputCount, isStopped }: PreviewOptions): Promise<Signs> {
+  const signs = new Signs();
+  const maxBytes = MAX_PREVIEW_BYTES / inputCount;
+  let reader: CaptureReader;
+  try {
+    reader = await openCapture(input, {
+      capture: 0,
+      diagnostics: ignoreDiagnostics,
+      // Little is wasted on a file that turns out to be too large.
+      readBytes: (input.bytes ?? 0) * MAX_USUAL_RATIO > maxBytes ? MERGED_READ_BYTES : READ_BYTES,
+      maxKeptBytes: MAX_KEPT_ARCHIVE_BYTES / inputCount,
+      maxKeptCaptureBytes: maxBytes,
+      // Opening a compressed archive decompresses all of it.
+      refusesArchives: (input.bytes ?? 0) > maxBytes,
+    });
+  } catch (error) {
+    if (!(error instanceof CaptureError)) throw error;
+    signs.hasSeveralParts = error instanceof ArchiveFound;
+    return signs;
+  }
+
+  try {
+    const goesOn = () => !isStopped() && (reader.packet.number === 0 || expectedBytes(reader) <= maxBytes);
+    if (await readWhile(reader, signs, goesOn)) return signs;
+
+    const { hasOtherTap, part } = reader.packet;
+    if (hasOtherTap || part.length > 1) signs.hasSeveralParts = true;
+    await readSamples(reader, signs, isStopped);
+    return signs;
+  } finally {
+    await reader.close();
+  }
+}
+
+/** Reads packets to the end, which gives true, or until `goesOn` refuses more bytes. */
+export async function readWhile(reader: CaptureReader, signs: Signs, goesOn: () => boolean): Promise<boolean> {
+  while (readBuffered(reader, signs) === Step.starved) {
+    if (!goesOn()) return false;
+    await reader.fill();
+  }
+  return true;
+}
+
+function readBuffered(reader: CaptureReader, signs: Signs): Step {
+  let step = reader.next();
+  for (; step === Step.packet; step = reader.next()) signs.add(reader.packet);
+  return step;
+}
+
+/** The size after decompression, at the ratio so far. */
+function expectedBytes({ bytesRead, inputBytesRead, inputBytes = inputBytesRead }: CaptureReader): number {
+  return bytesRead * Math.max(1, inputBytes / inputBytesRead);
+}
+
+async function readSamples(reader: CaptureReader, signs: Signs, isStopped: () => boolean): Promise<void> {
+  const { skipTo, inputBytes } = reader;
+  if (skipTo === undefined || inputBytes === undefined) return;
+
+  const lastOffset = inputBytes - LAST_SAMPLE_BYTES;
+  const distance = Math.min(MAX_SAMPLE_DISTANCE_BYTES, Math.max(MIN_SAMPLE_DISTANCE_BYTES, inputBytes / USUAL_SAMPLES));
+  const count = Math.ceil(lastOffset / distance);
+  for (let sample = 1; sample <= count && !signs.goesBack && !isStopped(); sample++) {
+    const isFound = await skipTo(Math.floor((sample * lastOffset) / count));
+    // The file may go on in another format, or in another year. Only a survey can tell.
+    if (!isFound) signs.goesBack = true;
+    else if (reader.next() === Step.packet) signs.add(reader.packet);
+  }
+  await readWhile(reader, signs, () => !signs.goesBack && !isStopped());
+}

@@ -1,0 +1,163 @@
+// Finds the TCP segments that were recorded twice, and compares their times.
+
+import { MAX_CLOCK_SAMPLES } from '../../limits.ts';
+import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts';
+import { HeaderDetails } from '../../pipeline/net/header-details.ts';
+import type { Segment } from '../../pipeline/net/segment.ts';
+
+/** Fewer shared segments may be equal by chance, or all have travelled in one direction. */
+const MIN_SHARED_SEGMENTS = 4;
+/** Equal numbers with other data mean other traffic, as from a generator. Only a few segments may have been damaged on their way. */
+const MAX_DIFFERING_SHARE = 1 / 8;
+/** A segment is compared with this many earlier recordings of it. */
+const MAX_SIGHTINGS = 8;
+const COMPARED_PAYLOAD_BYTES = 256;
+/** A shifted copy stays this much later than the other one. It is the resolution of a classic pcap file. */
+const MARGIN_NANOS = 1000;
+/** 2^32 divided by the golden ratio (Knuth's multiplicative hash). */
+const HASH_FACTOR = 0x9e3779b1;
+
+interface Numbered {
+  readonly id: number;
+}
+
+/** How much later the second of a pair recorded the segments that both have. The first has the lower id. */
+export class Comparison<Item extends Numbered> {
+  readonly pair: readonly [Item, Item];
+  minNanos = Number.POSITIVE_INFINITY;
+  maxNanos = Number.NEGATIVE_INFINITY;
+  /** At some time the offset of the clocks was at most `lowNanos`, and at some time it was at least `highNanos`. */
+  lowNanos = Number.POSITIVE_INFINITY;
+  highNanos = Number.NEGATIVE_INFINITY;
+  segments = 0;
+  /** How many of the segments have other data in each. */
+  differing = 0;
+
+  constructor(first: Item, second: Item) {
+    this.pair = [first, second];
+  }
+
+  /** Whether the two have recorded the same traffic. */
+  get isReliable(): boolean {
+    return this.segments >= MIN_SHARED_SEGMENTS && this.differing <= MAX_DIFFERING_SHARE * this.segments;
+  }
+
+  /** How far the second clock is ahead at least; negative if it is behind, and 0 if each had some segments first. */
+  get leadNanos(): number {
+    return Math.max(0, this.minNanos - MARGIN_NANOS) + Math.min(0, this.maxNanos + MARGIN_NANOS);
+  }
+
+  /** Whether one recorded both directions of a connection later by at least that much. No delay on the way can explain that. */
+  provesOffset(nanos: number): boolean {
+    return this.isReliable && Number.isFinite(this.lowNanos) && Math.abs(this.leadNanos) >= nanos;
+  }
+
+  /** `isReversed`: the other comparison has its pair in the opposite order. */
+  include(other: Comparison<Numbered>, isReversed: boolean): void {
+    this.minNanos = Math.min(this.minNanos, isReversed ? -other.maxNanos : other.minNanos);
+    this.maxNanos = Math.max(this.maxNanos, isReversed ? -other.minNanos : other.maxNanos);
+    this.lowNanos = Math.min(this.lowNanos, isReversed ? -other.highNanos : other.lowNanos);
+    this.highNanos = Math.max(this.highNanos, isReversed ? -other.lowNanos : other.highNanos);
+    this.segments += other.segments;
+    this.differing += other.differing;
+  }
+}
+
+/** Adds up comparisons into those between groups. An item without a group is left out. */
+export function betweenGroups<Item extends Numbered, Group extends Numbered>(
+  comparisons: Iterable<Comparison<Item>>,
+  groupOf: (item: Item) => Group | undefined,
+): Comparison<Group>[] {
+  const sums = new Map<string, Comparison<Group>>();
+  for (const comparison of comparisons) {
+    const [one, other] = comparison.pair.map(groupOf);
+    if (one === undefined || other === undefined || one.id === other.id) continue;
+
+    const isReversed = one.id > other.id;
+    const [first, second] = isReversed ? [other, one] : [one, other];
+    sums.getOrInsertComputed(`${first.id} ${second.id}`, () => new Comparison(first, second)).include(comparison, isReversed);
+  }
+  return [...sums.values()];
+}
+
+interface Sighting<Item> extends PacketTime {
+  readonly item: Item;
+  readonly capturedBytes: number;
+  readonly payloadHash: number;
+}
+
+interface Sample<Item> {
+  /** The number of leading zeros in the hash of the sequence number. */
+  readonly rank: number;
+  readonly sightings: Sighting<Item>[];
+}
+
+/** Compares the times of a sample of the segments. The sample depends only on sequence numbers, so it is the same everywhere. */
+export class SharedSegments<Item extends Numbered> {
+  readonly #comparisons = new Map<string, Comparison<Item>>();
+  readonly #samples = new Map<string, Sample<Item>>();
+  /** The latest difference of a pair's times, for each direction of a connection. */
+  readonly #latestNanos = new Map<string, number>();
+  readonly #details = new HeaderDetails();
+  /** Each increment halves the sample. */
+  #minRank = 0;
+
+  get comparisons(): Comparison<Item>[] {
+    return [...this.#comparisons.values()];
+  }
+
+  /** `item` is what recorded the segment. */
+  add(segment: Segment, item: Item): void {
+    const { seq, ack, sourcePort, destinationPort, payloadLength, packet } = segment;
+    const rank = Math.clz32(Math.imul(seq, HASH_FACTOR));
+    // Bare ACKs and keep-alive probes repeat their numbers.
+    if (payloadLength <= 1 || rank < this.#minRank) return;
+
+    const details = this.#details;
+    segment.readDetails(details);
+    // A retransmission has another timestamp or IP ID. Offloading may change the length on the way, and NAT the addresses.
+    const key = `${sourcePort} ${destinationPort} ${seq} ${ack} ${details.hasTimestamps ? details.tsValue : details.ipId}`;
+    const { sightings } = this.#samples.getOrInsertComputed(key, () => ({ rank, sightings: [] }));
+    if (sightings.some((earlier) => earlier.item === item)) return;
+
+    const { seconds, nanos } = packet;
+    const sighting = { item, seconds, nanos, capturedBytes: segment.end - segment.start, payloadHash: payloadHash(segment) };
+    for (const earlier of sightings) {
+      if (earlier.item.id < item.id) this.#compare(segment, earlier, sighting);
+      else this.#compare(segment, sighting, earlier);
+    }
+    if (sightings.length < MAX_SIGHTINGS) sightings.push(sighting);
+    if (this.#samples.size > MAX_CLOCK_SAMPLES) this.#halveSample();
+  }
+
+  #compare({ sourcePort, destinationPort }: Segment, first: Sighting<Item>, second: Sighting<Item>): void {
+    const pair = `${first.item.id} ${second.item.id}`;
+    const nanos = nanosBetween(first, second);
+    const comparison = this.#comparisons.getOrInsertComputed(pair, () => new Comparison(first.item, second.item));
+    comparison.minNanos = Math.min(comparison.minNanos, nanos);
+    comparison.maxNanos = Math.max(comparison.maxNanos, nanos);
+    comparison.segments++;
+    if (first.capturedBytes === second.capturedBytes && first.payloadHash !== second.payloadHash) comparison.differing++;
+
+    const back = this.#latestNanos.get(`${pair} ${destinationPort} ${sourcePort}`);
+    if (this.#latestNanos.size >= MAX_CLOCK_SAMPLES) this.#latestNanos.clear();
+    this.#latestNanos.set(`${pair} ${sourcePort} ${destinationPort}`, nanos);
+    if (back === undefined) return;
+
+    // However long the two segments travelled, the offset lies between their differences (RFC 5905, section 8).
+    comparison.lowNanos = Math.min(comparison.lowNanos, Math.max(nanos, back));
+    comparison.highNanos = Math.max(comparison.highNanos, Math.min(nanos, back));
+  }
+
+  #halveSample(): void {
+    this.#minRank++;
+    for (const [key, { rank }] of this.#samples) if (rank < this.#minRank) this.#samples.delete(key);
+  }
+}
+
+function payloadHash({ bytes, start, end }: Segment): number {
+  let hash = 0;
+  for (let at = start; at < Math.min(end, start + COMPARED_PAYLOAD_BYTES); at++)
+    hash = Math.imul(hash ^ (bytes[at] as number), HASH_FACTOR);
+  return hash;
+}
