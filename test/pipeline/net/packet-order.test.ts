@@ -47,6 +47,14 @@ for (const [title, packets, code] of cases) {
   });
 }
 
+test('a joined file that is read after a later one gets a warning, even if they share no connection', async (t) => {
+  const { diagnostics } = dissectPackets(await readPackets(Buffer.concat([pcapFile(one), pcapFile(traffic(40_001))])));
+  t.like(
+    diagnostics.filter(({ message }) => message.includes('is older than the one before it')),
+    [{ code: 'record-suspicious', packet: one.length + 1 }],
+  );
+});
+
 test('a compressed file that is too large to be sorted loses no exchange inside its parts, and is not called complete', async (t) => {
   const packets = await readPackets('captures/incident-max-message-bytes.pcap.gz');
   const captured = packets.map(({ bytes, start, end, seconds, nanos }) => ({ bytes: bytes.subarray(start, end), seconds, nanos }));
