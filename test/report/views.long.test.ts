@@ -5,14 +5,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import type { Browser, Locator, Page } from 'playwright-core';
+import { MAX_PREVIEW_BYTES } from '../../src/limits.ts';
 import type { Report } from '../../src/output/report/report.ts';
 import { DECRYPT_WITH_COMMAND, undecryptedRemedy } from '../../src/wording/tls.ts';
 import { tarArchive, zipArchive } from '../helpers/archives.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { connectionOnPort, range } from '../helpers/group-lab.ts';
 import { captureOf } from '../helpers/lab.ts';
+import { pcapFile, tcpConversation } from '../helpers/packets.ts';
 import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { sameValue } from '../helpers/same-value.ts';
+import { sampleMessages } from '../helpers/sample-capture.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { sweep } from '../helpers/sweep.ts';
 import { batch, fetchExchange, produce, topicNames } from '../helpers/traffic-lab.ts';
@@ -112,6 +115,21 @@ inBrowser(`captures in dropped archives are read${why}`, async (t) => {
       printed.map(({ id }) => id),
     );
   }
+});
+
+inBrowser(`a large dropped file whose parts were joined in the wrong order is sorted${why}`, async (t) => {
+  const frames = tcpConversation({ messages: sampleMessages(9), handshake: false, close: false });
+  const packets = frames.map((bytes, index) => ({ bytes, seconds: 1_700_000_000 + index, nanos: 0 }));
+  const filler = Array.from({ length: MAX_PREVIEW_BYTES >> 16 }, () => ({ ...packets.at(-1), bytes: new Uint8Array(1 << 16).fill(0xee) }));
+  const joined = Buffer.concat([pcapFile([...packets.slice(9), ...filler]), pcapFile(packets.slice(0, 9))]);
+
+  const { page } = await openPage(browser, emptyPath);
+  await page.evaluate(inPage);
+  const report = (await page.evaluate(`dissectInPage('x', ${JSON.stringify(joined.toString('base64'))})`)) as Report;
+  t.deepEqual(
+    report.exchanges.map(({ latencyMs }) => latencyMs),
+    new Array(9).fill(1000),
+  );
 });
 
 inBrowser(`a dropped capture's encrypted connections are named, and not read${why}`, async (t) => {
