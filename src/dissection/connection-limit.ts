@@ -29,8 +29,8 @@ interface Costs extends HeapShares {
 
 const COSTS: Record<Purpose, Costs> = {
   printing: { openBytes: 7000, evictedBytes: 1500, reserved: 0.45, most: 1 },
-  // A connection also has a TCP analysis, and keeps its client's entries in memory even if the model has dropped them.
-  analysing: { openBytes: 12_000, evictedBytes: 5500, reserved: 0.25, most: 0.6 },
+  // A connection keeps its client's entries in memory even if the model has dropped them.
+  analysing: { openBytes: 9500, evictedBytes: 3000, reserved: 0.25, most: 0.6 },
   // It meets the connections first, and must leave room for them. If it skips some, a topic may be named later than it could be.
   'reading-ahead': { openBytes: 7000, evictedBytes: 1500, reserved: 0.05, most: 0.2 },
 };

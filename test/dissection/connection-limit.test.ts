@@ -3,10 +3,16 @@ import { HeapBudget } from '../../src/base/platform/heap-budget.ts';
 import { analyzerLimits, type ConnectionWork, reassemblerLimits } from '../../src/dissection/connection-limit.ts';
 
 const MIB = 2 ** 20;
+/** What `summary` adds to each connection, for its TCP analysis. */
+const SUMMARY_EXTRA_BYTES = 2500;
 const NONE = { open: 0, evicted: 0 };
 
 function limitsOf(heap: HeapBudget, purpose: ConnectionWork['purpose'], isDecrypting = false) {
-  return reassemblerLimits(heap, { purpose, extraBytes: 0, isDecrypting: () => isDecrypting });
+  return reassemblerLimits(heap, {
+    purpose,
+    extraBytes: purpose === 'analysing' ? SUMMARY_EXTRA_BYTES : 0,
+    isDecrypting: () => isDecrypting,
+  });
 }
 
 // Node's default heaps of 2 and 4 GB have about this much to spare.

@@ -37,6 +37,13 @@ for (const command of ['summary -f table', 'describe -f table', 'trace', 'report
   });
 }
 
+for (const command of ['timeline', 'traffic']) {
+  test.serial(`${command} of twice as many names the limit`, async (t) => {
+    const capture = Buffer.concat([...crowd(2 * CLIENTS, [exchange(1)], 2 * CLIENTS)]);
+    t.regex(await runInSmallHeap(t, [command], capture), /a limit was reached|NODE_OPTIONS=--max-old-space-size/);
+  });
+}
+
 for (const [limit, command, wide] of [
   ['partitions', '--api all -f line', () => changed(offsetFetch(0, 0), { topics: [{ name: 'a', partitionIndexes: range(2_000_000) }] })],
   ['names', 'report', () => forTopics(describe, 200_000)],
