@@ -186,7 +186,7 @@ const cases: Readonly<Record<string, readonly [readonly ScriptedConnection[], ..
       shop(...during(1, 9, (at) => ordersMetadata(at, { errorCode: UNKNOWN_TOPIC }))),
       connectionFrom(
         'reader',
-        during(1, 9, (at) => commit(at, 'billing', { 'orders-0': { committedOffset: 1, errorCode: UNKNOWN_TOPIC } })),
+        during(2, 9, (at) => commit(at, 'billing', { 'orders-0': { committedOffset: 1, errorCode: UNKNOWN_TOPIC } })),
       ),
     ],
     /^request-refused: .* Metadata and OffsetCommit from clients "shop" and "reader" /,

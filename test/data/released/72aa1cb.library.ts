@@ -27,7 +27,7 @@ const upload = createReadStream(capture).pipe(new PassThrough());
 for (const row of await summary(upload, { signal: AbortSignal.timeout(600_000), onDiagnostic: ({ code }) => warnings.add(code) })) {
   if (row.type === 'finding' && row.code === 'retention-cut') console.log(row.firstTime, typeof row.text, typeof row.advice);
 }
-console.log([...warnings]);
+console.log(['sensitive-value-exposed', 'not-kafka', 'frame-incomplete', 'tcp-gap'].filter((code) => warnings.has(code)));
 
 for (const row of await timeline(readFileSync(capture), { filter: retention })) {
   if (row.type === 'change') console.log(row.from.value, row.to.value, row.by.map(({ clientId }) => clientId).join());

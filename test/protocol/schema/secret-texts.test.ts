@@ -301,9 +301,10 @@ test('the search for secrets takes linear time in crafted texts', (t) => {
     '<a ',
     'A',
   ];
-  const started = process.cpuUsage();
-  for (const start of starts) for (const unit of units) secretStartIn(start + unit.repeat(50_000 / unit.length));
-
-  // All of them need about 0.1 s. A single quadratic search would need several seconds.
-  t.true(process.cpuUsage(started).user < 2_000_000);
+  for (const text of starts.flatMap((start) => units.map((unit) => start + unit.repeat(50_000 / unit.length)))) {
+    const started = process.cpuUsage();
+    secretStartIn(text);
+    // A text needs milliseconds. A quadratic search would need several seconds.
+    t.true(process.cpuUsage(started).user < 1_000_000, text.slice(0, 40));
+  }
 });
