@@ -59,7 +59,8 @@ export class Lifetime implements LifetimeFacts {
   /** Who sent the accepted reset, and the capture time of that in seconds. */
   #resetBy: Direction | null = null;
   #resetSeconds = 0;
-  readonly #hasFin: [boolean, boolean] = [false, false];
+  /** One bit for each direction that has sent a FIN. */
+  #fins = 0;
   #candidate: Candidate | null = null;
 
   get end(): ConnectionEnd | null {
@@ -100,14 +101,14 @@ export class Lifetime implements LifetimeFacts {
   fin(segment: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): boolean {
     const seq = seqAdd(segment.seq, segment.payloadLength);
     if (isOld(seq, sender) || (sender.isKnown && seqDiff(seq, sender.sendNext) > MAX_WINDOW_BYTES)) return false;
-    this.#hasFin[direction] = true;
+    this.#fins |= 1 << direction;
     this.#end ??= endOf(segment, direction, receiver);
     return true;
   }
 
   /** Judges a reset. Call it before recording the reset's numbers in the half streams. */
   reset(segment: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): ResetVerdict {
-    const verdict = judgeReset(segment, sender, receiver, this.#hasFin[direction]);
+    const verdict = judgeReset(segment, sender, receiver, (this.#fins & (1 << direction)) !== 0);
     // A stray reset is no sign that the connection went on.
     if (verdict !== 'ignored') this.#expireCandidate(segment.packet);
     if (verdict === 'accepted') {

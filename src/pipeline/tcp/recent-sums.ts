@@ -8,8 +8,13 @@ export class RecentSums {
   /**
    * A ring buffer of (seq, length, sum). It grows on demand, since most connections of `npm run bench -- --only many` have few segments.
    */
-  readonly #ring: number[] = [];
-  #count = 0;
+  readonly #ring: number[];
+  #count = 1;
+
+  /** Takes the first segment. An empty array would reserve 16 more slots for it. */
+  constructor(seq: number, length: number, sum: number) {
+    this.#ring = [seq, length, sum];
+  }
 
   remember(seq: number, length: number, sum: number): void {
     const at = 3 * (this.#count++ % REMEMBERED);

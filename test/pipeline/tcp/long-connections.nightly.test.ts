@@ -222,13 +222,13 @@ test('an exchange after 4 GiB is extracted with its place in the connection', as
 });
 
 test('gaps and checksums of 4 GiB ago are not taken for those of new bytes', (t) => {
-  const half = Object.assign(new HalfStream(), { gaps: new RecentGaps(), recentSums: new RecentSums() });
   const gap = { start: 0, end: 100 };
   const segment = { seq: 100, length: 50, checksum: 7 };
+  const recentSums = new RecentSums(segment.seq, segment.length, segment.checksum);
+  const half = Object.assign(new HalfStream(), { gaps: new RecentGaps(), recentSums });
   const hasKnownStart = true;
   half.startAt(0, hasKnownStart);
   half.gaps.add(gap.start, gap.end);
-  half.recentSums.remember(segment.seq, segment.length, segment.checksum);
 
   // `| 0` wraps the sequence number to 32 bits.
   for (let sent = 0; sent <= FULL_WRAP_GIB * GIB; sent += FRAME_BYTES) half.advanceTo((segment.seq + segment.length + sent) | 0);
