@@ -144,7 +144,7 @@ for (const [api, apiKey, version, expected] of [
     );
     const { code, stdout } = await runCli(['summary', '--strict', '-f', 'table', scratchFile(t, 'version.pcap', capture)]);
     t.is(code, 0);
-    t.is(stdout.includes('Not decoded: 1 request of an unsupported version'), expected.length > 0, stdout);
+    t.is(stdout.includes('Not decoded: 1 exchange of an unsupported version'), expected.length > 0, stdout);
   });
 }
 

@@ -41,6 +41,11 @@ for (const [name, { script, decoded, reason }] of Object.entries(fits)) {
   });
 }
 
+test("the tree of a newer version doesn't call the message by the version of its schema", async (t) => {
+  const { stdout } = await runCli(['-f', 'tree', scratchFile(t, 'v5.pcap', captureOf({ script: [request, response, read(2)] }))]);
+  t.deepEqual(stdout.match(/(?<=^DescribeConfigsRequest )message.* v\d/gm), ['message decoded as v4', 'message v4']);
+});
+
 test('filters see the fields of a newer version, and its version on the wire', async (t) => {
   const capture = captureOf({ script: [request, response, read(2)] });
   const versions = async (filter: object) => (await readAll(capture, { filter })).exchanges.map(({ apiVersion }) => apiVersion);
