@@ -53,7 +53,7 @@ export function reassemblerLimits(heap: HeapBudget, { purpose, extraBytes, isDec
     endedConnections: purpose === 'printing' ? MAX_ENDED_CONNECTIONS : scaledToHeap(MAX_ENDED_CONNECTIONS),
     fitting({ open, evicted }) {
       const openBytes = costs.openBytes + extraBytes + (isDecrypting() ? TLS_BYTES : 0);
-      const bytes = account.limitAt(open * openBytes + evicted * evictedBytes);
+      const bytes = account.claim(open * openBytes + evicted * evictedBytes);
       return {
         open: Math.floor((bytes - evicted * evictedBytes) / openBytes),
         evicted: Math.floor((MAX_EVICTED_SHARE * bytes) / evictedBytes),
@@ -65,7 +65,7 @@ export function reassemblerLimits(heap: HeapBudget, { purpose, extraBytes, isDec
 export function analyzerLimits(heap: HeapBudget): AnalyzerLimits {
   const limitOf = (cost: typeof PATH, maxCount: number) => {
     const account = new HeapAccount(heap, cost);
-    return (count: number) => Math.min(maxCount, Math.floor(account.limitAt(count * cost.bytes) / cost.bytes));
+    return (count: number) => Math.min(maxCount, Math.floor(account.claim(count * cost.bytes) / cost.bytes));
   };
   return { paths: limitOf(PATH, MAX_PATHS), ended: limitOf(ENDED_ANALYSIS, scaledToHeap(MAX_WATCHED_CONNECTIONS)) };
 }

@@ -76,7 +76,7 @@ for (const command of [[], ['-f', 'line'], ['-f', 'tree'], ['summary'], ['timeli
   test(`"${command.join(' ')}" says once that it used an older schema`, async (t) => {
     const script = [read(1), alter(2, 'topic:orders', [['retention.ms', 0, '5']]), read(3, '5')].flatMap(inNextVersion);
     const { stdout, stderr } = await runInProcess([...command, scratchFile(t, 'v5.pcap', captureOf({ script }))], TERMINAL);
-    t.is(`${stdout}${stderr}`.match(/version 5 is newer than kafka-dissect knows, .* schema of version 4/g)?.length, 1);
+    t.is(`${stdout}${stderr}`.match(/version 5 is newer than kafka-dissect knows.* schema of version 4/g)?.length, 1);
   });
 }
 

@@ -164,7 +164,9 @@ for (const [title, second, isBlocked] of [
     const script = [heldInSession, changed(inSession(0), second), ...times(20, inSession(0))].map((each, index) =>
       changed(each, { isolationLevel: 1, sessionId: 5, sessionEpoch: index + 1 }),
     );
-    t.is(/blocked +orders-0/.test(await screenOf(t, inTurn(script), ALL)), isBlocked);
+    const screen = await screenOf(t, inTurn(script), ALL);
+    t.is(/blocked +orders-0/.test(screen), isBlocked);
+    t.is(/^#\d+ to #22 {2}(routine|still blocked in orders-0),/m.exec(screen)?.[1], isBlocked ? 'still blocked in orders-0' : 'routine');
   });
 }
 

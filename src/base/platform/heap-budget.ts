@@ -26,7 +26,7 @@ export class HeapBudget {
     this.allowanceBytes = ALLOWANCE_SHARE * this.#bytesLeft;
   }
 
-  /** None once the budget is used up: a full store that gives memory back takes it again. */
+  /** It stays 0 once the budget is used up, because what a full store frees is needed for its next entries. */
   get bytesLeft(): number {
     return this.isUsedUp ? 0 : this.#bytesLeft;
   }
@@ -56,8 +56,8 @@ export class HeapAccount {
     this.#bytes = reserved * budget.heapBytes;
   }
 
-  /** Pays for the bytes that are in use now, and returns how many may be. */
-  limitAt(usedBytes: number): number {
+  /** Takes from the budget what `usedBytes` need beyond the account. Returns how many bytes may be in use. */
+  claim(usedBytes: number): number {
     const missingBytes = Math.max(0, usedBytes - this.#bytes);
     this.#budget.take(missingBytes);
     this.#bytes += missingBytes;

@@ -7,6 +7,7 @@ import { addPartition, Partitions, type PartitionTransfer, type Transfer } from 
 import { hasRecords } from '../../wording/exchanges/transfer-text.ts';
 
 const READ_COMMITTED = 1;
+export const NONE_BLOCKED: readonly PartitionTransfer[] = [];
 
 /** An exchange, as later lines refer to it. */
 export interface ExchangeRef {
@@ -63,6 +64,12 @@ export class FetchProgress {
       }
     }
     return events;
+  }
+
+  /** The partitions that were reported as blocked, and still are. */
+  get blocked(): readonly PartitionTransfer[] {
+    if (this.#waits.size === 0) return NONE_BLOCKED;
+    return [...this.#waits.values()].filter(({ isReported }) => isReported).map(({ latest }) => latest);
   }
 
   /** Exchanges are missing, so the next offsets are not compared with the earlier ones. */

@@ -7,8 +7,9 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
 import { apiNameOf } from '../../protocol/schema/enums.ts';
-import type { Transfer } from '../../wording/exchanges/transfer.ts';
+import { shortList } from '../../wording/exchanges/words.ts';
 import { clockTime } from '../time.ts';
+import type { Verdict } from './steady-traffic.ts';
 import { type ExchangeView, INDENT, textLines } from './view.ts';
 
 /** A delay this long is mentioned, although it is too short for the exchange to be shown. */
@@ -26,6 +27,8 @@ export class RoutineRun {
   readonly #firstAt: PacketPosition;
   readonly #captureStart: PacketPosition | null;
   readonly #totalsByApi = new Map<number, Totals>();
+  /** The partitions whose fetches in this run continue a `blocked` line. */
+  readonly #blocked = new Set<string>();
   #lastNumber: number;
   #latestAt: PacketPosition;
   #mostDelayed = { number: 0, millis: 0 };
@@ -44,11 +47,12 @@ export class RoutineRun {
     return millisBetween(this.#firstAt, this.#latestAt) ?? 0;
   }
 
-  add(decoded: DecodedExchange, transfer: Transfer | null): void {
+  add(decoded: DecodedExchange, { transfer, blocked }: Verdict): void {
     const { number, exchange } = decoded;
     const totals = this.#totalsByApi.getOrInsertComputed(exchange.apiKey, () => ({ exchanges: 0, records: 0 }));
     totals.exchanges++;
     totals.records += sumOf(transfer?.partitions.all ?? [], ({ records }) => records);
+    for (const { topic, partition } of blocked) this.#blocked.add(`${topic}-${partition}`);
 
     this.#lastNumber = number;
     // Exchanges are listed by the time of their responses, so a long poll comes after later requests.
@@ -69,7 +73,11 @@ export class RoutineRun {
     const counts = [...this.#totalsByApi].sort(([one], [other]) => one - other).map(([apiKey, totals]) => totalsText(apiKey, totals));
     const { number, millis } = this.#mostDelayed;
     const delay = millis >= MENTIONED_DELAY_MILLIS ? `; ${nonBreaking(`longest delay ${millisText(millis)} in #${number}`)}` : '';
-    return textLines(`${numbers}  routine${time}: ${counts.map(nonBreaking).join(', ')}${delay}`, view.theme.about, view, 0, INDENT);
+    const totals = `${time}: ${counts.map(nonBreaking).join(', ')}${delay}`;
+    if (this.#blocked.size === 0) return textLines(`${numbers}  routine${totals}`, view.theme.about, view, 0, INDENT);
+
+    const partitions = shortList([...this.#blocked], (name) => name);
+    return textLines(`${numbers}  still blocked in ${partitions}${totals}`, view.theme.code, view, 0, INDENT);
   }
 }
 

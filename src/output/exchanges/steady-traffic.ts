@@ -20,10 +20,10 @@ import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
 import { elapsed, isAfter } from '../../request/instants.ts';
 import { PauseDetector } from '../../request/pause-detector.ts';
 import { Describer } from '../../wording/exchanges/describer.ts';
-import { isUnusual, type Transfer } from '../../wording/exchanges/transfer.ts';
+import { isUnusual, type PartitionTransfer, type Transfer } from '../../wording/exchanges/transfer.ts';
 import { hasRecords } from '../../wording/exchanges/transfer-text.ts';
 import { clientOf } from './client-list.ts';
-import { type ExchangeRef, type FetchEvent, FetchProgress } from './fetch-progress.ts';
+import { type ExchangeRef, type FetchEvent, FetchProgress, NONE_BLOCKED } from './fetch-progress.ts';
 import { type FieldChange, LastValues } from './last-values.ts';
 import { clientKeyOf } from './repeats.ts';
 import type { ExchangeView } from './view.ts';
@@ -41,7 +41,7 @@ const steadyApis = apiKeysOf(
   'BrokerHeartbeat',
 );
 
-/** Clients send these all the time. Writes and commits end whenever there are no records. */
+/** A running client sends these even if it is idle, unlike writes and commits. So their end is worth a line. */
 export const continualApis = new Set([...steadyApis].filter((apiKey) => /(Fetch|Heartbeat)$/.test(apiNameOf(apiKey))));
 
 /** The estimated memory of the maps of a series, without its groups, topics and partitions. */
@@ -56,6 +56,8 @@ export interface Verdict {
   readonly changes: readonly FieldChange[];
   readonly pause: Silence | null;
   readonly fetchEvents: readonly FetchEvent[];
+  /** The partitions in which the consumer is blocked after this Fetch. */
+  readonly blocked: readonly PartitionTransfer[];
   /** Null for a heartbeat. */
   readonly transfer: Transfer | null;
 }
@@ -66,7 +68,7 @@ export interface Silence {
   readonly millis: number;
 }
 
-/** Fetches or heartbeats that ended long before their connection or the list did. */
+/** Fetches or heartbeats that ended long before their connection or the input did. */
 export interface Stop extends Silence {
   readonly apiKey: number;
   readonly client: string;
@@ -141,7 +143,7 @@ export class SteadyTraffic {
     const hasSucceeded = !hasRecordFault && !response.hasErrorCode;
     const isRoutine = hasSucceeded && series.hasLastSucceeded && !isNew && !hasNews && !isNotable(decoded, response, transfer);
     series.hasLastSucceeded = hasSucceeded;
-    return { isRoutine, hasNews, changes, pause, fetchEvents, transfer };
+    return { isRoutine, hasNews, changes, pause, fetchEvents, blocked: series.progress?.blocked ?? NONE_BLOCKED, transfer };
   }
 
   /** Forgets a connection that has closed, and returns what had stopped before that. */
@@ -175,7 +177,7 @@ export class SteadyTraffic {
     if (request.streamOffset !== known.requestsEnd) {
       for (const series of known.seriesByApi.values()) {
         series.timing.mayLackExchanges = true;
-        // An exchange that such a filter hides doesn't move the offsets of the selected topics.
+        // An exchange that --topic or --group hides doesn't move the offsets of the selected topics.
         if (!this.#options.choosesResources) series.progress?.noteMissing();
       }
     }

@@ -1,6 +1,6 @@
 // A config's value may be a text inside a URL, JSON or XML, which write some ASCII characters as escapes.
 
-/** Percent-encoding, also repeated (RFC 3986, section 2.1), `\uXXXX` (RFC 8259, section 7), and XML's predefined entities. */
+/** Percent-encoding, also applied twice or more (RFC 3986, section 2.1), `\uXXXX` (RFC 8259, section 7), and XML's predefined entities. */
 const ESCAPE = /(?:%(?:25)*|(?<!\\)\\+u00)([0-7][\da-f])|&(amp|apos|gt|lt|quot);/gi;
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', apos: "'", gt: '>', lt: '<', quot: '"' };
 

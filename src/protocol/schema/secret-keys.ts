@@ -18,11 +18,12 @@ const SECRET_LAST_WORD = /^(pwd|pass)$/i;
 
 /** Names that only end like those above. */
 const ORDINARY_ENDINGS: readonly RegExp[] = [/(next|nextpage|continuation|resume|fencing)token$/, /(enable|disable|skip)authorization$/];
-const COUNTED_PASS = /(^|[._-])(by|single|multi|one|two|first|second|last)[._-]?pass$/i;
-/** Such as `usePassword`. With a separator, the verb could be a prefix, as in `is.db.password`. */
+/** `pass` in another sense, as in `by.pass` and `singlePass`. */
+const OTHER_PASS = /(^|[._-])(by|single|multi|one|two|first|second|last)[._-]?pass$/i;
+/** Such as `usePassword`. Only camel case counts: in `is.db.password`, the first word may be a product's name. */
 const SWITCH = /(^|[._-])(use|requires?|allow|is|has|include|hide|mask|show)[A-Z][A-Za-z]*$/;
 
-/** The last three letters of the secret keys. `certificates` is tested separately, because it ends like every `.bytes` key. */
+/** The last three letters of the names above. `certificates` ends like every `.bytes` key, so its `ate` is tested instead. */
 const ENDINGS = new Set('ord rds swd ase ret ets ken ial als key fig nfo ure ain ion pwd ass'.split(' ').map(endingOf));
 const CERTIFICATES = endingOf('ate');
 
@@ -64,7 +65,7 @@ export function isSecretKey(key: string): boolean {
   const hasEnding = (pattern: RegExp) => pattern.test(letters);
   if (!SECRET_ENDINGS.some(hasEnding) && !SECRET_LAST_WORD.test(words.at(-1) ?? '')) return false;
 
-  return !ORDINARY_ENDINGS.some(hasEnding) && !COUNTED_PASS.test(key) && !SWITCH.test(key);
+  return !ORDINARY_ENDINGS.some(hasEnding) && !OTHER_PASS.test(key) && !SWITCH.test(key);
 }
 
 /**

@@ -1,11 +1,11 @@
 // With patterns as its sides, `diff` compares each topic or group with its "partner": the one on the other side for which every `*` matches
 // the same text.
 
-/** The name of one side, which has a `*`, and that of the other side. */
+/** The patterns of the two sides, such as `staging.*` and `prod.*`. */
 export interface SidePatterns {
   readonly own: string;
   readonly other: string;
-  /** Both sides choose the same cluster, so a name may match both patterns. */
+  /** Both sides are in one cluster, so a name may match both patterns. */
   readonly isSameCluster: boolean;
 }
 
