@@ -27,7 +27,7 @@ for (const { path, words } of goldenRuns()) {
     if (!words.includes('tree')) return;
 
     const exchanges = goldenRecords(basename(path).replace(/\.tree\.\w+$/, '')).filter(({ type }) => type === 'exchange');
-    t.is(stdout.match(/^DescribeConfigsRequest message v/gm)?.length ?? 0, exchanges.length);
+    t.is(stdout.match(/^DescribeConfigsRequest message /gm)?.length ?? 0, exchanges.length);
   });
 }
 
