@@ -10,7 +10,7 @@ import { MAX_PREVIEW_BYTES, MAX_QUEUED_SOURCE_BYTES, MAX_STRETCHES } from '../..
 import { drain } from '../helpers/capture-bytes.ts';
 import { readPackets } from '../helpers/dissect-packets.ts';
 import { type CapturedPacket, concat, pcapFile, tcpConversation } from '../helpers/packets.ts';
-import { type Files, mergedPcapng, packings } from '../helpers/packings.ts';
+import { type Files, mergedPcapng, packings, padded } from '../helpers/packings.ts';
 import { runCli } from '../helpers/run-cli.ts';
 import { sampleMessages } from '../helpers/sample-capture.ts';
 import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
@@ -28,7 +28,7 @@ const appended = (files: Files) => pcapFile(files.flat());
 
 async function read(bytes: Uint8Array) {
   const sources = new Sources([bufferInput(bytes)]);
-  await sources.find({ alignsClocks: true, printsAtEnd: true });
+  await sources.find({ alignsClocks: true, printsAtEnd: true, watches: true });
   const diagnostics: Diagnostic[] = [];
   const reader = await sources.open({ report: (each) => diagnostics.push(each) });
   const packets = await drain(reader);
@@ -86,12 +86,6 @@ for (const [title, files, shiftMillis] of INTERFACES)
     t.is(Math.round(Math.max(...packets.map(({ shiftNanos = 0 }) => shiftNanos)) / 1e6), shiftMillis);
     t.is(new Set(packets.map(({ tap }) => tap)).size, shiftMillis > 0 ? 2 : 1);
   });
-
-/** Adds about this many bytes of other packets after the last one. */
-function padded(packets: readonly CapturedPacket[], bytes: number): CapturedPacket[] {
-  const filler = { ...packets.at(-1), bytes: new Uint8Array(60_000).fill(0xee) };
-  return [...packets, ...Array.from({ length: bytes / 60_000 }, () => filler)];
-}
 
 for (const [format, join] of Object.entries({
   pcap: appended,

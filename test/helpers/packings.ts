@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { gzipSync } from 'node:zlib';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
 import type { ExecutionContext } from 'ava';
 import { tarArchive, zipArchive } from './archives.ts';
 import { type CapturedPacket, pcapFile } from './packets.ts';
@@ -14,6 +14,12 @@ import { scratchFile, scratchFolder } from './scratch.ts';
 export type Files = readonly (readonly CapturedPacket[])[];
 
 export const microsOf = ({ seconds = 0, nanos = 0 }: CapturedPacket) => seconds * 1e6 + Math.floor(nanos / 1000);
+
+/** Adds about this many bytes of other packets after the last one. */
+export function padded(packets: readonly CapturedPacket[], bytes: number): CapturedPacket[] {
+  const filler = { ...packets.at(-1), bytes: new Uint8Array(60_000).fill(0xee) };
+  return [...packets, ...Array.from({ length: bytes / 60_000 }, () => filler)];
+}
 
 /** Like `mergecap -I none`: an interface for each file, and all packets sorted by time. */
 export function mergedPcapng(files: Files, linkType = 1): Buffer {
@@ -26,6 +32,16 @@ export function mergedPcapng(files: Files, linkType = 1): Buffer {
       return writer.enhanced([...bytes], { interface: index, time: BigInt(microsOf(packet)), original });
     });
   return Buffer.concat([writer.section(), ...files.map(() => writer.interface(linkType)), ...blocks]);
+}
+
+/** The packings of files that are too large for a preview, and whose join can't be found before they are dissected. */
+export function opaquePackings(files: Files, linkType = 1) {
+  const joined = Buffer.concat(files.map((packets) => pcapFile(packets, { linkType })));
+  return {
+    'cat | gzip': gzipSync(joined, { level: 1 }),
+    'cat | zstd': zstdCompressSync(joined),
+    'mergecap -a | gzip': gzipSync(pcapFile(files.flat(), { linkType }), { level: 1 }),
+  };
 }
 
 /** Each function gives inputs for the library. A pipe is new at each call. */

@@ -18,6 +18,10 @@ const IN_SUMMARY: ReadonlySet<DiagnosticCode> = new Set([
 /** These messages give their count themselves. */
 const COUNT_IN_MESSAGE: ReadonlySet<DiagnosticCode> = new Set(['connection-evicted', 'answer-limited', 'packets-dropped']);
 
+export function isUrgent({ code }: Diagnostic): boolean {
+  return URGENT.has(code);
+}
+
 /** Settings of a {@link Reporter}. */
 export interface ReporterOptions {
   /** Names of the captures as given, by index. */

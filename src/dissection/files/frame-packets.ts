@@ -8,6 +8,7 @@ import { PacketDecoder } from '../../pipeline/net/packet-decoder.ts';
 import type { Segment, SegmentSink } from '../../pipeline/net/segment.ts';
 import { SIZE_PREFIX_BYTES } from '../../protocol/schema/headers.ts';
 import { openSources } from '../sources/sources.ts';
+import type { Surveys } from '../sources/surveys.ts';
 
 /** A frame whose packets are looked for. */
 export interface WantedFrame {
@@ -24,7 +25,11 @@ const NEIGHBOURS = 4096;
  * Reads the files again, as far as needed, and finds the packets that carry each frame. They are listed in capture order, including
  * retransmitted and reordered ones. The result is null for a frame that has no sequence number, or whose first packet wasn't found again.
  */
-export async function findFramePackets(captures: readonly string[], wanted: readonly WantedFrame[]): Promise<(FramePacket[] | null)[]> {
+export async function findFramePackets(
+  captures: readonly string[],
+  wanted: readonly WantedFrame[],
+  surveys: Surveys,
+): Promise<(FramePacket[] | null)[]> {
   const searches = wanted.map((frame) => new Search(frame));
   const sink: SegmentSink = {
     segment(segment) {
@@ -32,7 +37,7 @@ export async function findFramePackets(captures: readonly string[], wanted: read
     },
   };
   const packets = new PacketDecoder(sink, ignoreDiagnostics);
-  const reader = await openSources(captures);
+  const reader = await openSources(captures, surveys);
   try {
     while (searches.some((search) => !search.isOver)) {
       const step = reader.next();

@@ -59,6 +59,7 @@ export class PipePreview {
       this.giveUp();
     }
 
+    this.signs.isComplete = pipe.isComplete;
     if (pipe.isComplete) return { ...input, bytes: pipe.bytes, canReopen: true, open: async () => pipe.reopen() };
     const rest = pipe.rest();
     return { ...input, open: async () => rest };

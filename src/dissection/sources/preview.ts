@@ -1,5 +1,5 @@
 // A first look at a capture, to see whether it is worth a survey. It must cost an ordinary file next to nothing, so it reads only record
-// headers: all of a small capture, and a sample of a large one. A compressed capture is decompressed only once, since a small one stays in memory.
+// headers: all of a small capture, and a sample of a large plain one. It decompresses only a small capture, which then stays in memory.
 
 import { ignoreDiagnostics } from '../../diagnostics.ts';
 import { CaptureError } from '../../errors.ts';
@@ -39,6 +39,8 @@ export class TimeSteps {
 /** What suggests that a capture has more than one source. */
 export class Signs {
   goesBack = false;
+  /** No packet was left out. */
+  isComplete = false;
   /** It has packets of several files or interfaces. */
   hasSeveralParts = false;
   /** The time of the first packet, in milliseconds since 1970; NaN if it has none, and null before it. */
@@ -46,6 +48,10 @@ export class Signs {
   readonly #steps = new TimeSteps();
   #part: Packet['part'] | null = null;
   #interfaceId = 0;
+
+  callForSurvey(alignsClocks: boolean): boolean {
+    return this.goesBack || (alignsClocks && this.hasSeveralParts);
+  }
 
   add(packet: Packet): void {
     if (this.#steps.goesBackAt(packet)) this.goesBack = true;
@@ -60,11 +66,13 @@ export class Signs {
 
 interface PreviewOptions {
   readonly inputCount: number;
+  /** Read all packets, however large the capture is. */
+  readonly isThorough: boolean;
   readonly isStopped: () => boolean;
 }
 
 /** Looks at an input that can be opened again. */
-export async function previewFile(input: Input, { inputCount, isStopped }: PreviewOptions): Promise<Signs> {
+export async function previewFile(input: Input, { inputCount, isThorough, isStopped }: PreviewOptions): Promise<Signs> {
   const signs = new Signs();
   const maxBytes = MAX_PREVIEW_BYTES / inputCount;
   let reader: CaptureReader;
@@ -73,21 +81,23 @@ export async function previewFile(input: Input, { inputCount, isStopped }: Previ
       capture: 0,
       diagnostics: ignoreDiagnostics,
       // Little is wasted on a file that turns out to be too large.
-      readBytes: (input.bytes ?? 0) * MAX_USUAL_RATIO > maxBytes ? MERGED_READ_BYTES : READ_BYTES,
+      readBytes: !isThorough && (input.bytes ?? 0) * MAX_USUAL_RATIO > maxBytes ? MERGED_READ_BYTES : READ_BYTES,
       maxKeptBytes: MAX_KEPT_ARCHIVE_BYTES / inputCount,
       maxKeptCaptureBytes: maxBytes,
       // Opening a compressed archive decompresses all of it.
-      refusesArchives: (input.bytes ?? 0) > maxBytes,
+      refusesArchives: !isThorough && (input.bytes ?? 0) > maxBytes,
     });
   } catch (error) {
     if (!(error instanceof CaptureError)) throw error;
     signs.hasSeveralParts = error instanceof ArchiveFound;
+    signs.isComplete = !signs.hasSeveralParts;
     return signs;
   }
 
   try {
-    const goesOn = () => !isStopped() && (reader.packet.number === 0 || expectedBytes(reader) <= maxBytes);
-    if (await readWhile(reader, signs, goesOn)) return signs;
+    const isSmall = () => reader.packet.number === 0 || expectedBytes(reader) <= maxBytes;
+    signs.isComplete = await readWhile(reader, signs, () => !isStopped() && (isSmall() || (isThorough && !signs.goesBack)));
+    if (signs.isComplete) return signs;
 
     const { hasOtherTap, part } = reader.packet;
     if (hasOtherTap || part.length > 1) signs.hasSeveralParts = true;

@@ -36,7 +36,7 @@ export async function findingsIn(capture: Captures): Promise<FindingRow[]> {
 
 export async function modelOf(capture: Captures) {
   const answer = summaryAnswer(['-'], {});
-  await answerRows(captureInputs(inputOf(capture)), {}, answer, null);
+  await answerRows(captureInputs(inputOf(capture)), {}, answer);
   for (const error of answer.failedChecks.values()) throw error;
   return answer.scope;
 }

@@ -17,7 +17,7 @@ interface Options {
 
 async function comparisonOf(captures: readonly (readonly ScriptedConnection[])[], settings: DiffSettings): Promise<ConfigComparison> {
   const difference = new Difference(captureInputs(captures.map((connections) => captureOf(...connections))), settings);
-  for (const run of difference.runs) run.end(await observe(run.captures, settings, run.analysisPass));
+  for (const run of difference.runs) await run.read((pass) => observe(run.captures, settings, pass));
   return difference.compare();
 }
 

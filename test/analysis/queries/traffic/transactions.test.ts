@@ -26,7 +26,7 @@ import {
 
 async function modelOf(connections: readonly ScriptedConnection[]) {
   const answer = summaryAnswer(['-'], {});
-  await answerRows(captureInputs([captureOf(...connections)]), {}, answer, null);
+  await answerRows(captureInputs([captureOf(...connections)]), {}, answer);
   return answer.scope.model;
 }
 

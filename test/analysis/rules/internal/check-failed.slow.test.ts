@@ -104,6 +104,6 @@ for (const [name, read] of Object.entries({ summary, describe })) {
 
 testWithFailingRule('the live view of traffic lists a failed check before the newest findings', async (t) => {
   const answer = summaryAnswer(['-'], {});
-  await answerRows(captureInputs(incident()), {}, answer, null);
+  await answerRows(captureInputs(incident()), {}, answer);
   t.is(newestFindingRows(answer.scope)[0]?.title, TITLE);
 });

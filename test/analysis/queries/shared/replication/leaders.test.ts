@@ -102,7 +102,7 @@ test('the known partitions are those that were listed, or served by one broker',
     at(9, produce(2, { 'logs-1': {} })),
   );
   const scope = new Scope(null);
-  await answerRows(captureInputs(capture), {}, { ...analysisPass(scope, [partitionStates, replication]), rows: () => [] }, null);
+  await answerRows(captureInputs(capture), {}, { ...analysisPass(scope, [partitionStates, replication]), rows: () => [] });
   const query = new LeaderQuery(scope);
   t.deepEqual(
     Array.from(query.partitions(), (each) => `${each.topic.name}-${each.index} ${query.leadingBroker(each)?.servers}`),
