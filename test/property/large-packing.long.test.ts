@@ -43,7 +43,7 @@ for (const [index, { name, title, scenario }] of sweep(CASES.entries()))
     const exchanges = await exchangesOf(separate);
 
     // A proxy's copy is printed if its original is in a part that has not been read yet.
-    const copies = new Set(contentsOf((await exchangesOf(separate, true)).filter(({ duplicateOf }) => duplicateOf)));
+    const copies = new Set(contentsOf((await exchangesOf(separate, true)).filter(({ duplicateOf }) => duplicateOf !== undefined)));
 
     const members = Buffer.concat(separate.map((bytes) => gzipSync(bytes, { level: 1 })));
     t.deepEqual(await analysesOf([members]), analyses, 'cat *.gz');

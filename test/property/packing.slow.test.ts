@@ -34,8 +34,8 @@ async function checkPackings(t: ExecutionContext, { files, without = [] }: Scena
     if (!without.includes(packing)) t.deepEqual(await answersOf(packed), expected, packing);
 
   // Only the command reads folders.
-  for (const command of ['dissect', 'summary'])
-    t.is((await runCli([command, folder])).stdout, (await runCli([command, ...separate()])).stdout, 'folder');
+  for (const words of [['--api', 'Metadata'], ['summary']])
+    t.is((await runCli([...words, folder])).stdout, (await runCli([...words, ...separate()])).stdout, 'folder');
 }
 
 for (const [index, { name, title, scenario }] of sweep(CASES.entries()))

@@ -62,11 +62,16 @@ export class RecordRowReader {
   readonly missing = { incompleteExchanges: 0, redactedBatches: 0, internalRecords: 0 };
   readonly #options: RecordRowReaderOptions;
   readonly #sink: RecordSink;
-  readonly #fetchOffsets = new FetchOffsets();
+  #fetchOffsets = new FetchOffsets();
 
   constructor(options: RecordRowReaderOptions, sink: RecordSink) {
     this.#options = options;
     this.#sink = sink;
+  }
+
+  /** Call this if the streams are numbered anew. */
+  forgetStreams(): void {
+    this.#fetchOffsets = new FetchOffsets();
   }
 
   read(decoded: DecodedExchange): void {

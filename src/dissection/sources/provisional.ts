@@ -15,13 +15,32 @@ export class Provisional {
   isOpen = true;
   /** The order must be checked before the next packet. */
   needsCheck = false;
-  /** Something was left out that only another pass can give, whatever the check finds. */
-  isHalted = false;
+  /** What waits for that check, in order. */
+  readonly #postponed: (() => void)[] = [];
 
   /** `isHeld` selects the diagnostics that wait until the order is certain. */
   constructor(sink: DiagnosticSink, isHeld: (diagnostic: Diagnostic) => boolean, showsExchanges: boolean) {
     this.diagnostics = new ProvisionalDiagnostics(this, sink, isHeld);
     this.exchanges = showsExchanges ? new ProvisionalExchanges(this) : null;
+  }
+
+  /** Later exchanges and diagnostics must be postponed too, to keep their order. */
+  get isHalted(): boolean {
+    return this.#postponed.length > 0;
+  }
+
+  /**
+   * Whether an exchange must wait for the check. The packets that it lacks may be in another part of the file, and it would then be printed a
+   * second time, with them.
+   */
+  doubts({ reason }: Exchange): boolean {
+    return this.isOpen && this.exchanges !== null && (reason === 'request-missing' || reason === 'gap');
+  }
+
+  /** Runs a task once the order is confirmed, which is decided before the next packet. */
+  postpone(task: () => void): void {
+    this.#postponed.push(task);
+    this.needsCheck = true;
   }
 
   /** The pass goes on, or has ended. */
@@ -31,6 +50,7 @@ export class Provisional {
     this.#close();
     this.exchanges?.confirm();
     this.diagnostics.confirm();
+    for (const task of this.#postponed.splice(0)) task();
   }
 
   /** The captures are read again. */
@@ -38,12 +58,12 @@ export class Provisional {
     this.#close();
     this.exchanges?.abandon();
     this.diagnostics.abandon();
+    this.#postponed.length = 0;
   }
 
   #close(): void {
     this.isOpen = false;
     this.needsCheck = false;
-    this.isHalted = false;
   }
 }
 
@@ -64,7 +84,11 @@ class ProvisionalDiagnostics implements DiagnosticSink {
 
   report(diagnostic: Diagnostic): void {
     const pass = this.#pass;
-    if (pass.isHalted || this.#earlier?.get(diagnosticKey(diagnostic))?.pop() !== undefined) return;
+    if (this.#earlier?.get(diagnosticKey(diagnostic))?.pop() !== undefined) return;
+    if (pass.isHalted) {
+      pass.postpone(() => this.#sink.report(diagnostic));
+      return;
+    }
 
     const isHeld = pass.isOpen && this.#isHeld(diagnostic);
     if (pass.isOpen) (isHeld ? this.#held : this.#passedOn).push(diagnostic);
@@ -107,19 +131,6 @@ class ProvisionalExchanges {
     this.#pass = pass;
   }
 
-  /**
-   * Whether the exchange is left to another pass. The packets that it lacks may be in another part of the file, and it would then be printed
-   * a second time, with them.
-   */
-  postpones({ reason }: Exchange): boolean {
-    const pass = this.#pass;
-    if (!pass.isOpen || (reason !== 'request-missing' && reason !== 'gap')) return pass.isHalted;
-
-    pass.isHalted = true;
-    pass.needsCheck = true;
-    return true;
-  }
-
   numberOf(exchange: Exchange): number {
     if (!this.#pass.isOpen) return this.#numbered.take(exchange) ?? ++this.#count;
 
@@ -139,7 +150,6 @@ class ProvisionalExchanges {
 
   admitsWrite(exchange: Exchange): boolean {
     if (!this.#pass.isOpen) return this.#writes.take(exchange) === null;
-    if (this.#pass.isHalted) return false;
 
     this.#remember(exchange, this.#writes);
     return true;

@@ -2,15 +2,7 @@ import type { CaptureInput } from '../../base/platform/open-source.ts';
 import type { Survey } from './survey.ts';
 
 /** Ends a pass whose captures must be read again from their start. */
-export class PassAbandoned extends Error {
-  /** The captures have other sources than the pass assumed. Otherwise it has only postponed an exchange (`provisional.ts`). */
-  readonly wasMisread: boolean;
-
-  constructor(wasMisread: boolean) {
-    super('the captures must be read again');
-    this.wasMisread = wasMisread;
-  }
-}
+export class PassAbandoned extends Error {}
 
 /** The surveys that the passes of one command have made. Later passes over the same captures use them. */
 export class Surveys {

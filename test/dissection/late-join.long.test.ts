@@ -44,10 +44,15 @@ test.serial('older exchanges follow those that were printed, and show finds each
     exchanges.map(({ number }) => number),
     IN_ORDER,
   );
-  t.regex(stderr, /joined files were found after the first 4 exchanges/);
+  t.regex(stderr, /joined files were found late, after the first 4 exchanges/);
 
   for (const number of [2, 7]) t.deepEqual((await list('show', `${number}`, '-f', 'ndjson', path)).ids, [ids[number - 1]]);
   t.deepEqual((await list('--count', '6', path)).ids, ids.slice(0, 6));
+});
+
+test.serial('the view for people compares no older exchange with a newer one', async (t) => {
+  const { stdout } = await runCli(['-f', 'table', gzipped(t, wrappedAt(requestOf(6)))]);
+  t.deepEqual(stdout.match(/^#\d+( to #\d+)?/gm), ['#1', '#2 to #4', '#5', '#6 to #9']);
 });
 
 test.serial('a response whose request is in a later part is printed once, with that request', async (t) => {
