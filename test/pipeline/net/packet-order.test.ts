@@ -1,6 +1,5 @@
-import { gzipSync } from 'node:zlib';
 import test from 'ava';
-import { MAX_PREVIEW_BYTES } from '../../../src/limits.ts';
+import { MAX_STRETCHES } from '../../../src/limits.ts';
 import { dissectPackets, readPackets } from '../../helpers/dissect-packets.ts';
 import { type CapturedPacket, pcapFile } from '../../helpers/packets.ts';
 import { runCli } from '../../helpers/run-cli.ts';
@@ -55,13 +54,17 @@ test('a joined file that is read after a later one gets a warning, even if they 
   );
 });
 
-test('a compressed file that is too large to be sorted loses no exchange inside its parts, and is not called complete', async (t) => {
+test('a file with too many parts to be sorted loses no exchange inside its parts, and is not called complete', async (t) => {
   const packets = await readPackets('captures/incident-max-message-bytes.pcap.gz');
   const captured = packets.map(({ bytes, start, end, seconds, nanos }) => ({ bytes: bytes.subarray(start, end), seconds, nanos }));
   const unsorted = joined(captured, '201');
-  const filler = { ...unsorted[0], bytes: new Uint8Array(1 << 16).fill(0xee) };
-  const bytes = pcapFile([...Array.from({ length: MAX_PREVIEW_BYTES >> 15 }, () => filler), ...unsorted]);
-  const file = scratchFile(t, 'joined.pcap.gz', gzipSync(bytes));
+  const filler = (index: number) => ({ bytes: new Uint8Array(60).fill(0xee), seconds: Number(unsorted[0]?.seconds) - (index % 2) });
+  const bytes = pcapFile(unsorted);
+  const file = scratchFile(
+    t,
+    'parts.pcap',
+    pcapFile([...Array.from({ length: 2 * MAX_STRETCHES + 1 }, (_, index) => filler(index)), ...unsorted]),
+  );
 
   const linesOf = async (path: string) => (await runCli(['--api', 'all', '--status', 'complete', '-f', 'line', path])).stdout.split('\n');
   const lost = (await linesOf(scratchFile(t, 'joined.pcap', bytes))).length - (await linesOf(file)).length;
