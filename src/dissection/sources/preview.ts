@@ -21,18 +21,26 @@ const LAST_SAMPLE_BYTES = MAX_SEARCHED_RECORD_BYTES;
 
 /** Finds the places at which the time of a file goes back by more than is routine. */
 export class TimeSteps {
-  #millis = Number.NaN;
+  #seconds = 0;
+  #nanos = 0;
   #interfaceId = 0;
 
   /** Call this for each packet. */
-  goesBackAt(packet: Packet): boolean {
-    if (Number.isNaN(packet.seconds)) return false;
+  goesBackAt({ seconds, nanos, interfaceId }: Packet): boolean {
+    if (Number.isNaN(seconds)) return false;
 
-    const millis = epochMillis(packet);
-    const goesBack = this.#millis - millis >= (packet.interfaceId === this.#interfaceId ? MIN_MISPLACED_MILLIS : MIN_STEP_MILLIS);
-    this.#millis = millis;
-    this.#interfaceId = packet.interfaceId;
+    // Nearly all packets are decided by these comparisons of integers.
+    const isEarlier = seconds < this.#seconds || (seconds === this.#seconds && nanos < this.#nanos);
+    const goesBack = isEarlier && this.#isLongStep(seconds, nanos, interfaceId);
+    this.#seconds = seconds;
+    this.#nanos = nanos;
+    this.#interfaceId = interfaceId;
     return goesBack;
+  }
+
+  #isLongStep(seconds: number, nanos: number, interfaceId: number): boolean {
+    const millis = (this.#seconds - seconds) * 1000 + (this.#nanos - nanos) / 1e6;
+    return millis >= (interfaceId === this.#interfaceId ? MIN_MISPLACED_MILLIS : MIN_STEP_MILLIS);
   }
 }
 
