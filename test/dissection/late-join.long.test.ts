@@ -98,12 +98,15 @@ test.serial('an offset in --since counts from the oldest packet', async (t) => {
   t.deepEqual((await list('--since', `+${requestOf(4)}s`, gzipped(t, wrappedAt(requestOf(6))))).ids, IN_ORDER.slice(3));
 });
 
-test.serial('an analysis prints no diagnostic of the abandoned pass, and an urgent one once', async (t) => {
+test.serial('a run that prints at its end prints no diagnostic of the abandoned pass, and an urgent one once', async (t) => {
   const [from, to] = [requestOf(3) + 1, requestOf(6)];
   const path = gzipped(t, [large([...packets.slice(0, from), ...packets.slice(to)]), packets.slice(from, to)]);
-  const { stderr } = await runCli(['timeline', '--verbose', '--keylog', join(scratchFolder(t), 'missing'), path]);
-  t.notRegex(stderr, /tcp-gap|capture-unsorted/);
-  t.is(stderr.match(/key-log-unreadable/g)?.length, 1);
+  const folder = scratchFolder(t);
+  for (const words of [['timeline'], ['-w', join(folder, 'extract.pcapng')], ['report', '-o', join(folder, 'report.html')]]) {
+    const { stderr } = await runCli([...words, '--verbose', '--keylog', join(folder, 'missing'), path]);
+    t.notRegex(stderr, /tcp-gap|capture-unsorted/);
+    t.is(stderr.match(/key-log-unreadable/g)?.length, 1);
+  }
 });
 
 test.serial('-w writes the packets in time order, also with a count', async (t) => {
