@@ -364,22 +364,23 @@ test('a Produce shows the headers of its batches, and none of its records', asyn
 test('secrets are not in the page: of a login, in an Envelope, in a malformed or an unknown message', async (t) => {
   const secret = alter(2, 'broker:1', [['ssl.key.password', 0, 'hunter2-hunter2']]);
   const raw = () => Buffer.from(frame(44, 1, 'request', { correlationId: 9, clientId: 'ops' }, secret.request));
-  const [malformed, unknown] = [raw(), raw()];
+  const [malformed, newer, unfitting] = [raw(), raw(), raw()];
   malformed[malformed.indexOf('hunter2') - 1] = 0x7f;
-  unknown.writeInt16BE(9, 6);
+  unfitting[unfitting.indexOf('hunter2') - 1] = 0x7f;
+  for (const bytes of [newer, unfitting]) bytes.writeInt16BE(9, 6);
   const page = await pageOfTalks(
     connectionOnPort('ops', 1, saslHandshake(0, 'PLAIN'), saslAuthenticate(1, '\0bob\0hunter2'), secret),
     connectionOnPort('1', 2, envelope(3, secret, 'bob', [10, 0, 0, 9])),
-    ...[malformed, unknown].map((bytes, index) => ({
+    ...[malformed, newer, unfitting].map((bytes, index) => ({
       client: `10.0.0.8:${5000 + index}`,
       script: [metadata(0, []), { from: 'client' as const, bytes, at: 4 + index }],
     })),
   );
   t.false(page.everything.includes('hunter2'));
-  const [direct, forwarded, broken, undecoded] = page.report.exchanges
-    .slice(-4)
+  const [direct, forwarded, broken, decodedAsOlder, undecoded] = page.report.exchanges
+    .slice(-5)
     .map((exchange) => fieldsOf(viewOf(page, exchange, 'request')));
-  for (const fields of [direct, forwarded]) t.true(fields?.includes('Value = <redacted, 15 bytes>'));
+  for (const fields of [direct, forwarded, decodedAsOlder]) t.true(fields?.includes('Value = <redacted, 15 bytes>'));
   t.deepEqual(broken?.slice(-3), ['Name = "ssl.key.password"', 'ConfigOperation = SET', 'not decoded = ']);
   t.deepEqual(undecoded, []);
 });

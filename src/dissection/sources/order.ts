@@ -3,12 +3,13 @@
 // - Files were joined in the wrong order, or those of several hosts were joined. The stretches must then be merged by time. A file header
 //   shows that. Without one, it takes proof from TCP: segments that belong before earlier ones, or that the file has twice.
 // - The clock was set back. The file's order is then right. That is certain if a connection goes on across the step, and assumed without proof.
+//   The times that the clock has shown twice say nothing about the order, so a misplaced segment proves no join among them.
 //
 // The interfaces of a pcapng file usually belong to one host, and a connection may use one for each direction. They are separate sources only
 // if they prove to have different clocks.
 
 import { groupBy } from '../../base/collections.ts';
-import { nanosBetween } from '../../pipeline/capture/packet.ts';
+import { nanosBetween, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import { MIN_MISPLACED_MILLIS } from '../../pipeline/net/packet-order.ts';
 import { PacketTimeSpan } from '../time/time-span.ts';
 import { betweenGroups, type Comparison } from './shared-segments.ts';
@@ -31,6 +32,11 @@ export interface CaptureOrder {
   readonly isMisordered: boolean;
 }
 
+interface RepeatedPeriod {
+  readonly first: PacketPosition;
+  readonly last: PacketPosition;
+}
+
 /** Stretches that are read one after the other. */
 interface Sequence {
   readonly stretches: Stretch[];
@@ -44,13 +50,17 @@ export function orderOf(capture: SurveyedCapture, comparisons: readonly Comparis
   const repeats = betweenGroups(comparisons, ({ stretch }) => stretch).filter(({ isReliable }) => isReliable);
   const partsWithRepeats = new Set(repeats.filter(({ pair }) => pair[0].part === pair[1].part).map(({ pair }) => pair[0].part));
 
+  const spans = new Map<Stretch, PacketTimeSpan>();
+  for (const { stretch, span } of capture.tracks) spans.getOrInsertComputed(stretch, () => new PacketTimeSpan()).include(span);
+  const repeatedPeriods = periodsShownTwice(spans);
+
   const sequences = new Map<Stretch, Sequence>();
   let isMisordered = false;
-  for (const stretch of new Set(capture.tracks.map((track) => track.stretch))) {
-    const span = spanOf([...stretch.tracks.values()]);
+  for (const [stretch, span] of spans) {
     const before = stretch.previous && sequences.get(stretch.previous);
     const goesBack = before ? goesBackFrom(before.span, span) : false;
-    const isJoinProved = stretch.part !== stretch.previous?.part || capture.isUnsorted || partsWithRepeats.has(stretch.part);
+    const mayBeMisplaced = capture.isUnsorted && !repeatedPeriods.some((period) => beginsWithin(span, period));
+    const isJoinProved = stretch.part !== stretch.previous?.part || mayBeMisplaced || partsWithRepeats.has(stretch.part);
     const isSetBack = goesBack && (stretch.continuesPrevious || !isJoinProved);
     // Merging would put packets without a time first. They stay behind the packet before them.
     const hasNoTime = Number.isNaN(stretch.tracks.values().next().value?.start.seconds);
@@ -73,6 +83,18 @@ export function orderOf(capture: SurveyedCapture, comparisons: readonly Comparis
       return partsWithRepeats.has(part) ? runs.map((run) => [run]) : [runs];
     });
   return { sources: sources.flatMap((runs) => byClock(runs, comparisons)).map(sourceOf), isMisordered };
+}
+
+/** For each step back across which a connection goes on, the period from the time after the step to the time before it. */
+function periodsShownTwice(spans: ReadonlyMap<Stretch, PacketTimeSpan>): RepeatedPeriod[] {
+  return [...spans].flatMap(([{ previous, continuesPrevious }, { first }]) => {
+    const last = previous && continuesPrevious ? (spans.get(previous)?.last ?? null) : null;
+    return first === null || last === null ? [] : { first, last };
+  });
+}
+
+function beginsWithin({ first }: PacketTimeSpan, period: RepeatedPeriod): boolean {
+  return first !== null && nanosBetween(period.first, first) >= 0 && nanosBetween(first, period.last) >= 0;
 }
 
 function goesBackFrom({ last }: PacketTimeSpan, { first }: PacketTimeSpan): boolean {
