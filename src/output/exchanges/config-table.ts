@@ -32,6 +32,11 @@ interface Cell {
   readonly column: number | null;
 }
 
+interface RowLayout {
+  readonly hanging: number;
+  readonly mayShift: boolean;
+}
+
 /** The widths of a row's first two cells, or of their columns. */
 interface Widths {
   readonly key: number;
@@ -51,6 +56,8 @@ export function configTableLines(given: readonly ConfigRow[], indent: number, ma
   const widths = columnWidths(rows, (view.width ?? Number.POSITIVE_INFINITY) - indent);
   const valueColumn = indent + widths.key + GAP;
   const sourceColumn = widths.value === 0 ? null : valueColumn + widths.value + GAP;
+  // Only a list of all configs has marks. A broker's has many long keys and values, and strict columns would make it a quarter longer.
+  const layout = { hanging: indent + STEP, mayShift: view.width === null || marksOverrides };
 
   return rows.flatMap(({ key, value, source, change, note, isOverride }) => {
     const mark = marksOverrides && isOverride ? `${OVERRIDE_MARK} ` : '';
@@ -61,7 +68,7 @@ export function configTableLines(given: readonly ConfigRow[], indent: number, ma
       { text: change, style: theme.heading, column: null },
       { text: note && `(${note})`, style: theme.code, column: null },
     ];
-    return rowLines(cells, indent + STEP, view);
+    return rowLines(cells, layout, view);
   });
 }
 
@@ -73,9 +80,9 @@ export function sourceRoom(rows: readonly ConfigRow[], columns: number): number 
 
 /**
  * A cell begins in its column, on the next line if the cell before it is too long. If it doesn't fit there, it begins a line at `hanging`.
- * Without a terminal, a row is one line, and a long cell pushes the next ones aside.
+ * With `mayShift`, a long cell pushes the next ones aside instead, as far as they fit into the line.
  */
-function rowLines(cells: readonly Cell[], hanging: number, view: ExchangeView): string[] {
+function rowLines(cells: readonly Cell[], { hanging, mayShift }: RowLayout, view: ExchangeView): string[] {
   const width = view.width ?? Number.POSITIVE_INFINITY;
   const lines: string[] = [];
   let end = 0;
@@ -84,8 +91,8 @@ function rowLines(cells: readonly Cell[], hanging: number, view: ExchangeView): 
 
     const columns = columnsOf(text);
     const start = Math.max(column ?? 0, end + GAP);
-    const keepsColumn = column === null || start === column || view.width === null;
-    if (lines.length > 0 && keepsColumn && start + columns <= width) {
+    const mayFollow = column === null || start === column || mayShift;
+    if (lines.length > 0 && mayFollow && start + columns <= width) {
       lines.push(lines.pop() + ' '.repeat(start - end) + paint(style, unwrapped(text)));
       end = start + columns;
       continue;
