@@ -24,8 +24,10 @@ export class FrameDigest {
   readonly #start: number;
   readonly #end: number;
   #next: number;
-  /** From the first byte of the frame. */
-  readonly #kept: Uint8Array;
+  /** From the first byte of the frame. It grows as bytes arrive, since the size prefix may be false. */
+  #kept = NO_BYTES;
+  /** The most memory that it takes for {@link bytes}. */
+  readonly keptBytes: number;
 
   static ofRequest(apiKey: number, frameBytes: number, keepsBytes: boolean): FrameDigest {
     const end = apiKey === PRODUCE ? Math.min(frameBytes, PRODUCE_BYTES) : frameBytes;
@@ -40,7 +42,7 @@ export class FrameDigest {
     this.#start = start;
     this.#end = end;
     this.#next = start;
-    this.#kept = keptBytes === 0 ? NO_BYTES : new Uint8Array(Math.min(end, keptBytes));
+    this.keptBytes = Math.min(end, keptBytes);
   }
 
   /** `bytes[start]` lies at `offset` in the frame. Bytes that were added before, or that follow a gap, are ignored. */
@@ -50,12 +52,22 @@ export class FrameDigest {
 
     const frameStart = start - offset;
     const keptFrom = this.#next === this.#start ? offset : this.#next;
-    const keptUntil = Math.min(until, this.#kept.length);
-    if (keptFrom < keptUntil) this.#kept.set(bytes.subarray(frameStart + keptFrom, frameStart + keptUntil), keptFrom);
+    const keptUntil = Math.min(until, this.keptBytes);
+    if (keptFrom < keptUntil) this.#keep(bytes.subarray(frameStart + keptFrom, frameStart + keptUntil), keptFrom);
 
     const checksumOf = this.#start === RESPONSE_HEAD_BYTES ? responseChecksum : requestChecksum;
     this.#checksum = checksumOf(this.#checksum, bytes, frameStart + this.#next, frameStart + until);
     this.#next = until;
+  }
+
+  #keep(bytes: Uint8Array, offset: number): void {
+    const needed = offset + bytes.length;
+    if (needed > this.#kept.length) {
+      const grown = new Uint8Array(Math.min(this.keptBytes, 2 * needed));
+      grown.set(this.#kept);
+      this.#kept = grown;
+    }
+    this.#kept.set(bytes, offset);
   }
 
   get isComplete(): boolean {
@@ -65,11 +77,6 @@ export class FrameDigest {
   /** The beginning of the frame, as far as it is kept. */
   get bytes(): Uint8Array {
     return this.#kept.subarray(0, this.#next);
-  }
-
-  /** The memory that it takes for {@link bytes}. */
-  get keptBytes(): number {
-    return this.#kept.length;
   }
 
   /** If one frame has more of its bytes than the other, only the kept bytes can show a difference. */
