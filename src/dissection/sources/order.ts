@@ -1,9 +1,9 @@
-// Decides which stretches of a capture are one source. The time of a file may go back for several reasons:
+// Decides which stretches of a capture (`survey.ts`) are one source. The time of a file may go back for several reasons:
 //
 // - Files were joined in the wrong order, or those of several hosts were joined. The stretches must then be merged by time. A file header
 //   shows that. Without one, it takes proof from TCP: segments that belong before earlier ones, or that the file has twice.
-// - The clock was set back. The file's order is then right. That is certain if a connection goes on across the step, and assumed without proof.
-//   The times that the clock has shown twice say nothing about the order, so a misplaced segment proves no join among them.
+// - The clock was set back. The file's order is then right. That is certain if a connection goes on across the step, and otherwise
+//   assumed unless a join is proved. Such a clock repeats a period, in which a segment may look misplaced although no files were joined.
 //
 // The interfaces of a pcapng file usually belong to one host, and a connection may use one for each direction. They are separate sources only
 // if they prove to have different clocks.
@@ -79,7 +79,7 @@ export function orderOf(capture: SurveyedCapture, comparisons: readonly Comparis
     .sort(([one], [other]) => compareParts(one, other))
     .flatMap(([part, ofPart]) => {
       const runs = ofPart.map(({ stretches }) => stretches.flatMap(({ tracks }) => [...tracks.values()]));
-      // One capture point records each segment once.
+      // One capture point records each segment once, so runs that share segments are different sources.
       return partsWithRepeats.has(part) ? runs.map((run) => [run]) : [runs];
     });
   return { sources: sources.flatMap((runs) => byClock(runs, comparisons)).map(sourceOf), isMisordered };
