@@ -166,7 +166,7 @@ for (const [title, second, isBlocked] of [
     );
     const screen = await screenOf(t, inTurn(script), ALL);
     t.is(/blocked +orders-0/.test(screen), isBlocked);
-    t.is(/^#\d+ to #22 {2}(routine|still blocked in orders-0),/m.exec(screen)?.[1], isBlocked ? 'still blocked in orders-0' : 'routine');
+    t.is(/^#\d+ to #22 {2}routine, .*; a consumer is still blocked in orders-0$/m.test(screen), isBlocked);
   });
 }
 

@@ -33,7 +33,7 @@ export class RoutineRun {
   #latestAt: PacketPosition;
   #mostDelayed = { number: 0, millis: 0 };
 
-  /** The first exchange must be added too. */
+  /** Call {@link add} for the first exchange too. */
   constructor({ number, exchange, start }: DecodedExchange, view: ExchangeView) {
     this.#view = view;
     this.#firstNumber = number;
@@ -73,11 +73,10 @@ export class RoutineRun {
     const counts = [...this.#totalsByApi].sort(([one], [other]) => one - other).map(([apiKey, totals]) => totalsText(apiKey, totals));
     const { number, millis } = this.#mostDelayed;
     const delay = millis >= MENTIONED_DELAY_MILLIS ? `; ${nonBreaking(`longest delay ${millisText(millis)} in #${number}`)}` : '';
-    const totals = `${time}: ${counts.map(nonBreaking).join(', ')}${delay}`;
-    if (this.#blocked.size === 0) return textLines(`${numbers}  routine${totals}`, view.theme.about, view, 0, INDENT);
-
-    const partitions = shortList([...this.#blocked], (name) => name);
-    return textLines(`${numbers}  still blocked in ${partitions}${totals}`, view.theme.code, view, 0, INDENT);
+    const isBlocked = this.#blocked.size > 0;
+    const blocked = isBlocked ? `; a consumer is still blocked in ${shortList([...this.#blocked], (name) => name)}` : '';
+    const text = `${numbers}  routine${time}: ${counts.map(nonBreaking).join(', ')}${delay}${blocked}`;
+    return textLines(text, isBlocked ? view.theme.code : view.theme.about, view, 0, INDENT);
   }
 }
 
