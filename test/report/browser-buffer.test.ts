@@ -17,8 +17,7 @@ test("the browser's Buffer has each of Node's methods that the report's worker c
   const code = workerCode();
   // Dates and our own classes have a method toJSON too.
   const methods = Object.keys(Buffer.prototype).filter((name) => name !== 'toJSON' && code.includes(`.${name}(`));
-  const [, shortName] = /([\w$]+)=class BrowserBuffer /.exec(code) ?? [];
-  const functions = Object.keys(Buffer).filter((name) => [shortName, 'BrowserBuffer'].some((each) => code.includes(`${each}.${name}(`)));
+  const functions = Object.keys(Buffer).filter((name) => code.includes(`BrowserBuffer.${name}(`));
   t.true(methods.includes('readUInt32LE') && functions.includes('concat'));
 
   const missing = [
