@@ -24,8 +24,6 @@ const DETAIL_BYTES = 80;
 const PROFILE_BYTES = 2500;
 /** What each profile takes of the budget of {@link MAX_PROFILES}. */
 const PROFILE_COST = 1;
-/** How many lists of one value the profiles can share. Beyond this, they are made anew, which only takes more memory. */
-const MAX_SHARED_LISTS = 256;
 
 /** The number of characters in a detail without text. */
 const NO_TEXT = 0;
@@ -37,7 +35,6 @@ const NO_TEXT = 0;
 export class Profiles extends Store {
   readonly #profiles = new Map<Client, Profile>();
   readonly #refused = new WeakSet<Client>();
-  readonly #sharedLists = new Map<unknown, readonly unknown[]>();
   readonly #profileBudget = this.budget('profiles of further clients', MAX_PROFILES, PROFILE_BYTES, () => this.#dropEnded());
   readonly #detailBudget = this.budget('details of client profiles', MAX_PROFILE_ENTRIES, DETAIL_BYTES, () => this.#dropEnded());
 
@@ -151,14 +148,7 @@ export class Profiles extends Store {
   #withValue<Value>(profile: Profile, values: readonly Value[], value: Value, characters: number): readonly Value[] {
     if (values.length >= MAX_LISTED_VALUES || values.includes(value)) return values;
     if (!this.#reserveDetail(profile, characters)) return values;
-    if (values.length === 0 && typeof value !== 'object' && characters <= CHARACTERS_PER_DETAIL) return this.#listOfOne(value);
     return values.toSpliced(values.length, 0, value);
-  }
-
-  /** Most clients have a single value for a setting or their principal, and the same as many other clients. */
-  #listOfOne<Value>(value: Value): readonly Value[] {
-    if (this.#sharedLists.size >= MAX_SHARED_LISTS) this.#sharedLists.clear();
-    return this.#sharedLists.getOrInsert(value, [value]) as readonly Value[];
   }
 
   /** Returns whether a profile may store one more detail. After the first refusal it is partial, and gets no more. */
