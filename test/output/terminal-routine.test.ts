@@ -212,6 +212,13 @@ for (const [title, connections, args, lines] of silences) {
   });
 }
 
+test.serial('routine: fetches have not stopped if their part of a joined file ends before another one', async (t) => {
+  const joined = Buffer.concat([captureOf({ script: readsAt(0, 1, 2), closedBy: null }), captureOf(member)]);
+  const { stdout } = await runCli([...ALL, '-f', 'table', '-q', scratchFile(t, 'joined.pcap', joined)]);
+  t.regex(stdout, /Fetch/);
+  t.notRegex(stdout, /Stopped:/);
+});
+
 test.serial('routine: a request that the capture lacks is neither a pause nor a skip', async (t) => {
   const script = readsAt(0, 1, 2, 20, 40, 41).map((each) => (each.at === 20 ? { ...each, clientId: 'lost' } : each));
   const { stdout } = await runCli([...ALL, '-f', 'table', '-q', scratchFile(t, 'a.pcap', without('lost', numbered({ script })))]);
