@@ -11,6 +11,7 @@
 // same signs, and makes the survey when it sees one. If the survey finds other sources, the pass is abandoned (`surveys.ts`), and the captures
 // are read again. `provisional.ts` keeps the second pass from repeating what the first has shown.
 
+import { sumOf } from '../../base/collections.ts';
 import { type CaptureInput, isStream } from '../../base/platform/open-source.ts';
 import { type DiagnosticSink, ignoreDiagnostics } from '../../diagnostics.ts';
 import { MAX_MEMBER_SEARCH_BYTES } from '../../limits.ts';
@@ -59,7 +60,7 @@ export class Sources {
 
   /** How many bytes the pipes have delivered during {@link find}. */
   get pipedBytes(): number {
-    return this.#pipes.reduce((sum, { bytes }) => sum + bytes, 0);
+    return sumOf(this.#pipes, ({ bytes }) => bytes);
   }
 
   /** The result is null unless clocks were compared. Problems with the captures are left for the main pass to report. */
