@@ -90,6 +90,7 @@ export function resolvedFailure(model: Model, failure: StoredFailure): Failure {
     recoveredAt: failure.recoveredAt,
     comparableSuccess: failure.comparableSuccess,
     longestRelapseMillis: failure.longestRelapseMillis,
+    pauses: failure.pauses,
     consecutiveCount: failure.consecutiveCount,
     latestRunStart: failure.latestRunStart,
     lastRequest: failure.lastRequest,

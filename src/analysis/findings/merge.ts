@@ -36,7 +36,7 @@ export function mergeFindings(model: Model, members: NonEmpty<LinkedFinding>): F
     last: latest(findings.map(({ last }) => last)),
     proof: allHaveProof ? earliest(proofs) : null,
     evidence: worst.evidence && mergeEvidence([worst.evidence, ...otherEvidence]),
-    unresolved: findings.flatMap(({ unresolved = [] }) => unresolved),
+    course: findings.flatMap(({ course = [] }) => course),
     ...summarize(model, rule, findings),
   };
 }

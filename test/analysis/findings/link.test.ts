@@ -43,7 +43,7 @@ for (const [when, stoppedAt, codes] of [
   test(`with a broker that stopped ${when} late responses, the order is ${codes.join(', ')}`, (t) => {
     const problem = (rule: Rule, from: number, to: number, clients: number) => {
       const [first, last, harm] = [instantAt(from), instantAt(to), { kind: 'blocked', clients, millis: 5000 } as const];
-      return { rule, finding: { title: [], text: [], about: {}, count: 1, first, last, evidence: null, harm, unresolved: [] } };
+      return { rule, finding: { title: [], text: [], about: {}, count: 1, first, last, evidence: null, harm, course: [] } };
     };
     const all = link([
       problem(answersSlow, 100, 200, 50),

@@ -13,7 +13,7 @@ const harm = { kind: 'blocked', clients: 1, millis: 9000 } as const;
 const usual = { about: {}, count: 1, first: null, last: null, evidence: null, harm, action: 'Start it.' };
 
 function linked(title: string, fields: Partial<Finding> = {}, ...symptoms: LinkedFinding[]): LinkedFinding {
-  const cause = { rule: brokerStopped, finding: { ...usual, title: literal(title), unresolved: [], ...fields }, cause: null, symptoms };
+  const cause = { rule: brokerStopped, finding: { ...usual, title: literal(title), course: [], ...fields }, cause: null, symptoms };
   for (const symptom of symptoms) symptom.cause = cause;
   return cause;
 }

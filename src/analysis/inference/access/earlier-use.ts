@@ -76,7 +76,7 @@ function commitsBefore(model: Model, { client, server }: RequestInfo, time: Pack
 
 function describedConfigsBefore(model: Model, { client, server }: RequestInfo, access: Access, time: PacketPosition): boolean {
   const descriptions = configResourcesOf(model, access).flatMap((resource) => resource?.descriptions ?? []);
-  const apisByServer = model.profiles.of(client)?.servedVersions;
+  const apisByServer = model.profiles.of(client)?.served;
 
   return descriptions.some((description) => {
     if (!isBefore(description.first, time) || !mayBeOneCluster(model, description.server, server)) return false;

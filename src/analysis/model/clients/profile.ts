@@ -1,4 +1,5 @@
 import type { Software } from '../../../contract/profile-row.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import type { SettingKey } from '../../../wording/profile-settings.ts';
@@ -17,6 +18,15 @@ export interface Commits {
   refused: number;
 }
 
+/** The responses without an error that a client got from one server for one API. */
+export interface Served {
+  /** The version of the latest. */
+  version: number;
+  /** The first since the last response with an error; null if that is the latest response. */
+  first: PacketPosition | null;
+  last: PacketPosition;
+}
+
 /** What the requests of one client show about it. Its records are counted in ../traffic/, and its memberships are in ../groups/. */
 export class Profile {
   readonly client: Client;
@@ -26,8 +36,8 @@ export class Profile {
   readonly settings = new SmallMap<SettingKey, readonly (string | number)[]>();
   /** Counts by API key, in the order of first use. */
   readonly requests = new SmallMap<number, number>();
-  /** By server and API key, the version of the latest request that got a response without an error. */
-  servedVersions: Map<Server, SmallMap<number, number>> | null = null;
+  /** By server and API key. */
+  served: Map<Server, SmallMap<number, Served>> | null = null;
   readonly lifeCycle: LifeCycle;
   /** Where the time of its Produce, Fetch and ShareFetch requests went, by API key. */
   readonly timeBreakdowns = new SmallMap<number, RequestTimeBreakdown>();
@@ -61,8 +71,8 @@ export class Profile {
 /** One client's use of one connection. It is discarded with the connection. */
 export class ProfiledConnection {
   readonly profile: Profile;
-  /** The profile's served versions for its server, once there are any. */
-  servedVersions: SmallMap<number, number> | null = null;
+  /** The entries of the profile's `served` for its server, once there are any. */
+  served: SmallMap<number, Served> | null = null;
   readonly produces = new ConnectionTimer();
   readonly fetches = new ConnectionTimer();
   /** The values last seen on this connection, so that settings are read again only when they change. */

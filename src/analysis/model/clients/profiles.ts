@@ -7,7 +7,7 @@ import type { SettingKey } from '../../../wording/profile-settings.ts';
 import { costInEntries, Store, textLength } from '../memory/bounded.ts';
 import { SmallMap } from '../memory/small-map.ts';
 import { oldestEndedQuarter } from './clients.ts';
-import { Profile, ProfiledConnection } from './profile.ts';
+import { Profile, ProfiledConnection, type Served } from './profile.ts';
 
 /**
  * The most values that a profile lists for one setting, for principals, or for software. There may be several, because processes may share
@@ -54,21 +54,35 @@ export class Profiles extends Store {
     return new ProfiledConnection(profile);
   }
 
-  /** Records the version of a request that got a response without an error. */
-  recordServedVersion(connection: ProfiledConnection, { server, apiKey }: RequestInfo, apiVersion: number): void {
-    connection.servedVersions ??= this.#ensureServedVersions(connection.profile, server);
-    connection.servedVersions.set(apiKey, apiVersion);
+  /** Records a request that got a response without an error. */
+  recordServed(connection: ProfiledConnection, { server, apiKey, sentAt }: RequestInfo, version: number): void {
+    connection.served ??= this.#ensureServed(connection.profile, server);
+    const served = connection.served.get(apiKey);
+    if (served === undefined) {
+      connection.served.set(apiKey, { version, first: sentAt, last: sentAt });
+      return;
+    }
+
+    served.version = version;
+    served.first ??= sentAt;
+    served.last = sentAt;
   }
 
-  /** A profile's versions at one server, by API key. If the profile has no room for them, the returned map isn't stored in it. */
-  #ensureServedVersions(profile: Profile, server: Server): SmallMap<number, number> {
-    profile.servedVersions ??= new Map();
-    const storedVersions = profile.servedVersions.get(server);
-    if (storedVersions !== undefined) return storedVersions;
+  /** Records a response with an error, which ends a series of successes. */
+  recordRefused(profile: Profile, { server, apiKey }: RequestInfo): void {
+    const served = profile.served?.get(server)?.get(apiKey);
+    if (served) served.first = null;
+  }
 
-    const versions = new SmallMap<number, number>();
-    if (this.#reserveDetail(profile, NO_TEXT)) profile.servedVersions.set(server, versions);
-    return versions;
+  /** A profile's entries for one server, by API key. If the profile has no room for them, the returned map isn't stored in it. */
+  #ensureServed(profile: Profile, server: Server): SmallMap<number, Served> {
+    profile.served ??= new Map();
+    const stored = profile.served.get(server);
+    if (stored !== undefined) return stored;
+
+    const servedByApi = new SmallMap<number, Served>();
+    if (this.#reserveDetail(profile, NO_TEXT)) profile.served.set(server, servedByApi);
+    return servedByApi;
   }
 
   recordIdentity(profile: Profile, principal: string | null, software: Software | null): void {

@@ -7,6 +7,7 @@ import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
 import { elapsed, isOlderThanKnown } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
+import { NO_PAUSES, withPause } from '../statistics/pauses.ts';
 import type { ThrottleTimes } from './throttle-times.ts';
 
 export const sizeErrors = errorCodesOf('MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE');
@@ -105,6 +106,8 @@ export class StoredFailure {
   comparableSuccess: RequestInfo | null = null;
   /** The longest time between two errors that had a success between them. */
   longestRelapseMillis = 0;
+  /** Between two failed requests. A late response is no pause of the client. */
+  pauses = NO_PAUSES;
   /** The number of errors in the latest run. */
   consecutiveCount = 0;
   latestRunStart: PacketPosition;
@@ -136,6 +139,7 @@ export class StoredFailure {
     const previousErrorAt = this.last;
     // An exchange that follows a gap in the TCP stream is reported late, and so out of order.
     const isOutOfOrder = isOlderThanKnown(request.answeredAt, previousErrorAt);
+    this.pauses = withPause(this.pauses, elapsed(this.lastRequest.sentAt, request.sentAt));
     if (!isOutOfOrder) this.lastRequest = request;
 
     const isRelapse = this.recoveredAt !== null;

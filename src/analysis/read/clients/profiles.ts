@@ -18,7 +18,8 @@ export const profileDetails = {
     const { profile } = connection;
     const { apiKey } = request;
     profile.requests.set(apiKey, (profile.requests.get(apiKey) ?? 0) + 1);
-    if (decoded.response?.hasErrorCode === false) model.profiles.recordServedVersion(connection, request, decoded.exchange.apiVersion);
+    if (decoded.response?.hasErrorCode === false) model.profiles.recordServed(connection, request, decoded.exchange.apiVersion);
+    else if (decoded.response) model.profiles.recordRefused(profile, request);
     recordIdentity(connectionState, connection, model);
   },
 

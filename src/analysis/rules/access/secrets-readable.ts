@@ -45,7 +45,7 @@ export const secretsReadable: Rule = {
       clientId: first.client.id,
       principal: first.sender.principal ?? null,
       // A secret stays exposed whether or not it is sent again, so a mark that comes and goes would mislead.
-      unresolved: [],
+      course: [],
       evidence: { view: 'summary', rows: 'exposure' },
     };
   },

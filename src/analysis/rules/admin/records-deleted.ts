@@ -2,7 +2,8 @@ import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections/connections.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
-import { PAST_EVENT, type Rule } from '../../findings/rule.ts';
+import { PAST_EVENT } from '../../findings/course.ts';
+import type { Rule } from '../../findings/rule.ts';
 import { adjacentOperations, adminOperations, earlierUsers, isTemporaryTopic } from '../../inference/admin/operations.ts';
 import { blamedChanges } from '../../inference/requests/blame.ts';
 import { replacements } from '../../inference/topics/replacements.ts';
@@ -28,7 +29,7 @@ export const recordsDeleted: Rule = {
     const doubtfulLosses = losses.filter((operation) => mayBeTemporaryTopic(model, operation));
 
     for (const finding of operationFindings(model, certainLosses))
-      yield { ...finding, unresolved: PAST_EVENT, harm: { kind: 'records-lost', count: finding.count } };
+      yield { ...finding, course: PAST_EVENT, harm: { kind: 'records-lost', count: finding.count } };
 
     for (const finding of operationFindings(model, doubtfulLosses)) {
       const topics = finding.count === 1 ? 'the topic' : 'the topics';

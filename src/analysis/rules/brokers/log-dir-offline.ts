@@ -56,12 +56,12 @@ function findingOf(model: Model, broker: Broker, dirs: NonEmpty<OfflineLogDir>):
       outcomeSentence(paths.length, isRepaired),
       message`the capture does not show why ${paths.length === 1 ? 'the directory' : 'they'} failed`,
     ],
-    action: adviceFor(broker, isRepaired),
+    action: adviceFor(broker),
+    followUp: message`find the I/O error in the log of ${say.broker(broker)}, and check the disk's health and free space`,
     about: { brokers: [broker], topics: unique(states, ({ partition }) => partition.topic), errors: [KAFKA_STORAGE_ERROR] },
     count: sumOf(dirs, ({ count }) => count),
     ...spanOf(dirs.map((dir) => ({ first: dir.request.answeredAt, last: dir.last }))),
-    unresolved: dirs.filter(({ recoveredAt }) => recoveredAt === null).map(({ last }) => ({ confirmedAt: last })),
-    hasEnded: isRepaired,
+    course: dirs.map(({ last, recoveredAt }) => ({ confirmedAt: last, isOver: recoveredAt !== null })),
     server: request.server,
     evidence: { view: 'lines', apis: apiKeysOf('DescribeLogDirs'), server: request.server },
     // The directory counts as one partition if the capture doesn't show which partitions it holds.
@@ -84,9 +84,7 @@ function outcomeSentence(dirCount: number, isRepaired: boolean): Message {
   return message`the broker is running, but a failed directory stays offline until the broker is restarted`;
 }
 
-function adviceFor(broker: Broker, isRepaired: boolean): Message {
-  if (isRepaired) return message`find the I/O error in the log of ${say.broker(broker)}, and check the disk's health and free space`;
-
+function adviceFor(broker: Broker): Message {
   const warning = message`Do not wipe a failed disk until every partition has a leader elsewhere`;
   const newDisk = message`In KRaft mode, format a new disk with this cluster's id (${KAFKA_COMMANDS.formatNewLogDirs})`;
   return message`fix the I/O error that ${say.broker(broker)} logged, and then restart that broker. ${warning}. ${newDisk}`;

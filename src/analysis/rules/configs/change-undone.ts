@@ -59,7 +59,12 @@ function findingOf(model: Model, conflicts: NonEmpty<Changes>): Finding {
       ...finalValueSentences(model, lastChanges),
     ],
     count: overwriteCount,
-    unresolved: conflicts.flatMap((series) => recurrences(overwritesIn(series).map(({ at }) => at))),
+    course: conflicts.flatMap((series) =>
+      recurrences(
+        overwritesIn(series).map(({ at }) => at),
+        null,
+      ),
+    ),
     harm: { kind: 'failed', count: overwriteCount },
   };
 }

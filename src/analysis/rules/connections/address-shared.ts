@@ -14,7 +14,7 @@ import type { Finding, Rule } from '../../findings/rule.ts';
 import type { SeenIds } from '../../model/connections/bootstraps.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
-import { unresolvedFailures } from '../../wording/requests/error-signs.ts';
+import { errorCourse } from '../../wording/requests/error-course.ts';
 
 const wrongBrokerErrors = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR');
 
@@ -65,7 +65,7 @@ function advertisedBySeveral(model: Model, address: string, brokers: readonly Br
     ...spanOf([request, ...misdirected]),
     server,
     evidence: { view: 'lines', apis: [METADATA], server },
-    unresolved: unresolvedFailures(model, misdirected),
+    course: errorCourse(model, misdirected),
     harm: misdirected.length === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.request, each.lastRequest])),
     subjects: misdirected,
   };

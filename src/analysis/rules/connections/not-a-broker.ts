@@ -96,7 +96,7 @@ function serversWithoutMetadata(model: Model): Finding[] {
       about: { servers: [server] },
       ...spanOf(requests.map(({ answeredAt }) => answeredAt)),
       evidence: { view: 'lines', apis: [API_VERSIONS], server },
-      unresolved: repeatedCloses(requests),
+      course: [repeatedCloses(requests, null)],
       harm: blockedDuring(requests),
     });
   });

@@ -105,7 +105,7 @@ function findingOf(model: Model, responses: NonEmpty<LargeResponse>): Finding {
     probableCause: message`the response is too large for the client`,
     action: message`raise ${limitName(commonLibrary(model, [client]))} in ${say.client(client)} above ${say.number(bytes)} bytes, with room for the largest batch that the topic allows`,
     evidence: { view: 'trace', clients: [client], host: client.host },
-    unresolved: repeatedCloses(requests),
+    course: [repeatedCloses(requests, null)],
     harm: blockedDuring(requests),
     subjects: [client],
   });

@@ -37,7 +37,10 @@ function reorderedResponses(model: Model): Finding[] {
         message`the response with correlation id ${first.correlationId} came after the response to a later request`,
       ],
       about: aboutServers(model, [server]),
-      unresolved: recurrences(requests.map(({ sentAt }) => sentAt)),
+      course: recurrences(
+        requests.map(({ sentAt }) => sentAt),
+        null,
+      ),
       harm: { kind: 'failed', count: requests.length },
     });
   });
@@ -59,7 +62,10 @@ function skippedResponses(model: Model): Finding[] {
         affectedSentence(requests),
       ],
       about: aboutServers(model, [server]),
-      unresolved: recurrences(requests.map(({ sentAt }) => sentAt)),
+      course: recurrences(
+        requests.map(({ sentAt }) => sentAt),
+        null,
+      ),
       harm: { kind: 'failed', count: requests.length },
     });
   });
@@ -83,7 +89,10 @@ function wrongIds(model: Model): Finding[] {
       ),
       action: message`correct ${server}, or any proxy in front of it: a response must have the correlation id of its request. The request may still have taken effect`,
       about: aboutServers(model, [first.server]),
-      unresolved: recurrences(requests.map(({ sentAt }) => sentAt)),
+      course: recurrences(
+        requests.map(({ sentAt }) => sentAt),
+        null,
+      ),
       harm: { kind: 'failed', count: requests.length },
     });
   });

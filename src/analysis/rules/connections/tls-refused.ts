@@ -7,12 +7,16 @@ import { isTls } from '../../entities/connections/first-bytes.ts';
 import { aboutServers, type Finding, type Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import { type AlertedHandshakes, alertedHandshakes } from '../../inference/connections/tls-alerts.ts';
+import { connectionsAfter } from '../../inference/requests/successes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { CHECK_SERVER_CERTIFICATE, diagnoseAlert } from '../../wording/connections/alert-advice.ts';
 import { comparedConnections } from '../../wording/connections/connection-peers.ts';
 import { perServer } from '../../wording/connections/per-server.ts';
 import { SEND_SERVER_NAME, serverNameSentence } from '../../wording/connections/server-names.ts';
+
+/** A TLS handshake takes at most two responses of the server. */
+const HANDSHAKE_RESPONSES = 2;
 
 export const tlsRefused: Rule = {
   code: 'tls-refused',
@@ -89,7 +93,9 @@ function findingOfAlert(model: Model, handshakes: AlertedHandshakes): Finding {
     server,
     // A trace has only the servers that may carry Kafka.
     evidence: carriesKafka(model, server) ? { view: 'trace', server, host } : { view: 'summary', rows: 'tls', server },
-    unresolved: [{ first, last, count }],
+    course: [
+      { first, last, count, successes: hasOtherHosts ? null : connectionsAfter(model, handshakes, handshakes, HANDSHAKE_RESPONSES) },
+    ],
     harm: { kind: 'failed', count },
   };
 }

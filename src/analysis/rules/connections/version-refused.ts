@@ -2,7 +2,6 @@ import { groupByFields, type NonEmpty, unique } from '../../../base/collections.
 import { DESCRIBE_CONFIGS, FETCH } from '../../../protocol/schema/api-keys.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { blockedDuring } from '../../findings/harm.ts';
-import { repeatedCloses } from '../../findings/repetitions.ts';
 import { aboutServers, type Finding, findingFromRequests, type Rule, type Sentences } from '../../findings/rule.ts';
 import type { CloseReason } from '../../inference/connections/close-reasons.ts';
 import { closings, type UnansweredClose } from '../../inference/connections/closings.ts';
@@ -10,6 +9,7 @@ import type { ServerState } from '../../model/brokers/servers.ts';
 import type { Model } from '../../model/model.ts';
 import { versionKey } from '../../model/requests/requests.ts';
 import * as say from '../../names/say.ts';
+import { courseOfCloses } from '../../wording/connections/closing-findings.ts';
 import { olderVersionAdvice, theClient } from '../../wording/connections/connection-advice.ts';
 import { comparedUnanswered } from '../../wording/connections/connection-peers.ts';
 import { clientsAndHosts } from '../../wording/connections/per-server.ts';
@@ -68,8 +68,8 @@ function findingOf(model: Model, group: NonEmpty<UnansweredClose>): Finding {
       : olderVersionAdvice(clients),
     about: { ...aboutServers(model, [server]), hosts },
     evidence: { view: 'trace', server, clients: [client], host: client.host },
+    course: courseOfCloses(model, requests),
     // A client can produce and consume without DescribeConfigs.
-    unresolved: repeatedCloses(requests),
     harm: apiKey === DESCRIBE_CONFIGS ? { kind: 'failed', count: group.length } : blockedDuring(requests),
   });
 }

@@ -72,7 +72,10 @@ function findingOf(model: Model, discards: NonEmpty<Discard>): Finding {
     count: records,
     resource: group,
     evidence: { view: 'lines', apis: shareApis, resource: group },
-    unresolved: recurrences(discards.map(({ acquisition }) => acquisition.lastRequest.answeredAt)),
+    course: recurrences(
+      discards.map(({ acquisition }) => acquisition.lastRequest.answeredAt),
+      null,
+    ),
     harm: { kind: 'records-lost', count: records },
     explainedBy: haveAllLocksExpired ? discards.map(({ share }) => share) : [],
   });

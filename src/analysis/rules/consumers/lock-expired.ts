@@ -4,7 +4,8 @@ import type { Client } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { groupConfigAt, shareApis } from '../../entities/consumers/shares.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
-import { type Finding, findingFromRequests, type LastingState, type Rule } from '../../findings/rule.ts';
+import type { LastingState } from '../../findings/course.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { changeBehindExpiry } from '../../inference/configs/group-changes.ts';
 import { allLockExpiries, hasComeBack, LOCK_KEY, type PartitionExpiry, RENEW_KEY } from '../../inference/consumers/lock-expiries.ts';
 import { INVALID_RECORD_STATE } from '../../model/consumers/share-groups/share-partitions.ts';
@@ -52,7 +53,7 @@ export const lockExpired: Rule = {
 /** If a member's locks have kept expiring, the next expiry can't show until another lock has run out. */
 function repeatedExpiries({ first: { request, lockMillis }, lastRequest, hasRepeats }: PartitionExpiry): LastingState[] {
   const hasExpiredAgain = hasRepeats && elapsed(request.answeredAt, lastRequest.answeredAt) >= 2 * lockMillis;
-  return hasExpiredAgain ? [{ confirmedAt: instantAt(secondsOf(lastRequest.answeredAt) + lockMillis / 1000) }] : [];
+  return hasExpiredAgain ? [{ confirmedAt: instantAt(secondsOf(lastRequest.answeredAt) + lockMillis / 1000), isOver: false }] : [];
 }
 
 function findingOf(model: Model, expiries: NonEmpty<PartitionExpiry>, errors: readonly Failure[]): Finding {
@@ -102,7 +103,7 @@ function findingOf(model: Model, expiries: NonEmpty<PartitionExpiry>, errors: re
     last: spanOf(expiries.map(({ lastRequest }) => lastRequest)).last,
     resource: group,
     evidence: { view: 'lines', apis: shareApis, resource: group },
-    unresolved: expiries.flatMap(repeatedExpiries),
+    course: expiries.flatMap(repeatedExpiries),
     harm: { kind: 'failed', count: records },
     subjects: [...expiries.map((each) => each.share), ...relatedErrors],
   });

@@ -74,7 +74,7 @@ function mismatchIn(model: Model, membership: Membership, rebalance: Rebalance):
     count: wrongAssignments.length + unassigned.length,
     first: rebalance.first,
     last: lastRequest.answeredAt,
-    unresolved: members.some(({ end }) => end === null) ? [{ confirmedAt: lastRequest.answeredAt }] : [],
+    course: [{ confirmedAt: members.some(({ end }) => end === null) ? lastRequest.answeredAt : null, isOver: false }],
     proof: rebalance.leader?.sync?.sentAt ?? null,
     ...groupFields(membership),
     evidence: { view: 'trace', resource: group, page: group },

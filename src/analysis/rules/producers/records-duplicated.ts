@@ -3,7 +3,8 @@ import { elapsed } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { duplicatesOf } from '../../entities/producers/duplicates.ts';
-import { type Finding, findingFromRequests, PAST_EVENT, type Rule } from '../../findings/rule.ts';
+import { PAST_EVENT } from '../../findings/course.ts';
+import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { networkFindingCodes } from '../../inference/network/path-faults.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
@@ -60,7 +61,7 @@ function findingOf(model: Model, duplicates: NonEmpty<Duplicate>): Finding {
     count: extraCopies,
     resource: retry.topic,
     // Duplicates show only once a retry has succeeded. The fault that causes the retries has its own finding.
-    unresolved: PAST_EVENT,
+    course: PAST_EVENT,
     harm: isProven ? { kind: 'data-at-risk', count: extraCopies, effect } : null,
     subjects: [original.request.client, original.request.server],
   });

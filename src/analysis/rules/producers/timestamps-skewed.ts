@@ -80,7 +80,7 @@ function findingOf(writes: NonEmpty<SkewedWrites>): Finding {
     probableCause: message`the timestamps are in ${unit} instead of milliseconds`,
     action: message`make ${say.clientsInBrief(clients)} set timestamps in milliseconds instead of ${unit}, or leave them to its library`,
     // Records stand in for requests here, which can only shorten the time until the next one is overdue.
-    unresolved: writes.map((each) => ({ first: each.request.sentAt, last: each.lastRequest.sentAt, count: each.records })),
+    course: writes.map((each) => ({ first: each.request.sentAt, last: each.lastRequest.sentAt, count: each.records, successes: null })),
     harm: isLost ? { kind: 'records-lost', count: records } : null,
   });
 }

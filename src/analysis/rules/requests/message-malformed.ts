@@ -71,7 +71,10 @@ function findingOf(model: Model, group: NonEmpty<MalformedMessage>): Finding {
       withFaults: true,
       ...(side === 'response' ? { server: request.server } : { clients }),
     },
-    unresolved: recurrences(requests.map(({ sentAt }) => sentAt)),
+    course: recurrences(
+      requests.map(({ sentAt }) => sentAt),
+      null,
+    ),
     harm: { kind: 'failed', count: group.length },
   });
 }

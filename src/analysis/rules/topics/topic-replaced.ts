@@ -1,4 +1,5 @@
-import { PAST_EVENT, type Rule } from '../../findings/rule.ts';
+import { PAST_EVENT } from '../../findings/course.ts';
+import type { Rule } from '../../findings/rule.ts';
 import { replacements } from '../../inference/topics/replacements.ts';
 import { failuresDuring, replacementFinding } from '../../wording/topics/replacement-finding.ts';
 
@@ -19,7 +20,7 @@ export const topicReplaced: Rule = {
       const isOfConcern = replacement.deletion || replacement.topic.traffic.length > 0 || failuresDuring(model, replacement).length > 0;
       yield {
         ...replacementFinding(model, replacement),
-        unresolved: PAST_EVENT,
+        course: PAST_EVENT,
         harm: isOfConcern ? { kind: 'records-lost', count: 1 } : null,
       };
     }

@@ -6,8 +6,8 @@ import { quotaMessage, quotaValueMessage } from '../../../wording/access.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { connectionOf } from '../../entities/connections/connections.ts';
 import type { Failure } from '../../entities/failures.ts';
+import { type Course, type FaultPart, UNDECIDED } from '../../findings/course.ts';
 import { countClients, type Harm } from '../../findings/harm.ts';
-import type { FaultSign } from '../../findings/rule.ts';
 import type { QuotaChange } from '../../inference/access/quota-changes.ts';
 import { WINDOW_SECONDS } from '../../inference/access/quota-usage.ts';
 import { slowdownOf } from '../../inference/access/throttled-rates.ts';
@@ -21,8 +21,9 @@ import { clientsOf, quotaAdvice } from './quota-advice.ts';
 export interface ThrottlingFields {
   readonly outcome: Message | null;
   readonly action: Message;
-  readonly hasEnded: boolean;
-  readonly unresolved: readonly FaultSign[];
+  readonly course: Course;
+  /** A client was throttled until its last requests, or nearly so. */
+  readonly lastsToLastRequest: boolean;
   /** The changes that `outcome` names. */
   readonly raises: readonly QuotaChange[];
 }
@@ -40,7 +41,7 @@ export function throttlingFields(model: Model, failures: readonly Failure[]): Th
   if (isNonEmpty(ownUncured)) return uncuredFields(model, ownUncured);
 
   const who = clientsOf(throttlings);
-  const settled = { hasEnded: false, unresolved: [], raises: [] };
+  const settled = { course: [UNDECIDED], lastsToLastRequest: false, raises: [] };
   if (uncured.length > 0)
     return { ...settled, outcome: null, action: message`follow the advice of the later finding about the throttling of ${who}` };
 
@@ -67,18 +68,17 @@ function endedFields(outcomes: NonEmpty<ThrottlingOutcome>): ThrottlingFields {
     action: isDefaultRaised
       ? message`check that the higher default suits all other clients that it applies to`
       : message`no quota needs to change`,
-    hasEnded: true,
-    unresolved: [],
+    course: outcomes.map(({ throttling }) => ({ confirmedAt: throttling.latest.last, isOver: true })),
+    lastsToLastRequest: false,
     raises: isCommonRaise ? [raise] : [],
   };
 }
 
 function uncuredFields(model: Model, outcomes: NonEmpty<ThrottlingOutcome>): ThrottlingFields {
-  const unresolved = outcomes.filter(({ state }) => state === 'unresolved');
   const fields = {
     action: quotaAdvice(model, outcomes),
-    hasEnded: false,
-    unresolved: unresolved.flatMap(({ throttling }) => signsOf(model, throttling)),
+    course: outcomes.map(({ state, throttling }) => (state === 'unresolved' ? lastingThrottling(model, throttling) : UNDECIDED)),
+    lastsToLastRequest: outcomes.some(({ state }) => state === 'unresolved'),
   };
 
   const [{ state, raise, unthrottledSeconds }] = outcomes;
@@ -98,14 +98,14 @@ function uncuredFields(model: Model, outcomes: NonEmpty<ThrottlingOutcome>): Thr
 }
 
 /** A client sends nothing during a throttle time, so the throttling is known to last until that is over or the connection is closed. */
-function signsOf(model: Model, throttling: Throttling): FaultSign[] {
+function lastingThrottling(model: Model, throttling: Throttling): FaultPart {
   const { failures, latest, to } = throttling;
   const isClosed = Boolean(connectionOf(model, latest.lastRequest)?.ended);
   const last = isClosed ? latest.last : instantAt(to);
-  const repetitions = { first: failures[0].first, last, count: sumOf(failures, ({ count }) => count) };
+  const repetitions = { first: failures[0].first, last, count: sumOf(failures, ({ count }) => count), successes: null };
 
   const isHeldAtEnd = !isClosed && to >= secondsAt(model.capture.end) && lengthOf(throttling) >= WINDOW_SECONDS;
-  return isHeldAtEnd ? [{ confirmedAt: last }] : [repetitions];
+  return isHeldAtEnd ? { confirmedAt: last, isOver: false } : repetitions;
 }
 
 /** `the quota producer_byte_rate of user "ann" was raised to 1024 bytes per second` */

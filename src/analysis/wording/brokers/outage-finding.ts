@@ -5,8 +5,9 @@ import { elapsed } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { committedOffsetsOf } from '../../entities/consumers/offsets.ts';
 import type { Topic } from '../../entities/topics/topics.ts';
+import { type Course, UNDECIDED } from '../../findings/course.ts';
 import { countClients } from '../../findings/harm.ts';
-import { type FaultSign, lastRequestAt } from '../../findings/rule.ts';
+import { lastRequestAt } from '../../findings/rule.ts';
 import { successorOf } from '../../inference/brokers/outages/controllers.ts';
 import { lastMissingAtLeaders } from '../../inference/brokers/outages/missing-followers.ts';
 import { brokerOf, type Outage } from '../../inference/brokers/outages/outage.ts';
@@ -20,7 +21,7 @@ import { capturedUntil } from '../../inference/capture/captured-spans.ts';
 import { SILENCE_MILLIS } from '../../model/brokers/servers.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
-import { unresolvedAttempts } from '../connections/per-server.ts';
+import { failedConnections } from '../connections/per-server.ts';
 import { describeWaits, pendingWaits } from './wait-finding.ts';
 
 export type OutageDescription = ReturnType<typeof describeOutage>;
@@ -56,8 +57,7 @@ export function describeOutage(model: Model, outage: Outage) {
       last: recoveredAt ?? first,
       // A broker that stays down can cause other findings until it has been removed from the ISR.
       until: recoveredAt ?? isrRemovalAt,
-      unresolved: signsOfUnendedOutage(model, outage, waits),
-      hasEnded: recoveredAt !== null,
+      course: courseOf(model, outage, waits),
       proof: provingPacket(outage, waits),
       ...(server && { server }),
       about: { brokers: [broker], servers: server ? [server, ...outage.servers] : [], clients: harmedClients },
@@ -70,15 +70,15 @@ export function describeOutage(model: Model, outage: Outage) {
  * What shows that the broker has not come back unseen: clients that still wait for it or fail to connect, and leaders that get no Fetch
  * from it. Clients stop trying once Metadata no longer lists the broker.
  */
-function signsOfUnendedOutage(model: Model, outage: Outage, waits: readonly ResponseWait[]): FaultSign[] {
-  if (outage.recoveredAt !== null) return [];
+function courseOf(model: Model, outage: Outage, waits: readonly ResponseWait[]): Course {
+  if (outage.recoveredAt !== null) return [{ confirmedAt: outage.recoveredAt, isOver: true }];
 
   const waitSigns = outage.kind === 'unresponsive' ? pendingWaits(waits) : [];
   if (isSeenAgain(model, outage)) return waitSigns;
 
   const attempts = outage.stops.flatMap(({ failedAttempts }) => failedAttempts);
-  const leaderSigns = lastMissingAtLeaders(model, outage).map((confirmedAt) => ({ confirmedAt }));
-  return [...waitSigns, ...unresolvedAttempts(model, attempts), ...leaderSigns];
+  const leaderSigns = lastMissingAtLeaders(model, outage).map((confirmedAt) => ({ confirmedAt, isOver: false }));
+  return [UNDECIDED, ...waitSigns, ...failedConnections(model, attempts), ...leaderSigns];
 }
 
 function harmOfWaits(model: Model, outage: Outage, waits: readonly ResponseWait[]) {

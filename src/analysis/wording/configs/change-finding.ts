@@ -7,8 +7,9 @@ import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Broker } from '../../entities/brokers/brokers.ts';
 import { entitiesOfConfigs, namedResource, type PlacedResource } from '../../entities/resources.ts';
+import { PAST_EVENT } from '../../findings/course.ts';
 import type { Evidence } from '../../findings/evidence.ts';
-import { type Finding, PAST_EVENT, resourceFields, senderFields } from '../../findings/rule.ts';
+import { type Finding, resourceFields, senderFields } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
 
 /** A change of one key, or a request for several keys. `madeBy` is the request, or null if the capture lacks it. */
@@ -59,7 +60,7 @@ export function changeFinding(model: Model, events: readonly ConfigEvent[], ment
     last: events.at(-1)?.at ?? at,
     ...(madeBy === null ? { server } : senderFields(madeBy)),
     ...rowFieldsOf(mentioned.mainResource ?? first.resource),
-    unresolved: PAST_EVENT,
+    course: PAST_EVENT,
     subjects: entities.topics,
     evidence,
   } satisfies Partial<Finding>;

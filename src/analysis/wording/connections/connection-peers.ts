@@ -83,7 +83,7 @@ const workingConnections = memoized((model) => {
 function isWorking(model: Model, { stream, server, responses, clientFirstBytes, synCount }: CapturedConnection): boolean {
   const client = model.network.byStream.get(stream)?.client;
   if (client !== undefined) {
-    const hasSucceededAtServer = model.profiles.of(client)?.servedVersions?.has(server) === true;
+    const hasSucceededAtServer = model.profiles.of(client)?.served?.has(server) === true;
     return responses > 0 && hasSucceededAtServer;
   }
 

@@ -1,12 +1,14 @@
-import { groupBy, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { elapsed, isKnownBefore, spanOf } from '../../../request/instants.ts';
+import { groupBy, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { connectionCount } from '../../entities/connections/connection-counts.ts';
-import { type CapturedConnection, tcpConnections } from '../../entities/connections/connections.ts';
-import { aboutServers, type Finding, type PartialFinding, type RepeatedFailure } from '../../findings/rule.ts';
+import type { CapturedConnection } from '../../entities/connections/connections.ts';
+import type { RepeatedFailure } from '../../findings/course.ts';
+import { aboutServers, type Finding, type PartialFinding } from '../../findings/rule.ts';
 import { clientsOf } from '../../inference/network/paths.ts';
-import { type Model, memoized } from '../../model/model.ts';
+import { connectionsAfter, hostAndServer } from '../../inference/requests/successes.ts';
+import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 
 /** The phrases for some connections to one server. */
@@ -49,7 +51,7 @@ export function perServer(
     return {
       count: connectionCount(group),
       ...span,
-      unresolved: unresolvedAttempts(model, group),
+      course: failedConnections(model, group),
       client,
       server,
       about: { ...aboutServers(model, [server]), clients, hosts },
@@ -75,26 +77,18 @@ export function clientIdOrCount(clients: readonly Client[]): Message {
   return client.id ? message`client ${say.clientId(client.id)}` : say.hosts([client.host]);
 }
 
-/** The failed connections of each host to each server, unless the server sent data on a later connection of that host. */
-export function unresolvedAttempts(model: Model, connections: readonly CapturedConnection[]): RepeatedFailure[] {
-  return Array.from(groupBy(connections, hostAndServer)).flatMap(([key, attempts]) => {
-    const lastStart = spanOf(attempts.map(({ first }) => first)).last;
-    if (isKnownBefore(lastStart, lastServedAt(model).get(key) ?? null)) return [];
-
+/** The course of the failed connections of each host to each server. */
+export function failedConnections(model: Model, connections: readonly CapturedConnection[]): RepeatedFailure[] {
+  return Array.from(groupBy(connections, hostAndServer).values(), (attempts) => {
+    const starts = attempts.map(({ first }) => first);
+    const responses = maxOf(attempts, (each) => each.responses);
     // An attempt that gets no reply is repeated on the same connection.
     const count = Math.max(
       connectionCount(attempts),
       sumOf(attempts, ({ synCount }) => synCount),
     );
-    return { ...spanOf(attempts), count, mayBackOff: true };
+
+    const { first, last } = spanOf(attempts);
+    return { first, last, count, mayBackOff: true, successes: connectionsAfter(model, attempts[0], spanOf(starts), responses) };
   });
-}
-
-const lastServedAt = memoized((model) => {
-  const served = tcpConnections(model).filter(({ serverBytes }) => serverBytes > 0);
-  return new Map(served.map((connection) => [hostAndServer(connection), connection.first]));
-});
-
-function hostAndServer({ host, server }: CapturedConnection): string {
-  return `${host} ${server}`;
 }

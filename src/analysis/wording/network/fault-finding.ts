@@ -7,7 +7,7 @@ import { faultsOf, type PathFault } from '../../inference/network/path-faults.ts
 import type { Model } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/statistics/series.ts';
 import { type Parties, partiesOf } from './fault-parties.ts';
-import { signsOfFault } from './fault-signs.ts';
+import { courseOfFault } from './fault-signs.ts';
 
 // The fields that all findings about network faults share. A fault consists of stalls (long waits of single connections) or of
 // episodes (series of short delays), on one or more paths between a client host and a server.
@@ -41,7 +41,7 @@ function faultFields(model: Model, fault: PathFault, { clients, connectedClients
     count: stalls.length + sumOf(episodes, ({ events }) => events),
     first,
     last: spanOf([...stalls, ...episodes]).last,
-    unresolved: signsOfFault(model, fault),
+    course: courseOfFault(model, fault),
     until,
     client: stalls[0]?.client ?? host,
     server: stalls[0]?.server ?? server,

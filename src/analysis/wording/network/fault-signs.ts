@@ -1,18 +1,23 @@
-// The last signs of a network fault, for a finding's `unresolved`.
+// The course of a network fault.
 
 import { groupBy, maxBy, maxOf } from '../../../base/collections.ts';
 import { STALL_MILLIS } from '../../../pipeline/tcp/connection-facts.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { EARLY_MILLIS, REQUEST_TIMEOUT_MILLIS } from '../../../request/timings.ts';
 import { type CapturedConnection, type TcpStall, tcpConnections } from '../../entities/connections/connections.ts';
-import type { FaultSign, LastingState } from '../../findings/rule.ts';
+import type { Course, LastingState } from '../../findings/course.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/statistics/series.ts';
 
-export function signsOfFault(model: Model, { kind, stalls, episodes }: PathFault): FaultSign[] {
+export function courseOfFault(model: Model, { kind, stalls, episodes }: PathFault): Course {
   // The segments that one burst lost were no separate attempts.
-  const delays = episodes.map((each) => ({ first: each.first, last: each.last, count: each.kind === 'loss' ? each.bursts : each.events }));
+  const delays = episodes.map((each) => ({
+    first: each.first,
+    last: each.last,
+    count: each.kind === 'loss' ? each.bursts : each.events,
+    successes: null,
+  }));
   // A new connection ends an idle drop for the client, however long TCP retransmits on the old one.
   if (kind === 'idle-drop') return openStalls(stalls);
 
@@ -28,13 +33,13 @@ export function signsOfFault(model: Model, { kind, stalls, episodes }: PathFault
 
 /** The stalls that neither recovered nor ended with their connection. */
 export function openStalls(stalls: readonly TcpStall[]): LastingState[] {
-  return stalls.filter(({ outcome }) => outcome === 'open').map(({ last }) => ({ confirmedAt: last }));
+  return stalls.filter(({ outcome }) => outcome === 'open').map(({ last }) => ({ confirmedAt: last, isOver: false }));
 }
 
 /** The limit is for a receiver, which sees no retransmissions, and for a client that has given up on the connection unseen. */
 function untilNextRetransmission({ first, millis, maxPossibleMillis }: TcpStall): LastingState {
   const presumedMillis = Math.min(maxPossibleMillis, millis + REQUEST_TIMEOUT_MILLIS);
-  return { confirmedAt: instantAt(secondsOf(first) + presumedMillis / 1000) };
+  return { confirmedAt: instantAt(secondsOf(first) + presumedMillis / 1000), isOver: false };
 }
 
 const connectionsByHost = memoized((model) => groupBy(tcpConnections(model), ({ host }) => host));
@@ -55,7 +60,7 @@ function abandonedAtMtu(model: Model, stalls: readonly TcpStall[]): LastingState
     if (elapsed(abandonedAt, connection.first) < EARLY_MILLIS && hasTimedOutLike(stall, connection)) abandonedAt = connection.last;
     else if (mayHaveCarriedFullSegment(stall, connection)) return [];
   }
-  return [{ confirmedAt: abandonedAt }];
+  return [{ confirmedAt: abandonedAt, isOver: false }];
 }
 
 /** A receiver sees no stall if no smaller segment follows the lost ones. It sees only that the client gives up after about the same time. */

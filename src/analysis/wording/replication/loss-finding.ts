@@ -2,8 +2,9 @@ import { groupBy, maxOf, type NonEmpty, sumOf, unique } from '../../../base/coll
 import { spanOf } from '../../../request/instants.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { RecordLoss } from '../../entities/replication/losses.ts';
+import { PAST_EVENT } from '../../findings/course.ts';
 import { evidenceOfRequests } from '../../findings/evidence.ts';
-import { type Finding, findingFromRequests, PAST_EVENT, type PartialFinding, type Sentences } from '../../findings/rule.ts';
+import { type Finding, findingFromRequests, type PartialFinding, type Sentences } from '../../findings/rule.ts';
 import * as say from '../../names/say.ts';
 
 // A loss is a range of acknowledged records that a partition no longer has. Its `leadership` is the period in which one broker led the
@@ -48,7 +49,7 @@ export function lossFinding(losses: NonEmpty<RecordLoss>, fields: PartialFinding
     about: { topics, brokers: [acknowledgedBy, ...newLeaders] },
     count,
     last: spanOf([...requests, ...losses.map(({ proof }) => proof)]).last,
-    unresolved: PAST_EVENT,
+    course: PAST_EVENT,
     resource: partition.topic,
     evidence: {
       ...evidenceOfRequests(requests),

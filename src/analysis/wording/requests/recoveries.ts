@@ -16,13 +16,8 @@ import { dataPathApis } from '../../inference/requests/error-verdicts.ts';
 import type { Model } from '../../model/model.ts';
 import { sizeErrors } from '../../model/requests/stored-failure.ts';
 import * as say from '../../names/say.ts';
-import { mayStillRelapse } from './relapses.ts';
+import { contentErrors, latestOf, mayStillRelapse } from './error-course.ts';
 
-/** These depend on the records, values or offsets in a request, which we don't compare with those of a later one. */
-export const contentErrors = errorCodesOf(
-  ...['INVALID_RECORD', 'INVALID_TIMESTAMP', 'CORRUPT_MESSAGE', 'UNSUPPORTED_COMPRESSION_TYPE', 'OFFSET_OUT_OF_RANGE'],
-  ...['INVALID_CONFIG', 'INVALID_REQUEST', 'POLICY_VIOLATION', 'OFFSET_METADATA_TOO_LARGE', 'INVALID_COMMIT_OFFSET_SIZE'],
-);
 /** A member doesn't retry after these: it joins its group again (`AbstractCoordinator`). */
 const rejoinErrors = errorCodesOf('UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION');
 
@@ -43,7 +38,7 @@ export function successSentence(model: Model, failures: readonly Failure[], end 
   }
 
   const { last } = spanOf(failures);
-  if (mayStillRelapse(episodesPerError, elapsed(last, end)))
+  if (episodesPerError.some((episodes) => mayStillRelapse(model, episodes)))
     return message`the errors alternated with successes and may not have stopped: the last came ${beforeEnd(model, last, end)}`;
 
   if (lastEpisodes.some(({ code }) => contentErrors.has(code)))
@@ -107,11 +102,6 @@ function persistentErrorSentence(model: Model, failures: NonEmpty<Failure>, end:
 /** Producers and consumers repeat their requests until they succeed, but admin clients don't. */
 function isApiRetried({ request }: Failure): boolean {
   return dataPathApis.has(request.apiKey);
-}
-
-/** Only the last episode says how an error ended, since an earlier one may have no recovery of its own. */
-export function latestOf(episodes: NonEmpty<Failure>): Failure {
-  return episodes.at(-1) ?? episodes[0];
 }
 
 /** Whether the last two attempts both failed: within the last episode, or in two episodes without a success between them. */

@@ -53,7 +53,7 @@ export function factsOf(model: Model, profile: Profile): ClientFacts {
 
 function stagesOf(profile: Profile, members: readonly Member[], writes: readonly TopicUse[], reads: readonly TopicRead[]): Stage[] {
   // An API counts as served if it got a response without an error.
-  const servedApis = new Set([...(profile.servedVersions?.values() ?? [])].flatMap((versions) => versions.keys()));
+  const servedApis = new Set([...(profile.served?.values() ?? [])].flatMap((versions) => versions.keys()));
   const reached: Record<Stage, boolean> = {
     connect: true,
     login: profile.hasLoggedIn,

@@ -2,6 +2,7 @@ import { countWhile, maxOf, type NonEmpty, unique } from '../../../../base/colle
 import { isAfter, isBefore, type Span, spanOf } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
 import { type Message, message } from '../../../../wording/message.ts';
+import { recurrences } from '../../../findings/repetitions.ts';
 import { type DelayedResponse, type ResponseWait, withQueued } from '../../../inference/brokers/waits.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
@@ -53,10 +54,11 @@ export function describeLate(model: Model, responses: CountedResponses) {
   const allResponses = [...responses.slowAndQueued, ...responses.simultaneous];
   const { words, fields } = describeWaits(model, responses.slow, allResponses);
   // `fields.last` is when the last slow request was sent. This finding lasts until the last slow response instead.
-  const { last } = spanOf(responses.slow.map(({ request }) => request.answeredAt));
+  const slowAt = responses.slow.map(({ request }) => request.answeredAt);
+  const { last } = spanOf(slowAt);
 
   return {
-    fields: { ...fields, last },
+    fields: { ...fields, last, course: [...fields.course, ...recurrences(slowAt, null)] },
     words: {
       ...words,
       responses: say.pluralize(allResponses.length, 'response'),

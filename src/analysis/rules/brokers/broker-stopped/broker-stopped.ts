@@ -49,17 +49,16 @@ function findingOf(model: Model, outage: Outage): Finding {
   const hasStopped = outage.kind === 'stopped' || closedConnections.length > 0;
   const isGone = hasStopped && !isSeenAgain(model, outage);
   const advice = specificAdvice ?? generalAdvice(model, outage, description.broker, isGone);
+  const orderedAdvice = isGone ? withStartOrder(model, description.fields.about.brokers, advice) : advice;
+  const action = withMinIsrAdvice(model, orderedAdvice, underMinIsrPeriodsIn(model, outage));
 
   return {
     ...description.fields,
     ...stopFields,
     ...impactOf(model, outage, description),
     outcome: joinSentences(returnSentence(outage, description, isGone), description.newAddressSentence, description.successorSentence),
-    action: withMinIsrAdvice(
-      model,
-      isGone ? withStartOrder(model, description.fields.about.brokers, advice) : advice,
-      underMinIsrPeriodsIn(model, outage),
-    ),
+    action,
+    followUp: action,
     // The finding counts the closed connections. A stop that shows none counts as one event.
     count: Math.max(connectionCount(closedConnections), 1),
     ...(closedConnections[0] && { client: closedConnections[0].client }),

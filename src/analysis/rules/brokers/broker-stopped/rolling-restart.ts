@@ -29,6 +29,7 @@ export function findingOfRollingRestart(findings: NonEmpty<Finding>, model: Mode
       ? message`check that ${brokerNames(model, stopsWithoutReturn)} has come back`
       : message`if the restart was not planned, find out who or what started it`;
   const periodsBelowMinIsr = stops.flatMap((outage) => underMinIsrPeriodsIn(model, outage));
+  const action = withMinIsrAdvice(model, withTimeoutAdvice(advice, longestWait), periodsBelowMinIsr);
 
   return {
     title: longestWait ? message`${restart}, during which clients waited up to ${say.duration(longestWait.delayMillis)}` : restart,
@@ -41,7 +42,8 @@ export function findingOfRollingRestart(findings: NonEmpty<Finding>, model: Mode
     ),
     more: [message`"summary --full" lists each stop`],
     evidence: longestWait ? { view: 'trace', clients: [longestWait.request.client] } : worstFinding.evidence,
-    action: withMinIsrAdvice(model, withTimeoutAdvice(advice, longestWait), periodsBelowMinIsr),
+    action,
+    followUp: action,
   };
 }
 

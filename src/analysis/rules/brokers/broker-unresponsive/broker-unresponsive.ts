@@ -36,12 +36,14 @@ export const brokerUnresponsive: Rule = {
 function unresponsiveBroker(model: Model, outage: Outage): Finding {
   const description = describeOutage(model, outage);
   const isSeenOnlyAsFollower = outage.servers.length === 0;
+  const fields = isSeenOnlyAsFollower ? silentFollower(model, outage, description) : silentListener(model, outage, description);
   return {
     ...description.fields,
     count: 1,
     impact: description.delayHarm?.effect,
     harm: { kind: 'blocked', clients: description.clientCount, millis: description.millis },
-    ...(isSeenOnlyAsFollower ? silentFollower(model, outage, description) : silentListener(model, outage, description)),
+    ...fields,
+    followUp: fields.action,
   };
 }
 

@@ -35,7 +35,7 @@ export const captureIncomplete: Rule = {
     for (const defect of defectsOf(model, record)) {
       const harm = { kind: 'unseen', count: defect.count } as const;
       // A defect of the capture is no fault that goes on in the cluster.
-      yield { first: start, last: end, about: {}, evidence: { view: 'summary', rows: 'capture' }, harm, unresolved: [], ...defect };
+      yield { first: start, last: end, about: {}, evidence: { view: 'summary', rows: 'capture' }, harm, course: [], ...defect };
     }
   },
 };

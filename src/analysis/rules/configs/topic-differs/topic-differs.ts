@@ -7,8 +7,9 @@ import { errorCodesOf } from '../../../../protocol/schema/error-codes.ts';
 import { inOrder } from '../../../../request/instants.ts';
 import { literal, type Message, message, messageText } from '../../../../wording/message.ts';
 import { clusterIdOf } from '../../../entities/brokers/brokers.ts';
+import { PAST_EVENT } from '../../../findings/course.ts';
 import { evidenceOfRequests } from '../../../findings/evidence.ts';
-import { type Finding, PAST_EVENT, type Rule } from '../../../findings/rule.ts';
+import type { Finding, Rule } from '../../../findings/rule.ts';
 import { mayDeleteRecords } from '../../../inference/configs/repairs.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
@@ -99,7 +100,7 @@ function findingOf(model: Model, mismatches: NonEmpty<Mismatch>): Finding {
       losesRecords && literal('retention deletes records that compaction would keep'),
     ],
     action: adviceFor(topics, differences),
-    unresolved: PAST_EVENT,
+    course: PAST_EVENT,
     harm: losesRecords ? { kind: 'data-at-risk', count: unique(writes, ({ resource }) => resource.name).length } : null,
     // The usual evidence is the timeline of the configs, which is of no use if only partitions or replicas differ.
     ...(keys.length === 0 && { evidence: evidenceOfRequests(first) }),

@@ -9,12 +9,13 @@ import type { Server } from '../../../../request/server.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { serverAt } from '../../../entities/brokers/servers.ts';
 import type { CapturedConnection } from '../../../entities/connections/connections.ts';
-import { type Finding, type RepeatedFailure, senderFields } from '../../../findings/rule.ts';
+import type { RepeatedFailure } from '../../../findings/course.ts';
+import { type Finding, senderFields } from '../../../findings/rule.ts';
 import type { Bootstrap } from '../../../model/connections/bootstraps.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { otherListenerAdvice, ROLLING_RESTART, theClient } from '../../../wording/connections/connection-advice.ts';
-import { clientIdOrCount, unresolvedAttempts } from '../../../wording/connections/per-server.ts';
+import { clientIdOrCount, failedConnections } from '../../../wording/connections/per-server.ts';
 import { attemptsToReach, isAdvertisedPortWrong, serversUsedBy } from './stuck-bootstraps.ts';
 
 /** Describes clients that got the same addresses from one server, and reached none of them. */
@@ -33,7 +34,7 @@ export function findingOfUnreached(model: Model, bootstraps: NonEmpty<Bootstrap>
     ...spanOf(bootstraps.map((each) => each.request.answeredAt)),
     ...senderFields(request),
     evidence: { view: 'lines', apis: [METADATA], clients: [request.client] },
-    unresolved: [...bootstraps.map(metadataRetries), ...unresolvedAttempts(model, attempts)],
+    course: [...bootstraps.map(metadataRetries), ...failedConnections(model, attempts)],
     harm: { kind: 'blocked', clients: bootstraps.length, millis: elapsed(request.answeredAt, model.capture.end) },
     subjects: attempts,
     until: model.capture.end,
@@ -42,7 +43,7 @@ export function findingOfUnreached(model: Model, bootstraps: NonEmpty<Bootstrap>
 
 /** A client asks for metadata again after each failed connection, which the capture may not show. */
 function metadataRetries({ request, last, metadataRequestCount }: Bootstrap): RepeatedFailure {
-  return { first: request.answeredAt, last, count: metadataRequestCount, mayBackOff: true };
+  return { first: request.answeredAt, last, count: metadataRequestCount, mayBackOff: true, successes: null };
 }
 
 /** What is wrong with the advertised addresses: their port, that they are loopback addresses, or else their names. */

@@ -48,7 +48,7 @@ function findingOf(model: Model, group: NonEmpty<UnansweredClose>): Finding {
     variant: 'already-closed',
     count,
     evidence: { view: 'trace', server, clients, since: lastResponseAt },
-    unresolved: repeatedCloses(requests),
+    course: [repeatedCloses(requests, null)],
     harm: wouldShowReconnect && wasInUse ? blockedDuring(requests) : null,
   });
 }

@@ -10,7 +10,7 @@ import { proxyFailures } from '../../../inference/connections/proxy-failures.ts'
 import { clientsOf } from '../../../inference/network/paths.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
-import { unresolvedAttempts } from '../../../wording/connections/per-server.ts';
+import { failedConnections } from '../../../wording/connections/per-server.ts';
 import { serverNameSentence } from '../../../wording/connections/server-names.ts';
 
 interface ProxyFailure {
@@ -66,7 +66,7 @@ function findingOf(model: Model, failures: NonEmpty<ProxyFailure>): Finding {
     ...(exampleClient && { clientId: exampleClient.id }),
     server: example.server,
     evidence: { view: 'trace', server: onlyProxyListener, clients },
-    unresolved: unresolvedAttempts(model, attempts),
+    course: failedConnections(model, attempts),
     harm: { kind: 'blocked', clients: clients.length || hosts.length, millis: elapsed(span.first, span.last) },
     explainedBy: targetOutage === undefined ? attempts : [...attempts, targetOutage],
   };

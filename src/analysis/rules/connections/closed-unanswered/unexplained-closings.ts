@@ -97,7 +97,7 @@ function diagnoseVersion(model: Model, closings: readonly UnansweredClose[]): Di
   if (!isOneVersion || hasAnsweredApiVersions(model, server)) return NO_DIAGNOSIS;
 
   // A server that served this version or a newer one to any client is not too old for the request.
-  const successfulVersions = [...model.profiles.all()].flatMap((profile) => profile.servedVersions?.get(server)?.get(apiKey) ?? []);
+  const successfulVersions = [...model.profiles.all()].flatMap((profile) => profile.served?.get(server)?.get(apiKey)?.version ?? []);
   if (successfulVersions.some((version) => version >= first.apiVersion)) return NO_DIAGNOSIS;
 
   const versionName = message`${say.api(apiKey)} version ${first.apiVersion}`;

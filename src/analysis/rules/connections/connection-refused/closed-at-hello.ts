@@ -43,8 +43,9 @@ function findingOfClosedAtHello(model: Model, words: ConnectionWords, group: Non
     ],
     impact: message`${words.clients} got no reply to the ClientHello from ${words.server}`,
     outcome: isServedLater && message`later connections succeeded`,
-    hasEnded: isServedLater,
-    action: message`check that the proxy at ${say.endpoint(group[0].server.address)} has a route for the server name, and that the broker behind it ${isServedLater ? 'was' : 'is'} running. Without a proxy, look for a connection limit in the broker's log`,
+    ...(isServedLater && { course: [{ confirmedAt: last, isOver: true }] }),
+    followUp: message`unless the broker behind ${say.endpoint(group[0].server.address)} was down at that time, read the log of its proxy. Without a proxy, look for a connection limit in the broker's log`,
+    action: message`check that the proxy at ${say.endpoint(group[0].server.address)} has a route for the server name, and that the broker behind it is running. Without a proxy, look for a connection limit in the broker's log`,
     ...(isHarmless && { harm: null }),
     ...(outage && { explainedBy: [outage] }),
   };

@@ -68,6 +68,7 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
     probableCause: abandonedFetch && message`the consumer's request timeout is shorter than its maximum fetch wait`,
     ...doubtOf(model, stall),
     action: stallAdvice(model, stall),
+    followUp: stallAdvice(model, stall),
     about: {
       groups: [group],
       topics,
@@ -77,8 +78,7 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
     first: instantAt(longestWaitOf(stalls).from),
     beganBy: instantAt(from + START_TOLERANCE_SECONDS),
     last: instantAt(to),
-    unresolved: stalls.filter(lastsToTheEnd).map((each) => ({ confirmedAt: instantAt(each.to) })),
-    hasEnded: stall.state === 'resumed',
+    course: stalls.map((each) => ({ confirmedAt: lastsToTheEnd(each) ? instantAt(each.to) : null, isOver: each.state === 'resumed' })),
     proof,
     ...resourceFields(group),
     evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },

@@ -58,7 +58,7 @@ export function findingOfRetriedRecords(loops: NonEmpty<RereadLoop>): Finding {
     ],
     outcome: message`the consumer moved on each time`,
     stalled: [],
-    action: joinSentences(
+    followUp: joinSentences(
       message`find the errors in the log of ${say.clientsInBrief(clients)}, and make the handler cope with such records`,
       message`check for each record whether it was processed, dropped, or sent to a dead letter topic`,
     ),
@@ -66,8 +66,7 @@ export function findingOfRetriedRecords(loops: NonEmpty<RereadLoop>): Finding {
     about,
     count: maxCount,
     ...spanOf(loops),
-    unresolved: [],
-    hasEnded: true,
+    course: loops.map(({ last }) => ({ confirmedAt: last, isOver: true })),
     resource: topic,
     evidence: { view: 'record', partition, offset: longest.offset, clients: [request.client] },
     harm: harmOfLoop(longest),

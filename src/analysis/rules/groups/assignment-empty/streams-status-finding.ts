@@ -82,7 +82,7 @@ export function blockedByStatus(model: Model, membership: Membership): Finding |
     count: blockedMembers.length,
     first,
     last,
-    unresolved: hasRecovered || blockedMembers.every(({ end }) => end !== null) ? [] : [{ confirmedAt: last }],
+    course: [{ confirmedAt: blockedMembers.some(({ end }) => end === null) ? last : null, isOver: hasRecovered }],
     ...senderFields(firstHeartbeat),
     ...groupFields(membership, firstHeartbeat.sentAt),
     harm: isHarmless ? null : { kind: 'blocked', clients: blockedMembers.length, millis },

@@ -1,8 +1,10 @@
 import { isNonEmpty } from '../../../../base/collections.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
-import { elapsed, isAfter, isBefore, spanOf } from '../../../../request/instants.ts';
+import { compareTimes, elapsed, isAfter, isBefore, spanOf } from '../../../../request/instants.ts';
 import { message } from '../../../../wording/message.ts';
 import { type CountedSpan, countedSpan, type Membership, memberships } from '../../../entities/groups/memberships.ts';
+import { hasEnded } from '../../../findings/course.ts';
+import { pausesBetween } from '../../../findings/repetitions.ts';
 import type { Finding, Rule } from '../../../findings/rule.ts';
 import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
 import { pollTimeoutsOf } from '../../../inference/groups/poll-timeouts.ts';
@@ -88,10 +90,12 @@ function rebalancesIn(model: Model, membership: Membership, loops: readonly Rejo
   const span = rejoins.length > 0 ? rebalancesDuring(membership, rejoins) : null;
   if (span === null) return null;
 
-  // The group has settled once it has been stable for twice as long as the loops lasted.
-  const stableMillis = stableMillisAfter(model, membership, span.last);
-  const hasSettled = stableMillis > 2 * elapsed(span.first, span.last);
-  return { span, outcome: hasSettled ? message`the group was then stable for ${say.duration(stableMillis)}` : null };
+  const stableUntil = stableUntilAfter(model, membership, span.last);
+  const successes = stableUntil && { first: span.last, last: stableUntil, timeToFailMillis: 0 };
+  const joins = rejoins.map(({ newMember }) => newMember.request.sentAt).sort(compareTimes);
+  const loop = { ...span, pauses: pausesBetween(joins), successes };
+  const outcome = hasEnded([loop]) ? message`the group was then stable for ${say.duration(elapsed(span.last, stableUntil))}` : null;
+  return { span, loop, outcome };
 }
 
 /** The rebalances from the first request of the earliest member, up to and including the one that admitted the latest member. */
@@ -104,15 +108,19 @@ function rebalancesDuring({ rebalancedAt }: Membership, rejoins: readonly Rejoin
 }
 
 /**
- * For how long the group is known to have been stable after `at`. That period ends with the next rebalance, unanswered JoinGroup or
- * departure of a member, or else with the group's last request. The result is 0 if the coordinator was not captured throughout.
+ * Until when the group is known to have been stable after `at`. That period ends with the next rebalance, unanswered JoinGroup or
+ * departure of a member, or else with the group's last request. Null if the coordinator was not captured throughout.
  */
-function stableMillisAfter(model: Model, { members, participants, rebalancedAt, lastRequest }: Membership, at: PacketPosition): number {
+function stableUntilAfter(
+  model: Model,
+  { members, participants, rebalancedAt, lastRequest }: Membership,
+  at: PacketPosition,
+): PacketPosition | null {
   const pendingJoins = participants.filter(({ generation }) => generation === PENDING_GENERATION).map(({ request }) => request.sentAt);
   const departures = members.filter((member) => isGone(model, member)).map((member) => finalRequestOf(member).sentAt);
   const laterChanges = [...rebalancedAt, ...pendingJoins, ...departures].filter((change) => isAfter(change, at));
 
   const possibleEnds = [...laterChanges, lastRequest.answeredAt];
   const stableUntil = spanOf(possibleEnds).first;
-  return wouldShowTraffic(model, { server: lastRequest.server }, at, stableUntil) ? elapsed(at, stableUntil) : 0;
+  return wouldShowTraffic(model, { server: lastRequest.server }, at, stableUntil) ? stableUntil : null;
 }

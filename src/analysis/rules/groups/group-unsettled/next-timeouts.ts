@@ -5,7 +5,7 @@ import { REPETITION_MILLIS } from '../../../../request/timings.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import type { Membership } from '../../../entities/groups/memberships.ts';
-import type { LastingState } from '../../../findings/rule.ts';
+import type { LastingState } from '../../../findings/course.ts';
 import { showsAllBrokers } from '../../../inference/capture/capture-point.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
@@ -36,7 +36,7 @@ export function nextTimeouts(model: Model, { group, members }: Membership, timeo
     const hasCommitted = commitsByClient.get(latest.client)?.some(({ sentAt }) => isAfter(sentAt, latest.sentAt));
     if (intervalMillis > REPETITION_MILLIS || hasCommitted) return [];
     if (!isStillRunning(model, latest, membersByClient.get(latest.client)?.at(-1))) return [];
-    return [{ confirmedAt: instantAt(secondsOf(latest.sentAt) + intervalMillis / 1000) }];
+    return [{ confirmedAt: instantAt(secondsOf(latest.sentAt) + intervalMillis / 1000), isOver: false }];
   });
 }
 

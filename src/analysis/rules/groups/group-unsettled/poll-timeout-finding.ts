@@ -82,7 +82,7 @@ export function findingOfPollTimeouts(
     // A member that has left no longer holds up its group, however long it hangs.
     until: fields.until ?? fields.last,
     outcome: joinSentences(fields.outcome, isNonEmpty(hung) && absenceSentence(hung)),
-    unresolved: [...fields.unresolved, ...hung.map(({ connectedUntil }) => ({ confirmedAt: connectedUntil }))],
+    course: [...fields.course, ...hung.map(({ connectedUntil }) => ({ confirmedAt: connectedUntil, isOver: false }))],
     proof: timeouts[0].request.sentAt,
     harm: isProblem ? { kind: 'blocked', clients: clients.length, millis: elapsed(first, span.last), effect: title } : null,
   };

@@ -1,6 +1,7 @@
 import { groupBy, sumOf } from '../../../../base/collections.ts';
 import { isAuthorizationError } from '../../../../protocol/schema/error-codes.ts';
 import { type Failure, failuresOf } from '../../../entities/failures.ts';
+import { UNDECIDED } from '../../../findings/course.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import { lastingRefusals } from '../../../inference/access/needed-rights.ts';
 import type { Rejoin } from '../../../inference/groups/rejoin-chains.ts';
@@ -13,7 +14,7 @@ import { type Model, memoized } from '../../../model/model.ts';
 const UNEXPLAINED_FINAL_REJOINS = 2;
 
 /** Makes loops the symptom of authorization errors, if those explain each loop. The Java consumer throws an exception after such an error. */
-export function linkToRefusals(model: Model, loops: readonly RejoinLoop[]): Pick<Finding, 'explainedBy' | 'unresolved'> {
+export function linkToRefusals(model: Model, loops: readonly RejoinLoop[]): Pick<Finding, 'explainedBy' | 'course'> {
   const refusalsPerLoop = loops.map((loop) => refusalsBehind(model, loop));
   if (refusalsPerLoop.some((refusals) => refusals.length === 0)) return {};
 
@@ -21,7 +22,7 @@ export function linkToRefusals(model: Model, loops: readonly RejoinLoop[]): Pick
   const lastRejoins = loops.flatMap(({ rejoins }) => rejoins.at(-1) ?? []);
   const isLastRejoinExplained = lastRejoins.every((rejoin) => refusalBefore(model, rejoin) !== undefined);
   const isCauseGone = isLastRejoinExplained && lastingRefusals(model, refusals).length === 0;
-  return isCauseGone ? { explainedBy: refusals, unresolved: [] } : { explainedBy: refusals };
+  return isCauseGone ? { explainedBy: refusals, course: [UNDECIDED] } : { explainedBy: refusals };
 }
 
 /** Empty unless the consumer was refused before most of its rejoins, and stopped rejoining when the refusals ended. */

@@ -13,7 +13,7 @@ import type { LoopRebalances } from './timeout-findings.ts';
 // A loop is one consumer that rejoined its group repeatedly, each time as a new member.
 
 /** The finding about loops that no timeout explains. The longest loop is first. */
-export function findingOfLoops(membership: Membership, loops: NonEmpty<RejoinLoop>, { span, outcome }: LoopRebalances): Finding {
+export function findingOfLoops(membership: Membership, loops: NonEmpty<RejoinLoop>, { span, loop, outcome }: LoopRebalances): Finding {
   const { group } = membership;
   const rejoins = loops.flatMap((loop) => loop.rejoins);
   const clients = rejoins.map(({ newMember }) => newMember.request.client);
@@ -36,8 +36,7 @@ export function findingOfLoops(membership: Membership, loops: NonEmpty<RejoinLoo
     ...causeAndAdvice(kind, clients),
     about: { groups: [group], clients },
     ...span,
-    unresolved: [span],
-    hasEnded: outcome !== null,
+    course: [loop],
     ...groupFields(membership, evidenceStart),
     harm: loops.every(isHarmless) ? null : { kind: 'blocked', clients: loops.length, millis, effect },
     subjects: [group, ...clients],

@@ -1,16 +1,19 @@
-import { groupBy, type NonEmpty, unique } from '../../../../base/collections.ts';
+import { groupBy, maxOf, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
-import { isAfter, type Span, spanOf } from '../../../../request/instants.ts';
+import { compareTimes, isAfter, type Span, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import { countResponses, type Failure, failuresOf } from '../../../entities/failures.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { CountedSpan, Membership } from '../../../entities/groups/memberships.ts';
+import { type Course, hasEnded, type RepeatedFailure } from '../../../findings/course.ts';
+import { pausesBetween } from '../../../findings/repetitions.ts';
 import { POLL_KEY } from '../../../inference/groups/member-libraries.ts';
 import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
 import { formerMemberErrors, type Removal } from '../../../inference/groups/removals.ts';
 import { kindOfMember } from '../../../inference/groups/timeouts.ts';
+import { intermittentSuccesses } from '../../../inference/requests/successes.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { clientSetting, commonLibrary } from '../../../wording/client-settings.ts';
@@ -25,6 +28,8 @@ import { hasCommittedBeyond, repeatedRecordsSentence, rewindsAfter } from './rew
 /** The rebalances of consumers that kept rejoining. */
 export interface LoopRebalances {
   readonly span: CountedSpan;
+  /** The same as a part of a course. A stable group counts as its success. */
+  readonly loop: RepeatedFailure;
   /** A sentence if the group was stable for long afterwards. */
   readonly outcome: Message | null;
 }
@@ -73,8 +78,7 @@ export function timeoutFields(
     ...spanOf(rejoinLoop ? [span, rejoinLoop.span.last] : [span]),
     // Without a commit, the group's lag goes on growing. So this finding can cause others until the capture ends.
     ...(isConsumerWithoutCommits && { until: model.capture.end }),
-    unresolved: [...nextTimeouts(model, membership, timeouts), ...(rejoinLoop ? [rejoinLoop.span] : [])],
-    hasEnded: rejoinLoop !== null && rejoinLoop.outcome !== null && !isAfter(span.last, rejoinLoop.span.last),
+    course: [...nextTimeouts(model, membership, timeouts), ...repeatedTimeouts(model, timeouts, rejoinLoop)],
     ...groupFields(membership),
     subjects: [group, ...clients],
   };
@@ -108,4 +112,21 @@ export function latePollAdvice(model: Model, clients: readonly Client[]): Messag
 /** ` twice`, or nothing for a single time. */
 export function howOften(count: number): Message | '' {
   return count > 1 ? message` ${say.times(count)}` : '';
+}
+
+/** A consumer has recovered if it commits again, or if its group became stable. Either must outlast the time that a timeout takes. */
+function repeatedTimeouts(model: Model, timeouts: NonEmpty<Removal | PollTimeout>, rejoinLoop: LoopRebalances | null): Course {
+  const timeToFailMillis = maxOf(timeouts, (timeout) => ('intervalMillis' in timeout ? (timeout.intervalMillis ?? 0) : 0));
+  const stablePeriod = rejoinLoop?.loop.successes ?? null;
+
+  const parts = Array.from(
+    groupBy(timeouts, ({ request }) => request.client),
+    ([client, own]) => {
+      const times = own.map(({ request }) => request.sentAt).sort(compareTimes);
+      const successes = intermittentSuccesses(model, { client, apiKey: OFFSET_COMMIT }, timeToFailMillis);
+      const isSettled = stablePeriod !== null && rejoinLoop?.outcome;
+      return { ...spanOf(times), count: times.length, pauses: pausesBetween(times), successes: isSettled ? stablePeriod : successes };
+    },
+  );
+  return rejoinLoop === null || hasEnded(parts) ? parts : [...parts, rejoinLoop.loop];
 }

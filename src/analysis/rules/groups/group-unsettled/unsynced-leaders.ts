@@ -3,13 +3,13 @@
 
 import { groupBy, isNonEmpty, type NonEmpty, unique } from '../../../../base/collections.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
-import { elapsed, isAfter, isKnownBefore } from '../../../../request/instants.ts';
+import { elapsed, isAfter, isKnownBefore, spanOf } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import type { Membership } from '../../../entities/groups/memberships.ts';
 import type { Topic } from '../../../entities/topics/topics.ts';
-import { type Finding, PAST_EVENT, senderFields } from '../../../findings/rule.ts';
+import { type Finding, senderFields } from '../../../findings/rule.ts';
 import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
 import { slowRebalanceWaits } from '../../../inference/groups/rebalance-waits.ts';
 import { type Rebalance, rebalancesOf } from '../../../inference/groups/rebalances.ts';
@@ -94,6 +94,11 @@ function findingOf(model: Model, membership: Membership, departures: NonEmpty<De
     .flatMap(({ participants }) => participants)
     .find(({ sync, assignment }) => sync !== undefined && assignment !== undefined && isAfter(sync.answeredAt, last.at))?.sync;
   const ending = last.hasLeft ? 'left the group' : 'closed its connection';
+  const action = joinSentences(
+    message`read the application's log for an exception at that time`,
+    streamsTopics.length > 0 &&
+      message`if it says that an internal topic has invalid partitions, stop all instances and run Kafka's application reset tool. That deletes the internal topics, with their state and unprocessed records`,
+  );
 
   return {
     title: message`the leader of ${say.group(group)} ${last.hasLeft ? 'left' : 'disconnected'} without sending SyncGroup`,
@@ -109,19 +114,15 @@ function findingOf(model: Model, membership: Membership, departures: NonEmpty<De
     outcome: nextAssignment
       ? message`a later rebalance completed after ${say.duration(elapsed(last.at, nextAssignment.answeredAt))}`
       : message`the capture shows no later assignment`,
-    hasEnded: nextAssignment !== undefined,
-    action: joinSentences(
-      message`read the application's log for an exception at that time`,
-      streamsTopics.length > 0 &&
-        message`if it says that an internal topic has invalid partitions, stop all instances and run Kafka's application reset tool. That deletes the internal topics, with their state and unprocessed records`,
-    ),
+    action,
+    followUp: action,
     about: { groups: [group], clients, topics: streamsTopics },
     count: departures.length,
     first: first.join.answeredAt,
     last: last.at,
     ...senderFields(last.join),
     ...groupFields(membership, first.join.sentAt),
-    unresolved: nextAssignment ? PAST_EVENT : [{ first: first.at, last: last.at, count: departures.length }],
+    course: [{ first: first.at, last: last.at, count: departures.length, successes: nextAssignment ? spanOf([nextAssignment]) : null }],
     harm: { kind: 'failed', count: departures.length },
     subjects: [group, ...clients],
   };

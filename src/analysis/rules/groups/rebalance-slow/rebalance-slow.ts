@@ -4,7 +4,8 @@ import { spanOf } from '../../../../request/instants.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import { type Membership, memberships } from '../../../entities/groups/memberships.ts';
-import type { Finding, LastingState, Rule } from '../../../findings/rule.ts';
+import type { LastingState } from '../../../findings/course.ts';
+import type { Finding, Rule } from '../../../findings/rule.ts';
 import { capturedUntil } from '../../../inference/capture/captured-spans.ts';
 import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
@@ -74,7 +75,7 @@ function findingOf(model: Model, waits: NonEmpty<RebalanceWait>): Finding {
     first: membersGoneAt ?? first,
     last,
     ...groupFields(membership, evidenceStartOf(wait)),
-    unresolved: waits.flatMap((each) => pendingJoins(model, each)),
+    course: waits.flatMap((each) => pendingJoins(model, each)),
     harm: outlastsOrdinaryRestart ? { kind: 'blocked', clients: participants.length, millis: totalMillis, effect } : null,
     subjects: [
       group,
@@ -91,7 +92,7 @@ function pendingJoins(model: Model, { rebalance }: RebalanceWait): LastingState[
   return rebalance.participants
     .flatMap(({ join }) => join ?? [])
     .filter((join) => connectionOf(model, join)?.outcome === 'open' && wouldShowTraffic(model, join, join.sentAt, null))
-    .map(({ server }) => ({ confirmedAt: capturedUntil(model, server) }));
+    .map(({ server }) => ({ confirmedAt: capturedUntil(model, server), isOver: false }));
 }
 
 function effectOf({ rebalance, millis, membersGoneAt }: RebalanceWait): Message {

@@ -98,7 +98,7 @@ function findingOfStalls({ stalls, signs }: PathFault, parties: Parties): Partia
     title: message`traffic ${directionPhrase(stalls, parties, 'short')} stalled for ${durationPhrase(stalls)}`,
     impact: message`TCP data ${directionPhrase(stalls, parties, 'full')} was not acknowledged${despiteRetransmissions}`,
     outcome: hasRecovered && message`the ${say.plural(connectionCountOf(stalls), 'connection')} recovered`,
-    hasEnded: hasRecovered,
+    ...(hasRecovered && { course: stalls.map(({ last }) => ({ confirmedAt: last, isOver: true })) }),
   };
 }
 

@@ -24,6 +24,7 @@ export function diagnoseStalls(model: Model, fault: PathFault, parties: Parties)
       joinSentences(othersServed(model, fault), !probableCause && message`the capture does not show why the data did not arrive`),
     ],
     action: adviceFor(model, fault, parties),
+    followUp: adviceFor(model, fault, parties),
   };
 }
 

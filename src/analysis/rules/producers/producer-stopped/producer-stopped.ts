@@ -47,7 +47,7 @@ function findingOf(model: Model, stops: NonEmpty<ProducerStop>): Finding {
     about: { topics, errors: [failure.code] },
     first: failure.last,
     last: model.capture.end,
-    unresolved: [{ confirmedAt: model.capture.end }],
+    course: [{ confirmedAt: model.capture.end, isOver: false }],
     resource: topic,
     harm: { kind: 'blocked', clients: clients.length, millis: silentMillis, effect },
     subjects: clients,

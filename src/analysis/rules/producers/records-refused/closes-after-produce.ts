@@ -63,7 +63,7 @@ export function findingOfCloses(model: Model, closes: NonEmpty<UnacknowledgedWri
     showValuesOf: oversized ? decidingConfigs.MESSAGE_TOO_LARGE : [],
     about: { brokers, servers, topics },
     evidence: { view: 'trace', clients },
-    unresolved: repeatedCloses(requests),
+    course: [repeatedCloses(requests, null)],
     harm: { ...blockedDuring(requests), kind: 'records-refused' },
   });
 }

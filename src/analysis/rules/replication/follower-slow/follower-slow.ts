@@ -67,7 +67,7 @@ function slowFollower(periods: NonEmpty<SlowFollowerPeriod>, traffic: NonEmpty<C
     },
     count: sumOf(periods, ({ count }) => count),
     ...spanOf(periods),
-    unresolved: periods,
+    course: periods.map(({ first, last, count }) => ({ first, last, count, successes: null })),
     ...senderFields(link.request),
     evidence: { view: 'lines', apis: [FETCH], host: link.request.client.host, server: link.request.server },
     harm: delayMillis >= HARMFUL_MILLIS ? { kind: 'blocked', clients: clients.length, millis: delayMillis } : null,

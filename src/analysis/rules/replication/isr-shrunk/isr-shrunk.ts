@@ -66,20 +66,21 @@ function findingOf(model: Model, periods: NonEmpty<OutOfSyncPeriod>): Finding {
 
   const name = say.broker(broker);
   const isDown = isDownThroughout(model, broker, periods);
-  const advice = isDown ? message`bring back ${name}` : followerAdvice(name, stillOutCount === 0);
+  const advice = isDown ? message`bring back ${name}` : message`bring ${name} back in sync: check that it runs and can reach the leaders`;
   return {
     ...titleAndObservations(model, periods, periodsBelowMinIsr),
     cause: isDown && message`${name} is down or fenced (no Metadata response lists it)`,
     outcome: rejoinSentence(stillOutCount, partitions.length),
-    action: withMinIsrAdvice(model, stillOutCount > 0 ? withStartOrder(model, [broker], advice) : advice, periodsBelowMinIsr),
+    action: withMinIsrAdvice(model, withStartOrder(model, [broker], advice), periodsBelowMinIsr),
+    followUp: withMinIsrAdvice(model, message`read the log of ${name} at that time to see why it fell behind`, periodsBelowMinIsr),
     about: { brokers: [broker], topics: unique(partitions, ({ topic }) => topic) },
     count: periods.length,
     ...spanOf(periods.map(({ state, lastSeen, rejoinedAt }) => ({ first: state.since, last: rejoinedAt ?? lastSeen }))),
     // A broker that is back rejoins within moments, which clients learn only at their next Metadata request.
-    unresolved: unendedPeriods
-      .filter(({ lastSeen }) => !isKnownBefore(lastSeen, outage?.recoveredAt ?? null))
-      .map(({ lastSeen }) => ({ confirmedAt: lastSeen })),
-    hasEnded: stillOutCount === 0,
+    course: periods.map(({ lastSeen, rejoinedAt }) => ({
+      confirmedAt: isKnownBefore(lastSeen, outage?.recoveredAt ?? null) ? null : lastSeen,
+      isOver: rejoinedAt !== null,
+    })),
     ...resourceFields(partition.topic),
     evidence: { view: 'lines', apis: apiKeysOf('AlterPartition', 'Metadata', 'DescribeTopicPartitions') },
     subjects: states,
@@ -149,12 +150,6 @@ function underReplicatedClause(model: Model, count: number): Message {
 function belowMinIsr(periods: NonEmpty<OutOfSyncPeriod>): Message {
   const topics = unique(periods, ({ partition }) => partition.topic);
   return message`${topics.length === 1 ? say.topics(topics) : say.pluralize(topics.length, 'topic')} fell below min.insync.replicas`;
-}
-
-function followerAdvice(broker: Message, hasRejoined: boolean): Message {
-  return hasRejoined
-    ? message`read the log of ${broker} at that time to see why it fell behind`
-    : message`bring ${broker} back in sync: check that it runs and can reach the leaders`;
 }
 
 function rejoinSentence(stillOutCount: number, partitionCount: number): Message {

@@ -30,7 +30,7 @@ export function describeOffline(
   periods: readonly OfflinePeriod[],
   brokers: readonly Broker[],
   states: readonly ReplicationState[],
-): Slots & Pick<Finding, 'about' | 'harm' | 'action' | 'subjects' | 'hasEnded'> & Required<Pick<Finding, 'unresolved'>> {
+): Slots & Pick<Finding, 'about' | 'harm' | 'action' | 'followUp' | 'subjects'> & Required<Pick<Finding, 'course'>> {
   const partitions = unique(periods, ({ partition }) => partition);
   const millis = maxOf(periods, ({ first, recoveredAt }) => elapsed(first, recoveredAt ?? model.capture.end));
   const partitionNames = say.partitions(partitions);
@@ -43,9 +43,8 @@ export function describeOffline(
       : stillOfflineSentence(model, periods),
     // These errors only repeat that there is no leader. With them as its subjects, this finding is shown as their cause.
     subjects: periods.flatMap((period) => errorsDuring(model, period)),
-    unresolved: periods.filter(({ recoveredAt }) => recoveredAt === undefined).map((period) => ({ confirmedAt: lastSeenOffline(period) })),
-    hasEnded: isOver,
-    action: offlineAdvice(model, brokers, states, isOver),
+    course: periods.map((period) => ({ confirmedAt: lastSeenOffline(period), isOver: period.recoveredAt !== undefined })),
+    ...offlineAdvice(model, brokers, states),
     about: { brokers, topics: unique(partitions, ({ topic }) => topic) },
     // Harm is ranked by clients times duration. The affected clients are not counted here, so with 1 the duration alone decides.
     harm: { kind: 'blocked', clients: 1, millis, effect: message`${partitionNames} went offline and had no leader` },
@@ -86,10 +85,18 @@ function errorsDuring(model: Model, period: OfflinePeriod): Failure[] {
   });
 }
 
-function offlineAdvice(model: Model, brokers: readonly Broker[], states: readonly ReplicationState[], isOver: boolean): Message {
-  const advice = isOver ? message`read the log of ${say.brokers(brokers)} at that time` : message`bring back ${say.brokers(brokers)}`;
-  if (states.every(({ replicas }) => replicas.length === 1))
-    return message`${advice}. Then add replicas with kafka-reassign-partitions, so that another broker can take over next time`;
-  if (isOver) return advice;
-  return message`${withStartOrder(model, brokers, advice)}. An unclean election is the last resort, since it loses the records that the new leader lacks`;
+function offlineAdvice(
+  model: Model,
+  brokers: readonly Broker[],
+  states: readonly ReplicationState[],
+): Pick<Finding, 'action' | 'followUp'> {
+  const bringBack = message`bring back ${say.brokers(brokers)}`;
+  const readLog = message`read the log of ${say.brokers(brokers)} at that time`;
+  if (states.every(({ replicas }) => replicas.length === 1)) {
+    const addReplicas = message`Then add replicas with kafka-reassign-partitions, so that another broker can take over next time`;
+    return { action: message`${bringBack}. ${addReplicas}`, followUp: message`${readLog}. ${addReplicas}` };
+  }
+
+  const lastResort = message`An unclean election is the last resort, since it loses the records that the new leader lacks`;
+  return { action: message`${withStartOrder(model, brokers, bringBack)}. ${lastResort}`, followUp: readLog };
 }

@@ -7,15 +7,15 @@ import { isConfigChange, type SuspectChange } from '../../../inference/requests/
 import { reportedErrors } from '../../../inference/requests/triage.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
+import { errorCourse } from '../../../wording/requests/error-course.ts';
 import { harmOf } from '../../../wording/requests/error-findings.ts';
 import { impactSentence } from '../../../wording/requests/error-impact.ts';
-import { unresolvedFailures } from '../../../wording/requests/error-signs.ts';
 import { type ErrorSummary, summarize } from '../../../wording/requests/error-summary.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { accessChangeFields } from './access-change.ts';
 import { adviceAfterRecovery, adviceAfterUndo, changeAdvice } from './change-advice.ts';
 import { type ChangeDescription, describeChange } from './change-description.ts';
-import { type ChangeOutcome, changeOutcome } from './change-outcome.ts';
+import { changeOutcome } from './change-outcome.ts';
 import { withQuotaOutcome } from './quota-change.ts';
 
 export const changeBrokeRequests: Rule = {
@@ -68,12 +68,12 @@ function findingOf(model: Model, causingChange: SuspectChange, summary: ErrorSum
       clients: [...summary.clients, ...author, ...outcome.clients],
       errors: summary.codes,
     },
-    action: adviceOf(model, causingChange, summary, outcome),
+    action: outcome.isUndone ? adviceAfterUndo(summary) : changeAdvice(model, causingChange, summary),
+    followUp: outcome.isUndone ? adviceAfterUndo(summary) : adviceAfterRecovery(summary),
     count: summary.count,
     first: at,
     last: summary.last,
-    unresolved: unresolvedFailures(model, summary.failures),
-    hasEnded: outcome.hasEnded,
+    course: errorCourse(model, summary.failures),
     ...(request && senderFields(request)),
     ...description.resourceFields,
     evidence: description.evidence,
@@ -85,11 +85,6 @@ function findingOf(model: Model, causingChange: SuspectChange, summary: ErrorSum
     subjects: [causingChange, change, ...summary.clients],
     ...accessChangeFields(model, summary, outcome),
   };
-}
-
-function adviceOf(model: Model, causingChange: SuspectChange, summary: ErrorSummary, { isUndone, hasEnded }: ChangeOutcome): Message {
-  if (isUndone) return adviceAfterUndo(summary);
-  return hasEnded ? adviceAfterRecovery(summary) : changeAdvice(model, causingChange, summary);
 }
 
 /** The words before "after" in a title such as `Produce failed 3 times after max.message.bytes of topic "a" was changed`. */

@@ -14,21 +14,23 @@ export function withQuotaOutcome(model: Model, cause: SuspectChange, summary: Er
   const fields = isQuotaChange ? throttlingFields(model, failures) : null;
   if (fields === null) return finding;
 
-  const { outcome, action, hasEnded, unresolved, raises } = fields;
+  const { outcome, course, raises } = fields;
   // The finding already says who undid the change.
-  const isUndone = fixOf(cause, failures) !== undefined && unresolved.length === 0;
+  const isUndone = fixOf(cause, failures) !== undefined && !fields.lastsToLastRequest;
   const clientIds = namesInQuotas(
     raises.map(({ target }) => target),
     'client-id',
   );
 
+  const action =
+    isUndone && raises.length > 0 ? message`the change no longer applies; ask why it was made, so that it is not repeated` : fields.action;
   return {
     ...finding,
     about: { ...finding.about, clientIds: [...(finding.about.clientIds ?? []), ...clientIds] },
     outcome: isUndone ? finding.outcome : (outcome ?? finding.outcome),
-    action: isUndone && raises.length > 0 ? message`the change no longer applies; ask why it was made, so that it is not repeated` : action,
-    hasEnded,
-    unresolved,
+    action,
+    followUp: action,
+    course,
     harm: isOnlyThrottled && isNearDemand(model, failures) ? null : (finding.harm ?? null),
   };
 }

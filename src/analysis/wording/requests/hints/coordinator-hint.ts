@@ -71,8 +71,8 @@ function lacksBrokersForTopic(
 
 /** Whether any broker of the same cluster responded to one of these APIs without an error. */
 function hasServed(model: Model, { clusterId }: Broker, apis: ReadonlySet<number>): boolean {
-  for (const { servedVersions } of model.profiles.all()) {
-    for (const [server, versionsByApi] of servedVersions ?? []) {
+  for (const { served } of model.profiles.all()) {
+    for (const [server, versionsByApi] of served ?? []) {
       const hasServedApi = [...apis].some((apiKey) => versionsByApi.get(apiKey) !== undefined);
       if (hasServedApi && brokerAt(model, server).clusterId === clusterId) return true;
     }

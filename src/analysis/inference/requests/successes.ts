@@ -1,0 +1,65 @@
+// What counts as the same attempt succeeding after a fault. findings/course.ts decides whether that ends the fault.
+
+import { groupBy, type NonEmpty } from '../../../base/collections.ts';
+import { isAfter, type Span, spanOf } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
+import { type CapturedConnection, tcpConnections } from '../../entities/connections/connections.ts';
+import { type Model, memoized } from '../../model/model.ts';
+
+type Attempt = Pick<RequestInfo, 'client' | 'apiKey'>;
+
+/** The client's responses of this API since its last one with an error, at the server that responded last. */
+function latestSuccesses(model: Model, { client, apiKey }: Attempt): Span | null {
+  let latest: Span | null = null;
+  for (const servedByApi of model.profiles.of(client)?.served?.values() ?? []) {
+    const served = servedByApi.get(apiKey);
+    if (!served?.first) continue;
+    if (latest === null || isAfter(served.last, latest.last)) latest = { first: served.first, last: served.last };
+  }
+  return latest;
+}
+
+/** The same for a fault that lets the attempt succeed for a while, and makes it fail after `timeToFailMillis` at most. */
+export function intermittentSuccesses(model: Model, attempt: Attempt, timeToFailMillis = 0) {
+  const successes = latestSuccesses(model, attempt);
+  return successes && { ...successes, timeToFailMillis };
+}
+
+type Route = Pick<CapturedConnection, 'host' | 'server'>;
+
+export function hostAndServer({ host, server }: Route): string {
+  return `${host} ${server}`;
+}
+
+const connectionsByRoute = memoized((model) => groupBy(tcpConnections(model), hostAndServer));
+
+/**
+ * The successes of a client at a server that closed its connections. Any API that was cut off will do, since a client sends some only when
+ * it connects. They count from its next connection on.
+ */
+export function successesAfterCloses(model: Model, cutOff: NonEmpty<RequestInfo>, timeToFailMillis: number) {
+  const [{ client, server }] = cutOff;
+  const lastClose = spanOf(cutOff).last;
+  const servedByApi = model.profiles.of(client)?.served?.get(server);
+  const isRetried = cutOff.some(({ apiKey }) => isAfter(servedByApi?.get(apiKey)?.last ?? lastClose, lastClose));
+  if (!isRetried || servedByApi === undefined) return null;
+
+  const { last } = spanOf(servedByApi.values().map((served) => served.last));
+  const next = connectionsByRoute(model)
+    .get(hostAndServer({ host: client.host, server }))
+    ?.find(({ first }) => isAfter(first, lastClose));
+  return { first: next?.first ?? lastClose, last, timeToFailMillis };
+}
+
+/**
+ * The connections that a host opened to a server after its last failed attempt, and that got more responses than any failed one. Null if
+ * such a connection was also opened between the attempts, or outlasted them: that may be another process, which never had the fault.
+ */
+export function connectionsAfter(model: Model, route: Route, attempts: Span, responsesOfFailures: number): Span | null {
+  const working = (connectionsByRoute(model).get(hostAndServer(route)) ?? []).filter(({ responses }) => responses > responsesOfFailures);
+  const later = working.filter(({ first }) => isAfter(first, attempts.last));
+
+  const isOfOtherProcess = ({ first, last }: CapturedConnection) =>
+    !isAfter(first, attempts.last) && (isAfter(first, attempts.first) || isAfter(last, attempts.last));
+  return later.length === 0 || working.some(isOfOtherProcess) ? null : spanOf(later);
+}
