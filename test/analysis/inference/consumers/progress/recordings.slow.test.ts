@@ -147,3 +147,11 @@ for (const name of ['long-transactions', 'file-sink-short'])
   test(`the healthy groups in ${name} pass --fail-on lag`, async (t) => {
     t.like(await runCli(['summary', '--fail-on', 'lag', `${FOLDER}/${name}.pcap.gz`]), { code: 0 });
   });
+
+test('a group whose first Fetch the capture lacks is not said to have skipped records', async (t) => {
+  const rows = await summary(`${FOLDER}/first-fetch-lost.pcap.gz`);
+  t.deepEqual(
+    rows.flatMap((row) => (row.type === 'finding' ? row.code : [])),
+    ['capture-incomplete'],
+  );
+});
