@@ -88,9 +88,11 @@ function stoppedAtBrokerLimit(model: Model, delivery: Delivery): boolean {
 function outcomeOf(acquisition: Acquisition): Discard['outcome'] {
   const { state, session, archivedBy } = acquisition;
   if (state !== 'acquired') return state;
+  if (session.isClosed) return acquisition.lockedUntil <= session.knownUntil ? 'expired' : 'session-closed';
+
   // If the member hangs, only the archiving shows that its lock ran out.
-  if (hasExpired(acquisition, session.lastRequest) || (archivedBy !== null && hasExpired(acquisition, archivedBy))) return 'expired';
-  return session.isClosed ? 'session-closed' : 'unknown';
+  const hasRunOut = hasExpired(acquisition, session.lastRequest) || (archivedBy !== null && hasExpired(acquisition, archivedBy));
+  return hasRunOut ? 'expired' : 'unknown';
 }
 
 /** The limit for groups that have none of their own. */
@@ -102,10 +104,16 @@ function brokerLimit({ configs }: Model, { request: { server, sentAt } }: Acquis
 
 /** Whether a member went on fetching for long enough after the records were released. */
 function wouldHaveBeenRedelivered({ share, acquisition, outcome }: Delivery): boolean {
-  const { session, lastRequest } = acquisition;
-  const releasedAtSeconds = outcome === 'session-closed' ? session.knownUntil : secondsOf(lastRequest.answeredAt);
-  const lastFetchAtSeconds = maxOf([session, share.latestSession], (each) => secondsAt(each?.lastRequest.sentAt));
-  return lastFetchAtSeconds - releasedAtSeconds >= REDELIVERY_SECONDS;
+  const lastFetchAt = maxOf([acquisition.session, share.latestSession], (each) => secondsAt(each?.lastRequest.sentAt));
+  return lastFetchAt - releaseTimeOf(acquisition, outcome) >= REDELIVERY_SECONDS;
+}
+
+/** In seconds since 1970. */
+function releaseTimeOf({ session, lockedUntil, lastRequest }: Acquisition, outcome: Discard['outcome']): number {
+  if (outcome === 'session-closed') return session.knownUntil;
+
+  const lastSeenAt = secondsOf(lastRequest.answeredAt);
+  return outcome === 'expired' ? Math.max(lockedUntil, lastSeenAt) : lastSeenAt;
 }
 
 const deliveriesByGroup = memoized((model) => groupBy(shareDeliveriesIn(model), ({ group }) => group));

@@ -49,6 +49,7 @@ const cases: Record<string, [Capture, object]> = {
   'keeps up': [[shareWriter(60), worker(1, working(60))], NO_ALARM],
   'has been slow for less than 30 s': [[shareWriter(25), worker(1, working(25, 5))], NO_ALARM],
   hangs: [[shareWriter(90), worker(1, acquires)], BEHIND],
+  'hangs, and closes its session at the end': [[shareWriter(90), worker(1, acquires, withEpoch(-1, shareAcknowledge(89, {})))], BEHIND],
   'hangs, in a capture on its own host': [[writerOnMembersHost, worker(1, acquires)], NO_ALARM],
   'renews its locks': [[shareWriter(90), worker(1, acquires, renewals)], NO_ALARM],
   'gets only empty responses': [
@@ -107,6 +108,16 @@ test('a longer lock is advised only for a member that came back', async (t) => {
   t.regex(await adviceFor('reporters'), /^Raise share\.record\.lock\.duration\.ms/);
   t.regex(await adviceFor('exporters'), /thread dump of client "exporter-1"/);
   t.notRegex(await adviceFor('exporters'), /lock\.duration/);
+});
+
+test('a hung member that closes its session when it is stopped has not come back', async (t) => {
+  const verdict = await verdictOn(recording('hung-then-stopped'), 'billers');
+  t.like(verdict, BEHIND);
+  t.regex(verdict.advice, /thread dump of client "biller"/);
+
+  const [expiry] = await findingsOf('lock-expired', recording('hung-then-stopped'), 'sorters');
+  t.regex(expiry?.advice ?? '', /thread dump of client "sorter-1"/);
+  t.notRegex(expiry?.advice ?? '', /lock\.duration/);
 });
 
 test('the line of a share group counts its rejected records, if there are any', async (t) => {

@@ -10,6 +10,7 @@ const MAX_RESPONSE_DELAY_SECONDS = 1;
 /** A member's share session with one broker (KIP-932). */
 export interface ShareSession {
   readonly memberId: string | null;
+  /** The latest fetch or acknowledgement. A request that only closes the session is neither: a hung member sends it when it is stopped. */
   lastRequest: RequestInfo;
   /**
    * When the session ended, which releases its records, or when the capture began to miss its requests. In seconds since 1970; infinite

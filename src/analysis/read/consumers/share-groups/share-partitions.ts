@@ -86,6 +86,7 @@ function readTransfers(exchange: ReadExchange<'ShareFetch' | 'ShareAcknowledge'>
     model.sharePartitions.recordTransfer(event, transfer, session, lockMillis);
   }
 
-  if (responseBody?.errorCode !== 0) endSession(connectionState, 'interrupted');
-  else if (requestBody.shareSessionEpoch === FINAL_EPOCH) endSession(connectionState, 'closed-by-member');
+  const sentAt = secondsOf(request.sentAt);
+  if (responseBody?.errorCode !== 0) endSession(connectionState, 'interrupted', sentAt);
+  else if (requestBody.shareSessionEpoch === FINAL_EPOCH) endSession(connectionState, 'closed-by-member', sentAt);
 }

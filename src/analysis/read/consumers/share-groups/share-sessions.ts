@@ -10,7 +10,7 @@ const openSessions = new WeakMap<ConnectionState, ShareSession & { nextEpoch: nu
 /** Records a request in the session of its connection, which is opened if necessary, and returns that session. */
 export function advanceSession(
   connectionState: ConnectionState,
-  { memberId, shareSessionEpoch: epoch }: ShareRequest,
+  { memberId, shareSessionEpoch: epoch, topics }: ShareRequest,
   request: RequestInfo,
 ): ShareSession {
   const nextEpoch = epoch + 1;
@@ -18,7 +18,7 @@ export function advanceSession(
   if (openSession !== undefined) {
     const isExpectedEpoch = epoch === openSession.nextEpoch || epoch === FINAL_EPOCH;
     if (openSession.memberId === memberId && isExpectedEpoch) {
-      openSession.lastRequest = request;
+      if (epoch !== FINAL_EPOCH || hasAcknowledgements(topics)) openSession.lastRequest = request;
       openSession.nextEpoch = nextEpoch;
       return openSession;
     }
@@ -29,6 +29,10 @@ export function advanceSession(
   const session = { memberId, lastRequest: request, knownUntil: Number.POSITIVE_INFINITY, isClosed: false, nextEpoch };
   openSessions.set(connectionState, session);
   return session;
+}
+
+function hasAcknowledgements(topics: ShareRequest['topics']): boolean {
+  return topics.some(({ partitions }) => partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0));
 }
 
 /**

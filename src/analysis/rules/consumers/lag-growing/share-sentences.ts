@@ -31,5 +31,5 @@ export function stopAdvice(topicLag: TopicLag): Message | null {
 
   const silentClients = unique(stops, ({ silentClient }) => silentClient).filter((client) => client !== null);
   if (silentClients.length === 0) return message`check whether the group's members still run, and start them if they should`;
-  return message`check the log and a thread dump of ${say.clientsInBrief(silentClients)}, which stopped fetching without acknowledging its records. If it hangs, restart it`;
+  return message`check the log and a thread dump of ${say.clientsInBrief(silentClients)}, which stopped fetching without acknowledging its records. Restart it if it hangs or has exited`;
 }
