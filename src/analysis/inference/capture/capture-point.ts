@@ -1,5 +1,6 @@
 // Decides which brokers the capture shows. A capture on a broker's host has the requests of all clients to that broker, and a capture on a
-// client's host has that client's requests to all brokers. No packet says where it was captured, so this is inferred from the hosts.
+// client's host has that client's requests to all brokers. Most packets don't say where they were captured, so this is
+// inferred from the hosts.
 
 import { groupBy, unique } from '../../../base/collections.ts';
 import { isLoopback } from '../../../contract/address.ts';
@@ -69,8 +70,11 @@ function coverageOfOneClientHost(model: Model): Coverage {
   const brokerHosts = unique(model.servers.paths(), ({ server }) => server.host);
   const brokers = unique(model.servers.paths(), ({ server }) => brokerAt(model, server));
   if (brokerHosts.length > 1) return { ...ALL_BROKERS, isAtClient: true };
-  if (brokerCount(model) === 0) return { ...UNKNOWN, isAtClient: true };
-  return brokers.length >= brokerCount(model) ? { ...ALL_BROKERS, isAtClient: true } : UNKNOWN;
+  if (brokerCount(model) > 0) return brokers.length >= brokerCount(model) ? { ...ALL_BROKERS, isAtClient: true } : UNKNOWN;
+
+  // `tcpdump -i any` records the direction of each packet.
+  const isAtBroker = model.servers.paths().some(({ server }) => model.servers.of(server).isOnCapturingHost);
+  return { ...UNKNOWN, isAtClient: !isAtBroker };
 }
 
 /** The brokers that got requests of applications. A capture at one broker also has that broker's own requests to the others. */
