@@ -9,6 +9,7 @@ import { secondsOf } from '../../model/statistics/series.ts';
 import { causingChanges } from '../requests/blame.ts';
 import { ONSET_MILLIS } from '../requests/change-effects.ts';
 import { quotaClientOf, userOfQuota } from './quota-decisions.ts';
+import { wasFarBelowQuotaBefore } from './quota-usage.ts';
 import type { Throttling } from './throttlings.ts';
 
 /** A new state of one of the quotas that can apply to a client. `entry` is null if the quota was removed. */
@@ -92,14 +93,16 @@ export function undoableChangeOf(model: Model, throttling: Throttling): QuotaCha
     if (!isSetByRequest || oldEntry === undefined || !wasUnthrottled || levels.isOverridden(change, atEnd)) return false;
 
     const limit = levels.effectiveAt(atEnd)?.value ?? Number.POSITIVE_INFINITY;
-    const restoredLimit = levels.effectiveAt(atEnd, change)?.value ?? Number.POSITIVE_INFINITY;
-    // Another quota may have been lowered since, which would then apply instead.
+    const restored = levels.effectiveAt(atEnd, change);
+    const restoredLimit = restored?.value ?? Number.POSITIVE_INFINITY;
+    // Another quota may have been lowered since. It would then apply instead, and must be ample for the client's earlier rate.
     const oldLimit = levels.effectiveAt({ at: first }, change)?.value ?? Number.POSITIVE_INFINITY;
-    if (restoredLimit < oldLimit) return false;
+    const isLoweredSince = restored !== undefined && restoredLimit < oldLimit;
+    if (isLoweredSince && !wasFarBelowQuotaBefore(model, restored, throttling.latest, secondsOf(first))) return false;
     if (restoredLimit > limit) return true;
 
     // A removal may have left the client with a quota that the capture doesn't show.
-    const isStillRemoved = entry === null && levels.effectiveAt(atEnd) !== levels.effectiveAt(atEnd, change);
+    const isStillRemoved = entry === null && levels.effectiveAt(atEnd) !== restored;
     return isStillRemoved && elapsed(first, throttledSince) < ONSET_MILLIS;
   };
   return changes.findLast(isUndoable) ?? null;

@@ -83,6 +83,21 @@ for (const [everySeconds, severity] of [
     t.like(await findingOf(capture, 'change-broke-requests'), { severity, isOngoing: true });
   });
 
+for (const [defaultRate, option] of [
+  [1_000_000, `--delete-config ${KEY}`],
+  [300, `--add-config ${KEY}=RATE`],
+] as const)
+  test(`if a default of ${defaultRate} was set after the quota that throttles, the advice has ${option}`, async (t) => {
+    const ofDefault = { entity: [{ entityType: 'client-id', entityName: null }], ops: [{ key: KEY, value: defaultRate, remove: false }] };
+    const changes = ops(
+      quota(1, KEY, null),
+      quota(19.5, KEY, 200),
+      changed(quota(50, KEY, defaultRate), { entries: [ofDefault] }, { entries: [{ ...ofDefault, errorCode: 0, errorMessage: null }] }),
+    );
+    const finding = await findingOf([writes(0, 20, 1), changes, writes(20, 80, 5, 5000)], 'change-broke-requests');
+    t.true(finding?.commands[0]?.endsWith(option), finding?.advice ?? '');
+  });
+
 test('throttling from before the capture is a notice, since the demand is unknown', async (t) => {
   t.like(await findingOf([writes(0, 60, 5, 5000)]), { severity: 'notice', isOngoing: true });
 });
