@@ -33,9 +33,10 @@ export class Pseudonyms {
     return made;
   }
 
-  /** The pseudonym of a host name or an IP address, with or without brackets: `host-3f9a2b1c04de`. */
+  /** The pseudonym of a host name or an IP address, with or without brackets. A CIDR range keeps its length: `host-3f9a2b1c04de/24`. */
   host(host: string): string {
-    return this.of('host', host.replace(/^\[(.*)\]$/, '$1').toLowerCase());
+    const [, address = host, prefixLength = ''] = /^([\da-f.:]+)(\/\d{1,3})$/i.exec(host) ?? [];
+    return this.of('host', address.replace(/^\[(.*)\]$/, '$1').toLowerCase()) + prefixLength;
   }
 
   /** The pseudonym of an address. A port is kept: `host-3f9a2b1c04de:9092`. */

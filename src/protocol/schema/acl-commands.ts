@@ -14,24 +14,20 @@ const ACL_RESOURCE_OPTIONS: Readonly<Record<AclResourceType, string>> = {
   USER: '--user-principal User:OWNER',
 };
 
-/** `operation` is the name of an ACL operation, such as DESCRIBE_CONFIGS. */
-export function allowCommand(operation: string, resourceType: AclResourceType): KafkaCommand {
-  return kafkaCommand(
-    `${KAFKA_ACLS} --add --allow-principal User:NAME --operation ${operationArgument(operation)} ${ACL_RESOURCE_OPTIONS[resourceType]}`,
-  );
-}
+/** What decides which options a command has. `operation` is the name of an ACL operation, such as DESCRIBE_CONFIGS. */
+type AclShape = Pick<Acl, 'permission' | 'host' | 'operation' | 'isPrefixed'>;
 
 /** Creates exactly this ACL. Its principal, host and name are placeholders. */
-export function addAclCommand(acl: Acl, resourceType: AclResourceType): KafkaCommand {
+export function addAclCommand(acl: AclShape, resourceType: AclResourceType): KafkaCommand {
   return kafkaCommand(`${KAFKA_ACLS} --add ${aclOptions(acl, resourceType)}`);
 }
 
 /** Without `--force`, the tool asks for a confirmation, and would read the next pasted line as the answer. */
-export function removeAclCommand(acl: Acl, resourceType: AclResourceType): KafkaCommand {
+export function removeAclCommand(acl: AclShape, resourceType: AclResourceType): KafkaCommand {
   return kafkaCommand(`${KAFKA_ACLS} --remove --force ${aclOptions(acl, resourceType)}`);
 }
 
-function aclOptions({ permission, host, operation, isPrefixed }: Acl, resourceType: AclResourceType): string {
+function aclOptions({ permission, host, operation, isPrefixed }: AclShape, resourceType: AclResourceType): string {
   const prefix = permission === 'DENY' ? '--deny' : '--allow';
   const options = [`${prefix}-principal User:NAME`];
   if (host !== WILDCARD) options.push(`${prefix}-host HOST`);

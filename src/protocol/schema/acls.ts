@@ -1,5 +1,8 @@
 // How Kafka's authorizer decides (`StandardAuthorizerData`). Codes have the names that kafka-acls prints.
 
+import ipaddr from 'ipaddr.js';
+import { isLegalTopicName } from './topic-names.ts';
+
 /** As a resource name or a host, this matches all resources or hosts. */
 export const WILDCARD = '*';
 export const ANY_PRINCIPAL = 'User:*';
@@ -9,6 +12,7 @@ export interface Acl {
   readonly name: string;
   readonly isPrefixed: boolean;
   readonly principal: string;
+  /** The wildcard, an address, or a CIDR range. */
   readonly host: string;
   readonly operation: string;
   readonly permission: string;
@@ -64,12 +68,18 @@ export function mismatchesOf(acl: Acl, access: Access): AclPart[] {
   if (!coversResource(acl, access)) parts.push('resource');
   if (acl.principal !== ANY_PRINCIPAL && acl.principal !== access.principal) parts.push('principal');
   if (!coversOperation(acl, access.operation)) parts.push('operation');
-  if (acl.host !== WILDCARD && acl.host !== javaAddress(access.host)) parts.push('host');
+  if (!coversHost(acl, access.host)) parts.push('host');
   return parts;
 }
 
 export function coversResource(acl: Acl, { typeName, name }: Resource): boolean {
   return acl.typeName === typeName && (acl.isPrefixed ? name.startsWith(acl.name) : acl.name === WILDCARD || acl.name === name);
+}
+
+/** Whether an ALLOW can give access to this resource, and to no other. Kafka checks ACLs first, so it also refuses an illegal name. */
+export function isGrantable({ typeName, name }: Resource): boolean {
+  if (typeName === 'TOPIC') return isLegalTopicName(name);
+  return name !== WILDCARD && name !== '';
 }
 
 export function isForAnyResource({ name, isPrefixed }: Acl): boolean {
@@ -80,11 +90,30 @@ function coversOperation({ operation, permission }: Acl, needed: string): boolea
   return operation === 'ALL' || operation === needed || (permission === 'ALLOW' && impliedBy.get(needed)?.includes(operation) === true);
 }
 
-/** Hosts are compared as text with `InetAddress.getHostAddress`, which writes all eight groups of an IPv6 address. */
-function javaAddress(host: string): string {
-  if (!host.includes('::')) return host;
-  const [before = [], after = []] = host.split('::').map((half) => half.split(':').filter(Boolean));
-  return [...before, ...Array.from({ length: 8 - before.length - after.length }, () => '0'), ...after].join(':');
+/** Kafka 4.4 added ranges (KIP-1276). An older broker stores such an ACL, but applies it to nobody. */
+export function isForHostRange({ host }: Acl): boolean {
+  return host.includes('/');
+}
+
+function coversHost(acl: Acl, host: string): boolean {
+  if (isForHostRange(acl)) return isInRange(host, acl.host);
+  return acl.host === WILDCARD || acl.host === aclHostOf(host);
+}
+
+/** A range includes its first and last address, and no address of the other IP version (`CidrUtils.isInRange`). */
+function isInRange(host: string, cidr: string): boolean {
+  // Kafka reads a number with leading zeros as decimal, and ipaddr.js as octal.
+  const range = cidr.replace(/\b0+(?=\d)/g, '');
+  if (!ipaddr.isValid(host) || !ipaddr.isValidCIDR(range)) return false;
+
+  const address = ipaddr.parse(host);
+  const [network, prefixLength] = ipaddr.parseCIDR(range);
+  return address.kind() === network.kind() && address.match(network, prefixLength);
+}
+
+/** A single address is compared as text with `InetAddress.getHostAddress`, which writes all eight groups of an IPv6 address. */
+export function aclHostOf(address: string): string {
+  return address.includes(':') && ipaddr.IPv6.isValid(address) ? ipaddr.IPv6.parse(address).toNormalizedString() : address;
 }
 
 /** Whether a DescribeAcls with this filter lists an ACL if it exists (`AclBindingFilter`). Wildcards in the filter match only themselves. */

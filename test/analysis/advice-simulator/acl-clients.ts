@@ -33,6 +33,8 @@ export interface SimulatedClient {
   /** The least that it needs in order to work. */
   readonly needs: readonly Need[];
   readonly requests: readonly Request[];
+  /** It takes a name for a pattern or a list, so no ACL should be changed for it. */
+  readonly hasWrongName?: boolean;
 }
 
 const on = (resource: Resource, operation: string): Need => ({ ...resource, operation });
@@ -44,7 +46,7 @@ function request(need: Need, exchanges: Request['exchanges']): Request {
 const findTopic = request(on(TOPIC, 'DESCRIBE'), (at, errorCode) => [ordersMetadata(at, { errorCode, allowAutoTopicCreation: true })]);
 
 function findCoordinator(resource: Resource): Request {
-  const key = { key: resource.name, keyType: resource === GROUP ? 0 : 1 };
+  const key = { key: resource.name, keyType: resource.type === 'group' ? 0 : 1 };
   return request(on(resource, 'DESCRIBE'), (at, errorCode) => {
     const node = errorCode ? { nodeId: -1, host: '', port: -1 } : { nodeId: 1, host: '10.0.0.1', port: 9092 };
     return [exchange(at, 'FindCoordinator', 3, key, { errorCode, ...node })];
@@ -92,6 +94,13 @@ function readConfigs(resource: Resource, configResource: string): Request {
   return { ...request(need, (at, errorCode) => [describeConfigs(at, configResource, [], { errorCode })]), isConcurrent: true };
 }
 
+/** What a broker responds once the ACLs let such a name pass is not simulated. */
+function misnamed(request: Request): SimulatedClient {
+  return { id: 'shop', needs: [request.need], requests: [request], hasWrongName: true };
+}
+
+const readConfigsOfTopic = (name: string) => readConfigs({ type: 'topic', name }, `topic:${name}`);
+
 const monitorRequests = [findCoordinator(GROUP), describeGroup];
 
 export const CLIENTS = {
@@ -118,6 +127,11 @@ export const CLIENTS = {
     needs: [on(TOPIC, 'DescribeConfigs'), on(CLUSTER, 'DescribeConfigs')],
     requests: [readConfigs(TOPIC, 'topic:orders'), readConfigs(CLUSTER, 'broker:1')],
   },
+  'reader of the topic *': misnamed(readConfigsOfTopic('*')),
+  'reader of a pattern of topics': misnamed(readConfigsOfTopic('orders.*')),
+  'reader of a list of topics': misnamed(readConfigsOfTopic('orders,payments')),
+  'monitor of the group *': misnamed(findCoordinator({ type: 'group', name: '*' })),
+  'monitor of the transactional id *': misnamed(findCoordinator({ type: 'transactional-id', name: '*' })),
 } satisfies Record<string, SimulatedClient>;
 
 export type ClientKind = keyof typeof CLIENTS;

@@ -13,8 +13,8 @@ import {
   type Need,
   parseCommand,
 } from './acl-authorizer.ts';
-import { CLIENTS } from './acl-clients.ts';
-import { type History, historyText, USER } from './acl-histories.ts';
+import { CLIENTS, type SimulatedClient } from './acl-clients.ts';
+import { type History, historyText, NETWORKS, senderOf, USER } from './acl-histories.ts';
 import { type Run, type Simulation, simulate } from './acl-simulation.ts';
 
 // Runs the advised commands on the true ACLs at the end of a history, and lists the laws that the findings break.
@@ -82,6 +82,13 @@ function* commandLaws(each: Case): Generator<string> {
     return;
   }
 
+  const client: SimulatedClient = CLIENTS[history.client];
+  if (client.hasWrongName) {
+    if (lines.length > 0) yield `least: a wrong name gets a command (${lines})`;
+    if (!findings.some(({ advice }) => /correct the name/i.test(advice ?? ''))) yield 'cures: the name is not blamed';
+    return;
+  }
+
   const parsed = lines.map((line) => parseCommand(history.hasLogin ? line : line.replace('User:NAME', USER)));
   if (lines.length === 0) yield 'command: there is none';
   if (parsed.includes(null)) yield `command: one cannot be pasted (${lines})`;
@@ -89,6 +96,7 @@ function* commandLaws(each: Case): Generator<string> {
   const commands = parsed.filter((command) => command !== null);
   yield* staleCommands(each, commands);
   yield* excessRights(each, commands);
+  yield* excessHosts(each, commands);
   yield* remainingRefusals(each, commands);
 }
 
@@ -101,7 +109,7 @@ function* staleCommands({ history, acls, lastChangedInCapture }: Case, commands:
     if (action === 'remove' && isShown(acl) && !includesBinding(acls, acl)) yield `not stale: ${bindingId(acl)} is gone`;
 
     const knownAllows = acls.filter((other) => other.effect === 'allow' && isShown(other));
-    if (action === 'add' && history.hasLogin && knownAllows.some((other) => matches(other, USER, acl)))
+    if (action === 'add' && history.hasLogin && knownAllows.some((other) => matches(other, senderOf(history), acl)))
       yield `not stale: ${bindingId(acl)} is granted already`;
   }
 }
@@ -120,11 +128,28 @@ function* excessRights(each: Case, commands: readonly AclCommand[]): Generator<s
     const neededOperations = [need.operation, 'DESCRIBE', ...conditionalOperations];
     for (const [principal, name, operation] of combinations(need)) {
       const access = { ...need, name, operation };
+      const sender = { ...senderOf(each.history), principal };
       const isNeeded = principal === USER && name === need.name && neededOperations.includes(operation);
-      const isGained = authorizes(afterAll, principal, access) && !authorizes(afterUndo, principal, access);
+      const isGained = authorizes(afterAll, sender, access) && !authorizes(afterUndo, sender, access);
       if (isGained && !isNeeded) yield `least: ${principal} gains ${operation} on ${name}`;
-      if (authorizes(each.acls, principal, access) && !authorizes(afterAll, principal, access)) yield 'least: somebody loses a right';
+      if (authorizes(each.acls, sender, access) && !authorizes(afterAll, sender, access)) yield 'least: somebody loses a right';
     }
+  }
+}
+
+/** If the capture shows that the user is or was allowed an access from certain hosts, no new ALLOW admits a further one. */
+function* excessHosts({ history, acls, everChangedInCapture }: Case, commands: readonly AclCommand[]): Generator<string> {
+  const changed = history.changes.flatMap(({ target }) => (target === 'password' ? [] : [target]));
+  const listed = { never: [], first: history.acls, last: acls }[history.listing];
+  const shown = [...listed, ...changed.filter((acl) => everChangedInCapture.has(bindingId(acl)))];
+  const restricted = shown.filter(({ effect, host }) => effect === 'allow' && host !== '*');
+  const neighbour = { principal: USER, host: NETWORKS[history.network].neighbour };
+
+  for (const command of commands) {
+    if (command.action !== 'add' || everChangedInCapture.has(bindingId(command.acl))) continue;
+
+    const isRestricted = restricted.some((acl) => matches({ ...acl, host: '*' }, neighbour, command.acl));
+    if (isRestricted && matches(command.acl, neighbour, command.acl)) yield `least: ${bindingId(command.acl)} admits another host`;
   }
 }
 
@@ -138,8 +163,8 @@ function combinations({ name }: Need): (readonly [principal: string, name: strin
 /** If the capture has the login and ends with a list of all ACLs, the commands must cure. Otherwise a list of the ACLs will do. */
 function* remainingRefusals({ history, acls, lastRun, lastChangedInCapture }: Case, commands: readonly AclCommand[]): Generator<string> {
   const after = afterCommands(acls, commands);
-  for (const need of lastRun.refused.filter((each) => !authorizes(after, USER, each))) {
-    const denies = after.filter((acl) => acl.effect === 'deny' && matches(acl, USER, need));
+  for (const need of lastRun.refused.filter((each) => !authorizes(after, senderOf(history), each))) {
+    const denies = after.filter((acl) => acl.effect === 'deny' && matches(acl, senderOf(history), need));
     const isWideAndOld = (acl: Binding) => (acl.isPrefixed || acl.principal !== USER) && !lastChangedInCapture.has(bindingId(acl));
     const isCurable = history.hasLogin && history.listing === 'last' && !denies.some(isWideAndOld);
     if (isCurable) yield `cures: ${need.operation} on ${need.name} is still refused`;

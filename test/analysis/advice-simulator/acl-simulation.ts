@@ -4,13 +4,14 @@ import { changed } from '../../helpers/group-lab.ts';
 import { type ScriptedConnection, type ScriptedExchange, saslAuthenticate, saslHandshake } from '../../helpers/lab.ts';
 import { authorizes, type Binding, bindingId, includesBinding, type Need, withoutBinding } from './acl-authorizer.ts';
 import { CLIENTS } from './acl-clients.ts';
-import { type History, USER } from './acl-histories.ts';
+import { type History, senderOf } from './acl-histories.ts';
 
 // Turns a history into a capture, and keeps the truth beside it.
 
 const RUNS_PER_STATE = 5;
 const RUN_SECONDS = 3;
 const REQUEST_SECONDS = 0.05;
+const FIRST_PORT = 30_000;
 
 const RESOURCE_TYPES = { topic: 2, group: 3, cluster: 4, 'transactional-id': 5 };
 const OPERATIONS: Readonly<Record<string, number>> = { ALL: 2, READ: 3, WRITE: 4, DESCRIBE: 8, DescribeConfigs: 10 };
@@ -41,6 +42,7 @@ export function simulate(history: History): Simulation {
   const everChangedInCapture = new Set<string>();
   const administer = (scripted: ScriptedExchange) =>
     connections.push(connectionFrom('ops', [...login(scripted.at - 0.1, 'ops'), scripted]));
+  const addresses = () => addressesOf(history, FIRST_PORT + connections.length);
   let { acls, hasWrongPassword } = history;
 
   for (const change of [null, ...history.changes]) {
@@ -64,21 +66,26 @@ export function simulate(history: History): Simulation {
       const at = runs.length * RUN_SECONDS + 1;
       const { script, refused } = hasWrongPassword ? { script: [], refused: [] } : runClient(history, acls, at, runs.length);
       runs.push({ at, isLoginRefused: hasWrongPassword, refused });
-      if (history.hasLogin) connections.push(connectionFrom(id, [...login(at, 'ann', hasWrongPassword), ...script]));
+      if (history.hasLogin) connections.push(connectionFrom(id, [...login(at, 'ann', hasWrongPassword), ...script], addresses()));
       else oldConnection.push(...script);
     }
   }
 
   if (history.listing === 'last') administer(listing((runs.length - 1) * RUN_SECONDS, acls));
-  if (!history.hasLogin) connections.push(connectionFrom(id, oldConnection, { handshake: false, closedBy: null }));
+  if (!history.hasLogin) connections.push(connectionFrom(id, oldConnection, { ...addresses(), handshake: false, closedBy: null }));
   return { connections, runs, acls, lastChangedInCapture, everChangedInCapture };
 }
 
-function runClient({ client }: History, acls: readonly Binding[], startAt: number, run: number) {
+function addressesOf(history: History, port: number): Partial<ScriptedConnection> {
+  const { host } = senderOf(history);
+  return history.network === 'IPv4' ? { client: `${host}:${port}` } : { client: `[${host}]:${port}`, server: '[2001:db8::1]:9092' };
+}
+
+function runClient(history: History, acls: readonly Binding[], startAt: number, run: number) {
   const script: ScriptedExchange[] = [];
   const refused: Need[] = [];
-  for (const [index, { need, error, isConcurrent, exchanges }] of CLIENTS[client].requests.entries()) {
-    const isAllowed = authorizes(acls, USER, need);
+  for (const [index, { need, error, isConcurrent, exchanges }] of CLIENTS[history.client].requests.entries()) {
+    const isAllowed = authorizes(acls, senderOf(history), need);
     script.push(...exchanges(startAt + (index + 1) * REQUEST_SECONDS, isAllowed ? 0 : error, run));
     if (!isAllowed) refused.push(need);
     if (refused.length > 0 && !isConcurrent) break;
@@ -96,13 +103,13 @@ function login(at: number, user: string, isRefused = false): ScriptedExchange[] 
   ];
 }
 
-function fieldsOf({ type, name, isPrefixed, principal, operation, effect }: Binding) {
+function fieldsOf({ type, name, isPrefixed, principal, host, operation, effect }: Binding) {
   return {
     resourceType: RESOURCE_TYPES[type],
     resourceName: name,
     patternType: isPrefixed ? 4 : 3,
     principal,
-    host: '*',
+    host,
     operation: OPERATIONS[operation] ?? 0,
     permissionType: effect === 'deny' ? 2 : 3,
   };

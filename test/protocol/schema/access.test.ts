@@ -31,6 +31,31 @@ for (const [about, acls, outcome] of decisions) {
   });
 }
 
+/** The results of `CidrUtils.isInRange` in Kafka 4.4.0. */
+const ranges: readonly (readonly [host: string, range: string, isInRange: boolean])[] = [
+  ['10.0.0.0', '10.0.0.0/24', true],
+  ['10.0.0.255', '10.0.0.0/24', true],
+  ['10.0.1.0', '10.0.0.0/24', false],
+  ['10.0.0.1', '10.0.0.77/24', true],
+  ['10.0.0.1', '10.0.0.1/32', true],
+  ['200.0.0.1', '0.0.0.0/0', true],
+  ['10.0.0.1', '010.0.0.0/24', true],
+  ['8.0.0.1', '010.0.0.0/24', false],
+  ['10.0.0.1', '10.0.0.0/33', false],
+  ['10.0.0.1', '10.0.0.0/255.0.0.0', false],
+  ['10.0.0.1', '::/0', false],
+  ['10.0.0.1', '::ffff:10.0.0.0/120', false],
+  ['2001:db8::9', '0.0.0.0/0', false],
+  ['2001:db8::9', '2001:DB8::/32', true],
+  ['2001:db8::9', '::/0', true],
+];
+
+for (const [host, range, isInRange] of ranges) {
+  test(`an ACL for ${range} ${isInRange ? 'applies' : 'does not apply'} to ${host}`, (t) => {
+    t.is(authorize([{ ...allow, host: range }], { ...access, host }).outcome, isInRange ? 'allowed' : 'unmatched');
+  });
+}
+
 const anyAcl: AclFilter = { typeName: 'ANY', name: null, pattern: 'ANY', principal: null, host: null, operation: 'ANY', permission: 'ANY' };
 const filters: readonly (readonly [Partial<AclFilter>, selectsPrefix: boolean, selectsAll: boolean])[] = [
   [{}, true, true],

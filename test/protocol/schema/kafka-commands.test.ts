@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import test from 'ava';
-import { allowCommand } from '../../../src/protocol/schema/acl-commands.ts';
+import { addAclCommand } from '../../../src/protocol/schema/acl-commands.ts';
 import { commandLine } from '../../../src/protocol/schema/kafka-commands.ts';
 
 /** The name of one of Kafka's tools, followed by an option or a subcommand. */
@@ -28,7 +28,7 @@ for (const [operation, argument] of [
 ] as const)
   test(`kafka-acls is given the operation ${operation} as ${argument}`, (t) => {
     t.is(
-      commandLine(allowCommand(operation, 'CLUSTER')),
+      commandLine(addAclCommand({ permission: 'ALLOW', operation, host: '*', isPrefixed: false }, 'CLUSTER')),
       `kafka-acls --bootstrap-server BROKER --add --allow-principal User:NAME --operation ${argument} --cluster`,
     );
   });

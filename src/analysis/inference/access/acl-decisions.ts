@@ -1,5 +1,5 @@
 import { onlyOne } from '../../../base/collections.ts';
-import { type Access, type Acl, filterSelectsAllOn } from '../../../protocol/schema/acls.ts';
+import { type Access, type Acl, filterSelectsAllOn, isGrantable } from '../../../protocol/schema/acls.ts';
 import { INIT_PRODUCER_ID } from '../../../protocol/schema/api-keys.ts';
 import { CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { type AclResourceType, requiredAcl } from '../../../protocol/schema/required-acls.ts';
@@ -39,6 +39,12 @@ export function missingAcl(model: Model, failure: Failure): MissingAcl | null {
     USER: null,
   };
   return { operation, typeName, name: namesInRequest[typeName] };
+}
+
+/** Whether the name in the request is the fault, such as the topic `orders.*` or the group `*`, so that no grant is right. */
+export function hasWrongName({ typeName, name }: MissingAcl, failure: Failure): boolean {
+  const isTopicId = typeName === 'TOPIC' && failure.isForUnnamedTopic;
+  return name !== null && !isTopicId && !isGrantable({ typeName, name });
 }
 
 export const IDEMPOTENT_WRITE: MissingAcl = { operation: 'IDEMPOTENT_WRITE', typeName: 'CLUSTER', name: 'kafka-cluster' };

@@ -1,4 +1,4 @@
-import { type Access, type Acl, ANY_PRINCIPAL, mismatchesOf, WILDCARD } from '../../../protocol/schema/acls.ts';
+import { type Access, type Acl, ANY_PRINCIPAL, aclHostOf, isForHostRange, mismatchesOf, WILDCARD } from '../../../protocol/schema/acls.ts';
 import { elapsed, isAfter, isBefore, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
@@ -29,9 +29,18 @@ export interface AclChangeStep {
  * - `retry`: the ACLs were repaired after the last refusal, or just before it.
  * - `find-deny`: an ALLOW exists. `find-deny-after-change`: it was added since the refusals began, and did not help.
  * - `read-log`: all ACLs of the resource are known, and they allow the access.
+ * - `check-release`: only an ACL for a range of hosts allows the access, which an older broker ignores.
  */
 export interface RightStep {
-  readonly kind: 'add-allow' | 'add-allow-again' | 'find-user' | 'retry' | 'find-deny' | 'find-deny-after-change' | 'read-log';
+  readonly kind:
+    | 'add-allow'
+    | 'add-allow-again'
+    | 'find-user'
+    | 'retry'
+    | 'find-deny'
+    | 'find-deny-after-change'
+    | 'read-log'
+    | 'check-release';
   readonly right: NeededRight;
 }
 
@@ -44,14 +53,30 @@ export function aclSteps(model: Model, right: NeededRight): AclStep[] {
   const refusal = right.failures[0].lastRequest;
   const aclsAtEnd = accessControlAt(model, refusal.server).aclsOn(access, 'end');
   const denySteps = aclsAtEnd.filter((acl) => mayDeny(acl, access)).map((acl) => stepForDeny(model, right, acl));
-  const hasAllow = aclsAtEnd.some((acl) => allows(acl, access));
-  if (hasAllow) return denySteps.length > 0 ? denySteps : [{ kind: stepKindDespiteAllow(model, right, access), right }];
+  const allowsAtEnd = aclsAtEnd.filter((acl) => allows(acl, access));
+  if (allowsAtEnd.length > 0) {
+    if (denySteps.length > 0) return denySteps;
+
+    const step = { kind: stepKindDespiteAllow(model, right, access), right };
+    return allowsAtEnd.every(isForHostRange) ? [step, { kind: 'check-release', right }] : [step];
+  }
 
   const deletedAllow = deletedAllowOf(model, right, access);
   if (deletedAllow !== undefined) return [...denySteps, { kind: 'restore-allow', right, acl: deletedAllow }];
 
   if (denySteps.some(({ kind }) => kind === 'find-user')) return denySteps;
   return [...denySteps, ...stepsWithoutKnownAllow(model, right, access, denySteps.length > 0)];
+}
+
+/** The host of a new ALLOW. If the client's user is or was allowed this only from certain hosts, the new ACL names a host too. */
+export function hostToAllow(model: Model, right: NeededRight): string {
+  const { name, host, failures } = right;
+  if (name === null) return WILDCARD;
+
+  const allowsFromItsHost = (acl: Acl) =>
+    allows({ ...acl, host: WILDCARD }, { ...right, name, principal: right.principal ?? acl.principal });
+  const knownAllows = accessControlAt(model, failures[0].request.server).acls.targets.filter(allowsFromItsHost);
+  return knownAllows.some((acl) => acl.host !== WILDCARD) ? aclHostOf(host) : WILDCARD;
 }
 
 function allows(acl: Acl, access: Access): boolean {

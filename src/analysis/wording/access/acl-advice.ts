@@ -1,11 +1,11 @@
 import { groupByFields, isNonEmpty, type NonEmpty, onlyOne, unique } from '../../../base/collections.ts';
 import { ANONYMOUS } from '../../../pipeline/kafka/exchange.ts';
-import { addAclCommand, allowCommand, listAclsCommand, removeAclCommand } from '../../../protocol/schema/acl-commands.ts';
-import type { Acl } from '../../../protocol/schema/acls.ts';
+import { addAclCommand, listAclsCommand, removeAclCommand } from '../../../protocol/schema/acl-commands.ts';
+import { type Acl, ANY_PRINCIPAL, WILDCARD } from '../../../protocol/schema/acls.ts';
 import type { KafkaCommand } from '../../../protocol/schema/kafka-commands.ts';
 import { type CommandValues, fillPlaceholders } from '../../../wording/filled-commands.ts';
 import { literal, type Message, message, messageText } from '../../../wording/message.ts';
-import { type AclChangeStep, type AclStep, aclSteps, isOnlyFor } from '../../inference/access/acl-repairs.ts';
+import { type AclChangeStep, type AclStep, aclSteps, hostToAllow, isOnlyFor } from '../../inference/access/acl-repairs.ts';
 import type { NeededRight } from '../../inference/access/needed-rights.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
@@ -38,15 +38,19 @@ export function aclAdvice(model: Model, allRights: NonEmpty<NeededRight>, isAfte
       message`create the ACL again${affectsOthersClause(restorations)} (${commands(restorations.map(restoration))})`,
     wideDenies.length > 0 &&
       message`replace the DENY with a narrower one, since removing it would also admit other users or expose other resources`,
-    ...grantInstructions(grants),
+    ...grantInstructions(model, grants),
   ].filter((instruction) => instruction !== false);
 
   const hasOldDeny = !isAfterChange && removals.length + wideDenies.length > 0;
+  const hasOtherHosts = rightsPerAcl.some(
+    ([right, ...others]) => others.length >= MAX_EXAMINED_HOSTS && grants.includes(right) && hostToAllow(model, right) !== WILDCARD,
+  );
   const otherCount = rightsPerAcl.length - MAX_ADVISED_RIGHTS;
   return joinSentences(
     hasOldDeny && message`ask who set the DENY, and why`,
     firstChange && message`${condition}, ${firstChange}`,
     ...otherChanges.map((instruction) => message`also ${instruction}`),
+    hasOtherHosts && message`do the same for the other hosts`,
     ...choiceSentences(model, steps),
     grants.some(({ principal, name }) => principal === null && name !== null) &&
       message`the capture lacks the login, so put the client's user in place of NAME`,
@@ -68,19 +72,25 @@ function affectsOthersClause(steps: readonly AclChangeStep[]): Message {
   return steps.every(({ acl, right }) => isOnlyFor(acl, right)) ? [] : message`, which affects other users or resources too`;
 }
 
-function grantInstructions(rights: readonly NeededRight[]): (Message | false)[] {
+function grantInstructions(model: Model, rights: readonly NeededRight[]): (Message | false)[] {
   const names = (some: readonly NeededRight[]) => say.list(some.map(neededAclMessage), MAX_NAMED_ACLS);
   const anonymous = rights.filter(({ principal }) => principal === ANONYMOUS);
-  const ofUsers = rights.filter(({ principal }) => principal !== ANONYMOUS);
+  const ofWildcard = rights.filter(({ principal }) => principal === ANY_PRINCIPAL);
+  const ofUsers = rights.filter(hasOwnUser);
   const named = ofUsers.filter(({ name }) => name !== null);
   const unnamed = ofUsers.filter(({ name }) => name === null);
 
   return [
-    named.length > 0 && message`grant ${names(named)} (${commands(named.map(grant))})`,
+    named.length > 0 && message`grant ${names(named)} (${commands(named.map((right) => grant(model, right)))})`,
     unnamed.length > 0 && message`grant ${names(unnamed)} with kafka-acls; the capture does not show the name`,
     anonymous.length > 0 &&
       message`configure a login as a user with ${names(anonymous)}. An ACL for User:ANONYMOUS would admit everybody who can connect without a login`,
+    ofWildcard.length > 0 && message`log in as another user with ${names(ofWildcard)}. An ACL for User:* would admit every user`,
   ];
+}
+
+function hasOwnUser({ principal }: NeededRight): boolean {
+  return principal !== ANONYMOUS && principal !== ANY_PRINCIPAL;
 }
 
 /** What a client of unknown purpose needs if it also consumes or produces. Only a change beyond another `--operation` gets a command. */
@@ -97,7 +107,7 @@ function choiceSentences(model: Model, steps: readonly AclStep[]): (Message | nu
   const furtherCommands = furtherSteps.flatMap(({ step, isGranted }) => {
     if (step.kind === 'remove-deny') return removedAcls.includes(step.acl) ? [] : [removal(step)];
     const needsAllow = step.kind === 'add-allow' || step.kind === 'add-allow-again';
-    return needsAllow && !isGranted && step.right.principal !== ANONYMOUS ? [grant(step.right)] : [];
+    return needsAllow && !isGranted && hasOwnUser(step.right) ? [grant(model, step.right)] : [];
   });
 
   const hasChoice = furtherCommands.length > 0 || rights.some((right) => grants.includes(right));
@@ -146,6 +156,7 @@ function checkSentences(steps: readonly AclStep[]): Message[] {
       'read-log',
       (_, list) => message`the listed ACLs allow this, so ${readLog}, and compare them with the current ACLs (${list})`,
     ),
+    ...sentence('check-release', () => message`if the brokers are older than Kafka 4.4, allow the client's address instead of a range`),
   ];
 }
 
@@ -155,8 +166,10 @@ function commands(lines: readonly Message[]): Message {
   return say.joined('; ', ...distinctLines.values());
 }
 
-function grant(right: NeededRight): Message {
-  return fillPlaceholders([allowCommand(right.operation, right.typeName)], valuesOfRight(right));
+function grant(model: Model, right: NeededRight): Message {
+  const host = hostToAllow(model, right);
+  const command = addAclCommand({ permission: 'ALLOW', operation: right.operation, host, isPrefixed: false }, right.typeName);
+  return fillPlaceholders([command], { ...valuesOfRight(right), host });
 }
 
 function listing(right: NeededRight): Message {

@@ -1,8 +1,8 @@
-import { isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
+import { isNonEmpty, type NonEmpty, unique } from '../../../base/collections.ts';
 import { METADATA } from '../../../protocol/schema/api-keys.ts';
 import { iamActionsFor } from '../../../protocol/schema/iam-actions.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
-import { IDEMPOTENT_WRITE, type MissingAcl, needsAnyTopic } from '../../inference/access/acl-decisions.ts';
+import { hasWrongName, IDEMPOTENT_WRITE, type MissingAcl, needsAnyTopic } from '../../inference/access/acl-decisions.ts';
 import { authorizerOf } from '../../inference/access/authorizers.ts';
 import { type NeededRight, neededRights } from '../../inference/access/needed-rights.ts';
 import type { Model } from '../../model/model.ts';
@@ -17,10 +17,26 @@ import { aclMessage, choiceSentence, granteeOf, resourceOf } from './needed-acls
 const MAX_NAMED_RIGHTS = 3;
 
 /** Null if no right is known to be missing. `isAfterChange`: the advice follows a sentence that asks why an ACL was changed. */
-export function refusalAdvice(model: Model, { failures, clients }: ErrorSummary, { isAfterChange = false } = {}): Message | null {
-  const rights = neededRights(model, failures);
-  if (!isNonEmpty(rights)) return null;
+export function refusalAdvice(model: Model, summary: ErrorSummary, { isAfterChange = false } = {}): Message | null {
+  const { misnamed = [], grantable = [] } = Object.groupBy(neededRights(model, summary.failures), (right) =>
+    hasWrongName(right, right.failures[0]) ? 'misnamed' : 'grantable',
+  );
+  return joinSentences(
+    isNonEmpty(misnamed) && nameAdvice(misnamed),
+    isNonEmpty(grantable) && accessAdvice(model, summary, grantable, isAfterChange),
+  );
+}
 
+function nameAdvice(rights: NonEmpty<NeededRight>): Message {
+  const clients = unique(rights, ({ failures: [{ request }] }) => request.client);
+  const resources = say.list(rights.map(resourceOf), MAX_NAMED_RIGHTS);
+  return joinSentences(
+    message`correct the name in ${say.clientsInBrief(clients)}, and grant nothing on ${resources}`,
+    message`Kafka takes a name in a request literally, never as a pattern or a list`,
+  );
+}
+
+function accessAdvice(model: Model, { clients }: ErrorSummary, rights: NonEmpty<NeededRight>, isAfterChange: boolean): Message | null {
   if (rights.every(isAutoCreation)) {
     const topics = say.list(rights.map(resourceOf));
     return message`if the name is right, create ${topics}. Grant CREATE only if ${say.clientsInBrief(clients)} should create topics itself`;

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import test from 'ava';
 import type { FindingCode } from '../../../../src/contract/findings.ts';
 import { apiKeysOf } from '../../../../src/protocol/schema/api-keys.ts';
@@ -86,6 +87,52 @@ test('a deleted ALLOW is created again as it was', async (t) => {
   t.deepEqual(options, [
     "--add --allow-principal 'User:*' --allow-host 10.0.0.9 --operation ALL --topic ord --resource-pattern-type prefixed",
   ]);
+});
+
+for (const [recording, action, permission, topic] of [
+  ['cidr-allow-deleted', '--add', 'allow', 'ledger'],
+  ['cidr-deny-created', '--remove --force', 'deny', 'invoices'],
+  ['cidr-deny-listed', '--remove --force', 'deny', 'refunds'],
+] as const)
+  test(`the advice for ${recording} changes only the ACL for the range`, async (t) => {
+    const findings = await findingsIn({ files: [readFileSync(`test/data/acls/${recording}.pcap.gz`)] });
+    const acl = `--${permission}-principal User:reports --${permission}-host '127.0.0.0/24' --operation DescribeConfigs --topic ${topic}`;
+    t.deepEqual([...new Set(findings.flatMap(({ commands }) => commands))], [`kafka-acls --bootstrap-server BROKER ${action} ${acl}`]);
+  });
+
+test('a refusal despite an ALLOW for a range of hosts leads to the release of the brokers', async (t) => {
+  const listing = ops(aclChange(1, 'DescribeAcls', { ...ANN, host: '10.0.0.0/24' }));
+  const { options, advice } = await findingOf('right-missing', listing, ann(write(3, DENIED)));
+  t.deepEqual(options, ['--list --resource-pattern-type match --topic orders']);
+  t.regex(advice, /older than Kafka 4\.4/);
+});
+
+test('--redact replaces a range of hosts, and keeps its length', async (t) => {
+  const deny = ops(aclChange(2, 'CreateAcls', { ...DENY, host: '10.0.0.0/24' }));
+  const file = scratchFile(t, 'range.pcap', captureOf(deny, ann(write(1), write(3, DENIED))));
+  for (const args of [['summary'], ['timeline'], ['--api', 'CreateAcls'], ['--api', 'CreateAcls', '-f', 'line']]) {
+    const { stdout } = await runCli([...args, '--redact', file]);
+    t.regex(`${stdout}`, /host-[\da-f]+\/24/);
+    t.notRegex(`${stdout}`, /10\.0\.0/);
+  }
+});
+
+test('a wrong name gets no grant, and a legal one beside it does', async (t) => {
+  const names = ['*', '..', 'orders ', 'x'.repeat(250), 'orders'];
+  const refusals = names.map((name, index) => describeConfigs(index + 1, `topic:${name}`, [], { errorCode: DENIED }));
+  const { options, advice } = await findingOf('right-missing', ann(...refusals));
+  t.deepEqual(options, ['--add --allow-principal User:ann --operation DescribeConfigs --topic orders']);
+  t.regex(advice, /^Correct the name/);
+});
+
+test('a user with the name * gets no grant', async (t) => {
+  const { options } = await findingOf('right-missing', shop(...login(0.1, '*'), write(3, DENIED)));
+  t.deepEqual(options, []);
+});
+
+test('a group whose name kafka-acls would trim is left out of the command', async (t) => {
+  const { options } = await findingOf('right-missing', ann(changed(refusedGroup, { key: 'billing ', coordinatorKeys: ['billing '] })));
+  t.deepEqual(options, ['--add --allow-principal User:ann --operation DESCRIBE --group GROUP']);
 });
 
 test('a client that worked until a DENY gets no further ALLOW', async (t) => {

@@ -55,9 +55,9 @@ function mayNeedFurtherAcls(diagnosis: AclDiagnosis): boolean {
 }
 
 /** If only one ACL was missing so far: which others the client will need once it has that one. */
-function furtherNeedSentence({ summary, neededAcls, isDescribeEnough, authorizer }: AclDiagnosis): Message | null {
+function furtherNeedSentence({ summary, neededAcls, misnamedAcls, isDescribeEnough, authorizer }: AclDiagnosis): Message | null {
   const [acl, ...otherAcls] = neededAcls;
-  if (acl === undefined || otherAcls.length > 0 || isDescribeEnough || authorizer !== 'acls') return null;
+  if (acl === undefined || otherAcls.length > 0 || misnamedAcls.length > 0 || isDescribeEnough || authorizer !== 'acls') return null;
   return furtherAclSentence(summary.failure.request.apiKey, acl);
 }
 
@@ -67,7 +67,12 @@ export function causeAndObservations(model: Model, diagnosis: AclDiagnosis): Slo
   const hint = autoCreationHintOf(diagnosis);
   const isHintInDetails = Boolean(diagnosis.explanation?.acl);
 
-  const whoWasRefused = joinSentences(refusalSentence(diagnosis), isHintInDetails ? null : hint, producerIdSentence(diagnosis));
+  const whoWasRefused = joinSentences(
+    refusalSentence(diagnosis),
+    ...wrongNameSentences(diagnosis),
+    isHintInDetails ? null : hint,
+    producerIdSentence(diagnosis),
+  );
   const whyRefused = explanationMessage(diagnosis);
   const peers = diagnosis.state === 'lasting' ? joinSentences(...peerSentences(model, diagnosis.summary)) : null;
 
@@ -76,6 +81,15 @@ export function causeAndObservations(model: Model, diagnosis: AclDiagnosis): Slo
     return { seen: [joinSentences(whoWasRefused, whyRefused), peers] };
   }
   return { cause: whoWasRefused, seen: [whyRefused, peers], more: [furtherNeedSentence(diagnosis), isHintInDetails && hint] };
+}
+
+function wrongNameSentences({ misnamedAcls }: AclDiagnosis): (Message | false)[] {
+  const { TOPIC: topics = [], ...others } = Object.groupBy(misnamedAcls, ({ typeName }) => typeName);
+  const otherResources = Object.values(others).flat().map(aclResourceMessage);
+  return [
+    topics.length > 0 && message`${say.list(topics.map(aclResourceMessage))} cannot exist, since Kafka allows no such name`,
+    otherResources.length > 0 && message`no ACL can be limited to ${say.list(otherResources)}`,
+  ];
 }
 
 /** The explanation covers only one refusal. If the finding has several, it begins by naming the access: `for WRITE on topic "b", ...`. */
@@ -92,7 +106,9 @@ function explanationMessage({ example, explanation, neededAcls, principals }: Ac
 }
 
 /** A Metadata request that allows auto-creation (`mayCreate`) gets the same error whether DESCRIBE or CREATE is missing. */
-function autoCreationHintOf({ summary, neededAcls }: AclDiagnosis): Message | null {
+function autoCreationHintOf({ summary, neededAcls, misnamedAcls }: AclDiagnosis): Message | null {
+  if (misnamedAcls.length > 0) return null;
+
   const mayNeedCreate = summary.failures.every(({ details }) => details.mayCreate) && neededAcls[0]?.operation === 'DESCRIBE';
   return mayNeedCreate ? message`if the topic does not exist, the missing operation may be CREATE instead` : null;
 }
