@@ -48,8 +48,9 @@ export interface Unanswered {
    * - `missing`: the connection was captured from its start, didn't use SASL, and got no response to a request that needs a login.
    * - `expired`: the SASL session's lifetime had run out.
    * - `lifetime-unknown`: the client logged in without SaslAuthenticate version 1 or later, so the broker could not tell it the lifetime.
+   * - `not-captured`: the connection worked, but the capture lacks the part in which the client may have logged in.
    */
-  readonly loginProblem: 'missing' | 'expired' | 'lifetime-unknown' | null;
+  readonly loginProblem: 'missing' | 'expired' | 'lifetime-unknown' | 'not-captured' | null;
   /** The server doesn't list this API version, or, if its ApiVersions wasn't captured, the version is newer than any that we know. */
   readonly isUnsupported: boolean;
   /** ApiVersions was refused on the connection, and not sent again. */

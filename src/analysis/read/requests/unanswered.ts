@@ -127,11 +127,10 @@ function loginProblem({ apiKey, first }: Call, connectionState: ConnectionState)
   const mayListenerRequireLogin = hasNoLogin && !hasServedRequest;
   if (mayListenerRequireLogin && !preLoginApis.has(apiKey)) return 'missing';
 
+  if (hasNoLogin || !hasServedRequest || knowsLifetime) return null;
+
   // Before SaslAuthenticate version 1, a broker can't tell the client its session's lifetime (KIP-368), so it may expire unnoticed.
-  const hadWorkingSession = usesSasl && hasServedRequest;
-  const mayHaveBeenToldLifetime = knowsLifetime || hasGap;
-  if (hadWorkingSession && !mayHaveBeenToldLifetime) return 'lifetime-unknown';
-  return null;
+  return usesSasl && !hasGap ? 'lifetime-unknown' : 'not-captured';
 }
 
 /** What the broker may wait for before it responds. Without the exchange, this is judged by the API alone. */

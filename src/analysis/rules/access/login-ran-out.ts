@@ -1,5 +1,7 @@
+import { unique } from '../../../base/collections.ts';
 import { message } from '../../../wording/message.ts';
 import type { Rule } from '../../findings/rule.ts';
+import * as say from '../../names/say.ts';
 import { closedFor } from '../../wording/connections/closing-findings.ts';
 import { reauthenticationAdvice } from '../../wording/connections/connection-advice.ts';
 
@@ -15,9 +17,16 @@ export const loginRanOut: Rule = {
       'revoked logins working for longer, and cannot outlast a token.',
   },
   find: (model) =>
-    closedFor(model, 'login-expired', (_, clients) => ({
-      occasion: message`whose SASL session had expired`,
-      cause: [message`the SASL session had expired, and the client had not re-authenticated`],
-      action: reauthenticationAdvice(clients),
-    })),
+    closedFor(model, 'login-expired', (group, clients) => {
+      const withoutLogin = group.filter(({ loginProblem }) => loginProblem === 'not-captured');
+      const assumed = unique(withoutLogin, ({ request }) => request.endpoint).length;
+      return {
+        occasion: message`whose SASL session had expired`,
+        cause: [
+          message`the SASL session had expired, and the client had not re-authenticated`,
+          assumed > 0 && message`that is inferred for ${say.pluralize(assumed, 'connection')} whose login was not captured`,
+        ],
+        action: reauthenticationAdvice(clients),
+      };
+    }),
 };

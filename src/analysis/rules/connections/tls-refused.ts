@@ -94,7 +94,13 @@ function findingOfAlert(model: Model, handshakes: AlertedHandshakes): Finding {
     // A trace has only the servers that may carry Kafka.
     evidence: carriesKafka(model, server) ? { view: 'trace', server, host } : { view: 'summary', rows: 'tls', server },
     course: [
-      { first, last, count, successes: hasOtherHosts ? null : connectionsAfter(model, handshakes, handshakes, HANDSHAKE_RESPONSES) },
+      {
+        first,
+        last,
+        count,
+        mayBackOff: true,
+        successes: hasOtherHosts ? null : connectionsAfter(model, handshakes, handshakes, HANDSHAKE_RESPONSES),
+      },
     ],
     harm: { kind: 'failed', count },
   };

@@ -21,6 +21,10 @@ const closedAtLargeWrite = (at: number): ScriptedConnection => ({
   ...closedAfter(read(at), unanswered(produce(at + 1, { 'orders-0': { records: [batch(1, { valueBytes: 40_000 })] } }))),
   client: `10.0.0.9:${43_000 + at}`,
 });
+const beganBeforeCapture = (closedAt: number): ScriptedConnection => ({
+  ...closedAfter(read(1), read(closedAt - 1), unanswered(read(closedAt))),
+  handshake: false,
+});
 /** Version 0 of SaslAuthenticate has no session lifetime. */
 const closedAfterOldLogin = (at: number, seconds: number): ScriptedConnection => ({
   ...closedAfter(
@@ -110,6 +114,22 @@ export const scenes: readonly Scene[] = [
     about: 'SASL sessions of the same age',
     trigger: [closedAfterOldLogin(1, 5), closedAfterOldLogin(10, 5)],
     expected: /Probably the SASL sessions had expired \(connections.max.reauth.ms\)\.$/,
+    also: ['secrets-readable'],
+    nearMiss: [served],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'SASL sessions of the same age, and a connection that began before the capture',
+    trigger: [beganBeforeCapture(3), closedAfterOldLogin(4, 5), closedAfterOldLogin(10, 5)],
+    expected: /closed 3 connections .* Probably the SASL sessions had expired/,
+    also: ['secrets-readable'],
+    nearMiss: [served],
+  },
+  {
+    code: 'closed-unanswered',
+    about: 'a connection from before the capture that outlasts the supposed SASL sessions',
+    trigger: [beganBeforeCapture(9), closedAfterOldLogin(4, 5), closedAfterOldLogin(10, 5)],
+    expected: /closed 3 connections instead of responding\.$/,
     also: ['secrets-readable'],
     nearMiss: [served],
   },

@@ -6,7 +6,8 @@ import { connectionOf, mayLackCloses } from '../../../entities/connections/conne
 import { blockedDuring } from '../../../findings/harm.ts';
 import { repeatedCloses } from '../../../findings/repetitions.ts';
 import { aboutServers, type Finding, findingFromRequests } from '../../../findings/rule.ts';
-import { closings, RECONNECT_MILLIS, type UnansweredClose } from '../../../inference/connections/closings.ts';
+import type { UnansweredClose } from '../../../inference/connections/close-reasons.ts';
+import { closings, RECONNECT_MILLIS } from '../../../inference/connections/closings.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { requestsPhrase } from '../../../wording/connections/closing-findings.ts';

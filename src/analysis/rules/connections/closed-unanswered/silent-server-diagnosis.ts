@@ -4,12 +4,13 @@ import type { Server } from '../../../../request/server.ts';
 import { message } from '../../../../wording/message.ts';
 import { peerHost, serverClosedAfter, tcpConnections } from '../../../entities/connections/connections.ts';
 import { isProxyHeader } from '../../../entities/connections/first-bytes.ts';
-import type { UnansweredClose } from '../../../inference/connections/closings.ts';
+import type { UnansweredClose } from '../../../inference/connections/close-reasons.ts';
+import { PROMPT_MILLIS } from '../../../inference/connections/close-reasons.ts';
 import { usesTls } from '../../../inference/connections/unanswered-hellos.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { theClient, useTlsAdvice } from '../../../wording/connections/connection-advice.ts';
-import { type Diagnosis, PROMPT_MILLIS } from './unexplained-closings.ts';
+import type { Diagnosis } from './unexplained-closings.ts';
 
 const ZOOKEEPER_PORT = '2181';
 

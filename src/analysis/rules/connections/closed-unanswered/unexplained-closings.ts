@@ -1,13 +1,14 @@
 import { maxOf } from '../../../../base/collections.ts';
 import { API_VERSIONS } from '../../../../protocol/schema/api-keys.ts';
 import { decidingConfigs } from '../../../../protocol/schema/deciding-configs.ts';
-import { elapsed, isKnownBefore, spanOf } from '../../../../request/instants.ts';
+import { isKnownBefore, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import type { Server } from '../../../../request/server.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { connectionOf } from '../../../entities/connections/connections.ts';
 import type { Finding } from '../../../findings/rule.ts';
-import type { UnansweredClose } from '../../../inference/connections/closings.ts';
+import type { UnansweredClose } from '../../../inference/connections/close-reasons.ts';
+import { PROMPT_MILLIS } from '../../../inference/connections/close-reasons.ts';
+import { ageMillis, closesLikeExpired, fitOneLifetime, openedAt } from '../../../inference/connections/expired-sessions.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { closedFor, type Explanation } from '../../../wording/connections/closing-findings.ts';
@@ -18,12 +19,6 @@ import { olderVersionAdvice, ROLLING_RESTART, reauthenticationAdvice, theClient 
 
 /** A request is worth calling large from this size on, which is more than a default batch (`batch.size`). */
 const NOTABLE_BYTES = 32 * 1024;
-/** Nobody configures a shorter SASL session than this. */
-const MIN_SESSION_MILLIS = 1000;
-/** How much the time from connecting to the end of the login, when the session begins, may vary. */
-const LOGIN_VARIATION_MILLIS = 500;
-/** A close this soon after a request is the server's reaction to it. */
-export const PROMPT_MILLIS = 1000;
 
 export type Diagnosis = Omit<Explanation, 'occasion'>;
 
@@ -36,7 +31,7 @@ export function closedForUnknownReason(model: Model): Finding[] {
     const oldestRequests = group.filter(({ queuedBehind }) => queuedBehind === null);
     const diagnosis =
       diagnoseLargeRequests(model, oldestRequests, clients) ??
-      diagnoseExpiredSessions(model, oldestRequests, clients) ??
+      diagnoseExpiredSessions(model, group) ??
       diagnoseVersion(model, oldestRequests);
     return { occasion: message`without a response`, ...diagnosis };
   });
@@ -55,33 +50,25 @@ function diagnoseLargeRequests(model: Model, closings: readonly UnansweredClose[
   };
 }
 
-/**
- * A broker closes the connection at the first request after the SASL session has expired (KIP-368). It does so even if the client's login
- * was of a version that is too old to be told the session's lifetime (`lifetime-unknown`).
- */
-function diagnoseExpiredSessions(model: Model, closings: readonly UnansweredClose[], clients: readonly Client[]): Diagnosis | null {
-  if (closings.length === 0 || closings.some(({ loginProblem }) => loginProblem !== 'lifetime-unknown')) return null;
-  if (!recursAfterReconnect(model, closings)) return null;
+/** A session expires even if the client's login was of a version that is too old to be told its lifetime (`lifetime-unknown`). */
+function diagnoseExpiredSessions(model: Model, closings: readonly UnansweredClose[]): Diagnosis | null {
+  const oldLogins = closings.filter(({ loginProblem }) => loginProblem === 'lifetime-unknown');
+  const oldestRequests = oldLogins.filter(({ queuedBehind }) => queuedBehind === null);
+  if (oldestRequests.length === 0 || !recursAfterReconnect(model, oldestRequests) || !fitOneLifetime(model, oldestRequests)) return null;
 
-  const connectionAgesMillis = closings.map((each) => elapsed(openedAt(model, each), each.request.sentAt));
-  const minLifetimeMillis = minSessionLifetimeMillis(model, closings);
-  const mayAllHaveExpired = connectionAgesMillis.every((age) => age >= minLifetimeMillis);
-  if (!mayAllHaveExpired) return null;
+  // Any other close suggests a cause that also affects clients which re-authenticate, such as a proxy's limit on a connection's age.
+  const explained = new Set([...oldLogins, ...closesLikeExpired(model, closings, oldestRequests)]);
+  if (explained.size < closings.length) return null;
 
+  const agesMillis = oldestRequests.map((each) => ageMillis(model, each));
   return {
     cause: [
-      message`each had been open for ${say.atLeast(connectionAgesMillis, say.duration)}`,
+      message`each connection whose login was captured had been open for ${say.atLeast(agesMillis, say.duration)}`,
       message`the client logs in with a request version that is too old for re-authentication`,
     ],
     probableCause: message`the SASL sessions had expired (connections.max.reauth.ms)`,
-    action: reauthenticationAdvice(clients),
+    action: reauthenticationAdvice(oldLogins.map(({ request }) => request.client)),
   };
-}
-
-/** All sessions have the same lifetime. If one connection still got a response at an age of 60 s, that lifetime is about 60 s or more. */
-function minSessionLifetimeMillis(model: Model, closings: readonly UnansweredClose[]): number {
-  const oldestServedAgeMillis = maxOf(closings, (each) => elapsed(openedAt(model, each), each.lastResponseAt));
-  return Math.max(MIN_SESSION_MILLIS, oldestServedAgeMillis - LOGIN_VARIATION_MILLIS);
 }
 
 /**
@@ -144,8 +131,4 @@ export function requestSizeMessage(group: readonly UnansweredClose[]): Message {
 function recursAfterReconnect(model: Model, closings: readonly UnansweredClose[]): boolean {
   const firstFailureAt = spanOf(closings.map(({ request }) => request)).first;
   return closings.some((each) => isKnownBefore(firstFailureAt, openedAt(model, each)));
-}
-
-function openedAt(model: Model, { request }: UnansweredClose) {
-  return connectionOf(model, request)?.first ?? null;
 }
