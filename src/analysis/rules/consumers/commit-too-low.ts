@@ -1,9 +1,10 @@
-import { groupBy, sumOf, unique } from '../../../base/collections.ts';
+import { groupBy, maxOf, sumOf, unique } from '../../../base/collections.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { message } from '../../../wording/message.ts';
 import { type CommittedOffset, offsetsByGroup } from '../../entities/consumers/offsets.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
 import { wouldShowTraffic } from '../../inference/capture/coverage.ts';
+import { STALL_FACTOR } from '../../inference/consumers/commit-rhythm.ts';
 import { positionsOfGroup } from '../../inference/consumers/partition-consumers.ts';
 import type { Model } from '../../model/model.ts';
 import { instantAt, secondsAt } from '../../model/statistics/series.ts';
@@ -12,7 +13,8 @@ import { fullNames } from '../../wording/consumers/consumer-names.ts';
 
 // A commit should name the next offset to read. If a log has the records 0 to 9, its end (the high watermark) is 10, and a consumer that
 // has processed everything commits 10. A commit of 9 is "one short". That is also what a correct consumer commits while it still processes
-// record 9, so the rule needs several occurrences.
+// record 9, or has only prefetched it. If records arrive as fast as it processes them, all its commits are one short. So a commit counts
+// only if it stood for much longer than the consumer needs for a record, and the rule needs several occurrences.
 
 /** An occurrence is an uncorrected low commit, or a restart at the last record. With fewer, that record may just be slow to process. */
 const MIN_OCCURRENCES = 3;
@@ -28,8 +30,8 @@ export const commitTooLow: Rule = {
       'The lag never reaches 0. After each restart or rebalance, the consumer processes one record of each partition again.',
     routineWhen: 'The application holds back the last record on purpose.',
     action:
-      "If the application commits only after it has processed a record, make it commit that record's offset plus one. Until then, " +
-      'each restart repeats one record of each partition.',
+      "If the application commits the offset of the record that it has just processed, make it commit that record's offset plus one. " +
+      'Adding one to any other offset, such as its position, skips records. Until then, each restart repeats one record of each partition.',
   },
   *find(model) {
     for (const groupOffsets of offsetsByGroup(model).values()) {
@@ -57,7 +59,8 @@ function lowCommitsAmong(model: Model, topicOffsets: readonly CommittedOffset[])
 
   const lowOffsets = oneShortOffsets.filter((each) => hasFetchedLastRecord(model, each) && wouldShowAllCommits(model, each));
   const restarts = lowOffsets.flatMap((each) => restartsAtLastRecord(model, each));
-  const occurrences = restarts.length + sumOf(lowOffsets, (each) => countUncorrectedCommits(model, each));
+  const dueSeconds = Math.max(COMMIT_SECONDS, STALL_FACTOR * secondsPerRecord(topicOffsets));
+  const occurrences = restarts.length + sumOf(lowOffsets, (each) => countUncorrectedCommits(model, each, dueSeconds));
   return occurrences >= MIN_OCCURRENCES ? findingOf(lowOffsets, occurrences, restarts) : null;
 }
 
@@ -125,21 +128,27 @@ function wouldShowAllCommits(model: Model, { committed, lastCommit }: CommittedO
   return lastCommit !== null && wouldShowTraffic(model, lastCommit, instantAt(committed.first?.time ?? 0), model.capture.end);
 }
 
-/** Counts the commits that were one short, and not corrected while the log stood still. The consumer must never have caught up. */
-function countUncorrectedCommits(model: Model, groupOffset: CommittedOffset): number {
-  const commits = commitsAfterFirst(groupOffset);
-  const uncorrectedCommits = commits.filter((commit, index) => {
-    const correctOffset = commit.value + 1;
-    const isOneShort = exactLogEnd(groupOffset, commit.time) === correctOffset;
-    if (!isOneShort) return false;
+/**
+ * How long a group needs for one record of a partition. The time between two commits includes any wait for the record, so this takes the
+ * lower quartile. Infinite if no commit advanced.
+ */
+function secondsPerRecord(topicOffsets: readonly CommittedOffset[]): number {
+  const advances = topicOffsets.flatMap(({ committed }) => committed.intervals()).filter(({ from, to }) => to.value > from.value);
+  const times = advances.map(({ from, to }) => (to.time - from.time) / (to.value - from.value)).sort((one, other) => one - other);
+  return times[Math.floor(times.length / 4)] ?? Number.POSITIVE_INFINITY;
+}
 
-    // The consumer never caught up, so if its next commit is `correctOffset`, the log had already grown beyond that offset.
-    const wasCorrectedTooLate = commits[index + 1]?.value === correctOffset;
-    if (wasCorrectedTooLate) return true;
+/** Counts the commits that were one short, and not corrected within `dueSeconds`, although no other record arrived. */
+function countUncorrectedCommits(model: Model, groupOffset: CommittedOffset, dueSeconds: number): number {
+  // A consumer that hangs or exits never gets to the record that it has prefetched.
+  const lastFetchTime = maxOf(positionsOfGroup(model, groupOffset), (position) => secondsAt(position.lastConfirmation()));
 
-    const logIdleUntil = groupOffset.log?.highWatermark.roseAboveAt(correctOffset) ?? secondsAt(model.capture.end);
-    const secondsToCorrect = logIdleUntil - commit.time;
-    return secondsToCorrect > COMMIT_SECONDS;
+  const uncorrectedCommits = commitsAfterFirst(groupOffset).filter(({ time, value }) => {
+    const correctOffset = value + 1;
+    if (exactLogEnd(groupOffset, time) !== correctOffset) return false;
+
+    const logIdleUntil = groupOffset.log?.highWatermark.roseAboveAt(correctOffset) ?? lastFetchTime;
+    return logIdleUntil - time > dueSeconds;
   });
   return uncorrectedCommits.length;
 }

@@ -1,5 +1,5 @@
 import { commits, consumerConnection, endAt, everySecond, reads } from '../../../helpers/consumer-lab.ts';
-import { connectionOnPort, heartbeat, range } from '../../../helpers/group-lab.ts';
+import { connectionOnPort, range } from '../../../helpers/group-lab.ts';
 import { batch } from '../../../helpers/traffic-lab.ts';
 import type { Scene } from '../scene.ts';
 
@@ -10,8 +10,13 @@ const committing = (polls: number, short: (poll: number) => number) => [
       reads(6 * n, { offset: 10 * n, count: 10, highWatermark: endAt(n) }),
       commits(6 * n + 0.5, endAt(n) - short(n)),
     ]),
-    heartbeat(6 * polls),
+    reads(6 * polls, { offset: 10 * polls, count: 0, highWatermark: 10 * polls }),
   ),
+];
+
+/** A consumer that gets one record at each of these times, and at once commits the offset of that record. */
+const committingFetchedOffsets = (times: readonly number[]) => [
+  consumerConnection(times.flatMap((at, n) => [reads(at, { offset: n, count: 1, highWatermark: n + 1 }), commits(at + 0.1, n)])),
 ];
 
 export const scenes: readonly Scene[] = [
@@ -29,6 +34,13 @@ export const scenes: readonly Scene[] = [
     trigger: committing(6, () => 1),
     expected: /one too low/,
     nearMiss: committing(6, (n) => (n === 2 ? 0 : 1)),
+  },
+  {
+    code: 'commit-too-low',
+    about: 'a consumer that waits for records, not one that prefetches a record while it takes 10 s for the previous one',
+    trigger: committingFetchedOffsets([0, 1, 11, 12, 22, 23, 33, 34]),
+    expected: /up to offset 7 and committed 7, not 8/,
+    nearMiss: committingFetchedOffsets(range(8).map((n) => 10 * n)),
   },
   {
     code: 'commit-too-low',
