@@ -58,3 +58,22 @@ export function markers(at: number, producerEpoch: number, transactionResult: bo
   const request = { markers: [{ producerId: 7, producerEpoch, transactionResult, topics, coordinatorEpoch: 0 }] };
   return { api: 27, version: 1, at, request, response: { markers: [{ producerId: 7, topics: topicsOf({ 'orders-0': {} }) }] } };
 }
+
+/** A DescribeProducers exchange, in which the producer's open transaction begins at this offset. */
+export function describeProducers(at: number, currentTxnStartOffset: number, producerId = 7): ScriptedExchange {
+  const producer = { producerId, producerEpoch: 0, lastSequence: 0, lastTimestamp: 0, coordinatorEpoch: -1, currentTxnStartOffset };
+  const request = { topics: [{ name: 'orders', partitionIndexes: [0] }] };
+  const topics = topicsOf({ 'orders-0': { activeProducers: [producer] } });
+  return { api: 61, version: 0, at, request, response: { throttleTimeMs: 0, topics } };
+}
+
+/** A DescribeTransactions exchange, in which the coordinator's transaction has these partitions of "orders". */
+export function describeTransactions(at: number, partitions: readonly number[], transactionTimeoutMs = 900_000): ScriptedExchange {
+  const producer = { errorCode: 0, transactionalId: 'pay', producerId: 7, producerEpoch: 0, transactionTimeoutMs };
+  const transaction =
+    partitions.length === 0
+      ? { transactionState: 'Empty', transactionStartTimeMs: -1, topics: [] }
+      : { transactionState: 'Ongoing', transactionStartTimeMs: 0, topics: [{ topic: 'orders', partitions: [...partitions] }] };
+  const response = { throttleTimeMs: 0, transactionStates: [{ ...producer, ...transaction }] };
+  return { api: 65, version: 0, at, request: { transactionalIds: ['pay'] }, response };
+}

@@ -40,6 +40,8 @@ import { Network } from './network.ts';
 import { Operations } from './operations.ts';
 import { KeySamples } from './producers/key-samples.ts';
 import { Producers } from './producers/producers.ts';
+import { PendingOffsets } from './producers/transactions/pending-offsets.ts';
+import { TransactionDescriptions } from './producers/transactions/transaction-descriptions.ts';
 import { Transactions } from './producers/transactions/transactions.ts';
 import { Confirmations } from './replication/confirmations.ts';
 import { Leaderships } from './replication/losses.ts';
@@ -110,6 +112,8 @@ export class Model {
   readonly producers = new Producers(this.limits, this.brokers, this.topics);
   readonly keySamples = new KeySamples(this.limits.separate());
   readonly transactions = new Transactions(this.limits, this.brokers, this.traffic);
+  readonly pendingOffsets = new PendingOffsets(this.limits, this.brokers);
+  readonly transactionDescriptions = new TransactionDescriptions(this.limits, this.brokers);
   readonly exclusiveIds = new ExclusiveIds(this.limits, this.brokers);
 
   /** Whether this is the id of a topic whose name isn't known. */

@@ -26,7 +26,9 @@ import { groupMembers } from './groups/groups.ts';
 import type { Handler } from './handler.ts';
 import { pathUses } from './network.ts';
 import { keySampler } from './producers/key-samples.ts';
+import { pendingOffsets } from './producers/pending-offsets.ts';
 import { producerBatches, produces } from './producers/produce.ts';
+import { transactionDescriptions } from './producers/transaction-descriptions.ts';
 import { transactions } from './producers/transactions.ts';
 import { confirmations } from './replication/confirmations.ts';
 import { partitionStates } from './replication/metadata.ts';
@@ -71,6 +73,8 @@ export const handlersWith = (describeConfigsHandler: Handler): readonly Handler[
   groupMembers,
   groupDescriptions,
   transactions,
+  pendingOffsets,
+  transactionDescriptions,
   exclusiveIds,
   profiles,
 ];

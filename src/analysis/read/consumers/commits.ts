@@ -62,8 +62,8 @@ export const commits: Handler = {
   },
 };
 
-/** The offsets in an OffsetFetch response. An offset is -1 where the group has committed none. */
-export function* fetchedOffsets({ request, requestBody, responseBody }: ReadExchange<'OffsetFetch'>): Generator<Committed> {
+/** The partitions of an OffsetFetch response with this error, by default none. An offset is -1 where the group has committed none. */
+export function* fetchedOffsets({ request, requestBody, responseBody }: ReadExchange<'OffsetFetch'>, withError = 0): Generator<Committed> {
   if (responseBody === null) return;
 
   // Before version 8, a request is for one group, which the response doesn't name.
@@ -75,7 +75,7 @@ export function* fetchedOffsets({ request, requestBody, responseBody }: ReadExch
       const topic = topicOf(fetchedTopic);
       const isId = fetchedTopic.name === undefined;
       for (const { partitionIndex: partition, committedOffset: offset, errorCode } of fetchedTopic.partitions) {
-        if (errorCode === 0) yield { request, group, topic, isId, partition, offset };
+        if (errorCode === withError) yield { request, group, topic, isId, partition, offset };
       }
     }
   }

@@ -55,6 +55,11 @@ export class Transactions extends PerClusterStore {
     return this.#clients.get(client)?.openTransactions() ?? [];
   }
 
+  /** The transactional.id of a producer id that has had a transaction. */
+  idOf(server: Server, producerId: number): string | null {
+    return this.#byProducerId.get(server, producerId)?.transactionalId ?? null;
+  }
+
   /** The latest transactions of each transactional.id. */
   kept(): Transaction[] {
     return [...this.#ids.values()].flatMap(({ transactions }) => transactions);

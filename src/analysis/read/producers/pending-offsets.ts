@@ -1,0 +1,28 @@
+import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { fetchedOffsets, topicOf } from '../consumers/commits.ts';
+import type { Handler } from '../handler.ts';
+
+const [UNSTABLE_OFFSET_COMMIT] = errorCodesOf('UNSTABLE_OFFSET_COMMIT');
+
+/** The offsets in open transactions, and the consumers that wait for them. The handler `transactions` must see each exchange first. */
+export const pendingOffsets: Handler = {
+  TxnOffsetCommit({ request, requestBody, responseBody }, model) {
+    if (requestBody === null || responseBody === null) return;
+
+    const transaction = model.transactions.namedBy(request, requestBody);
+    if (transaction === undefined) return;
+
+    for (const responseTopic of responseBody.topics) {
+      const topic = topicOf(responseTopic);
+      for (const { partitionIndex: partition, errorCode } of responseTopic.partitions)
+        if (errorCode === 0) model.pendingOffsets.recordCommit({ request, group: requestBody.groupId, topic, partition }, transaction);
+    }
+  },
+
+  OffsetFetch(exchange, model) {
+    for (const refusal of fetchedOffsets(exchange, UNSTABLE_OFFSET_COMMIT)) {
+      const name = model.topics.name(refusal.topic);
+      model.pendingOffsets.recordRefusal(refusal, [name, model.topics.id(name, refusal.request.server) ?? refusal.topic]);
+    }
+  },
+};
