@@ -8,6 +8,7 @@ import {
   LENGTH_OFFSET,
   LOG_OVERHEAD,
   MAGIC_OFFSET,
+  MARKER_BYTES,
   MESSAGE_ATTRIBUTES_OFFSET,
   MESSAGE_HEADER_BYTES,
   REDACTED_MARK,
@@ -18,8 +19,6 @@ import type { Pseudonyms } from './pseudonyms.ts';
 const CRC_OFFSET = MAGIC_OFFSET + 1;
 const ATTRIBUTES_OFFSET = CRC_OFFSET + 4;
 const MARKER = Attribute.transactional | Attribute.control;
-/** The size of a batch with one `EndTransactionMarker`. It holds only commit or abort and the coordinator's epoch, so it is kept. */
-const MARKER_BYTES = 78;
 
 /** A copy of a records field, of the same size, that keeps the batch headers and drops all keys, values and record headers. */
 export function redactBatches(field: Uint8Array, pseudonyms: Pseudonyms): Uint8Array {

@@ -38,6 +38,7 @@ import { Groups } from './groups/groups.ts';
 import { Limits } from './memory/store-limits.ts';
 import { Network } from './network.ts';
 import { Operations } from './operations.ts';
+import { AbortRuns } from './producers/abort-runs.ts';
 import { KeySamples } from './producers/key-samples.ts';
 import { Producers } from './producers/producers.ts';
 import { PendingOffsets } from './producers/transactions/pending-offsets.ts';
@@ -114,6 +115,7 @@ export class Model {
   readonly transactions = new Transactions(this.limits, this.brokers, this.traffic);
   readonly pendingOffsets = new PendingOffsets(this.limits, this.brokers);
   readonly transactionDescriptions = new TransactionDescriptions(this.limits, this.brokers);
+  readonly abortRuns = new AbortRuns(this.limits, this.brokers);
   readonly exclusiveIds = new ExclusiveIds(this.limits, this.brokers);
 
   /** Whether this is the id of a topic whose name isn't known. */

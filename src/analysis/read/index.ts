@@ -25,6 +25,7 @@ import { groupDescriptions } from './groups/group-descriptions.ts';
 import { groupMembers } from './groups/groups.ts';
 import type { Handler } from './handler.ts';
 import { pathUses } from './network.ts';
+import { abortRuns } from './producers/abort-runs.ts';
 import { keySampler } from './producers/key-samples.ts';
 import { pendingOffsets } from './producers/pending-offsets.ts';
 import { producerBatches, produces } from './producers/produce.ts';
@@ -75,6 +76,7 @@ export const handlersWith = (describeConfigsHandler: Handler): readonly Handler[
   transactions,
   pendingOffsets,
   transactionDescriptions,
+  abortRuns,
   exclusiveIds,
   profiles,
 ];

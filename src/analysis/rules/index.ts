@@ -51,6 +51,7 @@ import { tlsToPlain } from './connections/tls-to-plain.ts';
 import { versionRefused } from './connections/version-refused.ts';
 import { beganAtEnd } from './consumers/began-at-end/began-at-end.ts';
 import { commitTooLow } from './consumers/commit-too-low.ts';
+import { commitsWentBack } from './consumers/commits-went-back.ts';
 import { consumerStopped } from './consumers/consumer-stopped/consumer-stopped.ts';
 import { consumerStuck } from './consumers/consumer-stuck/consumer-stuck.ts';
 import { deliveryLimitReached } from './consumers/delivery-limit-reached.ts';
@@ -81,6 +82,7 @@ import { recordsRefused } from './producers/records-refused/records-refused.ts';
 import { timestampsSkewed } from './producers/timestamps-skewed.ts';
 import { transactionOpen } from './producers/transaction-open/transaction-open.ts';
 import { transactionTimedOut } from './producers/transaction-timed-out.ts';
+import { transactionsAborted } from './producers/transactions-aborted.ts';
 import { followerSlow } from './replication/follower-slow/follower-slow.ts';
 import { isrShrunk } from './replication/isr-shrunk/isr-shrunk.ts';
 import { leaderChanged } from './replication/leader-changed/leader-changed.ts';
@@ -143,6 +145,8 @@ export const rules: readonly Rule[] = [
   lockExpired,
   consumerStuck,
   transactionOpen,
+  transactionsAborted,
+  commitsWentBack,
   consumerStopped,
   fetchingStopped,
   commitTooLow,

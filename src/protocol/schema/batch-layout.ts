@@ -6,6 +6,8 @@ export const LENGTH_OFFSET = 8;
 export const MAGIC_OFFSET = 16;
 /** Bytes of a batch before its records. */
 export const BATCH_HEADER_BYTES = 61;
+/** The size of a batch with one `EndTransactionMarker`, which holds only commit or abort and the coordinator's epoch. */
+export const MARKER_BYTES = 78;
 /** The size of the smallest message of magic 0. With magic 1, the timestamp ends at this offset. */
 export const MESSAGE_HEADER_BYTES = 26;
 export const MESSAGE_ATTRIBUTES_OFFSET = 17;

@@ -45,3 +45,8 @@ export async function modelOf(capture: Captures) {
 export async function analysed(capture: Captures) {
   return foundIn(await modelOf(capture), new PacketNames(['-']));
 }
+
+export function markOf({ isOngoing, hasEnded }: FindingRow): 'ongoing' | 'ended' | 'unknown' {
+  if (isOngoing) return 'ongoing';
+  return hasEnded ? 'ended' : 'unknown';
+}

@@ -13,6 +13,7 @@ import type { Resolution } from '../statistics/resolution.ts';
 import { secondsAt } from '../statistics/series.ts';
 import { recordOffset } from '../traffic/reported-offsets.ts';
 import type { Committed } from '../traffic/traffic-events.ts';
+import { CommitRewinds } from './commit-rewinds.ts';
 import { type Commit, continuePause, type GroupOffset, MIN_STALL_SECONDS, newGroupOffset, recordPause } from './group-offset.ts';
 import { type NonMemberClient, newNonMemberClient } from './non-member-client.ts';
 
@@ -41,6 +42,7 @@ const namesForFilter = ({ groupId, nameOrId }: GroupOffset) => ({ group: groupId
 
 /** Committed offsets, by coordinator and by the topic name or id that the messages use. entities/ merges them for each query. */
 export class Offsets extends PerClusterStore {
+  readonly rewinds = new CommitRewinds(this.limits);
   readonly #offsets = new BoundedMap<string, GroupOffset>(
     this.limits,
     STORE_NAMES.committedOffsets,
@@ -88,6 +90,7 @@ export class Offsets extends PerClusterStore {
     const isOutdated = isOlderThanKnown(at, entry.committed.lastSeenAt);
     if (isOutdated) return;
 
+    if (!this.#isByAdminTool(event)) this.rewinds.recordCommit(entry, event, at);
     if (event.member) event.member.hasCommitted = true;
     const previous = this.#previousEntry(entry, event);
     const previousOffset = previous.committed.value;
@@ -109,6 +112,12 @@ export class Offsets extends PerClusterStore {
     entry.lastCommit = event.request;
     entry.commits++;
     entry.unsettledCommits = 0;
+  }
+
+  /** Unlike a consumer that assigns its own partitions, a tool describes the group, or commits only once on a connection. */
+  #isByAdminTool({ request, group, member }: Commit): boolean {
+    const nonMember = member ? undefined : this.nonMember(request.client, group, request.server);
+    return nonMember !== undefined && (nonMember.hasDescribedGroup || !nonMember.commitsRepeatedly);
   }
 
   nonMember(client: Client, group: string, server: Server): Readonly<NonMemberClient> | undefined {

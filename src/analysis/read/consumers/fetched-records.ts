@@ -101,8 +101,14 @@ function readMarkersAndAborts(
   for (const { offset } of markers) counts.traffic.recordMarker(event, offset);
   if (abortedRecords > 0) clientTraffic.recordsAborted = (clientTraffic.recordsAborted ?? 0) + abortedRecords;
 
-  if (isFirstPass(counts, model)) {
-    for (const marker of markers) model.transactions.recordFetchedMarker(event, marker);
+  if (!isFirstPass(counts, model)) return;
+
+  const isReadCommitted = exchange.requestOutline?.isolationLevel === READ_COMMITTED;
+  // Markers below this offset were written before the capture, perhaps days ago.
+  const firstLogEnd = model.traffic.logOf(event)?.highWatermark.first?.value ?? Number.POSITIVE_INFINITY;
+  for (const marker of markers) {
+    model.transactions.recordFetchedMarker(event, marker);
+    if (marker.offset >= firstLogEnd) model.abortRuns.recordFetchedMarker(event, marker, isReadCommitted);
   }
 }
 

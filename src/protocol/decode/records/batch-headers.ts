@@ -7,6 +7,7 @@ import {
   LENGTH_OFFSET,
   LOG_OVERHEAD,
   MAGIC_OFFSET,
+  MARKER_BYTES,
   MESSAGE_ATTRIBUTES_OFFSET,
   MESSAGE_HEADER_BYTES,
   REDACTED_MARK,
@@ -31,6 +32,9 @@ const At = {
   count: 57,
 };
 const MESSAGE_TIMESTAMP_OFFSET = 18;
+/** The type in the key of a transaction marker, which follows five fields of one byte and the key's version (`ControlRecordType`). */
+const MARKER_TYPE_OFFSET = 68;
+const ABORT = 0;
 
 /** Totals over the complete batches of a records field. Values that aren't available are -1. */
 export interface Batches {
@@ -212,6 +216,12 @@ export class BatchHeaders {
 
   get isControl(): boolean {
     return (this.#attributes & Attribute.control) !== 0;
+  }
+
+  /** Whether a transaction marker aborts or commits; null if only its header was kept, or if compaction has removed its record. */
+  get isAbortMarker(): boolean | null {
+    if (this.#isScanned || this.bytes !== MARKER_BYTES) return null;
+    return int16(this.#field, this.#at + MARKER_TYPE_OFFSET) === ABORT;
   }
 
   get isLogAppendTime(): boolean {

@@ -10,6 +10,8 @@ export interface Marker {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly offset: number;
+  /** Null if only the header of its batch was kept. */
+  readonly isAbort: boolean | null;
   /** The first offset of its transaction, if the response lists that as aborted. Only a response to read_committed has such a list. */
   readonly abortedFrom: number | null;
 }
@@ -31,9 +33,10 @@ export function skippedBatchesOf(response: Decoded, partition: PartitionOutline,
     const abortedFrom = aborted?.startOf(batch.producerId, batch.lastOffset, batch.isControl) ?? null;
     if (!batch.isControl && abortedFrom === null) skipped.skippedFromOffset = -1;
     else if (skipped.skippedFromOffset < 0) skipped.skippedFromOffset = batch.baseOffset;
-    if (batch.isControl)
-      skipped.markers.push({ producerId: batch.producerId, producerEpoch: batch.producerEpoch, offset: batch.baseOffset, abortedFrom });
-    else if (abortedFrom !== null) skipped.abortedRecords += batch.records;
+    if (batch.isControl) {
+      const { producerId, producerEpoch, baseOffset: offset, isAbortMarker: isAbort } = batch;
+      skipped.markers.push({ producerId, producerEpoch, offset, isAbort, abortedFrom });
+    } else if (abortedFrom !== null) skipped.abortedRecords += batch.records;
   }
   return skipped;
 }

@@ -1,0 +1,40 @@
+import { elapsed, inOrder, isAfter, isBefore, type Span, spanOf } from '../../../request/instants.ts';
+import { type Group, groupAt } from '../../entities/groups/groups.ts';
+import { type Partition, topicAt } from '../../entities/topics/topics.ts';
+import type { RewindRun } from '../../model/consumers/commit-rewinds.ts';
+import type { Model } from '../../model/model.ts';
+import { secondsOf } from '../../model/statistics/series.ts';
+import type { Timed } from '../statistics/episodes.ts';
+import { replacementsOf } from '../topics/replacements.ts';
+import { rewindsAmong } from './stalls/offset-changes.ts';
+
+/** The commits of a group that went back in one partition. */
+export interface Rewinds extends Span, Timed {
+  readonly run: RewindRun;
+  readonly group: Group;
+  readonly partition: Partition;
+}
+
+/** The committed offsets that went back again and again without a reason that the capture shows, in order of time. */
+export function repeatedRewindsOf(model: Model): Rewinds[] {
+  const allRewinds = model.offsets.rewinds.runs.all().map((run) => rewindsOf(model, run));
+  return inOrder(allRewinds.filter((rewinds) => !isExplainedByStartingOver(model, rewinds)));
+}
+
+function rewindsOf(model: Model, run: RewindRun): Rewinds {
+  const { groupId, nameOrId, index, server } = run.offset;
+  const span = spanOf([run.request, run.latest.request]);
+  const partition = topicAt(model, nameOrId, server).partition(index);
+  return { ...span, millis: elapsed(span.first, span.last), run, group: groupAt(model, groupId, server), partition };
+}
+
+/** Whether the log was replaced or truncated, or the consumer sought its beginning, at least half as often as the commits went back. */
+function isExplainedByStartingOver(model: Model, { run, partition, first, last }: Rewinds): boolean {
+  const { log, topic, index } = partition;
+  const replacements = replacementsOf(model, topic).filter((each) => isAfter(each.last, first) && isBefore(each.first, last));
+  const truncations = rewindsAmong(log?.highWatermark.points() ?? []).filter(
+    ({ time }) => secondsOf(first) < time && time < secondsOf(last),
+  );
+  const seekCount = model.fetchers.countLogStartLookups(run.latest.request.client, index, log?.logStartOffset ?? 0);
+  return Math.max(replacements.length, truncations.length, seekCount) >= run.count / 2;
+}

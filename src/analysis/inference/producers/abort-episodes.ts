@@ -1,0 +1,136 @@
+import { groupBy, groupByFields, sumOf, unique } from '../../../base/collections.ts';
+import { elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
+import { RECOVERY_MILLIS } from '../../../request/timings.ts';
+import { clusterIdOf, mayBeOneCluster } from '../../entities/brokers/brokers.ts';
+import { failuresByClient } from '../../entities/failures.ts';
+import { type Group, groupAt } from '../../entities/groups/groups.ts';
+import { topicsWrittenBy } from '../../entities/producers/producers.ts';
+import { inPartition, type Partition, type Topic } from '../../entities/topics/topics.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { type AbortRun, lengthMillis } from '../../model/producers/abort-runs.ts';
+import type { Transaction } from '../../model/producers/transactions/transaction.ts';
+import { rereadLoops } from '../consumers/stalls/stuck-waits.ts';
+import { routineFailures } from '../requests/routine-failures.ts';
+import { type Timeouts, timeoutsOf } from './timeouts.ts';
+
+const MIN_ABORTS = 10;
+/** A shorter run after which the producer commits again may be the retries of one record: Spring Kafka makes 10 attempts by default. */
+const MIN_PAST_RUN_MILLIS = 30_000;
+/** Errors and timeouts explain a run if they are at least this share of its aborts. A capture may lack those at other brokers. */
+const MIN_EXPLAINED_SHARE = 1 / 3;
+
+/** A period in which nearly all transactions of one producer were aborted. */
+export interface AbortEpisode extends Span {
+  /** Of all sources that show the episode, the run of the one that shows most. */
+  readonly run: AbortRun;
+  /** Null unless the run counts the markers of one partition. */
+  readonly partition: Partition | null;
+  /** Null if the capture has only the markers, and no request of the producer. */
+  readonly producer: { readonly client: Client; readonly transactionalId: string } | null;
+  readonly topics: readonly Topic[];
+  /** The group whose offsets are part of the transactions. */
+  readonly group: Group | null;
+  /** The consumers with read_committed that fetched the aborted records throughout, and therefore did not hang. */
+  readonly readers: readonly Client[];
+  /** What explains the aborts: transactions that timed out, clients whose requests failed, or a group that is stuck at a record. */
+  readonly explainedBy: readonly (Timeouts | Client | Group)[];
+}
+
+export function abortEpisodesOf(model: Model): AbortEpisode[] {
+  const runsByProducer = groupByFields(model.abortRuns.runs.all(), ({ request, producerId }) => [
+    clusterIdOf(model, request.server),
+    producerId,
+  ]);
+  return runsByProducer.flatMap((runs) => distinctRuns(runs.filter(isLasting)).map((run) => episodeOf(model, run, runs)));
+}
+
+function isLasting(run: AbortRun): boolean {
+  return run.aborts >= MIN_ABORTS && (run.nextCommitAt === null || lengthMillis(run) >= MIN_PAST_RUN_MILLIS);
+}
+
+/** Of one producer's runs that overlap, keeps that of EndTxn, which has all transactions, or else the one with the most aborts. */
+function distinctRuns(runs: readonly AbortRun[]): AbortRun[] {
+  const rank = ({ outcomes }: AbortRun) => (outcomes.source.api === 'EndTxn' ? 0 : 1);
+  const distinct: AbortRun[] = [];
+  for (const run of runs.toSorted((one, other) => rank(one) - rank(other) || other.aborts - one.aborts)) {
+    if (!distinct.some((each) => overlap(spanOfRun(each), spanOfRun(run)))) distinct.push(run);
+  }
+  return distinct;
+}
+
+/** `producerRuns` are those of all sources. */
+function episodeOf(model: Model, run: AbortRun, producerRuns: readonly AbortRun[]): AbortEpisode {
+  const { request, outcomes } = run;
+  const span = spanOfRun(run);
+  const simultaneousRuns = producerRuns.filter((each) => overlap(spanOfRun(each), span));
+  const transactions = latestTransactionsOf(model, run);
+  const producer = producerOf(run, transactions);
+  const group = outcomes.groupId === null ? null : groupAt(model, outcomes.groupId, request.server);
+
+  const markedTopics = simultaneousRuns.flatMap((each) => partitionOf(model, each)?.topic ?? []);
+  const writtenTopics = transactions.flatMap((transaction) => topicsWrittenBy(model, transaction));
+  const readings = simultaneousRuns.filter((each) => isReadToTheEnd(each, run));
+
+  // Instances that fence each other share a producer id.
+  const clients = unique([...(producer ? [producer] : []), ...transactions], ({ client }) => client);
+  const isRetryingRecord = group !== null && rereadLoops(model).some((loop) => loop.group === group && overlap(loop, span));
+
+  return {
+    ...span,
+    run,
+    partition: partitionOf(model, run),
+    producer,
+    topics: [...new Set([...markedTopics, ...writtenTopics])],
+    group,
+    readers: unique(readings, (each) => each.request.client),
+    explainedBy: [...failuresBehind(model, run, clients), ...(isRetryingRecord ? [group] : [])],
+  };
+}
+
+const transactionsByProducerId = memoized((model) => groupBy(model.transactions.kept(), ({ producer }) => producer.producerId));
+
+function latestTransactionsOf(model: Model, { producerId, request }: AbortRun): Transaction[] {
+  const transactions = transactionsByProducerId(model).get(producerId) ?? [];
+  return transactions.filter((each) => mayBeOneCluster(model, each.request.server, request.server));
+}
+
+function producerOf({ outcomes: { source }, lastRequest }: AbortRun, transactions: readonly Transaction[]): AbortEpisode['producer'] {
+  if (source.api === 'EndTxn') return { client: lastRequest.client, transactionalId: source.transactionalId };
+
+  const latest = transactions.at(-1);
+  return latest === undefined ? null : { client: latest.client, transactionalId: latest.producer.transactionalId };
+}
+
+function partitionOf(model: Model, { outcomes: { source } }: AbortRun): Partition | null {
+  return source.api === 'EndTxn' ? null : inPartition(model, source.event).partition;
+}
+
+/** Whether a consumer with read_committed fetched abort markers until `run` ended, at the pace at which they reach its partition. */
+function isReadToTheEnd({ outcomes: { source }, lastRequest, pauses }: AbortRun, run: AbortRun): boolean {
+  if (source.api !== 'Fetch' || !source.isReadCommitted) return false;
+  return elapsed(lastRequest.answeredAt, run.lastRequest.answeredAt) <= RECOVERY_MILLIS + pauses.longestMillis;
+}
+
+/** The producer's clients and timeouts, if enough of its requests failed or transactions timed out during a run. */
+function failuresBehind(model: Model, run: AbortRun, clients: readonly Client[]): (Timeouts | Client)[] {
+  const span = spanOfRun(run);
+  const failures = clients
+    .flatMap((client) => failuresByClient(model).get(client) ?? [])
+    .filter((failure) => overlap(failure, span) && !routineFailures(model).has(failure));
+  const timeouts = timeoutsOf(model).filter(({ client }) => clients.includes(client));
+  const timedOut = timeouts
+    .flatMap(({ transactions }) => transactions)
+    .filter(({ request, endedAt }) => overlap(spanOf([request, endedAt ?? request]), span));
+
+  const explainedCount = timedOut.length + sumOf(failures, ({ responsesAsFirstFailure }) => responsesAsFirstFailure);
+  return explainedCount >= MIN_EXPLAINED_SHARE * run.aborts ? [...timeouts, ...clients] : [];
+}
+
+function spanOfRun({ request, lastRequest }: AbortRun): Span {
+  return { first: request.sentAt, last: lastRequest.answeredAt };
+}
+
+function overlap(one: Span, other: Span): boolean {
+  return !isAfter(one.first, other.last) && !isAfter(other.first, one.last);
+}

@@ -1,0 +1,43 @@
+import test from 'ava';
+import { readFile } from '../../../helpers/capture-bytes.ts';
+import { pcapFile } from '../../../helpers/packets.ts';
+import { findingsIn, markOf } from '../scene.ts';
+
+// test/live/cures.live.ts made the recording. Its faults begin after 25 s, and are cured after 103 s.
+const recording = readFile('test/data/findings/aborts-and-old-commits.pcap.gz');
+const PORTS = { producer: 40052, markers: 50224, billing: 40090, mailerCommits: 50438 };
+/** After the Ethernet and IPv4 headers. */
+const TCP_START = 34;
+
+/** The packets of one connection, between two times in seconds since the start. */
+async function partOf(port: number, from: number, to: number): Promise<Uint8Array> {
+  const { packets } = await recording;
+  const start = packets[0]?.seconds ?? 0;
+  const kept = packets
+    .map(({ data, seconds, nanos }) => ({ bytes: Buffer.from(data, 'hex'), seconds, nanos }))
+    .filter(({ bytes }) => [bytes.readUInt16BE(TCP_START), bytes.readUInt16BE(TCP_START + 2)].includes(port))
+    .filter(({ seconds }) => from <= seconds - start && seconds - start < to);
+  return pcapFile(kept);
+}
+
+for (const [connection, code] of [
+  ['producer', 'transactions-aborted'],
+  ['markers', 'transactions-aborted'],
+  ['billing', 'transactions-aborted'],
+  ['mailerCommits', 'commits-went-back'],
+] as const) {
+  for (const [period, from, to, expected] of [
+    ['before the fault', 0, 24, []],
+    ['within the fault', 40, 90, [`${code} ongoing`]],
+    ['across the cure', 40, 200, [`${code} ended`]],
+    ['after the cure', 105, 200, []],
+  ] as const) {
+    test(`the connection "${connection}" alone, ${period}`, async (t) => {
+      const problems = (await findingsIn(await partOf(PORTS[connection], from, to))).filter(({ severity }) => severity === 'problem');
+      t.deepEqual<string[], readonly string[]>(
+        problems.map((row) => `${row.code} ${markOf(row)}`),
+        expected,
+      );
+    });
+  }
+}
