@@ -29,7 +29,7 @@ for (const [name, right, wrong] of [
   ['topic-is-already-deleted', /already gone/, /create/i],
   ['share-group-reset', /stop all its members/, /delete|kafka-consumer-groups/i],
   ['share-group-is-full', /group\.share\.max\.size/, /group\.max\.size|at most/],
-  ['members-hang-in-turn', /thread dump.* offset 702 in partition 0 of/, /max\.poll\.records/],
+  ['members-hang-in-turn', /thread dump.* offset 702 in partition 0 of/, /(?<!only slow: .*)max\.poll\.records/],
   ['batch-outlasts-poll-interval', /max\.poll\.records/, /thread dump/],
   ['taken-over', /10\.96\.13\.133/, /10\.96\.13\.134/],
 ] as const)

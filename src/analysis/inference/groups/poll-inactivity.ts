@@ -1,3 +1,4 @@
+import { maxOf } from '../../../base/collections.ts';
 import type { CommittedOffset } from '../../entities/consumers/offsets.ts';
 import { MIN_STALL_SECONDS } from '../../model/consumers/group-offset.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../model/groups/members.ts';
@@ -6,11 +7,12 @@ import { secondsOf } from '../../model/statistics/series.ts';
 import { MAX_UNSEEN_MARKERS } from '../consumers/consumers.ts';
 import { POLL_TOLERANCE_MILLIS, type PollGap } from './poll-intervals.ts';
 import { successorOf } from './successors.ts';
+import { heartbeatMillisOf, type Withdrawal } from './withdrawals.ts';
 
-// Judges whether a member left its group because it had not polled for a whole poll interval (`max.poll.interval.ms`). A capture doesn't
-// show polls, only events that accompany them: a Fetch, a commit or an assignment. A gap is the time from such an event until the leave.
+// Judges whether a member withdrew from its group because it had not polled for a whole poll interval (`max.poll.interval.ms`). A capture doesn't
+// show polls, only events that accompany them: a Fetch, a commit or an assignment. A gap is the time from such an event until then.
 
-/** For how long a member had been inactive when it left. */
+/** For how long a member had been inactive when it withdrew. */
 interface Inactivity {
   /** Its poll interval; null if the capture doesn't show it. */
   readonly intervalMillis: number | null;
@@ -26,15 +28,16 @@ export function firstLongGap(gaps: readonly PollGap[], intervalMillis: number | 
   return gaps.find(({ millis }) => millis >= minMillis) ?? null;
 }
 
-/** Whether a member seems to have stopped polling for a whole poll interval, and then joined its group again. */
-export function isProbableTimeout(model: Model, member: Member, inactivity: Inactivity, offsets: readonly CommittedOffset[]): boolean {
-  if (hasCommittedRecently(inactivity) || !hasRejoined(model, member)) return false;
+/** Whether a member seems to have stopped polling for a whole poll interval, left, and then joined its group again. */
+export function isProbableTimeout(withdrawal: Withdrawal, inactivity: Inactivity, offsets: readonly CommittedOffset[]): boolean {
+  if (hasCommittedRecently(inactivity) || !hasLeftAndRejoined(withdrawal)) return false;
 
   // Members also leave and join again after an error, or to change their subscription.
+  const { state } = withdrawal;
   const { intervalMillis, longGap } = inactivity;
-  if (longGap === null) return !member.isNew && hadStalled(member, inactivity, offsets);
+  if (longGap === null) return !state.isNew && intervalMillis !== null && hadStalled(withdrawal, intervalMillis, offsets);
 
-  const hasConsumed = offsets.length > 0 || member.fetchedAt !== null;
+  const hasConsumed = offsets.length > 0 || state.fetchedAt !== null;
   if (hasConsumed) return true;
 
   // Without any record or commit, the only evidence is a membership that ended within two poll intervals (a heuristic limit).
@@ -42,22 +45,42 @@ export function isProbableTimeout(model: Model, member: Member, inactivity: Inac
 }
 
 /** Whether a member that joined its group again may have last polled before the capture began. That alone is no evidence of a timeout. */
-export function mayHaveTimedOutUnseen(model: Model, member: Member, inactivity: Inactivity): boolean {
-  const joinedBeforeCapture = !member.isNew;
-  return joinedBeforeCapture && inactivity.longGap === null && !hasCommittedRecently(inactivity) && hasRejoined(model, member);
+export function mayHaveTimedOutUnseen(withdrawal: Withdrawal, inactivity: Inactivity): boolean {
+  const joinedBeforeCapture = !withdrawal.state.isNew;
+  return joinedBeforeCapture && inactivity.longGap === null && !hasCommittedRecently(inactivity) && hasLeftAndRejoined(withdrawal);
 }
 
-/** Whether records had been waiting for a commit when a member left: for half its poll interval, or long enough for a stall. */
-function hadStalled({ end }: Member, { intervalMillis }: Inactivity, offsets: readonly CommittedOffset[]): boolean {
-  if (end?.how !== 'left' || intervalMillis === null) return false;
+export function hasLeftAndRejoined({ how, rejoin }: Withdrawal): boolean {
+  return how === 'left' && rejoin !== null;
+}
 
-  const leftAt = secondsOf(end.request.sentAt);
-  const stalledSince = leftAt - Math.min(intervalMillis / 2000, MIN_STALL_SECONDS);
-  return offsets.some((offset) => {
-    const committed = offset.committed.at(leftAt - POLL_TOLERANCE_MILLIS / 1000);
+/** Whether a member's commits stopped long before its heartbeats did, although records were waiting. A crash stops both at once. */
+export function hasStoppedCommitting(withdrawal: Withdrawal, inactivity: Inactivity, offsets: readonly CommittedOffset[]): boolean {
+  const { intervalMillis, commitGap } = inactivity;
+  if (commitGap === null) return false;
+
+  const unseenMillis = withdrawal.how === 'silent' ? heartbeatMillisOf(withdrawal.state) : 0;
+  if (hasCommittedRecently({ ...inactivity, commitGap: { ...commitGap, millis: commitGap.millis + unseenMillis } })) return false;
+  return hadStalled(withdrawal, Math.min(commitGap.millis, intervalMillis ?? commitGap.millis), offsets);
+}
+
+function hadStalled(withdrawal: Withdrawal, idleMillis: number, offsets: readonly CommittedOffset[]): boolean {
+  return (countLongWaitingRecords(withdrawal, idleMillis, offsets) ?? 0) > MAX_UNSEEN_MARKERS;
+}
+
+/**
+ * The most records of one partition that had been waiting for a commit when a member withdrew: for half of `idleMillis`, or long enough for
+ * a stall. Null if the capture shows no lag of its group.
+ */
+export function countLongWaitingRecords({ request }: Withdrawal, idleMillis: number, offsets: readonly CommittedOffset[]): number | null {
+  const withdrewAt = secondsOf(request.sentAt);
+  const stalledSince = withdrewAt - Math.min(idleMillis / 2000, MIN_STALL_SECONDS);
+  const counts = offsets.flatMap((offset) => {
+    const committed = offset.committed.at(withdrewAt - POLL_TOLERANCE_MILLIS / 1000);
     const logEnd = offset.log?.highWatermark.at(stalledSince) ?? null;
-    return committed !== null && logEnd !== null && logEnd - committed > MAX_UNSEEN_MARKERS;
+    return committed === null || logEnd === null ? [] : logEnd - committed;
   });
+  return counts.length === 0 ? null : maxOf(counts, (count) => count);
 }
 
 /** Whether a commit shows that the application still polled within the last poll interval, which rules out a timeout. */

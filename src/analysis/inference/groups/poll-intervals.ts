@@ -1,15 +1,17 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import { elapsed, isBefore } from '../../../request/instants.ts';
-import { HEARTBEATS_PER_SESSION, type Member } from '../../model/groups/members.ts';
+import { AUTO_COMMIT_MILLIS, type Member } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
-import { POLL_KEY, sendsPollInterval } from './member-libraries.ts';
-import type { Removal } from './removals.ts';
-import { pollLimitKeyOf, timeoutSourceOf } from './timeouts.ts';
+import { sendsPollInterval } from './member-libraries.ts';
+import { timeoutSourceOf } from './timeouts.ts';
+import { heartbeatMillisOf, type Withdrawal } from './withdrawals.ts';
 
 // A capture doesn't show the calls of `poll()`. This file finds the events that usually accompany a poll, and a member's poll interval.
 
 /** A poll may come a little before or after a Fetch response, and librdkafka checks the interval only twice a second. */
 export const POLL_TOLERANCE_MILLIS = 750;
+/** The default of `commit.interval.ms` in Kafka Streams. It is assumed for a member of which the capture has only one commit. */
+const RARE_COMMIT_MILLIS = 30_000;
 
 /** The time that has passed since an event that may have been a member's last poll. */
 export interface PollGap {
@@ -50,9 +52,30 @@ export function gapSinceCommit(member: Member, leftAt: PacketPosition): PollGap 
   return hasCommittedTwice ? { since: 'commit', from: leftAt, millis: 0 } : null;
 }
 
+/** The time from the member's last commit that advanced an offset until `end`; null unless it is clearly longer than the one before. */
+export function unusualCommitGap({ advancedAt, previouslyAdvancedAt }: Member, end: PacketPosition): PollGap | null {
+  if (advancedAt === null) return null;
+
+  const usualMillis = previouslyAdvancedAt === null ? RARE_COMMIT_MILLIS : elapsed(previouslyAdvancedAt, advancedAt);
+  const millis = elapsed(advancedAt, end);
+  const isUnusual = millis > Math.max(2 * usualMillis, AUTO_COMMIT_MILLIS + POLL_TOLERANCE_MILLIS);
+  return isUnusual ? { since: 'commit', from: advancedAt, millis } : null;
+}
+
 /** Whether a gap is as long as the poll interval. The tolerance is smaller for very short intervals. */
 export function equalsInterval({ millis }: PollGap, intervalMillis: number): boolean {
   return Math.abs(millis - intervalMillis) <= Math.min(POLL_TOLERANCE_MILLIS, intervalMillis / 4);
+}
+
+/**
+ * The same, allowing for what the capture doesn't show. A member of the newer protocols may leave up to one heartbeat interval after its
+ * timeout, and a last heartbeat comes up to one before it. An automatic commit is up to one commit interval away from the last poll.
+ */
+export function mayEqualInterval({ since, millis }: PollGap, intervalMillis: number, { how, state }: Withdrawal): boolean {
+  const tolerance = Math.min(POLL_TOLERANCE_MILLIS + (since === 'commit' ? AUTO_COMMIT_MILLIS : 0), intervalMillis / 4);
+  const lateMillis = how === 'left' ? (state.heartbeatIntervalMillis ?? 0) : 0;
+  const earlyMillis = how === 'silent' ? heartbeatMillisOf(state) : 0;
+  return millis >= intervalMillis - earlyMillis - tolerance && millis <= intervalMillis + lateMillis + tolerance;
 }
 
 interface TimeoutEvidence {
@@ -75,29 +98,4 @@ export function pollIntervalOf(model: Model, member: Member, { gaps, hasStatedRe
   // The value may be only a copy of the session timeout: aiokafka sends that by default, and JoinGroup version 0 has no rebalance timeout.
   const isConfirmed = hasStatedReason || gaps.some((gap) => equalsInterval(gap, rebalanceTimeoutMillis));
   return isConfirmed ? rebalanceTimeoutMillis : null;
-}
-
-/**
- * If a poll timeout explains why a member's session expired, returns the member's poll interval; otherwise null. The evidence is that the
- * heartbeats stopped about one poll interval after the member got records or partitions.
- */
-export function pollIntervalCausingRemoval(model: Model, { member, first: lastRequestAt, timeout }: Removal): number | null {
-  // After a poll timeout, most members leave the group at once, so their sessions don't expire. There are two exceptions: a static member
-  // doesn't leave (KIP-345), and librdkafka with the consumer protocol (KIP-848) leaves only at the next poll.
-  const staysAfterPollTimeout = member.instanceId !== null || member.protocol === 'consumer';
-  if (!staysAfterPollTimeout) return null;
-
-  // Some members, such as Connect workers, have no `max.poll.interval.ms`.
-  if (pollLimitKeyOf(model, member) !== POLL_KEY) return null;
-
-  const gaps = pollGapsUntil(member, lastRequestAt);
-  const intervalMillis = pollIntervalOf(model, member, { gaps, hasStatedReason: false });
-  if (intervalMillis === null) return null;
-
-  // The last heartbeat comes up to one heartbeat interval before the poll interval expires. With a poll interval of 300 s and a heartbeat
-  // every 5 s, it comes 295 to 300 s after the last poll. An unknown heartbeat interval is estimated from the session timeout.
-  const heartbeatMillis = member.heartbeatIntervalMillis ?? (timeout?.millis ?? 0) / HEARTBEATS_PER_SESSION;
-  const minMillis = intervalMillis - heartbeatMillis - POLL_TOLERANCE_MILLIS;
-  const maxMillis = intervalMillis + POLL_TOLERANCE_MILLIS;
-  return gaps.some(({ millis }) => millis > minMillis && millis < maxMillis) ? intervalMillis : null;
 }

@@ -1,9 +1,11 @@
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { connectionOf } from '../../entities/connections/connections.ts';
 import type { Group } from '../../entities/groups/groups.ts';
 import { membersOf } from '../../entities/groups/memberships.ts';
 import type { Ending, Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { secondsAt, secondsOf } from '../../model/statistics/series.ts';
+import { wouldShowClosing } from '../capture/tcp-coverage.ts';
 import { departuresWithoutLeaving } from '../connections/departures.ts';
 import { removalsOf } from './expiries.ts';
 import { isCutOffFromCoordinator, sessionEndOf, showsExpiry } from './sessions.ts';
@@ -61,3 +63,13 @@ export function membersAt(model: Model, group: Group, time: number): Member[] {
 }
 
 const disconnectTimes = memoized((model) => new Map(departuresWithoutLeaving(model).map(({ member, at }) => [member, at])));
+
+/** Whether `witness` shows that nobody took over from `owner` since a time. A rebalance would have given every member a new generation. */
+export function rulesOutTakeover(model: Model, witness: Member, owner: Member | null, since: number): boolean {
+  return owner !== null && !mayHaveBeenReplaced(model, owner) && secondsOf(witness.generationSince) <= since;
+}
+
+/** A new process takes the place of a static member without a rebalance (KIP-345). That is expected only after the old one has exited. */
+export function mayHaveBeenReplaced(model: Model, { instanceId, lastRequest }: Member): boolean {
+  return instanceId !== null && !(wouldShowClosing(model) && connectionOf(model, lastRequest)?.outcome === 'open');
+}

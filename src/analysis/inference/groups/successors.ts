@@ -1,6 +1,10 @@
 import { groupBy, lastWhere } from '../../../base/collections.ts';
-import { isAfter } from '../../../request/instants.ts';
+import { compareTimes, isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
+import { connectionOf } from '../../entities/connections/connections.ts';
+import type { Group } from '../../entities/groups/groups.ts';
+import { type Membership, memberships } from '../../entities/groups/memberships.ts';
+import type { StaticRejoin } from '../../model/groups/groups.ts';
 import type { Member } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { finalRequestOf } from './rejoin-chains.ts';
@@ -22,4 +26,32 @@ export function successorOf(model: Model, member: Member): Member | undefined {
 
 function connectionKey(groupId: string, request: RequestInfo): string {
   return `${request.endpoint} ${request.server} ${groupId}`;
+}
+
+const latestJoins = memoized((model) => {
+  const joinsOfGroup = ({ members }: Membership) => {
+    const joins = members.filter(({ isNew }) => isNew).map(({ request }) => request);
+    const staticJoins = members.flatMap((member) => staticRejoinsOf(model, member)).map(({ join }) => join);
+    const inOrder = [...joins, ...staticJoins].sort((one, other) => compareTimes(one.sentAt, other.sentAt));
+    return { ofGroup: inOrder.at(-1), byClient: new Map(inOrder.map((join) => [join.client, join])) };
+  };
+  return new Map(Array.from(memberships(model), ([group, membership]) => [group, joinsOfGroup(membership)]));
+});
+
+/**
+ * The latest join of the sender of a request, if it came after that request. A consumer that has exited may return with another address or
+ * client id, so any later join of its group then stands in for it.
+ */
+export function laterJoinOf(model: Model, group: Group, request: RequestInfo): RequestInfo | undefined {
+  const joins = latestJoins(model).get(group);
+  const hasExited = connectionOf(model, request)?.outcome === 'closed-by-client';
+  const candidates = [joins?.byClient.get(request.client), hasExited ? joins?.ofGroup : undefined];
+  return candidates.find((join) => join !== undefined && isAfter(join.sentAt, request.sentAt));
+}
+
+const staticRejoinsByMember = memoized((model) => groupBy(model.groups.staticRejoins.values(), ({ member }) => member));
+
+/** The times at which a static member took its place again, the oldest first. */
+export function staticRejoinsOf(model: Model, member: Member): readonly StaticRejoin[] {
+  return staticRejoinsByMember(model).get(member) ?? [];
 }

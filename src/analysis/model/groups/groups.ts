@@ -33,6 +33,14 @@ export interface Subtopology {
   readonly internalTopics: readonly string[];
 }
 
+/** A join with which a static member took its former place again, from the same process or a new one. */
+export interface StaticRejoin {
+  readonly member: Member;
+  /** A copy of the member from before the join. */
+  readonly former: Member;
+  readonly join: RequestInfo;
+}
+
 /**
  * The members of groups. The cluster of a coordinator may become known only later, so entities/groups/memberships.ts assigns the
  * members to groups for each query. Committed offsets are in ../consumers/offsets.ts.
@@ -43,6 +51,9 @@ export class Groups extends PerClusterStore {
   readonly topologies = this.perCluster<string, readonly Subtopology[]>('Streams topologies', MAX_GROUP_MEMBERS, jsonLength);
   /** The changes of subscription that a member has sent since its epoch began. They take effect in its next epoch. */
   readonly pendingSubscriptionChanges = this.map<Member, Subscribed>(STORE_NAMES.subscriptions, MAX_GROUP_MEMBERS, jsonLength);
+  readonly staticRejoins = this.list<StaticRejoin>('rejoins of static members', MAX_GROUP_MEMBERS, ({ former }) =>
+    memberTextLength(former),
+  );
   readonly #fetchers: Fetchers;
   readonly #members = this.list<Member>(STORE_NAMES.members, MAX_GROUP_MEMBERS, memberTextLength).keepWhile(isActive);
   readonly #byMemberId = this.perCluster<string, Member>('member ids', MAX_GROUP_MEMBERS).keepWhile(isActive);
@@ -141,8 +152,9 @@ export class Groups extends PerClusterStore {
     const { groupId } = member;
     const { server } = request;
 
-    // The former process may go on sending requests, which are fenced. They update a copy that no query sees.
+    // The former process may go on sending requests, which are fenced. They update a copy, which is not one of the members.
     const formerProcess = { ...member };
+    this.staticRejoins.push({ member, former: formerProcess, join: request });
     this.#byMemberId.set(server, memberKey(groupId, member.id), formerProcess);
     this.#byMemberId.set(server, memberKey(groupId, memberId), member);
     this.#clients.recordMembership(request, groupId);

@@ -1,6 +1,6 @@
 // Measures the time from `member.lastRequest` to the next request of a group member.
 
-import { elapsed } from '../../../request/instants.ts';
+import { elapsed, isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from './members.ts';
 
@@ -22,7 +22,17 @@ export function recordSilence(member: Member, { sentAt }: RequestInfo): void {
   if (hasEnded && !endedWithFirstRequest) return;
 
   const longestMillis = silence === null ? 0 : elapsed(silence.first, silence.last);
-  if (elapsed(lastRequest.answeredAt, sentAt) > longestMillis) member.silence = { first: lastRequest.answeredAt, last: sentAt };
+  if (elapsed(lastRequest.answeredAt, sentAt) > longestMillis)
+    member.silence = { first: lastRequest.answeredAt, last: sentAt, previousRequest: lastRequest };
+}
+
+/** Measures the `heartbeat.interval.ms` of a classic member, which no request states. */
+export function recordHeartbeat(member: Member, { sentAt }: RequestInfo): void {
+  const { heartbeatAt, generationSince, end } = member;
+  if (end !== null) return;
+
+  if (heartbeatAt !== null && isAfter(heartbeatAt, generationSince)) member.heartbeatGapMillis = elapsed(heartbeatAt, sentAt);
+  member.heartbeatAt = sentAt;
 }
 
 /** Keeps the time from the loss of the coordinator or the connection to this request, if the member may have committed elsewhere in it. */

@@ -30,6 +30,12 @@ export type Ending = 'left' | 'removed' | 'fenced';
 /** A connection that a member used for its group requests, from its first request until the member used another one. */
 export interface CoordinatorConnection extends Span, Pick<RequestInfo, 'server' | 'endpoint'> {}
 
+/** The time between two requests of a member. */
+export interface RequestGap extends Span {
+  /** The earlier of the two. */
+  readonly previousRequest: RequestInfo;
+}
+
 /**
  * One period of membership in a group: a consumer that leaves and joins again is a new member, even with the same member id. A static
  * member remains the same member across restarts, unless it misses a rebalance.
@@ -61,6 +67,9 @@ export class Member {
   hasStatedTimeouts = false;
   /** The interval that the coordinator prescribes (KIP-848); null for a classic member. */
   heartbeatIntervalMillis: number | null = null;
+  /** The latest Heartbeat of a classic member, and the latest time between two in one generation. */
+  heartbeatAt: PacketPosition | null = null;
+  heartbeatGapMillis: number | null = null;
   /** Since this time the member has had the same connection to its coordinator, in any generation. */
   connectedSince: PacketPosition;
   /** Since this time the member has had the same generation, on any connection. */
@@ -68,7 +77,7 @@ export class Member {
   /** Its last few connections before `connectedSince`. */
   formerConnections: readonly CoordinatorConnection[] = NONE;
   /** The longest time between two of its requests since the coordinator last accepted one. */
-  silence: Span | null = null;
+  silence: RequestGap | null = null;
   /** Its latest response was NOT_COORDINATOR or COORDINATOR_NOT_AVAILABLE. */
   hasLostCoordinator = false;
   /** The silences after such a response or before a new connection that were long enough to commit elsewhere, oldest first. */

@@ -1,5 +1,6 @@
 import type { Bodies } from '../../../protocol/decode/views.ts';
 import type { Groups } from '../../model/groups/groups.ts';
+import { recordHeartbeat } from '../../model/groups/member-gaps.ts';
 import { type Member, NO_GENERATION } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
 import { fetchedOffsets, topicOf } from '../consumers/commits.ts';
@@ -16,8 +17,12 @@ import { recordMemberResponse, UNKNOWN_MEMBER_ID } from './members.ts';
 export const groupMembers: Handler = {
   JoinGroup: readJoin,
   SyncGroup: readSync,
-  Heartbeat: readMemberRequest,
   LeaveGroup: readLeave,
+
+  Heartbeat(exchange, model) {
+    const member = readMemberRequest(exchange, model);
+    if (member !== null) recordHeartbeat(member, exchange.request);
+  },
 
   OffsetCommit({ request, requestBody, responseBody }, { groups }) {
     if (!requestBody?.memberId) return;

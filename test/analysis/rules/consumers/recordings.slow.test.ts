@@ -59,7 +59,7 @@ const faults: readonly (readonly [name: string, title: RegExp, ...facts: RegExp[
   [
     'poll-static-librdkafka.coordinator',
     /"signing".*max\.poll\.interval\.ms \(10 s\)/,
-    /session timeout is 6 s/,
+    /its session \(6 s\) expires/,
     /offset 27 in partitions 0 and 1/,
   ],
   ['record-librdkafka.client', /"billing" is stuck at offset 32 in partition 1 of topic "charges"/, /fails on (a|the) record/],

@@ -137,7 +137,8 @@ export const scenes: readonly Scene[] = [
     code: 'group-unsettled',
     about: 'the heartbeats of a static member stop one poll interval after its Fetch',
     trigger: [connectionOnPort('worker', 0, stopsHeartbeatsAt(24))],
-    expected: /^problem: Heartbeats in group "billing" stopped at max.poll.interval.ms \(20 s\), and the session expired \|/,
+    expected:
+      /^problem: .* "billing" may have exceeded max.poll.interval.ms \(20 s\) \| .* Its heartbeats stopped 19 s after its last Fetch/,
     also: ['request-refused'],
     nearMiss: [connectionOnPort('worker', 0, stopsHeartbeatsAt(24).slice(0, -1), heartbeat(60))],
   },

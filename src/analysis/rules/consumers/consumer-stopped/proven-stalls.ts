@@ -16,7 +16,7 @@ import type { Stall } from '../../../inference/consumers/stalls/stalls.ts';
 import { isUnusuallyLong, pastStalls, unresolvedStalls } from '../../../inference/consumers/stalls/stalls.ts';
 import { confirmedUntil } from '../../../inference/consumers/stalls/unchanged-offsets.ts';
 import { countWaitingRecords } from '../../../inference/consumers/stalls/waiting-records.ts';
-import { isGone } from '../../../inference/groups/presence.ts';
+import { isGone, rulesOutTakeover } from '../../../inference/groups/presence.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
@@ -87,13 +87,14 @@ function provenPart(model: Model, stall: Stall, group: GroupState): ProvenStall 
 }
 
 /** Until when the capture would have shown a member that took over a partition after the time `since`. */
-function takeoverVisibleUntil(model: Model, { committedOffset: offset, to }: ProvenStall, group: GroupState, since: number): number {
-  if (!group.fullySeenTopics.has(offset.topic)) return since;
-  if (group.remainingSince > to) return to;
+function takeoverVisibleUntil(model: Model, { committedOffset: offset, owner, to }: ProvenStall, group: GroupState, since: number): number {
+  const showsAllMembers = group.fullySeenTopics.has(offset.topic);
+  if (showsAllMembers && group.remainingSince > to) return to;
 
   // The requests of a remaining member show that the coordinator has not moved out of the capture.
   const member = lastActiveMembers(model).get(offset.group);
   if (member === undefined || secondsOf(member.request.sentAt) > since + MIN_STALL_SECONDS) return since;
+  if (!showsAllMembers && !rulesOutTakeover(model, member, owner, since)) return since;
   return Math.max(since, hiddenGapStart(model, member, since) ?? secondsOf(member.lastRequest.answeredAt));
 }
 

@@ -33,7 +33,7 @@ export const groupUnsettled: Rule = {
       'Each time the group rebalances, and uncommitted records are read again. ' +
       "Also reported if a group's leader goes away before it has sent the assignment in its SyncGroup.",
     causes: [
-      'The application takes longer than max.poll.interval.ms to process the records of one poll.',
+      'The application hangs, or takes longer than max.poll.interval.ms to process the records of one poll.',
       'The process keeps crashing and restarting.',
       'The process was paused, for example by garbage collection, or could not reach its coordinator.',
       'The client library sends no heartbeats while a handler runs, as in KafkaJS, or a handler blocks the event loop.',
@@ -42,8 +42,8 @@ export const groupUnsettled: Rule = {
     ],
     routineWhen: 'The consumer is meant to start and stop. A job that reads all available records and then stays away is not reported.',
     action:
-      'If the consumer exceeds max.poll.interval.ms, process fewer records for each poll, or raise that limit. If it restarts or its ' +
-      'session expires, read its log.',
+      'If the consumer exceeds max.poll.interval.ms, take a thread dump to see whether it hangs. If it is only slow, process fewer records ' +
+      'for each poll, or raise that limit; a longer session does not help. If it restarts or its session expires, read its log.',
   },
   causedBy: ['clients-fenced', 'broker-unresponsive', ...networkFindingCodes, 'right-missing'],
   causedOnlyIfNamed: ['right-missing'],
@@ -60,12 +60,15 @@ function* findingsOfGroup(model: Model, membership: Membership): Generator<Findi
   // A scheduled job leaves and rejoins by design.
   const loops = (rejoinLoops(model).get(membership) ?? []).filter(({ isJob }) => !isJob);
 
-  const removals = removalsIn(model, membership);
-  const removalLoops = loopsCausedBy(removals, loops);
-  if (isNonEmpty(removals)) yield findingOfRemovals(model, membership, removals, rebalancesIn(model, membership, removalLoops));
-
   const pollTimeouts = pollTimeoutsOf(model, membership);
   const pollLoops = loopsCausedBy(pollTimeouts, loops);
+
+  // A longer session would not help a member that stopped its heartbeats because the application did not poll.
+  const latePollers = new Set(pollTimeouts.map(({ state }) => state));
+  const removals = removalsIn(model, membership).filter(({ member }) => !latePollers.has(member));
+  const removalLoops = loopsCausedBy(removals, loops);
+
+  if (isNonEmpty(removals)) yield findingOfRemovals(model, membership, removals, rebalancesIn(model, membership, removalLoops));
   if (isNonEmpty(pollTimeouts)) yield findingOfPollTimeouts(model, membership, pollTimeouts, rebalancesIn(model, membership, pollLoops));
 
   const explainedLoops = new Set([...removalLoops, ...pollLoops]);

@@ -1,21 +1,19 @@
-// Tells a hang from a slow batch. Both make a consumer leave its group, but a slow one joins again as soon as its batch is done.
+// Tells a hang from a slow batch. Both make a consumer withdraw from its group, but a slow one joins again as soon as its batch is done.
 
 import { maxOf } from '../../../../base/collections.ts';
 import type { Instant } from '../../../../contract/time.ts';
-import { elapsed, isKnownBefore } from '../../../../request/instants.ts';
+import { elapsed } from '../../../../request/instants.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import type { Membership } from '../../../entities/groups/memberships.ts';
 import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
 import { wouldShowClosing } from '../../../inference/capture/tcp-coverage.ts';
 import { movedAt } from '../../../inference/consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../../../inference/consumers/consumers.ts';
 import { commitsHiddenSince } from '../../../inference/consumers/lag/lag-coverage.ts';
-import { hasRejoined } from '../../../inference/groups/poll-inactivity.ts';
 import { POLL_TOLERANCE_MILLIS } from '../../../inference/groups/poll-intervals.ts';
 import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
-import { successorOf } from '../../../inference/groups/successors.ts';
+import { laterJoinOf } from '../../../inference/groups/successors.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
 import type { PartitionOffset } from '../../../wording/consumers/partition-offsets.ts';
@@ -28,34 +26,29 @@ export interface MissingMember {
   readonly timeout: PollTimeout;
   /**
    * - `hung`: it kept running, and stayed away for long.
-   * - `replaced`: its client joined on a new connection, as after a restart.
-   * - `unknown`: the capture shows too little of the time after it left.
+   * - `replaced`: it joined on a new connection, as after a restart.
+   * - `unknown`: the capture shows too little of the time after its timeout.
    */
   readonly fate: 'hung' | 'replaced' | 'unknown';
   /** Until when its connection to the coordinator stayed open. */
   readonly connectedUntil: Instant | null;
 }
 
-/** In the order in which they left. If other members came back from a slow batch, it has only those that stayed away much longer. */
-export function missingMembers(model: Model, { members }: Membership, timeouts: readonly PollTimeout[]): MissingMember[] {
-  const returnsMillis = timeouts.flatMap(({ member, request }) => {
-    const successor = successorOf(model, member);
-    return successor ? elapsed(request.sentAt, successor.request.sentAt) : [];
-  });
+/** In the order of their timeouts. If other members came back from a slow batch, it has only those that stayed away much longer. */
+export function missingMembers(model: Model, group: Group, timeouts: readonly PollTimeout[]): MissingMember[] {
+  const returnsMillis = timeouts.flatMap(({ request, rejoin }) => (rejoin ? elapsed(request.sentAt, rejoin.sentAt) : []));
   const longestReturnMillis = maxOf(returnsMillis, (millis) => millis);
-  const lastJoins = new Map(members.map(({ request }) => [request.client, request.sentAt]));
 
   const missing = timeouts
-    .filter(({ member }) => !hasRejoined(model, member))
-    .sort((one, other) => elapsed(other.request.sentAt, one.request.sentAt))
-    .map((timeout) => missingMember(model, timeout, lastJoins.get(timeout.request.client) ?? null, longestReturnMillis));
+    .filter(({ rejoin }) => rejoin === null)
+    .map((timeout) => missingMember(model, group, timeout, longestReturnMillis));
   return returnsMillis.length === 0 ? missing : missing.filter(({ fate }) => fate === 'hung');
 }
 
-function missingMember(model: Model, timeout: PollTimeout, lastJoinAt: Instant | null, longestReturnMillis: number): MissingMember {
+function missingMember(model: Model, group: Group, timeout: PollTimeout, longestReturnMillis: number): MissingMember {
   const { request, intervalMillis } = timeout;
   const connectedUntil = connectionOf(model, request)?.ended ?? model.capture.end;
-  if (isKnownBefore(request.sentAt, lastJoinAt)) return { timeout, connectedUntil, fate: 'replaced' };
+  if (laterJoinOf(model, group, request) !== undefined) return { timeout, connectedUntil, fate: 'replaced' };
 
   const minAbsentMillis = Math.max(Math.min(intervalMillis ?? HANG_MILLIS, HANG_MILLIS), 2 * longestReturnMillis);
   const hasStayedAway = elapsed(request.sentAt, connectedUntil) >= minAbsentMillis;

@@ -9,17 +9,21 @@ import type { Finding } from '../../../findings/rule.ts';
 import { POLL_KEY } from '../../../inference/groups/member-libraries.ts';
 import type { PollGap } from '../../../inference/groups/poll-intervals.ts';
 import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
-import { kindOfMember, WORKER_POLL_KEY } from '../../../inference/groups/timeouts.ts';
+import { finalRequestOf } from '../../../inference/groups/rejoin-chains.ts';
+import { kindOfMember, sessionTimeoutOf, WORKER_POLL_KEY } from '../../../inference/groups/timeouts.ts';
 import { AUTO_COMMIT_MILLIS, steadySince } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
+import { clientSetting, commonLibrary } from '../../../wording/client-settings.ts';
 import { offsetsInPartitions } from '../../../wording/consumers/partition-offsets.ts';
+import { pollSoonerAdvice } from '../../../wording/groups/group-findings.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { type MissingMember, missingMembers, unpassedOffsets } from './missing-members.ts';
-import { howOften, type LoopRebalances, latePollAdvice, timeoutFields } from './timeout-findings.ts';
+import { howOften, type LoopRebalances, timeoutFields } from './timeout-findings.ts';
 
-// The finding of `group-unsettled` about members that left their group because the application did not poll in time.
+// The finding of `group-unsettled` about members that left their group or stopped their heartbeats, because the application did not poll
+// in time.
 
 const WORKER_ADVICE =
   "Find in the worker's log what blocked its herder thread, such as a connector that is slow to start or stop. Otherwise raise rebalance.timeout.ms.";
@@ -28,7 +32,7 @@ const WORKER_ADVICE =
 const SAME_DURATION_FACTOR = 1.05;
 
 /**
- * A capture doesn't show polls. A gap is the time from the last event that suggests a poll until the member left its group. These words
+ * A capture doesn't show polls. A gap is the time from the last event that suggests a poll until the member withdrew. These words
  * name that event, and complete the sentence `the consumer left 15 s after ...`.
  */
 const LAST_POLL_SIGNS: Record<PollGap['since'], string> = {
@@ -38,8 +42,8 @@ const LAST_POLL_SIGNS: Record<PollGap['since'], string> = {
 };
 
 /**
- * The finding is a problem, unless there was only one timeout and the capture doesn't prove it. `loopRebalances` are those of the consumers
- * that timed out and rejoined repeatedly, if there were any.
+ * The finding is a problem, unless there was only one timeout, the capture doesn't prove it, and the consumer soon came back. `loopRebalances`
+ * are those of the consumers that timed out and rejoined repeatedly, if there were any.
  */
 export function findingOfPollTimeouts(
   model: Model,
@@ -47,17 +51,18 @@ export function findingOfPollTimeouts(
   timeouts: NonEmpty<PollTimeout>,
   loopRebalances: LoopRebalances | null,
 ): Finding {
-  const span = spanOf(timeouts.map((timeout) => ({ first: lastSignOfPoll(timeout), last: timeout.request.answeredAt })));
+  const span = spanOf(timeouts.map((timeout) => ({ first: lastSignOfPoll(timeout), last: finalRequestOf(timeout.state).answeredAt })));
   const first = timeouts.map(lastPollAt).reduce((earliest, at) => (isKnownBefore(at, earliest) ? at : earliest));
   const fields = timeoutFields(model, membership, timeouts, span, loopRebalances);
   const { clients } = fields.about;
 
   const isCertain = timeouts.some((timeout) => timeout.isCertain);
-  const isProblem = isCertain || timeouts.length > 1;
   const isWorker = kindOfMember(model, timeouts[0].member) === 'connect';
   const knownIntervals = unique(timeouts, ({ intervalMillis }) => intervalMillis).filter((millis) => millis !== null);
-  const missing = isWorker ? [] : missingMembers(model, membership, timeouts);
+  const missing = isWorker ? [] : missingMembers(model, membership.group, timeouts);
   const hung = missing.filter(({ fate }) => fate === 'hung');
+  const wasRemoved = timeouts.some(({ state }) => state.end?.how === 'removed');
+  const isProblem = isCertain || timeouts.length > 1 || hung.length > 0 || wasRemoved;
 
   const who = oneOrCount(clients.length, isWorker ? 'Connect worker' : 'consumer');
   const verb = isCertain ? 'exceeded' : 'may have exceeded';
@@ -73,7 +78,9 @@ export function findingOfPollTimeouts(
     ],
     probableCause: !isCertain && message`the application exceeded ${key}`,
     action: isWorker ? WORKER_ADVICE : consumerAdvice(model, membership, clients, missing),
+    followUp: isNonEmpty(missing) ? hangAdvice(missing) : null,
     ...fields,
+    impact: joinSentences(keptPartitionsSentence(model, timeouts), fields.impact),
     first,
     last: hung.reduce<Instant | null>(
       (latest, { connectedUntil }) => (isKnownBefore(latest, connectedUntil) ? connectedUntil : latest),
@@ -89,11 +96,11 @@ export function findingOfPollTimeouts(
 }
 
 /** The packet that is closest to a member's last poll. Without one, it is the member's latest rebalance or reconnection. */
-function lastSignOfPoll({ member, gap }: PollTimeout): PacketPosition {
-  return gap?.from ?? steadySince(member);
+function lastSignOfPoll({ state, gap }: PollTimeout): PacketPosition {
+  return gap?.from ?? steadySince(state);
 }
 
-/** A consumer leaves one poll interval after its last poll, which may be long after the last packet that suggests one. */
+/** A consumer withdraws one poll interval after its last poll, which may be long after the last packet that suggests one. */
 function lastPollAt(timeout: PollTimeout): PacketPosition | Instant {
   const { request, intervalMillis } = timeout;
   const sign = lastSignOfPoll(timeout);
@@ -108,35 +115,40 @@ function absenceSentence(hung: NonEmpty<MissingMember>): Message {
       connectedUntil,
     },
   ] = hung;
-  const sentence = message`${say.clientOnHost(request.client)} stayed connected for ${say.duration(elapsed(request.sentAt, connectedUntil))} after it left, but did not join again`;
+  const sentence = message`${say.clientOnHost(request.client)} stayed connected for another ${say.duration(elapsed(request.sentAt, connectedUntil))}, but did not join again`;
   return joinSentences(sentence, hung.length > 1 && message`${say.pluralize(hung.length - 1, 'other consumer')} did not join again either`);
 }
 
-/** Smaller batches don't help a consumer that hangs. */
+/** A member that is static, or only stopped its heartbeats, is still in its group. */
+function keptPartitionsSentence(model: Model, timeouts: readonly PollTimeout[]): Message | null {
+  const staying = timeouts.find(({ how, state }) => how === 'silent' || state.instanceId !== null);
+  if (staying === undefined) return null;
+
+  const session = sessionTimeoutOf(model, staying.state);
+  const duration = session?.isOwn ? message` (${say.duration(session.millis)})` : '';
+  return message`such a member keeps its partitions, unread, until it joins again or its session${duration} expires`;
+}
+
+/** Until a consumer comes back, a hang and a very slow handler look the same. */
 function consumerAdvice(model: Model, { group }: Membership, clients: readonly Client[], missing: MissingMember[]): Message {
-  if (!isNonEmpty(missing)) return latePollAdvice(model, clients);
+  // For an unknown library, name the Java key as the title does. `clientSetting` would add "(or your library's equivalent)".
+  const limit = commonLibrary(model, clients) ? clientSetting(model, clients, POLL_KEY) : literal(POLL_KEY);
+  const slowAdvice = message`${pollSoonerAdvice(model, clients)}. Otherwise raise ${limit} above the time that the records of one poll take`;
+  if (!isNonEmpty(missing)) return slowAdvice;
 
   // Members that hang in turn may have taken over the record of the first, while their own partitions are fine.
   const offsets = unpassedOffsets(model, group, missing[0].timeout);
   const recordAdvice =
     offsets.length > 0 &&
     message`no member has committed past ${offsetsInPartitions(offsets)}. Check the next records there, since a restarted consumer reads them again`;
-  const ifSlow = message`if it is only slow: ${latePollAdvice(model, clients)}`;
+  return joinSentences(hangAdvice(missing), recordAdvice, message`if the consumer is only slow: ${slowAdvice}`);
+}
 
+function hangAdvice(missing: NonEmpty<MissingMember>): Message {
   const { timeout, fate } = missing.find((each) => each.fate === 'hung') ?? missing.find((each) => each.fate === 'unknown') ?? missing[0];
   const who = say.clientOnHost(timeout.request.client);
-  switch (fate) {
-    case 'hung':
-      return joinSentences(
-        message`take a thread dump of ${who} to see where it waits`,
-        recordAdvice,
-        message`then restart each consumer that hangs`,
-      );
-    case 'unknown':
-      return joinSentences(message`if ${who} has not joined again, take a thread dump to see whether it hangs`, recordAdvice, ifSlow);
-    case 'replaced':
-      return joinSentences(message`if ${who} stops polling again, take a thread dump before you restart it`, recordAdvice, ifSlow);
-  }
+  if (fate === 'replaced') return message`if ${who} stops polling again, take a thread dump before you restart it`;
+  return message`take a thread dump of ${who} to see where it waits, and restart each consumer that hangs`;
 }
 
 /** `a consumer`, `3 consumers` */
@@ -145,9 +157,14 @@ function oneOrCount(count: number, noun: string): Message {
 }
 
 function leaveSentence(timeouts: readonly PollTimeout[], clients: readonly Client[]): Message {
-  const reason = timeouts.map(({ member }) => member.end?.reason).find(Boolean);
+  const reason = timeouts.map(({ state }) => state.end?.reason).find(Boolean);
   if (reason) return message`${say.clients(clients)} left the group with the reason ${say.quoted(reason)}`;
-  return message`${say.clients(clients)} left the group, but kept running`;
+  if (haveAllLeft(timeouts)) return message`${say.clients(clients)} left the group, but kept running`;
+  return message`${say.clients(clients)} stopped sending heartbeats, but stayed connected`;
+}
+
+function haveAllLeft(timeouts: readonly PollTimeout[]): boolean {
+  return timeouts.every(({ how }) => how === 'left');
 }
 
 /** `the consumer left 15.1 s after its last Fetch that returned records`. It describes the kind of gap that most of the timeouts have. */
@@ -158,7 +175,7 @@ function gapSentence(timeouts: readonly PollTimeout[]): Message | null {
 
   // The sentence must say so if it covers only some timeouts: the others have a gap of another kind, or no known gap.
   const count = typicalGaps.length;
-  const clause = message`the consumer left ${durationRange(typicalGaps)} after ${literal(LAST_POLL_SIGNS[typicalGaps[0].since])}`;
+  const clause = message`${haveAllLeft(timeouts) ? 'the consumer left' : 'its heartbeats stopped'} ${durationRange(typicalGaps)} after ${literal(LAST_POLL_SIGNS[typicalGaps[0].since])}`;
   if (count < knownGaps.length) return message`on ${say.number(count)} of those occasions, ${clause}`;
   if (count < timeouts.length) return message`in the ${say.pluralize(count, 'case')} that the capture shows in full, ${clause}`;
   return count > 1 ? message`each time ${clause}` : clause;

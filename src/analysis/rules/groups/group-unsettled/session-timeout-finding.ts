@@ -6,7 +6,6 @@ import type { Group } from '../../../entities/groups/groups.ts';
 import type { Membership } from '../../../entities/groups/memberships.ts';
 import type { Finding, PartialFinding } from '../../../findings/rule.ts';
 import { changeBehindRemoval } from '../../../inference/configs/group-changes.ts';
-import { pollIntervalCausingRemoval } from '../../../inference/groups/poll-intervals.ts';
 import type { Removal } from '../../../inference/groups/removals.ts';
 import { successorOf } from '../../../inference/groups/successors.ts';
 import type { Model } from '../../../model/model.ts';
@@ -14,7 +13,7 @@ import * as say from '../../../names/say.ts';
 import { groupChangeFields } from '../../../wording/configs/group-changes.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { sessionAdvice } from './session-advice.ts';
-import { howOften, type LoopRebalances, latePollAdvice, timeoutFields } from './timeout-findings.ts';
+import { howOften, type LoopRebalances, timeoutFields } from './timeout-findings.ts';
 
 // The finding of `group-unsettled` about members that the coordinator removed, because they sent no heartbeat within the session timeout.
 
@@ -57,7 +56,7 @@ export function findingOfRemovals(model: Model, membership: Membership, removals
       outcome: joinSentences(fields.outcome, change.slots.outcome),
       about: { ...fields.about, clients: [...clients, ...change.clients], configKeys: [cause.change.key] },
     }),
-    more: [...(explanation.more ?? []), rejoinSentence, ...fields.more],
+    more: [rejoinSentence, ...fields.more],
     harm: millisPerClient > 0 ? { kind: 'blocked', clients: clients.length, millis: millisPerClient, effect: explanation.title } : null,
   };
 }
@@ -69,11 +68,6 @@ function unreadMillis(removals: readonly Removal[]): number {
 
 /** The title, the cause and the advice. */
 function explainRemovals(model: Model, removals: readonly Removal[], gaps: HeartbeatGaps): PartialFinding {
-  for (const removal of removals) {
-    const pollMillis = pollIntervalCausingRemoval(model, removal);
-    if (pollMillis !== null) return { ...findingOfLatePoll(gaps, pollMillis), action: latePollAdvice(model, gaps.clients) };
-  }
-
   const action = sessionAdvice(model, gaps.clients, gaps.longest);
   if (removals.every(({ wasAlreadyRemoved }) => wasAlreadyRemoved)) return { ...findingOfGapAfterRemoval(gaps), action };
   return { ...findingOfExpiry(gaps), action };
@@ -118,19 +112,6 @@ function findingOfGapAfterRemoval(gaps: HeartbeatGaps): PartialFinding {
       message`the coordinator responded with ${say.list(errors.map(say.error))} before and after this gap`,
     ],
     probableCause: message`an earlier gap between heartbeats caused the removal, which is not in the capture`,
-  };
-}
-
-function findingOfLatePoll(gaps: HeartbeatGaps, pollMillis: number): PartialFinding {
-  const interval = say.duration(pollMillis);
-  return {
-    title: message`heartbeats in ${say.group(gaps.group)} stopped at max.poll.interval.ms (${interval}), and the session expired${howOften(gaps.count)}`,
-    seen: [
-      joinSentences(message`${say.clients(gaps.clients)} ${gapPhrase(gaps)}`, sessionTimeoutSentence(gaps.longest)),
-      message`the heartbeats stopped about ${interval} after the consumer got records or partitions`,
-    ],
-    more: [removalSentences(gaps)],
-    probableCause: message`the application did not poll in time`,
   };
 }
 

@@ -2,23 +2,22 @@ import { groupBy, maxOf, type NonEmpty, unique } from '../../../../base/collecti
 import { OFFSET_COMMIT } from '../../../../protocol/schema/api-keys.ts';
 import { compareTimes, isAfter, type Span, spanOf } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
-import { literal, type Message, message } from '../../../../wording/message.ts';
+import { type Message, message } from '../../../../wording/message.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import { countResponses, type Failure, failuresOf } from '../../../entities/failures.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { CountedSpan, Membership } from '../../../entities/groups/memberships.ts';
 import { type Course, hasEnded, type RepeatedFailure } from '../../../findings/course.ts';
 import { pausesBetween } from '../../../findings/repetitions.ts';
-import { POLL_KEY } from '../../../inference/groups/member-libraries.ts';
 import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
 import { formerMemberErrors, type Removal } from '../../../inference/groups/removals.ts';
+import { laterJoinOf } from '../../../inference/groups/successors.ts';
 import { kindOfMember } from '../../../inference/groups/timeouts.ts';
 import { intermittentSuccesses } from '../../../inference/requests/successes.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
-import { clientSetting, commonLibrary } from '../../../wording/client-settings.ts';
 import { offsetsInPartitions } from '../../../wording/consumers/partition-offsets.ts';
-import { groupFields, pollSoonerAdvice, rebalanced } from '../../../wording/groups/group-findings.ts';
+import { groupFields, rebalanced } from '../../../wording/groups/group-findings.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { nextTimeouts } from './next-timeouts.ts';
 import { hasCommittedBeyond, repeatedRecordsSentence, rewindsAfter } from './rewinds.ts';
@@ -78,7 +77,7 @@ export function timeoutFields(
     ...spanOf(rejoinLoop ? [span, rejoinLoop.span.last] : [span]),
     // Without a commit, the group's lag goes on growing. So this finding can cause others until the capture ends.
     ...(isConsumerWithoutCommits && { until: model.capture.end }),
-    course: [...nextTimeouts(model, membership, timeouts), ...repeatedTimeouts(model, timeouts, rejoinLoop)],
+    course: [...nextTimeouts(model, membership, timeouts), ...repeatedTimeouts(model, group, timeouts, rejoinLoop)],
     ...groupFields(membership),
     subjects: [group, ...clients],
   };
@@ -103,19 +102,18 @@ function refusedCommitsSentence(refusedCommits: readonly Failure[]): Message | n
   return message`${say.pluralize(countResponses(refusedCommits), 'commit')} failed with ${say.list(errors)}`;
 }
 
-export function latePollAdvice(model: Model, clients: readonly Client[]): Message {
-  // For an unknown library, name the Java key as the title does. `clientSetting` would add "(or your library's equivalent)".
-  const limit = commonLibrary(model, clients) ? clientSetting(model, clients, POLL_KEY) : literal(POLL_KEY);
-  return message`${pollSoonerAdvice(model, clients)}. Otherwise raise ${limit} above the time that the records of one poll take`;
-}
-
 /** ` twice`, or nothing for a single time. */
 export function howOften(count: number): Message | '' {
   return count > 1 ? message` ${say.times(count)}` : '';
 }
 
 /** A consumer has recovered if it commits again, or if its group became stable. Either must outlast the time that a timeout takes. */
-function repeatedTimeouts(model: Model, timeouts: NonEmpty<Removal | PollTimeout>, rejoinLoop: LoopRebalances | null): Course {
+function repeatedTimeouts(
+  model: Model,
+  group: Group,
+  timeouts: NonEmpty<Removal | PollTimeout>,
+  rejoinLoop: LoopRebalances | null,
+): Course {
   const timeToFailMillis = maxOf(timeouts, (timeout) => ('intervalMillis' in timeout ? (timeout.intervalMillis ?? 0) : 0));
   const stablePeriod = rejoinLoop?.loop.successes ?? null;
 
@@ -123,7 +121,8 @@ function repeatedTimeouts(model: Model, timeouts: NonEmpty<Removal | PollTimeout
     groupBy(timeouts, ({ request }) => request.client),
     ([client, own]) => {
       const times = own.map(({ request }) => request.sentAt).sort(compareTimes);
-      const successes = intermittentSuccesses(model, { client, apiKey: OFFSET_COMMIT }, timeToFailMillis);
+      const latestClient = laterJoinOf(model, group, (own.at(-1) ?? own[0]).request)?.client ?? client;
+      const successes = intermittentSuccesses(model, { client: latestClient, apiKey: OFFSET_COMMIT }, timeToFailMillis);
       const isSettled = stablePeriod !== null && rejoinLoop?.outcome;
       return { ...spanOf(times), count: times.length, pauses: pausesBetween(times), successes: isSettled ? stablePeriod : successes };
     },
