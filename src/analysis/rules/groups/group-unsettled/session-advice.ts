@@ -10,20 +10,24 @@ import { lastGroupValue, longestDurationClause } from '../../../wording/configs/
 
 // What to do about members that were removed because a gap between their heartbeats exceeded the session timeout.
 
-/** KafkaJS sends no heartbeats while a handler runs, and aiokafka sends them from the event loop. Others send them in the background. */
-export function sessionAdvice(model: Model, clients: readonly Client[], longestRemoval: Removal): Message {
-  const who = say.clientsInBrief(clients);
-  const raiseTimeout = longerSessionAdvice(model, clients, longestRemoval);
+/** The reason for a gap remains to be found after the member has recovered. */
+export function sessionAdvice(model: Model, clients: readonly Client[], longestRemoval: Removal): { action: Message; followUp: Message } {
+  const followUp = heartbeatAdvice(model, clients);
+  return { action: message`${followUp}. If the gap is unavoidable, ${longerSessionAdvice(model, clients, longestRemoval)}`, followUp };
+}
 
+/** KafkaJS sends no heartbeats while a handler runs, and aiokafka sends them from the event loop. Others send them in the background. */
+function heartbeatAdvice(model: Model, clients: readonly Client[]): Message {
+  const who = say.clientsInBrief(clients);
   switch (commonLibrary(model, clients)) {
     case 'KafkaJS':
-      return message`call heartbeat() during slow work in the handler of ${who}, since KafkaJS sends none meanwhile. Otherwise ${raiseTimeout}`;
+      return message`call heartbeat() during slow work in the handler of ${who}, since KafkaJS sends none meanwhile`;
     case 'aiokafka':
-      return message`look for a call that blocks the event loop of ${who}, and move it to a thread. Otherwise ${raiseTimeout}`;
+      return message`look for a call that blocks the event loop of ${who}, and move it to a thread`;
     case null:
-      return message`look in ${who} for a slow handler or a pause that keeps it from sending heartbeats. If that is unavoidable, ${raiseTimeout}`;
+      return message`look in ${who} for a slow handler or a pause that keeps it from sending heartbeats`;
     default:
-      return message`look for a pause of ${who} at that time, such as a garbage collection or a frozen container. If that is unavoidable, ${raiseTimeout}`;
+      return message`look for a pause of ${who} at that time, such as a garbage collection or a frozen container`;
   }
 }
 

@@ -68,9 +68,9 @@ function unreadMillis(removals: readonly Removal[]): number {
 
 /** The title, the cause and the advice. */
 function explainRemovals(model: Model, removals: readonly Removal[], gaps: HeartbeatGaps): PartialFinding {
-  const action = sessionAdvice(model, gaps.clients, gaps.longest);
-  if (removals.every(({ wasAlreadyRemoved }) => wasAlreadyRemoved)) return { ...findingOfGapAfterRemoval(gaps), action };
-  return { ...findingOfExpiry(gaps), action };
+  const advice = sessionAdvice(model, gaps.clients, gaps.longest);
+  if (removals.every(({ wasAlreadyRemoved }) => wasAlreadyRemoved)) return { ...findingOfGapAfterRemoval(gaps), ...advice };
+  return { ...findingOfExpiry(gaps), ...advice };
 }
 
 function findingOfExpiry(gaps: HeartbeatGaps): PartialFinding {
