@@ -1,27 +1,19 @@
-import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Exchange } from '../../pipeline/kafka/exchange.ts';
-import { isClosed } from '../../pipeline/kafka/exchange.ts';
 import { API_VERSIONS, FIND_COORDINATOR, rebalanceApis } from '../../protocol/schema/api-keys.ts';
+import { type CallPackets, RecentRequests } from '../model/connections/recent-requests.ts';
 import { heartbeatApis } from './api-classes.ts';
 import { mergeRules, type TraceEntry } from './step.ts';
 
 export interface TracedRequest extends Pick<Exchange, 'apiKey' | 'apiVersion' | 'correlationId'> {
-  readonly sentAt: PacketPosition;
+  readonly call: CallPackets;
   /** The position of the request in the client's TCP byte stream, which gives the order in which requests were sent. */
   readonly streamOffset: number;
-  /** The first and the last packet of its response. */
-  readonly responseStart: PacketPosition | null;
-  readonly responseEnd: PacketPosition | null;
 }
 
 /** What a connection was used for, which decides how its close is shown. */
-export class ConnectionHistory {
+export class ConnectionHistory extends RecentRequests<TracedRequest> {
   /** The client's library and version, from its ApiVersions request; empty if unknown. */
   software = '';
-  /** The request of the exchange that ended last, with or without a response. */
-  lastFinished: TracedRequest | null = null;
-  /** The oldest request that the close left without a response. */
-  oldestUnanswered: TracedRequest | null = null;
   /** Whether the connection was used for more than bootstrapping. */
   isPastBootstrap = false;
   /** Whether the connection had only successful admin requests, so that its close is routine. */
@@ -31,17 +23,12 @@ export class ConnectionHistory {
   /** Whether bytes of the connection have been missing since the last complete exchange. */
   followsGap = false;
 
-  recordExchange(entry: TraceEntry, { apiKey, apiVersion, correlationId, request, response, reason: whyIncomplete }: Exchange): void {
-    this.lastFinished = {
-      apiKey,
-      apiVersion,
-      correlationId,
-      sentAt: entry.first,
-      streamOffset: request?.streamOffset ?? 0,
-      responseStart: response?.first ?? null,
-      responseEnd: response?.last ?? null,
-    };
-    if (isClosed(whyIncomplete)) this.oldestUnanswered ??= this.lastFinished;
+  recordExchange(entry: TraceEntry, exchange: Exchange): void {
+    const { apiKey, apiVersion, correlationId, request, response, responseState, reason: whyIncomplete } = exchange;
+    // The frames themselves can't be kept, because their bytes are borrowed.
+    const responsePackets = response && { first: response.first, last: response.last };
+    const call = { first: entry.first, last: request?.last ?? null, response: responsePackets, responseState };
+    this.add({ apiKey, apiVersion, correlationId, call, streamOffset: request?.streamOffset ?? 0 });
     this.followsGap = whyIncomplete === 'gap' || whyIncomplete === 'snaplen';
 
     this.isPastBootstrap ||= isWork(entry, apiKey);
@@ -53,7 +40,7 @@ export class ConnectionHistory {
 
   /** Whether the exchange that was just recorded is the oldest that the close left without a response. */
   get hasJustRecordedOldestUnanswered(): boolean {
-    return this.lastFinished === this.oldestUnanswered;
+    return this.latest === this.oldestUnanswered;
   }
 
   /**
@@ -64,9 +51,8 @@ export class ConnectionHistory {
     // With data missing, the order of the responses is uncertain.
     if (request === null || whyIncomplete !== null || this.followsGap) return null;
 
-    const previous = this.lastFinished;
-    const wasPreviousAnswered = previous !== null && previous.responseEnd !== null;
-    if (!wasPreviousAnswered) return null;
+    const previous = this.latest;
+    if (!previous?.call.response?.last) return null;
 
     const wasPreviousSentLater = previous.streamOffset > request.streamOffset;
     return wasPreviousSentLater ? previous.correlationId : null;

@@ -152,7 +152,8 @@ export class Tracer {
 
     const { client, oldestUnanswered, unansweredStep } = traced;
     const at = copyPosition(closing.at);
-    if (oldestUnanswered && unansweredStep && elapsed(oldestUnanswered.sentAt, at) >= TIMEOUT_MILLIS) unansweredStep.wasAbandoned = true;
+    if (oldestUnanswered && unansweredStep && elapsed(oldestUnanswered.call.first, at) >= TIMEOUT_MILLIS)
+      unansweredStep.wasAbandoned = true;
 
     const isShown =
       this.filter.isInWindow(at) && (traced.hasSelectedExchange || this.filter.selectsWholeConnection(connection, client.client.id));

@@ -4,6 +4,7 @@ import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Closing } from '../../../pipeline/kafka/exchange.ts';
 import type { Client, RequestInfo } from '../../../request/request-info.ts';
 import { senderTextLength } from '../clients/clients.ts';
+import type { CloseMoment } from '../connections/recent-requests.ts';
 import { Store } from '../memory/bounded.ts';
 import { isConnected } from '../memory/bounded-map.ts';
 import { StoreSize } from '../memory/store-size.ts';
@@ -20,10 +21,8 @@ const CONNECTED_BONUS = 2 ** 40;
 const textLengthOf = ({ request }: { readonly request: RequestInfo }) => senderTextLength(request);
 
 /** The end of a connection that carried requests. */
-export interface Close extends Closing {
+export interface Close extends Closing, CloseMoment<SentRequest> {
   readonly request: RequestInfo;
-  /** The oldest request without a whole response, else the last request. */
-  readonly sentRequest: SentRequest;
   /** The number of requests on the connection. */
   readonly requests: number;
   /** Its ApiVersions was refused, and not sent again. */

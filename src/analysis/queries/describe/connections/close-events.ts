@@ -64,6 +64,7 @@ function whenClosed(closes: NonEmpty<ClosedConnection>): Message {
   const response = message`a response (${rangeMessage(sizes, messageSize)}) to ${requests}`;
 
   return {
+    'before-request': message`before ${requests} was sent`,
     'no-response-expected': message`${delay} after ${requests}`,
     'response-not-captured': message`${delay} after ${requests}, whose response was not captured`,
     waiting: message`${delay} after ${requests}, before any response`,

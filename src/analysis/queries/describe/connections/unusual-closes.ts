@@ -1,13 +1,12 @@
 // Finds the closed connections that don't look like a client's normal shutdown. The subjects are the clients, brokers or topics that a page
 // of `describe` is about.
 
-import type { ResponseState } from '../../../../pipeline/kafka/exchange.ts';
-import { elapsed, isAfter } from '../../../../request/instants.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { brokerAt } from '../../../entities/brokers/brokers.ts';
 import type { CapturedConnection } from '../../../entities/connections/connections.ts';
 import { topicAt } from '../../../entities/topics/topics.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
+import { cutsResponseShort } from '../../../model/connections/recent-requests.ts';
 import type { Close } from '../../../model/details/request-log.ts';
 import { indexedLookup, trafficAbout } from '../../shared/lookups.ts';
 import type { ScopeFacts } from '../../shared/scope-facts.ts';
@@ -21,22 +20,9 @@ const PROMPT_CLOSE_MILLIS = 1000;
 /** The longest default `fetch.max.wait.ms` of a library (franz-go and KafkaJS). */
 const MAX_LONG_POLL_MILLIS = 5000;
 
-/** A close, and how far the exchange before it had got. */
 export interface ClosedConnection extends Close {
   readonly closer: Close['by'] | 'network';
-  readonly stage: 'no-response-expected' | 'response-not-captured' | 'waiting' | 'during-response' | 'answered';
-  /** From the last packet of that exchange to the close; NaN if the capture has no times. */
-  readonly delayMillis: number;
 }
-
-const STAGES: Readonly<Record<ResponseState, ClosedConnection['stage']>> = {
-  answered: 'answered',
-  'cut-short': 'during-response',
-  'not-expected': 'no-response-expected',
-  'in-flight': 'waiting',
-  unanswered: 'waiting',
-  'not-captured': 'response-not-captured',
-};
 
 /**
  * The closes whose last request concerns one of the subjects. That request need not name a topic; an incremental Fetch, for example, names
@@ -64,33 +50,18 @@ function unusualCloses({ model, connections, details }: ScopeFacts): ClosedConne
   const isEndedByNetwork = (connection: CapturedConnection) =>
     connection.outcome === 'reset-by-network' || proxyFailures(model).has(connection);
   const streamsEndedByNetwork = new Set(connections.filter(isEndedByNetwork).map(({ stream }) => stream));
+  const closerOf = ({ by, sentRequest }: Close) => (streamsEndedByNetwork.has(sentRequest.call.connection.stream) ? 'network' : by);
   return details.requests.closes
     .all()
-    .map((close) => closedConnection(close, streamsEndedByNetwork))
+    .map((close): ClosedConnection => ({ ...close, closer: closerOf(close) }))
     .filter((close) => !isOrderly(close));
 }
 
-function closedConnection(close: Close, streamsEndedByNetwork: ReadonlySet<number>): ClosedConnection {
-  const { call } = close.sentRequest;
-  // A broker may still respond after the client's FIN. At the time of the close, that request was waiting.
-  const isAnsweredAfterClose = call.response !== null && isAfter(call.response.first, close.at);
-  const requestFrame = { first: call.first, last: call.last };
-  const responseBeforeClose = isAnsweredAfterClose ? null : call.response;
-  const frameBeforeClose = responseBeforeClose ?? requestFrame;
-  const lastPacket = frameBeforeClose.last ?? frameBeforeClose.first;
-
-  return {
-    ...close,
-    closer: streamsEndedByNetwork.has(call.connection.stream) ? 'network' : close.by,
-    stage: isAnsweredAfterClose ? 'waiting' : STAGES[call.responseState],
-    delayMillis: Math.max(0, elapsed(lastPacket, close.at)),
-  };
-}
-
 /** Whether a close looks like a client's normal shutdown, or the capture can't show otherwise. */
-function isOrderly({ closer, stage, delayMillis, beganWithReset, sentRequest }: ClosedConnection): boolean {
-  if (closer !== 'client' || stage === 'during-response') return false;
-  if (stage === 'response-not-captured' || Number.isNaN(delayMillis)) return true;
+function isOrderly(close: ClosedConnection): boolean {
+  const { closer, stage, delayMillis, beganWithReset, sentRequest } = close;
+  if (closer !== 'client' || cutsResponseShort(close)) return false;
+  if (stage === 'before-request' || stage === 'response-not-captured' || Number.isNaN(delayMillis)) return true;
 
   const isPrompt = delayMillis < PROMPT_CLOSE_MILLIS;
   if (stage === 'waiting') {
