@@ -51,15 +51,7 @@ export function successesAfterCloses(model: Model, cutOff: NonEmpty<RequestInfo>
   return { first: next?.first ?? lastClose, last, timeToFailMillis };
 }
 
-/**
- * The connections that a host opened to a server after its last failed attempt, and that got more responses than any failed one. Null if
- * such a connection was also opened between the attempts, or outlasted them: that may be another process, which never had the fault.
- */
-export function connectionsAfter(model: Model, route: Route, attempts: Span, responsesOfFailures: number): Span | null {
-  const working = (connectionsByRoute(model).get(hostAndServer(route)) ?? []).filter(({ responses }) => responses > responsesOfFailures);
-  const later = working.filter(({ first }) => isAfter(first, attempts.last));
-
-  const isOfOtherProcess = ({ first, last }: CapturedConnection) =>
-    !isAfter(first, attempts.last) && (isAfter(first, attempts.first) || isAfter(last, attempts.last));
-  return later.length === 0 || working.some(isOfOtherProcess) ? null : spanOf(later);
+/** The connections that a host opened to a server, and that got more responses than any of its failed ones. */
+export function workingConnections(model: Model, route: Route, responsesOfFailures: number): CapturedConnection[] {
+  return (connectionsByRoute(model).get(hostAndServer(route)) ?? []).filter(({ responses }) => responses > responsesOfFailures);
 }

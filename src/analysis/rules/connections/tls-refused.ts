@@ -7,12 +7,12 @@ import { isTls } from '../../entities/connections/first-bytes.ts';
 import { aboutServers, type Finding, type Rule } from '../../findings/rule.ts';
 import { unexplainedTls } from '../../inference/connections/short-connections.ts';
 import { type AlertedHandshakes, alertedHandshakes } from '../../inference/connections/tls-alerts.ts';
-import { connectionsAfter } from '../../inference/requests/successes.ts';
+import { workingConnections } from '../../inference/requests/successes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { CHECK_SERVER_CERTIFICATE, diagnoseAlert } from '../../wording/connections/alert-advice.ts';
 import { comparedConnections } from '../../wording/connections/connection-peers.ts';
-import { perServer } from '../../wording/connections/per-server.ts';
+import { perServer, withLaterConnections } from '../../wording/connections/per-server.ts';
 import { SEND_SERVER_NAME, serverNameSentence } from '../../wording/connections/server-names.ts';
 
 /** A TLS handshake takes at most two responses of the server. */
@@ -73,6 +73,8 @@ function findingOfAlert(model: Model, handshakes: AlertedHandshakes): Finding {
   // The model doesn't record which other hosts failed, so no host can be presented as a working peer.
   const comparison = hasOtherHosts ? [] : comparedConnections(model, [{ host, server, stream, first, last }]);
 
+  const working = hasOtherHosts ? [] : workingConnections(model, handshakes, HANDSHAKE_RESPONSES);
+
   const connections = say.pluralize(count, 'connection');
   const clients = hasOtherHosts ? message`several hosts` : say.hosts([host]);
   return {
@@ -93,15 +95,7 @@ function findingOfAlert(model: Model, handshakes: AlertedHandshakes): Finding {
     server,
     // A trace has only the servers that may carry Kafka.
     evidence: carriesKafka(model, server) ? { view: 'trace', server, host } : { view: 'summary', rows: 'tls', server },
-    course: [
-      {
-        first,
-        last,
-        count,
-        mayBackOff: true,
-        successes: hasOtherHosts ? null : connectionsAfter(model, handshakes, handshakes, HANDSHAKE_RESPONSES),
-      },
-    ],
+    course: [withLaterConnections({ first, last, count, mayBackOff: true }, last, working)],
     harm: { kind: 'failed', count },
   };
 }

@@ -1,13 +1,14 @@
 import { groupBy, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
-import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { elapsed, isAfter, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { connectionCount } from '../../entities/connections/connection-counts.ts';
 import type { CapturedConnection } from '../../entities/connections/connections.ts';
-import type { RepeatedFailure } from '../../findings/course.ts';
+import { type Course, type FaultPart, type RepeatedFailure, UNDECIDED } from '../../findings/course.ts';
 import { aboutServers, type Finding, type PartialFinding } from '../../findings/rule.ts';
 import { clientsOf } from '../../inference/network/paths.ts';
-import { connectionsAfter, hostAndServer } from '../../inference/requests/successes.ts';
+import { hostAndServer, workingConnections } from '../../inference/requests/successes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 
@@ -78,7 +79,7 @@ export function clientIdOrCount(clients: readonly Client[]): Message {
 }
 
 /** The course of the failed connections of each host to each server. */
-export function failedConnections(model: Model, connections: readonly CapturedConnection[]): RepeatedFailure[] {
+export function failedConnections(model: Model, connections: readonly CapturedConnection[]): Course {
   return Array.from(groupBy(connections, hostAndServer).values(), (attempts) => {
     const starts = attempts.map(({ first }) => first);
     const responses = maxOf(attempts, (each) => each.responses);
@@ -89,6 +90,18 @@ export function failedConnections(model: Model, connections: readonly CapturedCo
     );
 
     const { first, last } = spanOf(attempts);
-    return { first, last, count, mayBackOff: true, successes: connectionsAfter(model, attempts[0], spanOf(starts), responses) };
+    const working = workingConnections(model, attempts[0], responses);
+    return withLaterConnections({ first, last, count, mayBackOff: true }, spanOf(starts).last, working);
   });
+}
+
+/** A later connection that works is a success only if none worked before: the host may run another process, which never had the fault. */
+export function withLaterConnections(
+  failures: Omit<RepeatedFailure, 'successes'>,
+  lastAttemptAt: PacketPosition,
+  working: readonly CapturedConnection[],
+): FaultPart {
+  const later = working.filter(({ first }) => isAfter(first, lastAttemptAt));
+  if (later.length === 0) return { ...failures, successes: null };
+  return later.length < working.length ? UNDECIDED : { ...failures, successes: spanOf(later) };
 }

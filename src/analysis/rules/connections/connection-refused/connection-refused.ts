@@ -76,8 +76,10 @@ function findingOfRefused(model: Model, words: ConnectionWords, group: NonEmpty<
   if (outage !== undefined) return { title, impact, cause: message`the broker was down at the time`, harm: null, explainedBy: [outage] };
 
   const wereRefusalsTemporary = isKnownBefore(spanOf(group).last, successesAt(model, server).lastAccepted);
-  if (wereRefusalsTemporary) return { title, impact, ...describeTemporaryRefusals(model, words, group) };
-  return { title, impact, ...describeLastingRefusals(model, words, group) };
+  if (!wereRefusalsTemporary) return { title, impact, ...describeLastingRefusals(model, words, group) };
+
+  const fields = describeTemporaryRefusals(model, words, group);
+  return { title, impact, ...fields, followUp: fields.action };
 }
 
 function describeTemporaryRefusals(model: Model, words: ConnectionWords, group: NonEmpty<CapturedConnection>): Partial<Finding> {
