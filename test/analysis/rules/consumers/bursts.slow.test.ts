@@ -1,7 +1,9 @@
 import test from 'ava';
+import { summary } from '../../../../src/index.ts';
 import { simulatedConsumer } from '../../../helpers/burst-lab.ts';
 import { commits, consumerConnection, everySecond, reads, writes } from '../../../helpers/consumer-lab.ts';
 import { connectionOnPort, leaders } from '../../../helpers/group-lab.ts';
+import { captureOf } from '../../../helpers/lab.ts';
 import { runCli } from '../../../helpers/run-cli.ts';
 import { type Capture, findingsIn } from '../scene.ts';
 
@@ -23,6 +25,29 @@ for (const [name, group, expected] of [
   test(`the lag of group ${group} in the recording ${name}`, async (t) => {
     const findings = await lagFindingsOf(recording(name), group);
     t.regex(findings.map(({ severity, text }) => `${severity}: ${text}`).join('\n'), expected);
+  });
+
+async function progressAndMarkOf(capture: string | Uint8Array) {
+  const rows = await summary(capture);
+  const isOngoing = rows.some((row) => row.type === 'finding' && row.code === 'lag-growing' && row.isOngoing);
+  return { progress: rows.find((row) => row.type === 'group')?.progress, isOngoing };
+}
+
+test('a real group whose lag grows slowly falls behind, as its finding says', async (t) => {
+  t.deepEqual(await progressAndMarkOf(recording('slow-joined-late')), { progress: 'falls-behind', isOngoing: true });
+});
+
+for (const isAtOneBroker of [false, true])
+  test(`a consumer with a backlog falls behind if it is a tenth too slow, and not if it is faster: ${JSON.stringify({ isAtOneBroker })}`, async (t) => {
+    const verdictAt = (capacity: number) => {
+      const workload = { writtenAt: (second: number) => (second === 0 ? 1000 : 5), capacity, prefetches: true };
+      return progressAndMarkOf(captureOf(...simulatedConsumer(workload, { from: 250, to: 400, isAtOneBroker })));
+    };
+    t.deepEqual(await verdictAt(9), { progress: 'falls-behind', isOngoing: true });
+
+    const { progress, isOngoing } = await verdictAt(11);
+    t.not(progress, 'falls-behind');
+    t.false(isOngoing);
   });
 
 test('a lag that may be a burst has a check that fits the kind of group, and the remedy', async (t) => {

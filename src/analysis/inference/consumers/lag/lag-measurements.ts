@@ -12,16 +12,16 @@ import type { PartitionLag, TopicLag } from './topic-lag.ts';
 // Measures the lag of groups and consumers over time. Times are seconds since 1970.
 
 export function* topicLagsOf(model: Model): Generator<TopicLag> {
-  for (const topicLag of lagsFromCommits(model)) yield* splitAtReplacements(model, topicLag);
+  for (const topicLag of lagsFromCommits(model, committedOffsetsOf(model))) yield* splitAtReplacements(model, topicLag);
   for (const topicLag of lagsFromFetches(model)) yield* splitAtReplacements(model, topicLag);
   for (const group of sharesByGroup(model).keys())
     for (const topicLag of shareLagsOf(model, group, secondsAt(model.capture.end))) yield* splitAtReplacements(model, topicLag);
 }
 
 /** Measures lag at each commit. The lag of any group rises between two commits, so only the lag that remains after a commit counts. */
-function* lagsFromCommits(model: Model): Generator<TopicLag> {
+export function* lagsFromCommits(model: Model, offsets: readonly CommittedOffset[]): Generator<TopicLag> {
   const offsetsPerTopicAndGroup = groupByFieldsWithin(
-    offsetsToMeasure(model),
+    offsetsToMeasure(offsets),
     ({ topic }) => topic,
     ({ group }) => group.serial,
   );
@@ -33,8 +33,7 @@ function* lagsFromCommits(model: Model): Generator<TopicLag> {
 }
 
 /** Skips the topics in which no offset was seen twice. They can't show a rising lag, and would take much memory in a large cluster. */
-function offsetsToMeasure(model: Model): CommittedOffset[] {
-  const offsets = committedOffsetsOf(model);
+function offsetsToMeasure(offsets: readonly CommittedOffset[]): CommittedOffset[] {
   const topics = new Set(offsets.filter(wasSeenTwice).map(({ topic }) => topic));
   const hasKnownLag = (offset: CommittedOffset) => knownSince(offset) !== null;
   return offsets.filter((offset) => topics.has(offset.topic) && offset.commits > 0 && hasKnownLag(offset));

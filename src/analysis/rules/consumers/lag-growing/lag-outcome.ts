@@ -1,13 +1,14 @@
 // Decides what became of a lag after it had grown. The group's state decides wherever it is known, so that the finding agrees with it.
 
 import { sumOf } from '../../../../base/collections.ts';
+import type { Instant } from '../../../../contract/time.ts';
 import { GroupPartitions } from '../../../inference/consumers/group-partitions.ts';
 import { type LagGrowth, LEVEL_SECONDS } from '../../../inference/consumers/lag/lag-growth.ts';
 import type { TopicLag } from '../../../inference/consumers/lag/topic-lag.ts';
 import { GroupProgress } from '../../../inference/consumers/progress/progress.ts';
 import { advanceIn } from '../../../inference/consumers/progress/rates.ts';
 import { type Model, memoized } from '../../../model/model.ts';
-import { secondsAt } from '../../../model/statistics/series.ts';
+import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 
 /** How the group is doing in the topic at the end of the capture. It is unknown for a consumer whose commits aren't captured. */
 type Direction = 'falls-behind' | 'catches-up' | 'keeps-up' | 'unknown';
@@ -18,12 +19,27 @@ export interface LagOutcome {
   readonly skippedRecords: number;
   /** Most of the growth is gone without a captured reset, and the lag isn't growing again. */
   readonly hasRecovered: boolean;
+  /** When the lag was last seen to grow; null if it may have stopped growing. */
+  readonly grewAt: Instant | null;
 }
 
 export function lagOutcomeOf(model: Model, topicLag: TopicLag, growth: LagGrowth): LagOutcome {
   const direction = directionOf(model, topicLag, growth);
   const skippedRecords = recordsSkippedAfterPeak(topicLag, growth);
-  return { direction, skippedRecords, hasRecovered: isGrowthMostlyGone(growth) && skippedRecords === 0 && direction !== 'falls-behind' };
+  if (direction === 'falls-behind') return { direction, skippedRecords, hasRecovered: false, grewAt: model.capture.end };
+
+  const isMostlyGone = isGrowthMostlyGone(growth);
+  const isUnresolved = growth.end === null && skippedRecords === 0 && !isMostlyGone;
+  const grewAt = isUnresolved && mayFallBehind(model, topicLag) ? instantAt(growth.peak.time) : null;
+  return { direction, skippedRecords, hasRecovered: isMostlyGone && skippedRecords === 0, grewAt };
+}
+
+/** Whether the group's state allows for a growing lag, although it may rest on a stall or on another member's partitions. */
+function mayFallBehind(model: Model, { group, isOfShareGroup }: TopicLag): boolean {
+  if (group === null) return true;
+
+  const { state } = progressAtEnd(model).of(group);
+  return !isOfShareGroup && (state === 'falls-behind' || state === 'no-progress');
 }
 
 /** Whether more than half of the growth is gone again. After a rise from 100 to 500 records, the latest lag must be below 300. */
