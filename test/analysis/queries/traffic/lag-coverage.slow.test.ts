@@ -81,7 +81,11 @@ const cases: Record<string, [connections: ScriptedConnection[], until: number | 
   ],
   'a member that is silent for less than its session timeout': [[writer, consumerConnection(works, beats(60))], null],
   'a member that is silent for longer': [[writer, consumerConnection(works, beats(50))], 50.5],
-  'a static member that is silent': [[writer, consumerConnection(works, beats(60).map(asStatic))], 60.5],
+  'a static member that is silent, but still connected': [[writer, consumerConnection(works, beats(60).map(asStatic))], null],
+  'a static member that has exited': [
+    [writer, { ...consumerConnection(works, beats(60).map(asStatic)), closedBy: 'client', closedAt: 62 }],
+    60.5,
+  ],
   'a member that keeps the partition in a rebalance': [[writer, consumerConnection(works, rejoins(0), beats(90))], null],
   'a member that loses the partition in a rebalance': [[writer, consumerConnection(works, rejoins(1), beats(90))], 20.2],
   'a consumer without membership that goes on fetching': [[writer, consumerConnection(worksAlone, fetches(99))], null],

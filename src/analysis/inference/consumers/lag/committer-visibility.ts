@@ -8,6 +8,7 @@ import { HEARTBEATS_PER_SESSION, type Member } from '../../../model/groups/membe
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 import { showsAllBrokers } from '../../capture/capture-point.ts';
+import { mayHaveBeenReplaced } from '../../groups/presence.ts';
 import { isCapturedAtCoordinator } from '../commit-coverage.ts';
 import { ownerOf } from '../consumers.ts';
 import { unassignedAt } from '../reassignments.ts';
@@ -25,9 +26,9 @@ export function committerVisibleUntil(model: Model, offset: CommittedOffset, end
   if (owner?.hasLostCoordinator) return secondsOf(owner.lastRequest.answeredAt);
 
   if (isCapturedAtCoordinator(model, offset)) return end;
-  if (owner !== null) return memberVisibleUntil(owner, end);
+  if (owner !== null) return memberVisibleUntil(model, owner, end);
   if (offset.member !== null)
-    return Math.min(unassignedAt(model, offset.member, offset.partition, lastSeenAt) ?? 0, memberVisibleUntil(offset.member, end));
+    return Math.min(unassignedAt(model, offset.member, offset.partition, lastSeenAt) ?? 0, memberVisibleUntil(model, offset.member, end));
 
   // A client that commits without joining the group is visible for as long as it fetches the topic.
   return offset.lastCommit === null ? 0 : lastFetchTime(model, offset.lastCommit.client, offset.topic);
@@ -50,14 +51,14 @@ function possibleOwner(model: Model, { member }: CommittedOffset): Member | null
   return isAssignmentKnown ? null : member;
 }
 
-function memberVisibleUntil(member: Member, end: number): number {
+function memberVisibleUntil(model: Model, member: Member, end: number): number {
   const goneAt = member.fencedAt ?? member.end?.request.answeredAt;
   if (goneAt !== undefined) return secondsOf(goneAt);
 
-  // A silent member keeps its partitions for its session timeout, so nobody else can commit them in that time. But another process may
-  // replace a static member at once (KIP-345), so a static member counts as present for only one heartbeat interval.
-  const isStatic = member.instanceId !== null;
-  const maxSilenceMillis = isStatic ? member.assumedSessionTimeoutMillis / HEARTBEATS_PER_SESSION : member.assumedSessionTimeoutMillis;
+  // A silent member keeps its partitions for its session timeout, so nobody else can commit them in that time. A static member that may have
+  // been replaced counts as present for only one heartbeat interval.
+  const sessionMillis = member.assumedSessionTimeoutMillis;
+  const maxSilenceMillis = mayHaveBeenReplaced(model, member) ? sessionMillis / HEARTBEATS_PER_SESSION : sessionMillis;
   const lastRequestAt = secondsOf(member.lastRequest.answeredAt);
   const silenceSeconds = end - lastRequestAt;
   const isStillPresent = silenceSeconds <= maxSilenceMillis / 1000;

@@ -98,6 +98,7 @@ const statesAtTheEnd: Record<string, Record<string, string>> = {
   'progress/two-topics': { dispatch: 'falls-behind', notify: 'no-progress' },
   'progress/paused-topic-at-the-client': { billing: 'keeps-up, partial' },
   'progress/job': { 'sales-export': 'unknown' },
+  'consumers/hang-static-java': { grp23: 'no-progress' },
   'cluster/poison-record': { 'welcome-mail': 'no-progress', 'crm-sync': 'keeps-up' },
   'findings/record-in-another-format': { crm: 'no-progress' },
 };
