@@ -1,8 +1,8 @@
 import { groupBy, groupByFields, type NonEmpty, unique } from '../../base/collections.ts';
+import { followsAncestorLogger } from '../../configs/levels/change.ts';
 import { loggersText } from '../../configs/levels/loggers.ts';
 import type { Change } from '../../configs/wording/changes.ts';
 import type { HistoryRow, PacketRef, ResourceMembers } from '../../contract/rows.ts';
-import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
 import type { TopicEventRow } from '../../wording/table-rows/topic-event-row.ts';
 
 /** The changes of one key, for all resources that went through the same values by the same requests. */
@@ -34,11 +34,11 @@ export function configHistories(rows: readonly HistoryRow[], events: readonly To
   ]);
   const alike = groupByFields(single, (steps) => [
     eventsOf(steps[0]).map(({ isDeletion, time }) => [isDeletion, time]),
-    steps.map(({ resourceType, resourceName, key, broker, from, to, by, inherited, effect, notAfter, conflictingRead }) => {
+    steps.map((step) => {
+      const { resourceName, key, broker, from, to, by, inherited, effect, notAfter, conflictingRead } = step;
       const requests = [...by, ...inherited].map(({ capture, packet }) => [capture, packet]);
       return [
-        // The loggers of one broker that only followed an ancestor share a history.
-        resourceType === BROKER_LOGGER && by.length === 0 ? [resourceName] : key,
+        followsAncestorLogger(changeOf(step)) ? [resourceName] : key,
         broker,
         from.value,
         from.source,

@@ -4,12 +4,12 @@ import { groupByFields, type NonEmpty, unique } from '../../base/collections.ts'
 import { configText } from '../../base/text/config-values.ts';
 import { nonBreaking } from '../../base/text/no-break.ts';
 import { pluralize } from '../../base/text/quantities.ts';
+import { followsAncestorLogger } from '../../configs/levels/change.ts';
 import { loggersText } from '../../configs/levels/loggers.ts';
 import { effectMessage, readBackMessage } from '../../configs/wording/changes.ts';
 import { inheritorsMessage } from '../../configs/wording/inheritors.ts';
 import type { AccessChangeRow } from '../../contract/access-rows.ts';
 import type { AlterationRow, HistoryRow } from '../../contract/rows.ts';
-import { BROKER_LOGGER } from '../../protocol/schema/enums.ts';
 import { periodText } from '../../wording/change-time.ts';
 import { literal, messageText } from '../../wording/message.ts';
 import { resourceText, resourceTypeName } from '../../wording/resources.ts';
@@ -118,8 +118,7 @@ export class EntryLines {
   #changeLines(rows: readonly HistoryRow[], inheritors: TimelineEntry['inheritors']): EntryLine[] {
     const worded = rows.map((row) => ({ row, clauses: [...this.#changeClauses(row), ...this.#inheritorClauses(inheritors.get(row))] }));
     const groups = groupByFields(worded, ({ row, clauses }) => {
-      // The loggers of one broker that only followed an ancestor share a line.
-      const isFollower = row.resourceType === BROKER_LOGGER && row.by.length === 0 && !this.#options.listsAllKeys;
+      const isFollower = followsAncestorLogger(changeOf(row)) && !this.#options.listsAllKeys;
       return [isFollower ? resourceId(row) : [this.#lineOf(row), row.key], clauses.map(({ text }) => text)];
     });
 

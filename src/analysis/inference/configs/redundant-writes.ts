@@ -4,7 +4,8 @@ import type { ConfigWrite } from '../../../configs/messages/facts.ts';
 import { isAccepted, isCreation, replacesAll } from '../../../configs/messages/writes.ts';
 import { isBefore } from '../../../request/instants.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { type Changes, senderKeyOf } from './batches.ts';
+import type { Changes } from './batches.ts';
+import { senderKeyOf } from './change-events.ts';
 
 /** Whether the capture shows which overrides a resource had before a write: all its configs were described or replaced earlier. */
 export function hasKnownOverrides({ resource, sentAt, server }: ConfigWrite, { configs }: Model): boolean {
@@ -38,5 +39,5 @@ function hasNoOtherEffects(write: ConfigWrite, model: Model): boolean {
 /** The changes whose whole request changed nothing, grouped by cluster and sender. */
 export function repeatsAmong(changes: readonly ConfigChange[], model: Model): Changes[] {
   const redundant = changes.filter(({ madeBy }) => redundantWrites(model).has(madeBy));
-  return groupByFields(redundant, (change) => [senderKeyOf(model, change), change.madeBy?.principal]);
+  return groupByFields(redundant, (change) => senderKeyOf(model, change));
 }

@@ -5,7 +5,7 @@ import { ALTER_CONFIGS } from '../../../protocol/schema/api-keys.ts';
 import { literal, message } from '../../../wording/message.ts';
 import { evidenceOfRequests } from '../../findings/evidence.ts';
 import type { Rule } from '../../findings/rule.ts';
-import { senderKeyOf } from '../../inference/configs/batches.ts';
+import { senderKeyOf } from '../../inference/configs/change-events.ts';
 import { hasKnownOverrides } from '../../inference/configs/redundant-writes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
@@ -24,7 +24,6 @@ export const configsReplaced: Rule = {
   *find(model) {
     const bySenderAndKeys = groupByFields(replacementsOfUnknownOverrides(model), (write) => [
       senderKeyOf(model, { server: write.server, resource: write.resource, madeBy: write }),
-      write.principal,
       keysOf(write),
     ]);
 

@@ -7,11 +7,11 @@ import { type ConfigChange, followsDefault, notBeforeOf } from '../../../../conf
 import type { ConfigWrite } from '../../../../configs/messages/facts.ts';
 import { isAccepted, isCreation } from '../../../../configs/messages/writes.ts';
 import { actionMessage, effectMessage, readBackMessage, settingMessage, valuesMessage } from '../../../../configs/wording/changes.ts';
-import { BROKER_LOGGER } from '../../../../protocol/schema/enums.ts';
 import { spanOf } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Sentences } from '../../../findings/rule.ts';
+import { changeEvents, senderKeyOf } from '../../../inference/configs/change-events.ts';
 import { overridesOf } from '../../../inference/configs/overrides.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
@@ -34,12 +34,9 @@ export function configChangeEvents({ model }: ScopeFacts, changes: readonly Conf
     ({ madeBy }) => madeBy,
   );
   const changedKeysByWrite = new Map(Array.from(changesByWrite, ([write, own]) => [write, own.map(({ key }) => key).join()]));
-  const identityOf = (change: ConfigChange) => [
-    ...identityOfChange(change),
-    change.effect === 'none' && changedKeysByWrite.get(change.madeBy),
-  ];
+  const keysChangedBeside = ({ effect, madeBy }: ConfigChange) => effect === 'none' && changedKeysByWrite.get(madeBy);
 
-  return groupByFields(changes, identityOf).map((equalChanges) => {
+  return changeEvents(model, changes, keysChangedBeside).map((equalChanges) => {
     const { first, last } = spanOf(equalChanges.map(({ at }) => at));
     return {
       first,
@@ -49,20 +46,6 @@ export function configChangeEvents({ model }: ScopeFacts, changes: readonly Conf
       text: () => changeSentences(model, equalChanges, actor),
     };
   });
-}
-
-/** Changes that agree in these fields share an event. */
-function identityOfChange({ madeBy, resource, key, from, to, effect, op, edit, conflictingRead }: ConfigChange): unknown[] {
-  const clientAndAction = [madeBy?.client.serial, resource.type, effect, op, conflictingRead?.state];
-
-  // A request that deletes keys which may never have been set often names dozens of them, so all its keys share one event.
-  const mayDeleteNothing = op === 'DELETE' && (effect === 'none' || effect === 'unknown');
-  if (mayDeleteNothing) return clientAndAction;
-
-  // Changing a logger's level also changes its descendants, without a request for them. They share one event, so the key is ignored.
-  const isDescendantLogger = resource.type === BROKER_LOGGER && madeBy === null;
-  const values = [from.value, to, edit?.value];
-  return [...clientAndAction, isDescendantLogger ? null : key, ...values];
 }
 
 function weightOfChange({ effect, madeBy }: ConfigChange): number {
@@ -112,15 +95,16 @@ export function repeatsText(writes: number, targets: number): Message {
 
 /** One event for each set of equal writes by one client. `writes` are creations of topics, and writes that led to no known change. */
 export function configWriteEvents(facts: ScopeFacts, writes: readonly ConfigWrite[], actor: Actor): PageEvent[] {
-  return groupByFields(writes, identityOfWrite).map((equalWrites) => ({
+  return groupByFields(writes, (write) => identityOfWrite(facts.model, write)).map((equalWrites) => ({
     ...spanOf(equalWrites.map(({ sentAt }) => sentAt)),
     weight: CHANGE_WEIGHTS.minor,
     text: () => writeSentences(facts, equalWrites, actor),
   }));
 }
 
-function identityOfWrite({ client, apiKey, resource, edits, errorCode, validateOnly, layout }: ConfigWrite): unknown[] {
-  return [client.serial, apiKey, resource.type, edits, layout, errorCode, validateOnly];
+function identityOfWrite(model: Model, write: ConfigWrite): unknown[] {
+  const { server, resource, apiKey, edits, errorCode, validateOnly, layout } = write;
+  return [senderKeyOf(model, { server, resource, madeBy: write }), apiKey, edits, layout, errorCode, validateOnly];
 }
 
 function writeSentences(facts: ScopeFacts, writes: NonEmpty<ConfigWrite>, actor: Actor): Sentences {

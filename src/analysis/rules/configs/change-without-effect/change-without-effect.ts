@@ -1,7 +1,7 @@
 import { groupByFields } from '../../../../base/collections.ts';
 import type { ConfigChange } from '../../../../configs/levels/change.ts';
 import type { Finding, Rule } from '../../../findings/rule.ts';
-import { senderKeyOf } from '../../../inference/configs/batches.ts';
+import { senderKeyOf } from '../../../inference/configs/change-events.ts';
 import { isKeyMissing } from '../../../inference/configs/missing-keys.ts';
 import { replicasAfter } from '../../../inference/configs/read-back.ts';
 import type { Model } from '../../../model/model.ts';
