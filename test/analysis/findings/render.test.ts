@@ -3,7 +3,7 @@ import type { LinkedFinding } from '../../../src/analysis/findings/link.ts';
 import { render } from '../../../src/analysis/findings/render.ts';
 import type { Finding } from '../../../src/analysis/findings/rule.ts';
 import { brokerStopped } from '../../../src/analysis/rules/brokers/broker-stopped/broker-stopped.ts';
-import { producerStopped } from '../../../src/analysis/rules/producers/producer-stopped/producer-stopped.ts';
+import { producerStopped } from '../../../src/analysis/rules/producers/producer-stopped.ts';
 import { recordsRefused } from '../../../src/analysis/rules/producers/records-refused/records-refused.ts';
 import { linesInForm } from '../../../src/wording/finding-lines.ts';
 import { literal, messageText } from '../../../src/wording/message.ts';

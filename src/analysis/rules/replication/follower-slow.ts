@@ -1,22 +1,24 @@
-// A follower "confirms" records with its next Fetch, whose offset tells the leader that the follower has them.
-
-import { groupBy, isNonEmpty, maxBy, type NonEmpty, sumOf, unique } from '../../../../base/collections.ts';
-import { FETCH } from '../../../../protocol/schema/api-keys.ts';
-import { elapsed, spanOf } from '../../../../request/instants.ts';
-import type { Client } from '../../../../request/request-info.ts';
-import { type Message, message } from '../../../../wording/message.ts';
-import type { Broker } from '../../../entities/brokers/brokers.ts';
-import type { ClientTopicTraffic } from '../../../entities/topics/topics.ts';
-import { type Finding, type Rule, type Sentences, senderFields } from '../../../findings/rule.ts';
-import { networkFindingCodes } from '../../../inference/network/path-faults.ts';
+import { groupBy, isNonEmpty, maxBy, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { FETCH } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, spanOf } from '../../../request/instants.ts';
+import type { Client } from '../../../request/request-info.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import type { Broker } from '../../entities/brokers/brokers.ts';
+import { type ClientTopicTraffic, trafficOf } from '../../entities/topics/topics.ts';
+import { type Finding, type Rule, type Sentences, senderFields } from '../../findings/rule.ts';
+import { networkFindingCodes } from '../../inference/network/path-faults.ts';
 import {
   type FollowerPace,
   hasSlowNetwork,
+  isLeader,
   type SlowFollowerPeriod,
   slowFollowers,
-} from '../../../inference/replication/slow-followers.ts';
-import * as say from '../../../names/say.ts';
-import { delayedTraffic } from './delayed-traffic.ts';
+} from '../../inference/replication/slow-followers.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import { ACKS_ALL } from '../../model/traffic/traffic.ts';
+import * as say from '../../names/say.ts';
+
+// A follower "confirms" records with its next Fetch, whose offset tells the leader that the follower has them.
 
 /** More than the round trip between regions that a stretched cluster accepts by design. */
 const HARMFUL_MILLIS = 250;
@@ -136,3 +138,27 @@ function causeAndAdvice(bottleneck: Bottleneck, broker: Broker, leaders: readonl
       return { action: message`check the disks, CPU and network of ${follower}. ${whileInIsr}` };
   }
 }
+
+/** The producers' traffic that one follower may have delayed in its slow periods, the busiest first. */
+function delayedTraffic(model: Model, periods: NonEmpty<SlowFollowerPeriod>): ClientTopicTraffic[] {
+  const followerTraffic = followerTrafficByNodeId(model).get(periods[0].link.nodeId) ?? [];
+  const followedTopics = unique(followerTraffic, ({ topic }) => topic);
+
+  const onePeriodPerLeader = Array.from(groupBy(periods, ({ leader }) => leader).values(), ([first]) => first);
+  const goesToFollowedLeader = ({ request }: ClientTopicTraffic) => onePeriodPerLeader.some((period) => isLeader(period, request.server));
+
+  const shortestDelayMillis = periods.reduce((least, { delayMillis }) => Math.min(least, delayMillis), Number.POSITIVE_INFINITY);
+  const wasEverAsSlowAsFollower = ({ latency }: ClientTopicTraffic) => (latency.percentiles()?.max ?? 0) >= shortestDelayMillis;
+
+  return followedTopics
+    .flatMap(({ traffic }) => traffic)
+    .filter((each) => each.acks === ACKS_ALL && goesToFollowedLeader(each) && wasEverAsSlowAsFollower(each))
+    .sort((one, other) => other.requests - one.requests);
+}
+
+const followerTrafficByNodeId = memoized((model) =>
+  groupBy(
+    trafficOf(model).filter(({ role, bytes }) => role === 'follower' && bytes > 0),
+    ({ request }) => request.client.nodeId,
+  ),
+);

@@ -1,24 +1,26 @@
-// A "period" is a time in which one replica was outside the ISR of one partition. Its `state` is the partition's state at its start.
+import { groupBy, isNonEmpty, type NonEmpty, unique } from '../../../base/collections.ts';
+import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
+import { elapsed, isAfter, isKnownBefore, spanOf } from '../../../request/instants.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
+import { type Message, message } from '../../../wording/message.ts';
+import { type Broker, isNeverListed } from '../../entities/brokers/brokers.ts';
+import type { Failure } from '../../entities/failures.ts';
+import { type Finding, type PartialFinding, type Rule, resourceFields } from '../../findings/rule.ts';
+import { adminOperations } from '../../inference/admin/operations.ts';
+import type { Outage } from '../../inference/brokers/outages/outage.ts';
+import { outageAtStateChange } from '../../inference/brokers/outages/outages.ts';
+import { type OutOfSyncPeriod, outOfSyncPeriods } from '../../inference/replication/isr.ts';
+import { shortIsrs } from '../../inference/replication/short-isrs.ts';
+import { causingChanges } from '../../inference/requests/blame.ts';
+import { isConfigChange } from '../../inference/requests/suspects.ts';
+import { type Model, memoized } from '../../model/model.ts';
+import * as say from '../../names/say.ts';
+import { underMinIsrPeriods, withMinIsrAdvice } from '../../wording/replication/min-isr-advice.ts';
+import { shortIsrSentence } from '../../wording/replication/short-isrs.ts';
+import { withStartOrder } from '../../wording/replication/start-order.ts';
 
-import { groupBy, isNonEmpty, type NonEmpty, unique } from '../../../../base/collections.ts';
-import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
-import { isKnownBefore, spanOf } from '../../../../request/instants.ts';
-import { type Message, message } from '../../../../wording/message.ts';
-import { type Broker, isNeverListed } from '../../../entities/brokers/brokers.ts';
-import type { Failure } from '../../../entities/failures.ts';
-import { type Finding, type PartialFinding, type Rule, resourceFields } from '../../../findings/rule.ts';
-import type { Outage } from '../../../inference/brokers/outages/outage.ts';
-import { outageAtStateChange } from '../../../inference/brokers/outages/outages.ts';
-import { type OutOfSyncPeriod, outOfSyncPeriods } from '../../../inference/replication/isr.ts';
-import { shortIsrs } from '../../../inference/replication/short-isrs.ts';
-import { causingChanges } from '../../../inference/requests/blame.ts';
-import { isConfigChange } from '../../../inference/requests/suspects.ts';
-import { type Model, memoized } from '../../../model/model.ts';
-import * as say from '../../../names/say.ts';
-import { underMinIsrPeriods, withMinIsrAdvice } from '../../../wording/replication/min-isr-advice.ts';
-import { shortIsrSentence } from '../../../wording/replication/short-isrs.ts';
-import { withStartOrder } from '../../../wording/replication/start-order.ts';
-import { isBeingReassigned } from './reassigned-replicas.ts';
+// A "period" is a time in which one replica was outside the ISR of one partition. Its `state` is the partition's state at its start.
 
 export const isrShrunk: Rule = {
   code: 'isr-shrunk',
@@ -156,4 +158,29 @@ function rejoinSentence(stillOutCount: number, partitionCount: number): Message 
   if (stillOutCount === 0) return message`the broker rejoined ${partitionCount === 1 ? 'the ISR' : 'the ISRs'} later`;
   if (stillOutCount < partitionCount) return message`the capture does not show the broker rejoining ${stillOutCount} of the ISRs`;
   return message`the capture does not show the broker rejoining`;
+}
+
+const reassignmentsByTopic = memoized((model) =>
+  groupBy(adminOperations(model), (each) => (each.kind === 'reassigned' ? each.topic : null)),
+);
+
+/** Whether a reassignment explains why the replica is outside the ISR. */
+function isBeingReassigned(model: Model, period: OutOfSyncPeriod): boolean {
+  const reassignments = reassignmentsByTopic(model).get(period.partition.topic) ?? [];
+  return reassignments.some(({ request }) => isPartOfReassignment(period, request.sentAt));
+}
+
+/** Whether a reassignment that was requested at this time may have added the replica or removed it. */
+function isPartOfReassignment({ state, inSyncState }: OutOfSyncPeriod, requestedAt: PacketPosition): boolean {
+  const beganAfterRequest = isAfter(state.since, requestedAt);
+  if (!beganAfterRequest) return false;
+
+  // A replica that was never seen in the ISR may be a new one, which can take hours to catch up.
+  if (inSyncState === null) return true;
+
+  // Once a new replica has caught up, it replaces the old one in the ISR.
+  const isReplaced = state.isr.some((nodeId) => !inSyncState.isr.includes(nodeId));
+  // A reassignment that only removes replicas has no catching up to wait for.
+  const leftRightAfterRequest = elapsed(requestedAt, state.since) < PROPAGATION_MILLIS;
+  return isReplaced || leftRightAfterRequest;
 }
