@@ -44,11 +44,11 @@ function retriesOf({ linked: { finding }, row }: Subject['findings'][number], at
 export const laws: Readonly<Record<string, (subject: Subject) => AsyncIterable<string>>> = {
   async *'a fault whose next sign is on time is still going on'(subject) {
     for await (const { row, quietSeconds, pauses } of cutsIn(subject)) {
-      // A secret stays exposed, and lost records stay lost.
-      if (row.isOngoing || ['secrets-readable', 'records-duplicated', 'records-lost'].includes(row.code)) continue;
+      // A secret stays exposed, and a defect of the capture is no fault of the cluster. Neither has a mark.
+      if (row.isOngoing || ['secrets-readable', 'capture-incomplete'].includes(row.code)) continue;
 
       const hasPace = row.count >= MIN_SIGNS && spanSeconds(row) >= MIN_SPAN_SECONDS;
-      const isOnTime = quietSeconds <= Math.min(JITTER * Math.max(meanPause(row), pauses[1] ?? 0), MAX_QUIET_SECONDS);
+      const isOnTime = quietSeconds <= Math.min(JITTER * (pauses[1] ?? 0), MAX_QUIET_SECONDS);
       if (hasPace && isOnTime) yield `${nameOf(row)} is not ongoing ${quietSeconds.toFixed(1)} s after its sign at ${row.lastTime}`;
     }
   },
@@ -61,15 +61,16 @@ export const laws: Readonly<Record<string, (subject: Subject) => AsyncIterable<s
   },
 
   async *'silence neither ends a fault nor keeps it going on'(subject) {
-    const end = subject.end + SILENCE_SECONDS;
-    for (const later of await subject.problemsUntil(end)) {
-      const problem = subject.problems.find((each) => isSameFault(each, later));
-      if (problem === undefined) continue;
+    const afterSilence = await subject.findingsUntil(subject.end + SILENCE_SECONDS);
+    // A state, such as a request that still waits, lasts through the silence.
+    const states = afterSilence.filter(({ lastTime }) => secondsOf(lastTime) > subject.end + 1);
 
-      if (later.hasEnded && !problem.hasEnded) yield `${nameOf(problem)} has ended after a silence`;
-      // A state, such as a request that still waits, lasts through the silence.
-      const isState = secondsOf(later.lastTime) > subject.end || subject.findings.some(({ row }) => row.causedBy === problem.id);
-      if (later.isOngoing && !isState) yield `${nameOf(problem)} is ongoing after a silence`;
+    for (const problem of subject.problems) {
+      const later = afterSilence.find((each) => isSameFault(each, problem));
+      if (later?.hasEnded && !problem.hasEnded) yield `${nameOf(problem)} has ended after a silence`;
+
+      const hasState = states.some(({ id, causedBy }) => id === later?.id || causedBy === later?.id);
+      if (later?.isOngoing && !hasState) yield `${nameOf(problem)} is ongoing after a silence`;
     }
   },
 

@@ -14,7 +14,7 @@ const MAX_CUTS = 5;
 export const secondsOf = (time: string | null) => Date.parse(time ?? '') / 1000;
 const timeOf = ({ seconds, nanos }: Packet) => seconds + nanos / 1e9;
 
-export const isProblem = ({ severity }: FindingRow) => severity === 'problem';
+const isProblem = ({ severity }: FindingRow) => severity === 'problem';
 
 /** Whether two copies of a capture report the same fault. */
 export const isSameFault = (one: FindingRow, other: FindingRow) =>
@@ -49,8 +49,8 @@ export async function subjectOf(capture: string | Uint8Array) {
   const [first] = packets;
   const canBeCut = packets.every((packet) => packet.linkType === first?.linkType && Number.isFinite(packet.seconds));
 
-  /** The problems of a copy that ends at this time, with a packet that adds nothing else. */
-  async function problemsUntil(end: number): Promise<FindingRow[]> {
+  /** The findings of a copy that ends at this time, with a packet that adds nothing else. */
+  async function findingsUntil(end: number): Promise<FindingRow[]> {
     if (first === undefined || !canBeCut) return [];
 
     const kept = packets
@@ -58,7 +58,7 @@ export async function subjectOf(capture: string | Uint8Array) {
       .map((each) => ({ ...each, bytes: each.bytes.subarray(each.start, each.end) }));
     const filler = { seconds: Math.floor(end), nanos: Math.floor((end % 1) * 1e9), bytes: new Uint8Array(60) };
     const copy = await strictSummary(pcapFile([...kept, filler], { linkType: first.linkType }));
-    return copy.filter((row) => row.type === 'finding').filter(isProblem);
+    return copy.filter((row) => row.type === 'finding');
   }
 
   /** The latest cut is first. */
@@ -67,7 +67,7 @@ export async function subjectOf(capture: string | Uint8Array) {
     let longer = problem;
     while (cuts.length < MAX_CUTS && longer.count > 2) {
       const end = secondsOf(longer.lastTime) - LEAD_SECONDS;
-      const row = (await problemsUntil(end)).find((each) => isSameFault(each, problem));
+      const row = (await findingsUntil(end)).find((each) => isProblem(each) && isSameFault(each, problem));
       // Without a lower count, `lastTime` was no sign. It may be the recovery.
       if (row === undefined || row.count >= longer.count) break;
 
@@ -83,7 +83,7 @@ export async function subjectOf(capture: string | Uint8Array) {
     findings,
     problems: rows.filter(isProblem),
     end: packets.map(timeOf).reduce((one, other) => Math.max(one, other), 0),
-    problemsUntil,
+    findingsUntil,
     cutsOf: (problem: FindingRow) => cuts.getOrInsertComputed(problem, cut),
     attempts: () => (attempts ??= attemptsIn(capture)),
     groups: async () => (await strictSummary(capture)).filter((row) => row.type === 'group'),
