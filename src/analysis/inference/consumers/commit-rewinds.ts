@@ -1,5 +1,7 @@
 import { elapsed, inOrder, isAfter, isBefore, type Span, spanOf } from '../../../request/instants.ts';
+import { connectionOf } from '../../entities/connections/connections.ts';
 import { type Group, groupAt } from '../../entities/groups/groups.ts';
+import { isMemberOf } from '../../entities/groups/memberships.ts';
 import { type Partition, topicAt } from '../../entities/topics/topics.ts';
 import type { RewindRun } from '../../model/consumers/commit-rewinds.ts';
 import type { Model } from '../../model/model.ts';
@@ -19,6 +21,15 @@ export interface Rewinds extends Span, Timed {
 export function repeatedRewindsOf(model: Model): Rewinds[] {
   const allRewinds = model.offsets.rewinds.runs.all().map((run) => rewindsOf(model, run));
   return inOrder(allRewinds.filter((rewinds) => !isExplainedByStartingOver(model, rewinds)));
+}
+
+/** Whether a consumer that assigns its own partitions overwrote the commit of another one that was still connected. */
+export function hasTwoCommitters(model: Model, { run, group }: Rewinds): boolean {
+  const { request, previousCommit } = run.latest;
+  if (request.endpoint === previousCommit.endpoint || isMemberOf(model, request.client, group)) return false;
+
+  const disconnectedAt = connectionOf(model, previousCommit)?.ended ?? null;
+  return disconnectedAt === null || isAfter(disconnectedAt, request.answeredAt);
 }
 
 function rewindsOf(model: Model, run: RewindRun): Rewinds {

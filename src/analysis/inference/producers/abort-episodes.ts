@@ -61,12 +61,13 @@ function distinctRuns(runs: readonly AbortRun[]): AbortRun[] {
 
 /** `producerRuns` are those of all sources. */
 function episodeOf(model: Model, run: AbortRun, producerRuns: readonly AbortRun[]): AbortEpisode {
-  const { request, outcomes } = run;
+  const { server } = run.request;
   const span = spanOfRun(run);
   const simultaneousRuns = producerRuns.filter((each) => overlap(spanOfRun(each), span));
   const transactions = latestTransactionsOf(model, run);
   const producer = producerOf(run, transactions);
-  const group = outcomes.groupId === null ? null : groupAt(model, outcomes.groupId, request.server);
+  const groupId = producer && model.abortRuns.groupIdOf(server, producer.transactionalId);
+  const group = groupId ? groupAt(model, groupId, server) : null;
 
   const markedTopics = simultaneousRuns.flatMap((each) => partitionOf(model, each)?.topic ?? []);
   const writtenTopics = transactions.flatMap((transaction) => topicsWrittenBy(model, transaction));
@@ -112,13 +113,15 @@ function isReadToTheEnd({ outcomes: { source }, lastRequest, pauses }: AbortRun,
   return elapsed(lastRequest.answeredAt, run.lastRequest.answeredAt) <= RECOVERY_MILLIS + pauses.longestMillis;
 }
 
+const timeoutsByClient = memoized((model) => groupBy(timeoutsOf(model), ({ client }) => client));
+
 /** The producer's clients and timeouts, if enough of its requests failed or transactions timed out during a run. */
 function failuresBehind(model: Model, run: AbortRun, clients: readonly Client[]): (Timeouts | Client)[] {
   const span = spanOfRun(run);
   const failures = clients
     .flatMap((client) => failuresByClient(model).get(client) ?? [])
     .filter((failure) => overlap(failure, span) && !routineFailures(model).has(failure));
-  const timeouts = timeoutsOf(model).filter(({ client }) => clients.includes(client));
+  const timeouts = clients.flatMap((client) => timeoutsByClient(model).get(client) ?? []);
   const timedOut = timeouts
     .flatMap(({ transactions }) => transactions)
     .filter(({ request, endedAt }) => overlap(spanOf([request, endedAt ?? request]), span));

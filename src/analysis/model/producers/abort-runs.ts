@@ -1,8 +1,9 @@
-import { MAX_ABORT_RUNS } from '../../../limits.ts';
+import { MAX_ABORT_RUNS, MAX_PRODUCERS } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { Marker } from '../../../protocol/decode/records/skipped-batches.ts';
 import { elapsed, isOlderThanKnown } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
+import type { Server } from '../../../request/server.ts';
 import { REPETITION_MILLIS } from '../../../request/timings.ts';
 import { PerClusterStore } from '../memory/per-cluster.ts';
 import { NO_PAUSES, type Pauses, withPause } from '../statistics/pauses.ts';
@@ -33,8 +34,6 @@ export interface Outcomes {
   readonly source: OutcomeSource;
   /** The request with the latest outcome. */
   request: RequestInfo;
-  /** The group whose offsets the producer last added to a transaction. Only the source `EndTxn` has one. */
-  groupId: string | null;
   commits: number;
   aborts: number;
   lastCommitAt: PacketPosition | null;
@@ -62,10 +61,11 @@ export interface AbortRun {
   balance: number;
 }
 
-/** Finds the periods in which nearly all transactions of a producer were aborted. A producer that never aborts takes no memory. */
+/** Finds the periods in which nearly all transactions of a producer were aborted. */
 export class AbortRuns extends PerClusterStore {
   readonly runs = this.list<AbortRun>('runs of aborted transactions', MAX_ABORT_RUNS);
   readonly #outcomes = this.perCluster<string, Outcomes>('producers that aborted transactions', MAX_ABORT_RUNS);
+  readonly #groupIds = this.perCluster<string, string>('groups of transactional producers', MAX_PRODUCERS, (id) => id.length);
 
   /** Records an accepted EndTxn. */
   recordEndTxn(request: RequestInfo, { transactionalId, producerId }: TransactionalProducer, isAbort: boolean): void {
@@ -73,10 +73,14 @@ export class AbortRuns extends PerClusterStore {
     if (outcomes !== undefined) this.#record(outcomes, request, producerId, isAbort);
   }
 
+  /** The group whose offsets a producer last added to a transaction. */
+  groupIdOf(server: Server, transactionalId: string): string | undefined {
+    return this.#groupIds.get(server, transactionalId);
+  }
+
   /** Records that a transaction has offsets of a group. */
-  recordGroup({ server }: RequestInfo, transactionalId: string, groupId: string): void {
-    const outcomes = this.#outcomes.get(server, `id ${transactionalId}`);
-    if (outcomes !== undefined) outcomes.groupId = groupId;
+  recordGroup(request: RequestInfo, transactionalId: string, groupId: string): void {
+    this.#groupIds.set(request.server, transactionalId, groupId);
   }
 
   /** Records a marker that the leader of a partition accepted. */
@@ -107,7 +111,6 @@ export class AbortRuns extends PerClusterStore {
     return this.#outcomes.ensure(request.server, key, () => ({
       source,
       request,
-      groupId: null,
       commits: 0,
       aborts: 0,
       lastCommitAt: null,

@@ -3,7 +3,7 @@ import { REPETITION_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { hasEnded, type RepeatedFailure, recoveredMillis } from '../../findings/course.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { type Rewinds, repeatedRewindsOf } from '../../inference/consumers/commit-rewinds.ts';
+import { hasTwoCommitters, type Rewinds, repeatedRewindsOf } from '../../inference/consumers/commit-rewinds.ts';
 import { soleGroupOfTraffic } from '../../inference/consumers/consumer-groups.ts';
 import { countRereadRecords } from '../../inference/consumers/reread-records.ts';
 import { splitAtGaps } from '../../inference/statistics/episodes.ts';
@@ -55,10 +55,7 @@ function findingOf(model: Model, episode: NonEmpty<Rewinds>): Finding {
     seen: [rewindSentence(latest)],
     impact: impactSentence(model, latest),
     outcome: hasEnded(course) && message`the commits then only advanced, for ${say.duration(recoveredMillis(course) ?? 0)}`,
-    action: joinSentences(
-      message`change ${say.clientOnHost(run.latest.request.client)} so that it commits only the latest offset of each partition, and never an old copy`,
-      message`if two applications share this group.id, give each its own`,
-    ),
+    ...diagnosisOf(model, latest),
     followUp: message`check whether the group processed records twice`,
     about: { clients, groups: [group], topics: [partition.topic] },
     count,
@@ -73,6 +70,19 @@ function findingOf(model: Model, episode: NonEmpty<Rewinds>): Finding {
 /** The offset also advances between two commits that go back, so one advance ends nothing. */
 function failuresOf({ first, last, run: { count, pauses, advances } }: Rewinds): RepeatedFailure {
   return { first, last, count, pauses, successes: advances && { ...advances, timeToFailMillis: 0 } };
+}
+
+function diagnosisOf(model: Model, rewinds: Rewinds): Pick<Finding, 'probableCause' | 'action'> {
+  const client = say.clientOnHost(rewinds.run.latest.request.client);
+  if (!hasTwoCommitters(model, rewinds))
+    return {
+      action: message`change ${client} so that it commits only the latest offsets of the partitions that it owns, and never an old copy`,
+    };
+
+  return {
+    probableCause: message`two applications read this partition with the same group.id`,
+    action: message`give ${client} a group.id of its own. Set that group's offsets before you restart it, or auto.offset.reset may make it skip or repeat records`,
+  };
 }
 
 function rewindSentence({ run, partition }: Rewinds): Message {

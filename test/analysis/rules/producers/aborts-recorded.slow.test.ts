@@ -41,3 +41,17 @@ for (const [connection, code] of [
     });
   }
 }
+
+test('each of three applications of librdkafka has its own cause', async (t) => {
+  const findings = await findingsIn('test/data/findings/aborts-and-shared-group.pcap.gz');
+  const problems = findings.filter(({ severity }) => severity === 'problem');
+  t.deepEqual(problems.map(({ code, clientId }) => `${code} ${clientId}`).sort(), [
+    'commits-went-back job-b',
+    'consumer-stuck eos-in',
+    'transactions-aborted pay',
+  ]);
+
+  const abortsOfJob = findings.find(({ code, clientId }) => code === 'transactions-aborted' && clientId === 'eos-out');
+  t.is(abortsOfJob?.causedBy, problems.find(({ code }) => code === 'consumer-stuck')?.id);
+  t.regex(problems.find(({ code }) => code === 'commits-went-back')?.advice ?? '', /^Give client "job-b" .* a group\.id of its own/);
+});
