@@ -1,4 +1,5 @@
 import type { IndexedConfig, Report } from '../output/report/report.ts';
+import { searchWords } from './search.ts';
 
 type IndexedConfigs = Pick<Report, 'configLists' | 'resourceLists'>;
 
@@ -8,7 +9,7 @@ type IndexedConfigs = Pick<Report, 'configLists' | 'resourceLists'>;
  */
 export function searchConfigs({ configLists, resourceLists }: IndexedConfigs, word: string, words: readonly string[]): boolean[] {
   const isSetting = word.includes('=');
-  const matches = isSetting ? settingTest(word) : ([key]: IndexedConfig) => key.toLowerCase().includes(word);
+  const matches = configTest(word);
   const isInConfigList = configLists.map((configs) => configs.some(matches));
 
   return resourceLists.map((resources) => {
@@ -16,6 +17,16 @@ export function searchConfigs({ configLists, resourceLists }: IndexedConfigs, wo
     const candidates = named.length > 0 ? named : resources;
     return candidates.some(([, configList]) => isInConfigList[configList]);
   });
+}
+
+/** Tests whether a row of a table has all the words of a search, either in its text or, as for an exchange, in its config. */
+export function configRowMatcher(search: string): (text: string, config: IndexedConfig) => boolean {
+  const words = searchWords(search).map((word) => ({ word, isInConfig: configTest(word) }));
+  return (text, config) => words.every(({ word, isInConfig }) => text.toLowerCase().includes(word) || isInConfig(config));
+}
+
+function configTest(word: string): (config: IndexedConfig) => boolean {
+  return word.includes('=') ? settingTest(word) : ([key]) => key.toLowerCase().includes(word);
 }
 
 /**

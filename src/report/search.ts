@@ -1,10 +1,22 @@
 /** Findings print names in quotation marks, which are copied with them, often with the next punctuation mark. */
 const QUOTATION_MARKS = /^["'“”‘’„]+|["'“”‘’]+[.,:;]?$/g;
+/** Rows print a config with the meaning of its value, and often a comma: `retention.ms=3600000 (1 hour),`. */
+const MEANING = /(?<==\S+)\s+\([^)]*\)?/g;
+/** A value in quotation marks may have spaces. */
+const WORD = /[^\s=]+=["“][^"”]*["”]\S*|\S+/g;
 
-/** The words of a search, in lower case and without quotation marks. */
+/** The words of a search, in lower case and without quotation marks. A config with its value is the one word `key=value`. */
 export function searchWords(search: string): string[] {
-  const words = search.toLowerCase().split(/\s+/);
-  return words.map((word) => word.replace(QUOTATION_MARKS, '')).filter(Boolean);
+  const words = search.toLowerCase().replace(MEANING, '').match(WORD) ?? [];
+  return words.map(plainWord).filter(Boolean);
+}
+
+function plainWord(word: string): string {
+  const separator = word.indexOf('=');
+  if (separator < 0) return word.replace(QUOTATION_MARKS, '');
+
+  const value = word.slice(separator + 1).replace(/,$/, '');
+  return `${plainWord(word.slice(0, separator))}=${value.replace(QUOTATION_MARKS, '')}`;
 }
 
 /** Tests whether a text has all the words of a search. */

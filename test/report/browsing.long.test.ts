@@ -103,6 +103,22 @@ inBrowser(`the search finds a config's value in a response about several topics,
   t.deepEqual(await timesOf('orders retention.ms=86400000'), between('18:16:08', '18:17:08'));
 });
 
+inBrowser(`both search boxes find a config as a row prints it${why}`, async (t) => {
+  const page = await opened('retention.html');
+  const forms = ['orders retention.ms=3600000', 'orders retention.ms=3600000 (1 hour)', 'orders retention.ms="3600000"'];
+  for (const words of forms) {
+    await search(page, words);
+    t.regex(await textOf(page, '#found'), /^19 of/, words);
+  }
+
+  await search(page, 'kminion DescribeConfigs orders retention.ms=3600000');
+  await page.locator('#list .row', { hasText: '5 topics' }).first().click();
+  for (const words of forms) {
+    await page.locator('#configs [type=search]').fill(words);
+    t.deepEqual(await textsOf(page, '#configs td:not(:last-child)'), ['retention.ms', '3600000 (1 hour)'], words);
+  }
+});
+
 inBrowser(`every search ignores the quotation marks around a name${why}`, async (t) => {
   const page = await opened('retention.html');
   for (const [box, results] of [

@@ -43,10 +43,13 @@ function configsOf(decoded: Decoded, resource: number): IndexedConfig[] {
   const askedKeys = keysAsked(decoded, resource);
   if (askedKeys !== null) return askedKeys.map((key) => [safeText(key)]);
 
-  return Array.from(configEntries(decoded, resource), ({ index, key }) => {
-    const value = textAt(decoded, memberEntry(decoded, index, 'value'));
-    // The restored frame has zeros in place of a secret.
-    const isSearchable = value !== null && value.length <= LONGEST_VALUE && !value.includes('\0');
-    return isSearchable ? [safeText(key), safeText(value)] : [safeText(key)];
-  });
+  return Array.from(configEntries(decoded, resource), ({ index, key }) =>
+    indexedConfig(key, textAt(decoded, memberEntry(decoded, index, 'value'))),
+  );
+}
+
+export function indexedConfig(key: string, value: string | null): IndexedConfig {
+  // A restored frame has zeros in place of a secret.
+  const isSearchable = value !== null && value.length <= LONGEST_VALUE && !value.includes('\0');
+  return isSearchable ? [safeText(key), safeText(value)] : [safeText(key)];
 }

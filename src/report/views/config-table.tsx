@@ -1,5 +1,6 @@
 import { countText, pluralize } from '../../base/text/quantities.ts';
 import type { ConfigTable } from '../../output/report/config-tables.ts';
+import { configRowMatcher } from '../config-search.ts';
 import { useReport } from '../context.ts';
 import { matcher } from '../search.ts';
 import { Checkbox, Search } from './controls.tsx';
@@ -11,10 +12,12 @@ const SHOWN_ROWS = 1000;
 export function Configs({ tables, missing }: { readonly tables: readonly ConfigTable[]; readonly missing: string | null }) {
   const { view } = useReport();
   const matches = matcher(view.configs);
+  const matchesRow = configRowMatcher(view.configs);
   const found = tables.flatMap((table) => {
     const { resource, error } = table;
     const rows = table.rows.filter(
-      ({ key, value, source, isOverride }) => (isOverride || !view.overrides) && matches(`${resource} ${key} ${value} ${source}`),
+      ({ key, value, source, isOverride, indexed }) =>
+        (isOverride || !view.overrides) && matchesRow(`${resource} ${key} ${value} ${source}`, indexed),
     );
     return rows.length > 0 || (table.rows.length === 0 && matches(`${resource} ${error ?? ''}`)) ? { ...table, rows } : [];
   });
