@@ -130,6 +130,18 @@ for (const [text, id] of [
   });
 }
 
+inBrowser(`a click on a bar shows its finding, also if that was open when its line was folded${why}`, async (t) => {
+  const page = await opened('nested.html');
+  const line = page.locator('#findings summary', { hasText: 'Routine' });
+  await line.click();
+  await clickFinding(page, 'routine');
+  await line.click();
+  await page.locator('#span-routine[aria-pressed=false]').dispatchEvent('click');
+
+  await page.locator('#finding-routine[aria-current=true]').waitFor();
+  t.deepEqual(await visibleAdvice(page), ['Advice for first', 'Advice for routine']);
+});
+
 inBrowser(`several findings stay open, also after a reload${why}`, async (t) => {
   const page = await opened('nested.html');
   for (const id of ['cause', 'symptom']) await clickFinding(page, id);
