@@ -1,4 +1,4 @@
-import { isNonEmpty } from '../../../../base/collections.ts';
+import { groupBy, isNonEmpty, maxOf, type NonEmpty } from '../../../../base/collections.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { compareTimes, elapsed, isAfter, isBefore, spanOf } from '../../../../request/instants.ts';
 import { message } from '../../../../wording/message.ts';
@@ -9,13 +9,14 @@ import type { Finding, Rule } from '../../../findings/rule.ts';
 import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
 import { pollTimeoutsOf } from '../../../inference/groups/poll-timeouts.ts';
 import { isGone } from '../../../inference/groups/presence.ts';
+import { type Rebalance, rebalancesOf } from '../../../inference/groups/rebalances.ts';
 import { finalRequestOf, type Rejoin } from '../../../inference/groups/rejoin-chains.ts';
 import { mostly, type RejoinLoop, rejoinLoops } from '../../../inference/groups/rejoins.ts';
 import { removalsIn } from '../../../inference/groups/removals.ts';
 import { networkFindingCodes } from '../../../inference/network/path-faults.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import { PENDING_GENERATION } from '../../../model/groups/participants.ts';
-import type { Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { findingOfPollTimeouts } from './poll-timeout-finding.ts';
 import { linkToRefusals } from './refused-members.ts';
@@ -90,7 +91,7 @@ function loopsCausedBy(timeouts: readonly { readonly member: Member }[], loops: 
 /** The rebalances of some loops; null if there were none. */
 function rebalancesIn(model: Model, membership: Membership, loops: readonly RejoinLoop[]): LoopRebalances | null {
   const rejoins = loops.flatMap((loop) => loop.rejoins);
-  const span = rejoins.length > 0 ? rebalancesDuring(membership, rejoins) : null;
+  const span = isNonEmpty(rejoins) ? rebalancesDuring(rebalanceTimes(model, membership), rejoins) : null;
   if (span === null) return null;
 
   const stableUntil = stableUntilAfter(model, membership, span.last);
@@ -101,13 +102,32 @@ function rebalancesIn(model: Model, membership: Membership, loops: readonly Rejo
   return { span, loop, outcome };
 }
 
-/** The rebalances from the first request of the earliest member, up to and including the one that admitted the latest member. */
-function rebalancesDuring({ rebalancedAt }: Membership, rejoins: readonly Rejoin[]): CountedSpan | null {
+const rebalancesByGroup = memoized((model) => groupBy(rebalancesOf(model), ({ group }) => group));
+
+/** For each rebalance that `describe` and the report list, when its first JoinGroup was answered, or else when it began. In order. */
+function rebalanceTimes(model: Model, { group }: Membership): PacketPosition[] {
+  const timeOf = ({ participants, first }: Rebalance) => participants.find(({ join }) => join)?.request.answeredAt ?? first;
+  return (rebalancesByGroup(model).get(group) ?? []).map(timeOf).sort(compareTimes);
+}
+
+/**
+ * The rebalances from the first request of the earliest member, up to and including the one that admitted the latest member. If that member
+ * soon ended too, the rebalances until its successor was due count as well, even one that the capture ends in.
+ */
+function rebalancesDuring(times: readonly PacketPosition[], rejoins: NonEmpty<Rejoin>): CountedSpan | null {
   const firstSeenAt = spanOf(rejoins.map(({ oldMember }) => oldMember.request.sentAt)).first;
-  const lastJoinAt = spanOf(rejoins.map(({ newMember }) => newMember.request.sentAt)).last;
-  const lastAdmittedAt = rebalancedAt.find((at) => !isBefore(at, lastJoinAt)) ?? lastJoinAt;
-  const isDuringRejoins = (at: PacketPosition) => !isBefore(at, firstSeenAt) && !isAfter(at, lastAdmittedAt);
-  return countedSpan(rebalancedAt.filter(isDuringRejoins));
+  const latest = rejoins
+    .map(({ newMember }) => newMember)
+    .reduce((one, other) => (isAfter(other.request.sentAt, one.request.sentAt) ? other : one));
+  const lastJoinAt = latest.request.sentAt;
+  const lastAdmittedAt = times.find((at) => !isBefore(at, lastJoinAt)) ?? lastJoinAt;
+
+  const longestCycleMillis = maxOf(rejoins, ({ oldMember, newMember }) => elapsed(oldMember.request.sentAt, newMember.request.sentAt));
+  const isInNextCycle = (at: PacketPosition) => elapsed(lastJoinAt, at) <= 2 * longestCycleMillis;
+  const hasLatestEnded = latest.end !== null && isInNextCycle(latest.end.request.sentAt);
+
+  const isDuringLoop = (at: PacketPosition) => !isAfter(at, lastAdmittedAt) || (hasLatestEnded && isInNextCycle(at));
+  return countedSpan(times.filter((at) => !isBefore(at, firstSeenAt) && isDuringLoop(at)));
 }
 
 /**
