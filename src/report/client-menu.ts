@@ -13,7 +13,7 @@ interface Counts {
   readonly notableEvents: number;
 }
 
-interface MenuEntry extends Counts {
+export interface MenuEntry extends Counts {
   readonly key: string;
   readonly name: string;
   readonly label: string;

@@ -1,12 +1,13 @@
 // The finding, the client and the exchange that the report shows until the reader chooses others.
 
-import { groupBy, unique } from '../base/collections.ts';
 import { isSecurityRisk } from '../contract/findings.ts';
 import type { ListedExchange, Report } from '../output/report/report.ts';
-import type { ReportFinding } from '../wording/report.ts';
+import type { ReportFinding, SubjectPage } from '../wording/report.ts';
 import { packetKey } from '../wording/report.ts';
 import { clientKey } from '../wording/steps.ts';
+import type { MenuEntry } from './client-menu.ts';
 import { withSymptoms } from './context.ts';
+import { isSentBy } from './subjects.ts';
 
 /** Security risks and routine events have lists of their own. */
 export function isListedCause(finding: ReportFinding): boolean {
@@ -24,21 +25,22 @@ export function defaultExchange(report: Report): ListedExchange | undefined {
   return evidence ?? report.exchanges.find(({ api }) => api === 'DescribeConfigs');
 }
 
-/**
- * The {@link clientKey} of a client that the first finding or one of its symptoms names, or else of the sender of the default exchange.
- * A finding names a client id without its host. If several hosts use the id, only the sender of the exchange is known to be the right one.
- */
-export function defaultClient(report: Report): string | undefined {
+/** The client whose trace is shown. A chosen client id or host limits the choice, but may still stand for several clients. */
+export function defaultClient(report: Report, menu: readonly MenuEntry[], subject?: SubjectPage): MenuEntry | undefined {
+  const ofSubject = menu.filter(({ steps: [first] }) => subject && isSentBy(subject, first));
+  const candidates = ofSubject.length > 0 ? ofSubject : menu;
+
+  const byKey = new Map(candidates.map((entry) => [entry.key, entry]));
+  const [preferred] = preferredClients(report).flatMap((key) => byKey.get(key) ?? []);
+  return preferred ?? candidates[0];
+}
+
+/** The {@link clientKey} of the clients of the first finding and its symptoms, of the default exchange, and of the other findings. */
+function preferredClients(report: Report): string[] {
   const exchange = defaultExchange(report);
-  const sender = exchange && clientKey(exchange);
-  const stepsBySubject = groupBy(report.steps, ({ clientId }) => `client ${clientId}`);
-  for (const { subjects } of firstWithSymptoms(report)) {
-    const clientsOfEachId = subjects.map((subject) => unique(stepsBySubject.get(subject) ?? [], clientKey));
-    if (clientsOfEachId.flat().some((client) => client === sender)) return sender;
-    const [onOneHost] = clientsOfEachId.find((clients) => clients.length === 1) ?? [];
-    if (onOneHost !== undefined) return onOneHost;
-  }
-  return sender;
+  const senders = exchange ? [clientKey(exchange)] : [];
+  const senderFirst = ({ clients }: ReportFinding) => [...senders.filter((sender) => clients.includes(sender)), ...clients];
+  return [...firstWithSymptoms(report).flatMap(senderFirst), ...senders, ...report.findings.flatMap(({ clients }) => clients)];
 }
 
 function firstWithSymptoms(report: Report): ReportFinding[] {

@@ -121,6 +121,8 @@ export interface ReportFinding
   readonly causedBy: string | null;
   readonly span: FindingSpan | null;
   readonly subjects: readonly SubjectKey[];
+  /** The `clientIdentity` of each client that it is about. A subject has only the client id, which several hosts may use. */
+  readonly clients: readonly string[];
   readonly lines: readonly FindingLine<LinkedText>[];
 }
 

@@ -8,6 +8,7 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { MAX_PREVIEW_BYTES } from '../../src/limits.ts';
 import type { Report } from '../../src/output/report/report.ts';
 import { DECRYPT_WITH_COMMAND, undecryptedRemedy } from '../../src/wording/tls.ts';
+import { RESTARTING_HOST, restartsBesideNamesake } from '../analysis/scope/namesakes.ts';
 import { tarArchive, zipArchive } from '../helpers/archives.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { connectionOnPort, range } from '../helpers/group-lab.ts';
@@ -581,6 +582,19 @@ for (const refusedHost of ['10.0.0.8', '10.0.0.9']) {
     t.is(await page.locator('#steps select').inputValue(), `writer@${refusedHost}`);
   });
 }
+
+inBrowser(`the trace, the evidence and the lane agree with a finding about one of two members with one client id${why}`, async (t) => {
+  const { page } = await openedReport('namesakes.html', scratchFile(t, 'namesakes.pcap', captureOf(...restartsBesideNamesake())));
+  t.is(await page.locator('#steps select').inputValue(), `app@${RESTARTING_HOST}`);
+  t.true((await textOf(page.locator('#exchange dl'))).includes(RESTARTING_HOST));
+  t.regex(await textOf(page.locator('#findings')), /rebalanced 8 times/);
+  t.regex(await textOf(page.locator('#timeline')), /8 rebalances/);
+
+  await page.locator('#findings').getByRole('link', { name: 'app' }).first().click();
+  await page.getByRole('link', { name: 'Show its trace' }).click();
+  await page.locator('#steps:focus').waitFor();
+  t.is(await page.locator('#steps select').inputValue(), `app@${RESTARTING_HOST}`);
+});
 
 inBrowser(`the link to each section has the name of that section${why}`, async (t) => {
   const { page } = await opened(incidentPath);

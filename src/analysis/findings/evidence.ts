@@ -28,8 +28,11 @@ type View =
   | { readonly view: 'traffic' | 'summary'; readonly rows: string; readonly asOf?: Instant | null };
 
 export interface EvidenceSelection {
-  /** The command filters by client id if these clients have one id, or, with `counted`, a few. */
-  readonly clients?: readonly Pick<Client, 'id'>[];
+  /**
+   * The command filters by client id if these clients have one id, or, with `counted`, a few. It adds their hosts if others use the id too.
+   * For the trace of a group, the default is the members that the finding is about.
+   */
+  readonly clients?: readonly Pick<Client, 'id' | 'host'>[];
   /** A client's address, with or without its port. */
   readonly host?: string | undefined;
   readonly server?: Server | undefined;

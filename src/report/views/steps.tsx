@@ -6,7 +6,7 @@ import { clientMenu } from '../client-menu.ts';
 import { axisMillis, useReport } from '../context.ts';
 import { defaultClient } from '../default-selection.ts';
 import { clock } from '../format.ts';
-import { isSentBy, useChosenSubject } from '../subjects.ts';
+import { useChosenSubject } from '../subjects.ts';
 import { Checkbox, ExchangeLink, PageLinks, SelectedTime } from './controls.tsx';
 
 const STYLES = { error: 'bad', change: 'change', routine: '', connection: 'soft', setup: 'soft' };
@@ -16,12 +16,11 @@ export function Steps() {
   const { report, view, selection, browser } = useReport();
   const clients = useMemo(() => clientMenu(report), [report]);
   const exchanges = useMemo(() => groupBy(report.exchanges, ({ time, client, api }) => `${time} ${client} ${api}`), [report]);
-  const defaultKey = useMemo(() => defaultClient(report), [report]);
   const subject = useChosenSubject();
-  const ofSubject = subject && clients.find(({ steps: [first] }) => isSentBy(subject, first));
-  const chosen =
-    clients.find(({ name }) => name === view.client) ?? ofSubject ?? clients.find(({ key }) => key === defaultKey) ?? clients[0];
+  const byDefault = useMemo(() => defaultClient(report, clients, subject), [report, clients, subject]);
+  const chosen = clients.find(({ name }) => name === view.client) ?? byDefault;
   if (chosen === undefined) return null;
+
   const isInTime = ({ firstTime, shiftMs, durationMs }: ReportStep) => {
     const start = axisMillis(firstTime, shiftMs);
     return selection === null || (start < selection.end && start + (durationMs ?? 0) >= selection.start);

@@ -1,9 +1,12 @@
+import { unique } from '../../../base/collections.ts';
 import { hostOf } from '../../../base/text/endpoint.ts';
 import { commandLabel } from '../../../base/text/filter-words.ts';
 import { notBeforeOf } from '../../../configs/levels/change.ts';
+import { clientIdentity } from '../../../contract/client-identity.ts';
 import { type FindingCode, isCaveat } from '../../../contract/findings.ts';
 import { isoTime } from '../../../contract/time.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
+import type { Client } from '../../../request/request-info.ts';
 import { type FindingLine, linesInForm } from '../../../wording/finding-lines.ts';
 import type { Message } from '../../../wording/message.ts';
 import { withSubjectWords } from '../../../wording/page-command.ts';
@@ -12,6 +15,7 @@ import type { LinkedText, ReportFinding, SubjectKey } from '../../../wording/rep
 import type { LinkedFinding } from '../../findings/link.ts';
 import type { About, Finding } from '../../findings/rule.ts';
 import * as say from '../../names/say.ts';
+import { ownPacket } from '../../scope/own-evidence.ts';
 import { isPossibleProblem, type RenderedFinding } from '../shared/findings/finding-rows.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';
@@ -50,9 +54,10 @@ function findingOf(context: ReportContext, { linked, wording, endState, row }: R
     ...(finding.isAboutKeys && { isAboutKeys: true }),
     ...(isAboutLostRecords && { isAboutLostRecords }),
     ...(endState && { endState }),
-    at: evidencePacket(finding),
+    at: evidencePacket(context, finding),
     span: timeSpanOf(finding),
     subjects: [...new Set(subjectsOf(context, finding.about))],
+    clients: unique(finding.about.clients ?? [], (client) => identityOf(context, client)),
   };
 }
 
@@ -68,10 +73,13 @@ function linesOf(context: ReportContext, { label, text }: FindingLine<Message>):
 }
 
 /** The packet that proves a finding, or else its first packet. Null if the finding's start is only a time, without a packet number. */
-function evidencePacket({ proof, first }: Finding): ReportFinding['at'] {
-  if (proof) return { capture: proof.capture, number: proof.number };
-  if (first !== null && 'number' in first) return { capture: first.capture, number: first.number };
-  return null;
+function evidencePacket({ model }: ReportContext, finding: Finding): ReportFinding['at'] {
+  const { proof, first } = finding;
+  const packet = proof ?? (first !== null && 'number' in first ? first : null);
+  if (packet === null) return null;
+
+  const { capture, number } = ownPacket(model, finding, packet);
+  return { capture, number };
 }
 
 function timeSpanOf({ first, last, configChanges = [] }: Finding): ReportFinding['span'] {
@@ -84,6 +92,11 @@ function timeSpanOf({ first, last, configChanges = [] }: Finding): ReportFinding
 
 function validMillis(time: Finding['last']): number | null {
   return time === null || isoTime(time) === null ? null : millisOf(time);
+}
+
+/** With the id and the host as the report shows them, which differ under `--redact`. */
+function identityOf(context: ReportContext, { id, host }: Pick<Client, 'id' | 'host'>): string {
+  return clientIdentity(id && context.label('client', id).name, context.label('host', host).name);
 }
 
 function subjectsOf(context: ReportContext, about: About): SubjectKey[] {

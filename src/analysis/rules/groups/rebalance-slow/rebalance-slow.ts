@@ -74,7 +74,9 @@ function findingOf(model: Model, waits: NonEmpty<RebalanceWait>): Finding {
     count: waits.length,
     first: membersGoneAt ?? first,
     last,
-    ...groupFields(membership, evidenceStartOf(wait)),
+    ...groupFields(membership),
+    // Only the requests of the other members show the wait.
+    evidence: { view: 'trace', resource: group, clients: [], since: evidenceStartOf(wait) },
     course: waits.flatMap((each) => pendingJoins(model, each)),
     harm: outlastsOrdinaryRestart ? { kind: 'blocked', clients: participants.length, millis: totalMillis, effect } : null,
     subjects: [
