@@ -1,12 +1,14 @@
 import test from 'ava';
+import type { Topic } from '../../../src/analysis/entities/topics/topics.ts';
 import { link } from '../../../src/analysis/findings/link.ts';
-import type { Finding, Rule } from '../../../src/analysis/findings/rule.ts';
+import type { About, Finding, Rule } from '../../../src/analysis/findings/rule.ts';
 import { instantAt } from '../../../src/analysis/model/statistics/series.ts';
 import { answersSlow } from '../../../src/analysis/rules/brokers/answers-slow/answers-slow.ts';
 import { brokerStopped } from '../../../src/analysis/rules/brokers/broker-stopped/broker-stopped.ts';
 import { consumerStopped } from '../../../src/analysis/rules/consumers/consumer-stopped/consumer-stopped.ts';
 import { consumerStuck } from '../../../src/analysis/rules/consumers/consumer-stuck/consumer-stuck.ts';
 import { lagGrowing } from '../../../src/analysis/rules/consumers/lag-growing/lag-growing.ts';
+import { requestRefused } from '../../../src/analysis/rules/requests/request-refused.ts';
 import { range } from '../../helpers/group-lab.ts';
 
 /** Links the findings of many stalled groups, one lagging group and one stuck consumer, and counts how often a rule or a finding is read. */
@@ -53,6 +55,48 @@ for (const [when, stoppedAt, codes] of [
     t.deepEqual(
       all.map(({ rule }) => rule.code),
       [...codes],
+    );
+  });
+}
+
+const consumer = { id: 'app', host: '10.0.0.1' };
+const namesake = { id: 'app', host: '10.0.0.2' };
+const orders = {} as Topic;
+const payments = {} as Topic;
+
+function stallOrErrors(rule: Rule, [from, to]: readonly [number, number], fields: Partial<Finding>) {
+  const harm = { kind: 'blocked', clients: 1, millis: 1000 * (to - from) } as const;
+  const finding: Finding = {
+    title: [],
+    about: {},
+    count: 1,
+    first: instantAt(from),
+    last: instantAt(to),
+    evidence: null,
+    harm,
+    course: [],
+    ...fields,
+  };
+  return { rule, finding };
+}
+
+const refused: About = { clients: [consumer], topics: [orders], errors: [12] };
+
+for (const [about, times, fields, isCause] of [
+  ['blocked it on its topic', [99, 200], {}, true],
+  ['stopped without a success', [99, 99], {}, true],
+  ['had ended long before the stall did', [99, 105], { course: [{ confirmedAt: null, isOver: true }] }, false],
+  ['began during the stall', [150, 200], {}, false],
+  ['were for another topic', [99, 200], { about: { ...refused, topics: [payments] } }, false],
+  ['went to its namesake', [99, 200], { about: { ...refused, clients: [namesake] } }, false],
+  ['blocked nobody', [99, 200], { harm: { kind: 'failed', count: 1 } }, false],
+] as const) {
+  test(`errors that ${about} are ${isCause ? 'the' : 'not the'} cause of a consumer's stall`, (t) => {
+    const stall = stallOrErrors(consumerStopped, [100, 200], { about: { ...refused, errors: [] } });
+    const all = link([stall, stallOrErrors(requestRefused, times, { about: refused, ...fields })]);
+    t.deepEqual(
+      all.flatMap(({ rule, cause }) => (cause ? `${rule.code} < ${cause.rule.code}` : [])),
+      isCause ? ['consumer-stopped < request-refused'] : [],
     );
   });
 }
