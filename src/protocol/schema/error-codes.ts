@@ -168,3 +168,5 @@ export function errorCodesOf(...wanted: readonly string[]): ReadonlySet<number> 
 export const notCoordinatorErrors = errorCodesOf('COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR');
 
 export const producerFencingErrors = errorCodesOf('INVALID_PRODUCER_EPOCH', 'PRODUCER_FENCED');
+/** The same for a static member whose group.instance.id is in use. */
+export const memberFencingErrors = errorCodesOf('FENCED_INSTANCE_ID', 'UNRELEASED_INSTANCE_ID');

@@ -1,10 +1,10 @@
 import { firstErrorCode } from '../../../protocol/decode/first-error.ts';
-import { errorCodesOf, producerFencingErrors } from '../../../protocol/schema/error-codes.ts';
+import { errorCodesOf, memberFencingErrors, producerFencingErrors } from '../../../protocol/schema/error-codes.ts';
 import type { ExclusiveId } from '../../model/groups/exclusive-ids.ts';
 import type { Model } from '../../model/model.ts';
 import type { Api, Handler, ReadExchange } from '../handler.ts';
 
-const memberFencingErrors = errorCodesOf('FENCED_INSTANCE_ID', 'UNRELEASED_INSTANCE_ID');
+const [CONCURRENT_TRANSACTIONS] = errorCodesOf('CONCURRENT_TRANSACTIONS');
 /** What a commit gets if its transaction is long over, depending on the version and on what became of the transactional.id. */
 const lateCommitErrors = new Set([...producerFencingErrors, ...errorCodesOf('INVALID_TXN_STATE', 'INVALID_PRODUCER_ID_MAPPING')]);
 const fencesProducer = (errorCode: number) => producerFencingErrors.has(errorCode);
@@ -15,7 +15,7 @@ type ClassicGroupApi = 'JoinGroup' | 'SyncGroup' | 'Heartbeat' | 'OffsetCommit';
 
 /** Reads which client uses each `transactional.id` or `group.instance.id`, and which clients are fenced because another one took it. */
 export const exclusiveIds: Handler = {
-  InitProducerId: readTransactionalId,
+  InitProducerId: readInitProducerId,
   AddPartitionsToTxn(exchange, model) {
     const id = exchange.requestBody?.v3AndBelowTransactionalId;
     if (id) recordUse(exchange, model, { id, group: null });
@@ -41,6 +41,17 @@ export const exclusiveIds: Handler = {
 function readTransactionalId(exchange: ReadExchange<TransactionApi>, model: Model): void {
   const id = exchange.requestBody?.transactionalId;
   if (id) recordUse(exchange, model, { id, group: null });
+}
+
+/**
+ * If the old instance has an open transaction, the coordinator fences it at once, and tells the new one to retry until that transaction is
+ * aborted (`TransactionCoordinator.prepareInitProducerIdTransit`).
+ */
+function readInitProducerId(exchange: ReadExchange<'InitProducerId'>, model: Model): void {
+  const id = exchange.requestBody?.transactionalId;
+  const isTakingOver = id && exchange.responseBody?.errorCode === CONCURRENT_TRANSACTIONS;
+  if (isTakingOver) model.exclusiveIds.recordHolder(exchange.request, { id, group: null });
+  else readTransactionalId(exchange, model);
 }
 
 /**

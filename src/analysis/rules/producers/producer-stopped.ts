@@ -8,6 +8,7 @@ import { type Finding, findingFromRequests, type Rule } from '../../findings/rul
 import { hasDroppedAtLimit } from '../../inference/capture/blind-spots.ts';
 import { wouldShowTraffic } from '../../inference/capture/coverage.ts';
 import { isConnectTask } from '../../inference/consumers/frameworks.ts';
+import { replacementBehind } from '../../inference/groups/takeovers.ts';
 import { isFatalToProducer } from '../../inference/requests/error-verdicts.ts';
 import { reportedErrors } from '../../inference/requests/triage.ts';
 import { usualSilenceSeconds } from '../../inference/statistics/rare-pauses.ts';
@@ -82,7 +83,8 @@ function* producerStops(model: Model): Generator<ProducerStop> {
   // After a retriable error the producer may continue at a broker that isn't captured, so only other errors count.
   const failures = reportedErrors(model)
     .map(({ failure }) => failure)
-    .filter((failure) => isFatalToProducer(model, failure));
+    .filter((failure) => isFatalToProducer(model, failure))
+    .filter((failure) => !replacementBehind(model, failure)?.isSameService);
   // If the analysis reached a limit and dropped writes, a producer may only seem to be silent.
   if (failures.length === 0 || hasDroppedAtLimit(model, 'writes')) return;
 

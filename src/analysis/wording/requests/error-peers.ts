@@ -1,5 +1,5 @@
 import type { NonEmpty } from '../../../base/collections.ts';
-import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { errorCodesOf, memberFencingErrors, producerFencingErrors } from '../../../protocol/schema/error-codes.ts';
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
 import { message } from '../../../wording/message.ts';
 import type { Failure } from '../../entities/failures.ts';
@@ -52,7 +52,7 @@ export function peerSentences(model: Model, summary: ErrorSummary): Sentences {
 
 /** False for an error that describes the state of the cluster or of a group. */
 function dependsOnClient(apiKey: number, code: number): boolean {
-  if (membershipErrors.has(code)) return false;
+  if (membershipErrors.has(code) || producerFencingErrors.has(code) || memberFencingErrors.has(code)) return false;
   const isNonRetriable = errorFacts(apiKey, code).kind === 'failure';
   return isNonRetriable || clientSpecificRetriable.has(code);
 }

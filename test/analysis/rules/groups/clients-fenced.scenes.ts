@@ -4,6 +4,11 @@ import type { Scene } from '../scene.ts';
 import { asStatic } from './member-lab.ts';
 
 const commitsTransaction = connectionOnPort('first-run', 0, initProducerId(1, 'pay'), endTxn(2, 'pay'));
+const successor = connectionOnPort(
+  'app-2',
+  1,
+  [join(2, 1), ...[30, 60, 90].map((at) => heartbeat(at))].map((each) => asStatic(each)),
+);
 
 export const scenes: readonly Scene[] = [
   {
@@ -32,7 +37,8 @@ export const scenes: readonly Scene[] = [
     about: 'two processes with one client id, not a restart and then a timeout',
     trigger: [
       connectionOnPort('a', 0, initProducerId(1, 'pay'), endTxn(3, 'pay', errorCodeOf('PRODUCER_FENCED'))),
-      connectionOnPort('a', 1, initProducerId(2, 'pay')),
+      connectionOnPort('a', 1, initProducerId(2, 'pay'), endTxn(5, 'pay', errorCodeOf('PRODUCER_FENCED'))),
+      connectionOnPort('a', 2, initProducerId(4, 'pay')),
     ],
     expected: /^problem:.* several instances of client "a" on 10.0.0.9.* fenced at least one/,
     also: ['request-refused'],
@@ -40,6 +46,14 @@ export const scenes: readonly Scene[] = [
       connectionOnPort('a', 0, initProducerId(1, 'pay')),
       connectionOnPort('a', 1, initProducerId(2, 'pay'), endTxn(70, 'pay', errorCodeOf('PRODUCER_FENCED'))),
     ],
+  },
+  {
+    code: 'clients-fenced',
+    about: 'a new instance replaces a static member that is still running; not one that has stopped',
+    trigger: [connectionOnPort('app-1', 0, asStatic(heartbeat(3, 'old', errorCodeOf('FENCED_INSTANCE_ID')))), successor],
+    expected: /^notice: Client "app-2" took over group.instance.id "pod-0" .* then used the id for 87 s without being fenced\.$/,
+    also: ['request-refused'],
+    nearMiss: [connectionOnPort('app-1', 0, asStatic(heartbeat(1, 'old'))), successor],
   },
   {
     code: 'clients-fenced',
