@@ -1,4 +1,5 @@
 import { maxOf } from '../../../base/collections.ts';
+import { isAfter } from '../../../request/instants.ts';
 import type { CommittedOffset } from '../../entities/consumers/offsets.ts';
 import { MIN_STALL_SECONDS } from '../../model/consumers/group-offset.ts';
 import { AUTO_COMMIT_MILLIS, type Member } from '../../model/groups/members.ts';
@@ -35,7 +36,10 @@ export function isProbableTimeout(withdrawal: Withdrawal, inactivity: Inactivity
   // Members also leave and join again after an error, or to change their subscription.
   const { state } = withdrawal;
   const { intervalMillis, longGap } = inactivity;
-  if (longGap === null) return !state.isNew && intervalMillis !== null && hadStalled(withdrawal, intervalMillis, offsets);
+  if (longGap === null) {
+    const waitingRecords = state.isNew || intervalMillis === null ? null : countLongWaitingRecords(withdrawal, intervalMillis, offsets);
+    return waitingRecords !== null && waitingRecords > MAX_UNSEEN_MARKERS;
+  }
 
   const hasConsumed = offsets.length > 0 || state.fetchedAt !== null;
   if (hasConsumed) return true;
@@ -61,20 +65,22 @@ export function hasStoppedCommitting(withdrawal: Withdrawal, inactivity: Inactiv
 
   const unseenMillis = withdrawal.how === 'silent' ? heartbeatMillisOf(withdrawal.state) : 0;
   if (hasCommittedRecently({ ...inactivity, commitGap: { ...commitGap, millis: commitGap.millis + unseenMillis } })) return false;
-  return hadStalled(withdrawal, Math.min(commitGap.millis, intervalMillis ?? commitGap.millis), offsets);
-}
 
-function hadStalled(withdrawal: Withdrawal, idleMillis: number, offsets: readonly CommittedOffset[]): boolean {
-  return (countLongWaitingRecords(withdrawal, idleMillis, offsets) ?? 0) > MAX_UNSEEN_MARKERS;
+  // On its own host, a consumer that stopped fetching shows no newer log end. But what it fetched last was records, and not markers.
+  const { fetchedAt } = withdrawal.state;
+  const hasFetchedSince = fetchedAt !== null && isAfter(fetchedAt, commitGap.from);
+  const idleMillis = Math.min(commitGap.millis, intervalMillis ?? commitGap.millis);
+  return (countLongWaitingRecords(withdrawal, idleMillis, offsets) ?? 0) > (hasFetchedSince ? 0 : MAX_UNSEEN_MARKERS);
 }
 
 /**
- * The most records of one partition that had been waiting for a commit when a member withdrew: for half of `idleMillis`, or long enough for
- * a stall. Null if the capture shows no lag of its group.
+ * The most records of one partition that had been waiting for a commit when a member withdrew: for half of `idleMillis` and longer than an
+ * automatic commit takes, or long enough for a stall. Null if the capture shows no lag of its group.
  */
 export function countLongWaitingRecords({ request }: Withdrawal, idleMillis: number, offsets: readonly CommittedOffset[]): number | null {
   const withdrewAt = secondsOf(request.sentAt);
-  const stalledSince = withdrewAt - Math.min(idleMillis / 2000, MIN_STALL_SECONDS);
+  const minWaitMillis = Math.max(idleMillis / 2, Math.min(idleMillis, AUTO_COMMIT_MILLIS));
+  const stalledSince = withdrewAt - Math.min(minWaitMillis / 1000, MIN_STALL_SECONDS);
   const counts = offsets.flatMap((offset) => {
     const committed = offset.committed.at(withdrewAt - POLL_TOLERANCE_MILLIS / 1000);
     const logEnd = offset.log?.highWatermark.at(stalledSince) ?? null;

@@ -12,6 +12,8 @@ import { heartbeatMillisOf, type Withdrawal } from './withdrawals.ts';
 export const POLL_TOLERANCE_MILLIS = 750;
 /** The default of `commit.interval.ms` in Kafka Streams. It is assumed for a member of which the capture has only one commit. */
 const RARE_COMMIT_MILLIS = 30_000;
+/** A commit is overdue after this multiple of the time between the previous two. This is a heuristic. */
+const OVERDUE_FACTOR = 1.25;
 
 /** The time that has passed since an event that may have been a member's last poll. */
 export interface PollGap {
@@ -58,7 +60,7 @@ export function unusualCommitGap({ advancedAt, previouslyAdvancedAt }: Member, e
 
   const usualMillis = previouslyAdvancedAt === null ? RARE_COMMIT_MILLIS : elapsed(previouslyAdvancedAt, advancedAt);
   const millis = elapsed(advancedAt, end);
-  const isUnusual = millis > Math.max(2 * usualMillis, AUTO_COMMIT_MILLIS + POLL_TOLERANCE_MILLIS);
+  const isUnusual = millis > Math.max(OVERDUE_FACTOR * usualMillis, AUTO_COMMIT_MILLIS + POLL_TOLERANCE_MILLIS);
   return isUnusual ? { since: 'commit', from: advancedAt, millis } : null;
 }
 
