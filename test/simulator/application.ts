@@ -1,3 +1,4 @@
+import { MAX_POLL_RECORDS } from './client-models.ts';
 import { FIRST_OFFSET, type Partition, sumOf } from './partition.ts';
 import { TICK_SECONDS } from './story.ts';
 import type { World } from './world.ts';
@@ -5,12 +6,19 @@ import type { World } from './world.ts';
 const MAX_RECORDS_PER_SECOND = 100;
 /** Keeps a slow member of a quiet topic from looking like one that hangs. */
 const MIN_RECORDS_PER_SECOND = 0.5;
+/** An application that mixes up its commits sends an old offset in every fourth, as the recorded one did. */
+const OLD_COMMIT_INTERVAL = 4;
+const OLD_COMMIT_RECORDS = 60;
 
 /** The code that polls a consumer and processes its records. It sends nothing itself. */
 export class Application {
   isHung = false;
   paused: Partition | null = null;
+  maxPollRecords = MAX_POLL_RECORDS;
   readonly #world: World;
+  #hangsAtNextRecord = false;
+  /** Null while its commits are right. */
+  #mixedUpCommits: number | null = null;
   /** The partition of each fetched record that awaits processing, oldest first. */
   #queue: Partition[] = [];
   #batch: { readonly records: readonly Partition[]; readonly endsAt: number } | null = null;
@@ -38,12 +46,27 @@ export class Application {
     this.isHung = true;
   }
 
+  hangAtNextRecord(): void {
+    this.#hangsAtNextRecord = true;
+  }
+
+  mixUpCommits(): void {
+    this.#mixedUpCommits = 0;
+  }
+
+  /** By how many records its next commit is too low. */
+  takeCommitShortfall(): number {
+    if (this.#mixedUpCommits === null) return 0;
+    return ++this.#mixedUpCommits % OLD_COMMIT_INTERVAL === 0 ? OLD_COMMIT_RECORDS : 0;
+  }
+
   pause(partition: Partition): void {
     this.paused = partition;
   }
 
   recover(): void {
     this.isHung = false;
+    this.#hangsAtNextRecord = false;
     this.paused = null;
   }
 
@@ -61,11 +84,28 @@ export class Application {
     this.#batch = null;
   }
 
+  /** After a poll timeout, the work on a batch goes on, but nobody will commit it. */
+  loseRecords(): void {
+    const endsAt = this.#batch?.endsAt ?? 0;
+    this.discardRecords();
+    if (endsAt > this.#world.network.now) this.#batch = { records: [], endsAt };
+  }
+
   /** Processes as many records as fit in a tick, or begins a batch. */
   process(assignment: readonly Partition[]): void {
     if (!this.isPolling || !this.isBusy) return;
 
+    if (this.#hangsAtNextRecord) {
+      this.hang();
+      return;
+    }
+
     const { story, network } = this.#world;
+    if (story.workload.kind === 'handler') {
+      const records = this.#take(this.maxPollRecords);
+      this.#batch = { records, endsAt: network.now + records.length * story.workload.recordSeconds };
+      return;
+    }
     if (story.workload.kind === 'batches') {
       this.#batch = { records: this.#take(Infinity), endsAt: network.now + story.workload.batchSeconds };
       return;

@@ -7,13 +7,15 @@ export interface ClientModel {
   readonly commitsUnchangedOffsets: boolean;
   /** Its JoinGroup and LeaveGroup requests have a reason (KIP-800). */
   readonly givesReasons: boolean;
+  /** With the consumer protocol, a poll timeout only stops its heartbeats, and it leaves at the next poll. */
+  readonly leavesLate: boolean;
 }
 
 export type ClientName = 'java' | 'librdkafka';
 
 export const clientModels: Readonly<Record<ClientName, ClientModel>> = {
-  java: { hasFetchSession: true, worksInBackground: false, commitsUnchangedOffsets: true, givesReasons: true },
-  librdkafka: { hasFetchSession: false, worksInBackground: true, commitsUnchangedOffsets: false, givesReasons: false },
+  java: { hasFetchSession: true, worksInBackground: false, commitsUnchangedOffsets: true, givesReasons: true, leavesLate: false },
+  librdkafka: { hasFetchSession: false, worksInBackground: true, commitsUnchangedOffsets: false, givesReasons: false, leavesLate: true },
 };
 
 // The defaults of both libraries.
@@ -21,4 +23,21 @@ export const HEARTBEAT_INTERVAL_SECONDS = 3;
 export const AUTO_COMMIT_INTERVAL_SECONDS = 5;
 export const SESSION_TIMEOUT_SECONDS = 45;
 export const MAX_POLL_INTERVAL_SECONDS = 300;
+export const MAX_POLL_RECORDS = 500;
 export const METADATA_REFRESH_SECONDS = 300;
+
+/** How the consumers take part in their group. */
+export interface MemberConfig {
+  readonly protocol: 'classic' | 'consumer';
+  /** Each host has a `group.instance.id`. */
+  readonly isStatic: boolean;
+  readonly pollIntervalSeconds: number;
+  readonly sessionSeconds: number;
+}
+
+export const DEFAULT_MEMBERS: MemberConfig = {
+  protocol: 'classic',
+  isStatic: false,
+  pollIntervalSeconds: MAX_POLL_INTERVAL_SECONDS,
+  sessionSeconds: SESSION_TIMEOUT_SECONDS,
+};

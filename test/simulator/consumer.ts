@@ -1,12 +1,5 @@
 import { Application } from './application.ts';
-import {
-  AUTO_COMMIT_INTERVAL_SECONDS,
-  type ClientModel,
-  clientModels,
-  HEARTBEAT_INTERVAL_SECONDS,
-  MAX_POLL_INTERVAL_SECONDS,
-  METADATA_REFRESH_SECONDS,
-} from './client-models.ts';
+import { AUTO_COMMIT_INTERVAL_SECONDS, type ClientModel, clientModels, METADATA_REFRESH_SECONDS } from './client-models.ts';
 import type { Coordinator, Member } from './coordinator.ts';
 import { Fetcher } from './fetcher.ts';
 import { metadataOf } from './messages.ts';
@@ -27,6 +20,8 @@ export class Consumer {
   #coordinatorConnection: Connection;
   readonly #fetcher: Fetcher;
   #member: Member | null = null;
+  /** The membership that it gave up at a poll timeout, and will leave at its next poll. */
+  #formerMember: Member | null = null;
   #isRunning = true;
   /** Why it must join at its next poll, in the Java client's words, which are empty for the first join. Null if it needn't join. */
   #joinReason: string | null = '';
@@ -78,7 +73,7 @@ export class Consumer {
     if (member === null) return;
 
     member.connection = this.#coordinatorConnection;
-    if (member.isJoining) this.#coordinator.join(member, null);
+    if (member.isJoining) this.#coordinator.rejoin(member, null);
   }
 
   /** Commits, leaves and exits. A process that is stuck in its work or in a rebalance is killed instead. */
@@ -95,17 +90,22 @@ export class Consumer {
   kill(): void {
     if (!this.#isRunning) return;
 
-    if (this.#member) this.#member.isJoining = false;
-    this.#member = null;
-    this.#isRunning = false;
+    this.vanish();
     this.#world.network.close(this.#coordinatorConnection);
     this.#world.network.close(this.#fetcher.connection);
   }
 
+  /** Stops without closing its connections. */
+  vanish(): void {
+    if (this.#member) this.#member.isJoining = false;
+    this.#member = null;
+    this.#isRunning = false;
+  }
+
   #consume(member: Member): void {
     const { network, story } = this.#world;
-    if (network.now - this.#lastPollAt >= MAX_POLL_INTERVAL_SECONDS) {
-      this.#leave(member, 'consumer poll timeout has expired.');
+    if (network.now - this.#lastPollAt >= story.members.pollIntervalSeconds) {
+      this.#timeOut(member);
       return;
     }
     if (this.#isJobDone(member)) {
@@ -116,9 +116,22 @@ export class Consumer {
     this.#heartbeatIfDue(member);
     if (!this.application.isPolling && !this.#model.worksInBackground) return;
 
-    if (story.workload.kind !== 'batches' && network.now >= this.#nextCommitAt) this.#commit();
+    const commitsAfterBatch = story.workload.kind === 'batches' || story.workload.kind === 'handler';
+    if (!commitsAfterBatch && network.now >= this.#nextCommitAt) this.#commit();
     if (this.#joinReason === null) this.#fetcher.fetch(member.assignment, this.application);
     this.application.process(member.assignment);
+  }
+
+  #timeOut(member: Member): void {
+    const reason = 'consumer poll timeout has expired.';
+    if (this.#world.story.members.protocol === 'classic') {
+      this.#leave(member, reason);
+    } else if (this.#model.leavesLate) {
+      this.#formerMember = member;
+      this.#forgetMembership();
+    } else if (this.#isHeartbeatDue(member)) {
+      this.#leave(member, reason);
+    }
   }
 
   #isJobDone({ assignment, assignedAt }: Member): boolean {
@@ -127,13 +140,16 @@ export class Consumer {
     return assignment.every(({ position, logEnd }) => position === logEnd);
   }
 
-  #heartbeatIfDue(member: Member): void {
-    const { now } = this.#world.network;
-    if (now < Math.max(this.#lastHeartbeatAt, member.assignedAt) + HEARTBEAT_INTERVAL_SECONDS) return;
+  #isHeartbeatDue({ assignedAt }: Member): boolean {
+    return this.#world.network.now >= Math.max(this.#lastHeartbeatAt, assignedAt) + this.#coordinator.heartbeatSeconds;
+  }
 
-    this.#coordinator.heartbeat(member);
-    this.#lastHeartbeatAt = now;
-    if (this.#coordinator.isRebalancing) this.#joinReason = 'group is already rebalancing';
+  #heartbeatIfDue(member: Member): void {
+    if (!this.#isHeartbeatDue(member)) return;
+
+    this.#lastHeartbeatAt = this.#world.network.now;
+    const mustRejoin = this.#coordinator.heartbeat(member);
+    if (mustRejoin) this.#joinReason = 'group is already rebalancing';
   }
 
   #refreshMetadataIfDue(): void {
@@ -150,9 +166,10 @@ export class Consumer {
     const { network, story } = this.#world;
     const { workload } = story;
     const step = workload.kind === 'files' ? workload.recordsPerFile : 1;
-    const offsetOf = ({ position, committed }: Partition) => position - ((position - committed) % step);
+    const shortfall = this.application.takeCommitShortfall();
+    const offsetOf = ({ position, committed }: Partition) => position - ((position - committed) % step) - shortfall;
 
-    const partitions = this.assignment.filter((each) => this.#model.commitsUnchangedOffsets || offsetOf(each) > each.committed);
+    const partitions = this.assignment.filter((each) => this.#model.commitsUnchangedOffsets || offsetOf(each) !== each.committed);
     if (this.#member && partitions.length > 0) this.#coordinator.commit(this.#member, partitions, offsetOf);
     this.#nextCommitAt = network.now + (workload.kind === 'files' ? workload.everySeconds : AUTO_COMMIT_INTERVAL_SECONDS);
   }
@@ -163,13 +180,20 @@ export class Consumer {
     this.#commit();
     this.application.discardRecords();
 
-    if (this.#member) this.#coordinator.join(this.#member, reason);
+    if (this.#formerMember) this.#coordinator.leave(this.#formerMember, null);
+    this.#formerMember = null;
+
+    if (this.#member) this.#coordinator.rejoin(this.#member, reason);
     else this.#member = this.#coordinator.joinAsNewMember(this.#coordinatorConnection, reason);
   }
 
   #leave(member: Member, reason: string): void {
     this.#coordinator.leave(member, this.#model.givesReasons ? reason : null);
-    this.application.discardRecords();
+    this.#forgetMembership();
+  }
+
+  #forgetMembership(): void {
+    this.application.loseRecords();
     this.#member = null;
     this.#joinReason = 'consumer pro-actively leaving the group';
   }

@@ -1,19 +1,20 @@
-import { errorCodeOf } from '../helpers/error-codes.ts';
-import { changed, heartbeat, join, leave, sync } from '../helpers/group-lab.ts';
+import { changed } from '../helpers/group-lab.ts';
 import type { ScriptedExchange } from '../helpers/lab.ts';
 import { commit } from '../helpers/traffic-lab.ts';
-import { SESSION_TIMEOUT_SECONDS } from './client-models.ts';
-import { encodeAssignment, encodeSubscription, offsetFetchOf, placesOf } from './messages.ts';
+import { offsetFetchOf, placesOf } from './messages.ts';
 import type { Connection } from './network.ts';
-import type { Partition } from './partition.ts';
+import { FIRST_OFFSET, type Partition } from './partition.ts';
 import type { World } from './world.ts';
 
-/** The default of group.initial.rebalance.delay.ms, for which an empty group waits for further members. */
-const INITIAL_REBALANCE_DELAY_SECONDS = 3;
+/** No member runs on this host. */
+const ADMIN_HOST = 8;
 
 export interface Member {
   readonly id: string;
+  readonly instanceId: string | null;
   connection: Connection;
+  /** Its generation or member epoch. */
+  generation: number;
   assignment: readonly Partition[];
   assignedAt: number;
   /** Its JoinGroup awaits the response. */
@@ -21,106 +22,88 @@ export interface Member {
   lastHeardAt: number;
 }
 
-/** The classic group protocol with eager rebalances. A method that is named after a request sends and answers it. */
-export class Coordinator {
-  isRebalancing = false;
+/** What both group protocols have in common. A method that is named after a request sends and answers it. */
+export abstract class Coordinator {
   /** The node id of its broker. A move keeps the members, their assignments and the generation. */
   broker = 1;
-  readonly #world: World;
-  readonly #members = new Set<Member>();
-  #generation = 0;
-  #delayedUntil = 0;
+  abstract readonly heartbeatSeconds: number;
+  protected readonly world: World;
+  protected readonly members = new Set<Member>();
 
   constructor(world: World) {
-    this.#world = world;
+    this.world = world;
   }
 
-  joinAsNewMember(connection: Connection, reason: string | null): Member {
-    const { network } = this.#world;
-    const id = `${connection.clientId}-${network.now * 1000}`;
-    const refusal = { errorCode: errorCodeOf('MEMBER_ID_REQUIRED'), memberId: id, leader: '' };
-    network.send(connection, changed(this.#joinRequest('', reason), {}, { ...join(0, -1).response, ...refusal }));
-
-    if (this.#members.size === 0) this.#delayedUntil = network.now + INITIAL_REBALANCE_DELAY_SECONDS;
-    const member: Member = { id, connection, assignment: [], assignedAt: network.now, isJoining: true, lastHeardAt: network.now };
-    this.#members.add(member);
-
-    this.join(member, reason === null ? null : `need to re-join with the given member-id: ${id}`);
-    return member;
-  }
-
-  join(member: Member, reason: string | null): void {
-    this.#world.network.send(member.connection, this.#joinRequest(member.id, reason));
-    member.assignment = [];
-    member.isJoining = true;
-    this.isRebalancing = true;
-  }
-
-  heartbeat(member: Member): void {
-    this.#send(member, heartbeat(0, member.id, this.isRebalancing ? errorCodeOf('REBALANCE_IN_PROGRESS') : 0));
-  }
+  /** A static member takes the place of its predecessor, if that is still in the group. */
+  abstract joinAsNewMember(connection: Connection, reason: string | null): Member;
+  /** Gives up partitions, after a heartbeat asked for that. */
+  abstract rejoin(member: Member, reason: string | null): void;
+  /** Returns whether the member must rejoin. */
+  abstract heartbeat(member: Member): boolean;
+  abstract leave(member: Member, reason: string | null): void;
+  /** Responds with NOT_COORDINATOR to the member's next or pending request. */
+  abstract redirect(member: Member): void;
+  protected abstract remove(member: Member): void;
 
   commit(member: Member, partitions: readonly Partition[], offsetOf: (partition: Partition) => number): void {
     const offsets = placesOf(partitions, (partition) => ({ committedOffset: offsetOf(partition) }));
-    this.#send(member, commit(0, 'billing', offsets));
+    this.send(member, commit(0, 'billing', offsets));
 
     for (const partition of partitions) partition.committed = offsetOf(partition);
-    this.#world.network.reveal(member.connection, 'commit', partitions);
+    this.world.network.reveal(member.connection, 'commit', partitions);
   }
 
-  leave(member: Member, reason: string | null): void {
-    this.#send(member, leave(0, member.id, reason));
-    this.#remove(member);
+  /** Sets the group back to its first offsets, as `kafka-consumer-groups --reset-offsets` does. */
+  resetOffsets(): void {
+    const { network, partitions, story } = this.world;
+    if (this.members.size > 0) throw new Error(`story ${story.seed} resets a group that has members`);
+
+    const connection = network.connect(ADMIN_HOST, 'adminclient-1', this.broker);
+    const offsets = placesOf(partitions, () => ({ committedOffset: FIRST_OFFSET }));
+    network.send(connection, changed(commit(0, 'billing', offsets), { memberId: '', generationIdOrMemberEpoch: -1 }));
+    for (const partition of partitions) partition.committed = FIRST_OFFSET;
+    network.reveal(connection, 'commit', partitions);
+    network.close(connection);
   }
 
-  /** Responds with NOT_COORDINATOR to the member's pending JoinGroup, or else to a heartbeat. */
-  redirect(member: Member): void {
-    const errorCode = errorCodeOf('NOT_COORDINATOR');
-    if (member.isJoining) this.#world.network.respond(member.connection, { ...join(0, -1, member.id).response, errorCode, leader: '' });
-    else this.#send(member, heartbeat(0, member.id, errorCode));
-  }
-
-  /** Expires sessions, and completes a rebalance once all members have joined. */
+  /** Expires sessions. */
   tick(): void {
-    const { now } = this.#world.network;
-    for (const member of this.#members) {
-      if (member.isJoining) member.lastHeardAt = now;
-      if (now - member.lastHeardAt >= SESSION_TIMEOUT_SECONDS) this.#remove(member);
-    }
-
-    const members = [...this.#members].sort((one, other) => one.connection.host - other.connection.host);
-    const [leader] = members;
-    if (leader && now >= this.#delayedUntil && members.every(({ isJoining }) => isJoining)) this.#completeRebalance(members, leader);
-  }
-
-  #completeRebalance(members: readonly Member[], leader: Member): void {
-    const { network, story } = this.#world;
-    this.#generation++;
-    this.isRebalancing = false;
-
-    const subscriptions = members.map(({ id }) => ({ memberId: id, groupInstanceId: null, metadata: encodeSubscription(story.topics) }));
-    for (const [rank, member] of members.entries()) {
-      network.respond(member.connection, {
-        ...join(0, this.#generation, member.id).response,
-        protocolName: story.assignor,
-        leader: leader.id,
-        members: member === leader ? subscriptions : [],
-      });
-      member.assignment = this.#assignmentOf(rank, members.length);
-      member.assignedAt = network.now;
-      member.isJoining = false;
-    }
-
-    const assignments = members.map(({ id, assignment }) => ({ memberId: id, assignment: encodeAssignment(assignment) }));
-    for (const member of members) {
-      const request = { assignments: member === leader ? assignments : [] };
-      this.#send(member, changed(sync(0, member.id, []), request, { assignment: encodeAssignment(member.assignment) }));
-      this.#resumeAtCommittedOffsets(member);
+    const { network, story } = this.world;
+    for (const member of this.members) {
+      if (member.isJoining) member.lastHeardAt = network.now;
+      if (network.now - member.lastHeardAt >= story.members.sessionSeconds) this.remove(member);
     }
   }
 
-  #assignmentOf(rank: number, memberCount: number): Partition[] {
-    const { partitions, story } = this.#world;
+  /** Adds a member. It inherits the generation and the partitions of the static member that it replaces. */
+  protected add(connection: Connection): { member: Member; isReplacement: boolean } {
+    const { network, story } = this.world;
+    const instanceId = story.members.isStatic ? `pod-${connection.host}` : null;
+    const predecessor = [...this.members].find((each) => instanceId !== null && each.instanceId === instanceId);
+    if (predecessor) this.members.delete(predecessor);
+
+    const member: Member = {
+      id: `${connection.clientId}-${network.now * 1000}`,
+      instanceId,
+      connection,
+      generation: predecessor?.generation ?? 0,
+      assignment: predecessor?.assignment ?? [],
+      assignedAt: network.now,
+      isJoining: false,
+      lastHeardAt: network.now,
+    };
+    this.members.add(member);
+    return { member, isReplacement: predecessor !== undefined };
+  }
+
+  protected membersByHost(): Member[] {
+    return [...this.members].sort((one, other) => one.connection.host - other.connection.host);
+  }
+
+  protected targetAssignmentOf(member: Member): Partition[] {
+    const { partitions, story } = this.world;
+    const rank = this.membersByHost().indexOf(member);
+    const memberCount = this.members.size;
     if (story.assignor === 'roundrobin') return partitions.filter((_, index) => index % memberCount === rank);
 
     return partitions.filter(({ topic: { partitionCount }, index }) => {
@@ -128,33 +111,22 @@ export class Coordinator {
     });
   }
 
-  #resumeAtCommittedOffsets(member: Member): void {
-    if (member.assignment.length === 0) return;
+  protected resumeAtCommittedOffsets(member: Member, partitions = member.assignment): void {
+    if (partitions.length === 0) return;
 
-    this.#send(member, offsetFetchOf(member.assignment));
-    this.#world.network.reveal(member.connection, 'assignment', member.assignment);
-    for (const partition of member.assignment) {
+    this.send(member, offsetFetchOf(partitions));
+    this.world.network.reveal(member.connection, 'assignment', partitions);
+    for (const partition of partitions) {
       partition.position = partition.committed;
       partition.fetchOffset = partition.committed;
     }
   }
 
-  #remove(member: Member): void {
-    this.#members.delete(member);
-    this.isRebalancing = true;
-  }
-
-  #joinRequest(memberId: string, reason: string | null): ScriptedExchange {
-    const { assignor, topics } = this.#world.story;
-    const protocols = [{ name: assignor, metadata: encodeSubscription(topics) }];
-    return { ...changed(join(0, 0), { memberId, protocols, reason }), response: null };
-  }
-
-  #send(member: Member, exchange: ScriptedExchange): void {
-    const { network, story } = this.#world;
-    const generation = { generationId: this.#generation, generationIdOrMemberEpoch: this.#generation };
+  protected send(member: Member, exchange: ScriptedExchange): void {
+    const { network, story } = this.world;
+    const generation = { generationId: member.generation, generationIdOrMemberEpoch: member.generation };
     const fields = { ...generation, memberId: member.id, protocolName: story.assignor };
-    network.send(member.connection, changed(exchange, fields, fields));
+    network.send(member.connection, changed(exchange, { ...fields, groupInstanceId: member.instanceId }, fields));
     member.lastHeardAt = network.now;
   }
 }

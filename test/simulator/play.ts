@@ -1,7 +1,9 @@
+import { API_VERSIONS, METADATA } from '../../src/protocol/schema/api-keys.ts';
 import { range } from '../helpers/group-lab.ts';
+import { ClassicCoordinator } from './classic-coordinator.ts';
 import { Consumer } from './consumer.ts';
-import { Coordinator } from './coordinator.ts';
 import { Dice } from './dice.ts';
+import { EpochCoordinator } from './epoch-coordinator.ts';
 import { events } from './events.ts';
 import { Follower } from './follower.ts';
 import { Network } from './network.ts';
@@ -17,10 +19,11 @@ export function play(story: Story): World {
   const world: World = { story, partitions, dice: new Dice(~story.seed), network: new Network() };
   const producer = new Producer(world);
   const follower = story.writing.showsReplication ? new Follower(world) : null;
-  const coordinator = new Coordinator(world);
+  const coordinator = story.members.protocol === 'classic' ? new ClassicCoordinator(world) : new EpochCoordinator(world);
   const consumers: Consumer[] = [];
   const startOn = (host: number) => {
     consumers[host] = new Consumer(world, coordinator, host);
+    return consumers[host];
   };
 
   for (let now = 0; now <= story.view.to; now += TICK_SECONDS) {
@@ -37,14 +40,23 @@ export function play(story: Story): World {
     for (const { host, kind } of story.events.filter(({ at }) => at === now)) {
       const consumer = consumers[host];
       if (!consumer) throw new Error(`story ${story.seed} has no host ${host}`);
-      events[kind].apply({ consumer, dice: world.dice, startConsumer: () => startOn(host) });
+      events[kind].apply({ consumer, dice: world.dice, producer, coordinator, startConsumer: () => startOn(host) });
     }
+
+    if (story.healthCheckSeconds && now % story.healthCheckSeconds === 0) checkHealth(world);
 
     for (const consumer of consumers) consumer.tick();
     coordinator.tick();
     for (const partition of partitions) partition.history.push(sampleOf(partition, consumers, now));
   }
   return world;
+}
+
+function checkHealth({ network }: World): void {
+  const connection = network.connect(0, 'health-check');
+  const apiKeys = [{ apiKey: METADATA, minVersion: 0, maxVersion: 12 }];
+  network.send(connection, { api: API_VERSIONS, version: 0, at: 0, request: {}, response: { errorCode: 0, apiKeys } });
+  network.close(connection);
 }
 
 function isStartTime({ workload }: Story, now: number): boolean {

@@ -1,4 +1,5 @@
 import { range } from '../helpers/group-lab.ts';
+import { DEFAULT_MEMBERS } from './client-models.ts';
 import { Dice } from './dice.ts';
 import { events, FAULTS } from './events.ts';
 import { ACKS_ALL, type CoordinatorMove, type EventKind, type Story, type StoryEvent, type Topic } from './story.ts';
@@ -147,6 +148,7 @@ export function drawStory(seed: number, writing = ACKS_ALL): Story {
   const story: Omit<Story, 'view'> = {
     seed,
     client: dice.pick(['java', 'librdkafka']),
+    members: DEFAULT_MEMBERS,
     assignor: dice.pick(['range', 'roundrobin']),
     hostCount,
     topics,

@@ -1,5 +1,5 @@
 import { produce } from '../helpers/traffic-lab.ts';
-import { METADATA_REFRESH_SECONDS } from './client-models.ts';
+import { MAX_POLL_RECORDS, METADATA_REFRESH_SECONDS } from './client-models.ts';
 import { metadataOf, placesOf, recordsOf } from './messages.ts';
 import type { Connection } from './network.ts';
 import type { Topic } from './story.ts';
@@ -8,6 +8,7 @@ import type { World } from './world.ts';
 /** No member runs on this host, so only a capture at the broker has the writes. */
 const PRODUCER_HOST = 9;
 const BURST_SECONDS = 3;
+const SINGLE_BURST_RECORDS = 2 * MAX_POLL_RECORDS;
 
 /** Writes to all topics, at most once a second. */
 export class Producer {
@@ -15,6 +16,7 @@ export class Producer {
   readonly #connection: Connection;
   readonly #phaseSeconds: number;
   readonly #burstIntervalSeconds: number;
+  #isBurstDue = false;
 
   constructor(world: World) {
     this.#world = world;
@@ -23,12 +25,18 @@ export class Producer {
     this.#burstIntervalSeconds = world.dice.between(20, 90);
   }
 
+  /** Its next write has more records for each partition than one poll returns. */
+  writeBurst(): void {
+    this.#isBurstDue = true;
+  }
+
   tick(): void {
     const { network, partitions, story } = this.#world;
     if (!Number.isInteger(network.now)) return;
     if (network.now % METADATA_REFRESH_SECONDS === this.#phaseSeconds) network.send(this.#connection, metadataOf(story));
 
     const counts = new Map(partitions.map((partition) => [partition, this.#drawRecordCount(partition.topic)]));
+    this.#isBurstDue = false;
     const written = partitions.filter((partition) => counts.get(partition) !== 0);
     if (written.length === 0) return;
 
@@ -45,6 +53,7 @@ export class Producer {
 
   #drawRecordCount({ writes }: Topic): number {
     const { dice, network } = this.#world;
+    if (this.#isBurstDue) return SINGLE_BURST_RECORDS;
     if (writes === 'steady') return dice.between(1, 3);
     if (writes === 'rare') return dice.chance(1 / 40) ? 1 : 0;
 

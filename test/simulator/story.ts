@@ -1,4 +1,4 @@
-import type { ClientName } from './client-models.ts';
+import type { ClientName, MemberConfig } from './client-models.ts';
 import type { Period, View } from './view.ts';
 
 /** The simulation's step. It equals the default of fetch.max.wait.ms, so an idle consumer sends one Fetch in each tick. */
@@ -18,13 +18,29 @@ export type Workload =
   | { readonly kind: 'job'; readonly everySeconds: number }
   /** Takes all fetched records, works on them without polling, and then commits. */
   | { readonly kind: 'batches'; readonly batchSeconds: number }
+  /** Polls up to `max.poll.records`, needs this long for each, and then commits. */
+  | { readonly kind: 'handler'; readonly recordSeconds: number }
   /** A stream with read_committed, whose producer ends its transaction at an interval. */
   | { readonly kind: 'transactions'; readonly everySeconds: number }
   /** Writes each partition to files, and commits its full files at an interval. */
   | { readonly kind: 'files'; readonly everySeconds: number; readonly recordsPerFile: number };
 
 /** What can happen to a member. events.ts defines each. */
-export type EventKind = 'hangs' | 'pauses' | 'recovers' | 'slows down' | 'speeds up' | 'exits' | 'is killed' | 'restarts';
+export type EventKind =
+  | 'hangs'
+  | 'hangs at a record'
+  | 'pauses'
+  | 'recovers'
+  | 'slows down'
+  | 'speeds up'
+  | 'gets a burst'
+  | 'commits old offsets'
+  | 'exits'
+  | 'is killed'
+  | 'freezes'
+  | 'restarts'
+  | 'restarts with smaller polls'
+  | 'restarts after a reset';
 
 export interface StoryEvent {
   readonly at: number;
@@ -57,6 +73,7 @@ export const describeWriting = ({ acks, showsReplication }: Writing) => `acks=${
 export interface Story {
   readonly seed: number;
   readonly client: ClientName;
+  readonly members: MemberConfig;
   readonly assignor: 'range' | 'roundrobin';
   /** Each host runs one member. Hosts are numbered from 0. */
   readonly hostCount: number;
@@ -65,18 +82,22 @@ export interface Story {
   readonly workload: Workload;
   readonly events: readonly StoryEvent[];
   readonly move: CoordinatorMove | null;
+  /** The first host also connects at this interval. Its capture then goes on while its member is silent, and is seen to have closes. */
+  readonly healthCheckSeconds?: number;
   readonly view: View;
 }
 
 /** The story in one line. */
-export function describeStory({ client, assignor, hostCount, topics, writing, workload, events, move, view }: Story): string {
+export function describeStory({ client, members, assignor, hostCount, topics, writing, workload, events, move, view }: Story): string {
   const parts = [
     `${hostCount} × ${client}, ${assignor}`,
+    `${members.isStatic ? 'static' : 'dynamic'} ${members.protocol} members, poll interval ${members.pollIntervalSeconds} s, session ${members.sessionSeconds} s`,
     topics.map(({ name, partitionCount, writes }) => `${name} (${partitionCount}, ${writes})`).join(' and '),
     describeWriting(writing),
   ];
   if (workload.kind === 'job') parts.push(`a job every ${workload.everySeconds} s`);
   if (workload.kind === 'batches') parts.push(`batches of ${workload.batchSeconds} s`);
+  if (workload.kind === 'handler') parts.push(`${workload.recordSeconds} s for each record`);
   if (workload.kind === 'transactions') parts.push(`transactions of ${workload.everySeconds} s`);
   if (workload.kind === 'files') parts.push(`files of ${workload.recordsPerFile} records, committed every ${workload.everySeconds} s`);
   parts.push(...events.map(({ at, host, kind }) => `host ${host} ${kind} at ${at}`));
