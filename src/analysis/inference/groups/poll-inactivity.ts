@@ -10,8 +10,8 @@ import { POLL_TOLERANCE_MILLIS, type PollGap } from './poll-intervals.ts';
 import { successorOf } from './successors.ts';
 import { heartbeatMillisOf, type Withdrawal } from './withdrawals.ts';
 
-// Judges whether a member withdrew from its group because it had not polled for a whole poll interval (`max.poll.interval.ms`). A capture doesn't
-// show polls, only events that accompany them: a Fetch, a commit or an assignment. A gap is the time from such an event until then.
+// Judges whether a member withdrew from its group because it had not polled for a whole poll interval (`max.poll.interval.ms`). A capture
+// doesn't show polls, only events that accompany them: a Fetch, a commit or an assignment. A gap is the time since such an event.
 
 /** For how long a member had been inactive when it withdrew. */
 interface Inactivity {

@@ -24,6 +24,7 @@ for (const [name, interval, state, advice] of [
 test('nobody took over a partition if another member saw no rebalance', async (t) => {
   const findings = await analysed('test/data/consumers/hang-static-java.pcap.gz');
   const stalls = findings.filter(({ row }) => row.code === 'consumer-stopped');
+  t.like(stalls, [{ row: { isOngoing: true } }]);
   t.deepEqual(
     stalls.map(({ linked }) => linked.finding.doubt),
     [undefined],

@@ -23,6 +23,8 @@ const cases: Record<string, [connections: ScriptedConnection[], end: number, isO
   'it timed out once more on a new connection': [[loop('server'), reconnects(timesOut(620), joins(921))], 1100, true],
   'it timed out once on each of two connections': [[closed('server', 310, timesOut(1)), reconnects(timesOut(320), joins(621))], 800, true],
   'its replacement on another host timed out too': [[loop('client'), onNewHost(timesOut(620), joins(921))], 1100, true],
+  'its latest batch takes longer than the earlier ones': [[connectionOnPort('app', 0, timesOut(1), timesOut(301))], 950, true],
+  'it came back late, and is not yet due again': [[connectionOnPort('app', 0, timesOut(1), timesOut(301), joins(800))], 1050, true],
   'the consumer exited': [[loop('client')], 700, undefined],
   'it commits on its new connection': [[loop('server'), reconnects(joins(620), [commits(630, 5)])], 700, undefined],
   'the next timeout on its new connection is overdue': [[loop('server'), reconnects(joins(620))], 1000, undefined],

@@ -7,9 +7,14 @@ import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import type { Membership } from '../../../entities/groups/memberships.ts';
 import type { LastingState } from '../../../findings/course.ts';
 import { showsAllBrokers } from '../../../inference/capture/capture-point.ts';
-import type { Member } from '../../../model/groups/members.ts';
+import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
+import { wouldShowClosing } from '../../../inference/capture/tcp-coverage.ts';
+import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
+import type { Removal } from '../../../inference/groups/removals.ts';
+import { heartbeatMillisOf } from '../../../inference/groups/withdrawals.ts';
+import { HEARTBEATS_PER_SESSION, type Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
-import { instantAt, secondsOf } from '../../../model/statistics/series.ts';
+import { instantAt, secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 
 // Decides whether a loop of timeouts goes on. Consumers may share a client id, so they are told apart by their connections. But a loop
 // outlasts its connection when the coordinator or the consumer restarts.
@@ -18,9 +23,10 @@ import { instantAt, secondsOf } from '../../../model/statistics/series.ts';
 type Timeouts = NonEmpty<RequestInfo>;
 
 /** A consumer that has timed out repeatedly is due to time out again after the same time, unless it has committed or exited since. */
-export function nextTimeouts(model: Model, { group, members }: Membership, timeouts: readonly { request: RequestInfo }[]): LastingState[] {
+export function nextTimeouts(model: Model, { group, members }: Membership, timeouts: readonly (Removal | PollTimeout)[]): LastingState[] {
   const requests = timeouts.map(({ request }) => request).sort((one, other) => compareTimes(one.sentAt, other.sentAt));
   const byConnection = [...groupBy(requests, ({ endpoint }) => endpoint).values()];
+  const pollTimeouts = new Map(timeouts.filter((timeout) => 'rejoin' in timeout).map((timeout) => [timeout.request, timeout]));
   const previousTimeoutOf = previousTimeouts(model, byConnection);
 
   const commits = (offsetsByGroup(model).get(group) ?? []).flatMap(({ lastCommit }) => lastCommit ?? []);
@@ -36,8 +42,25 @@ export function nextTimeouts(model: Model, { group, members }: Membership, timeo
     const hasCommitted = commitsByClient.get(latest.client)?.some(({ sentAt }) => isAfter(sentAt, latest.sentAt));
     if (intervalMillis > REPETITION_MILLIS || hasCommitted) return [];
     if (!isStillRunning(model, latest, membersByClient.get(latest.client)?.at(-1))) return [];
-    return [{ confirmedAt: instantAt(secondsOf(latest.sentAt) + intervalMillis / 1000), isOver: false }];
+
+    const dueAt = Math.max(secondsOf(latest.sentAt) + intervalMillis / 1000, nextSignAt(model, pollTimeouts.get(latest)));
+    return [{ confirmedAt: instantAt(dueAt), isOver: false }];
   });
+}
+
+/**
+ * Each batch takes longer while the backlog grows. But the fault lasts while the consumer is away, and returns one poll interval after it is
+ * back. In seconds since 1970; 0 if the capture shows neither.
+ */
+function nextSignAt(model: Model, timeout: PollTimeout | undefined): number {
+  if (timeout === undefined) return 0;
+
+  const { request, rejoin, intervalMillis, how, state } = timeout;
+  const unnoticedMillis = how === 'silent' ? HEARTBEATS_PER_SESSION * heartbeatMillisOf(state) : 0;
+  if (rejoin !== null) return secondsOf(rejoin.answeredAt) + ((intervalMillis ?? 0) + unnoticedMillis) / 1000;
+
+  const isAway = connectionOf(model, request)?.outcome === 'open' && wouldShowClosing(model);
+  return isAway && wouldShowTraffic(model, request, request.answeredAt, null) ? secondsAt(model.capture.end) : 0;
 }
 
 function latestOf(timeouts: Timeouts): RequestInfo {

@@ -42,8 +42,8 @@ const LAST_POLL_SIGNS: Record<PollGap['since'], string> = {
 };
 
 /**
- * The finding is a problem, unless there was only one timeout, the capture doesn't prove it, and the consumer soon came back. `loopRebalances`
- * are those of the consumers that timed out and rejoined repeatedly, if there were any.
+ * The finding is a problem, unless there was only one timeout, the capture doesn't prove it, and the consumer soon came back.
+ * `loopRebalances` are those of the consumers that timed out and rejoined repeatedly, if there were any.
  */
 export function findingOfPollTimeouts(
   model: Model,
@@ -160,7 +160,7 @@ function leaveSentence(timeouts: readonly PollTimeout[], clients: readonly Clien
   const reason = timeouts.map(({ state }) => state.end?.reason).find(Boolean);
   if (reason) return message`${say.clients(clients)} left the group with the reason ${say.quoted(reason)}`;
   if (haveAllLeft(timeouts)) return message`${say.clients(clients)} left the group, but kept running`;
-  return message`${say.clients(clients)} stopped sending heartbeats, but stayed connected`;
+  return message`${say.clients(clients)} stopped sending heartbeats, but did not close the connection`;
 }
 
 function haveAllLeft(timeouts: readonly PollTimeout[]): boolean {
