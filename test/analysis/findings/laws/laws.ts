@@ -62,8 +62,10 @@ export const laws: Readonly<Record<string, (subject: Subject) => AsyncIterable<s
 
   async *'silence neither ends a fault nor keeps it going on'(subject) {
     const afterSilence = await subject.findingsUntil(subject.end + SILENCE_SECONDS);
-    // A state, such as a request that still waits, lasts through the silence.
-    const states = afterSilence.filter(({ lastTime }) => secondsOf(lastTime) > subject.end + 1);
+    // A state, such as a request that still waits, lasts through the silence. So its duration or its last time grows.
+    const states = afterSilence.filter(
+      ({ title, lastTime }) => !subject.findings.some(({ row }) => row.title === title && row.lastTime === lastTime),
+    );
 
     for (const problem of subject.problems) {
       const later = afterSilence.find((each) => isSameFault(each, problem));
