@@ -1,5 +1,6 @@
 import test from 'ava';
 import { crc32c } from '../../src/base/wire/crc32c.ts';
+import { tarArchive } from '../helpers/archives.ts';
 import { errorCodeOf } from '../helpers/error-codes.ts';
 import { changed, endTxn, epoch, heartbeat, range } from '../helpers/group-lab.ts';
 import {
@@ -212,12 +213,17 @@ for (const [title, connections, args, lines] of silences) {
   });
 }
 
-test.serial('routine: fetches have not stopped if their part of a joined file ends before another one', async (t) => {
-  const joined = Buffer.concat([captureOf({ script: readsAt(0, 1, 2), closedBy: null }), captureOf(member)]);
-  const { stdout } = await runCli([...ALL, '-f', 'table', '-q', scratchFile(t, 'joined.pcap', joined)]);
-  t.regex(stdout, /Fetch/);
-  t.notRegex(stdout, /Stopped:/);
-});
+const twoHosts = [captureOf({ script: readsAt(0, 1, 2), closedBy: null }), captureOf(member)];
+
+for (const [kind, bytes] of [
+  ['a joined file', Buffer.concat(twoHosts)],
+  ['an archive', tarArchive(twoHosts.map((capture, index) => ({ name: `${index}.pcap`, bytes: capture })))],
+] as const)
+  test.serial(`routine: fetches have not stopped if their part of ${kind} ends before another one`, async (t) => {
+    const { stdout } = await runCli([...ALL, '-f', 'table', '-q', scratchFile(t, 'both', bytes)]);
+    t.regex(stdout, /Fetch/);
+    t.notRegex(stdout, /Stopped:/);
+  });
 
 test.serial('routine: a request that the capture lacks is neither a pause nor a skip', async (t) => {
   const script = readsAt(0, 1, 2, 20, 40, 41).map((each) => (each.at === 20 ? { ...each, clientId: 'lost' } : each));

@@ -1,5 +1,5 @@
 import { throttleMillis } from '../../contract/exchange-timing.ts';
-import { assignPosition, copyPosition, nanosBetween, type Packet, type PacketPosition, sourceOf } from '../../pipeline/capture/packet.ts';
+import { assignPosition, copyPosition, nanosBetween, type Packet, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import { allowedWaitMillis } from '../../protocol/decode/allowed-wait.ts';
@@ -21,7 +21,6 @@ export type Deadlines = WeakMap<KafkaConnection, Deadline>;
 export class OverdueRequests {
   /** The latest packet of each capture point. Only a request's own capture point shows that no response came. */
   readonly #ends: PacketPosition[] = [];
-  readonly #tapBySource: number[] = [];
   /** The end of the last throttle in a Produce response. The pipeline can't read it, since that field comes after the partitions. */
   readonly #mutedUntil = new WeakMap<KafkaConnection, Deadline>();
   /** When the response to the oldest waiting request was due. */
@@ -29,7 +28,6 @@ export class OverdueRequests {
 
   packet(packet: Packet): void {
     const end = this.#ends[packet.tap];
-    this.#tapBySource[sourceOf(packet)] = packet.tap;
     if (end === undefined || Number.isNaN(end.seconds)) this.#ends[packet.tap] = copyPosition(packet);
     else if (nanosBetween(end, packet) > 0) assignPosition(end, packet);
   }
@@ -61,6 +59,6 @@ export class OverdueRequests {
 
   /** The time from a packet to the latest one of its capture point. */
   millisUntilEnd(from: PacketPosition): number {
-    return nanosBetween(from, this.#ends[this.#tapBySource[sourceOf(from)] ?? 0] ?? from) / 1e6;
+    return nanosBetween(from, this.#ends[from.tap ?? 0] ?? from) / 1e6;
   }
 }

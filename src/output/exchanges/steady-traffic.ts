@@ -6,7 +6,7 @@ import { utf8Text } from '../../base/wire/text.ts';
 import { MemoryLimit } from '../../configs/recent/memory-limit.ts';
 import { delayMillis, LATE_MILLIS, throttleMillis } from '../../contract/exchange-timing.ts';
 import { MAX_STEADY_TRAFFIC_BYTES } from '../../limits.ts';
-import { type PacketPosition, sourceOf } from '../../pipeline/capture/packet.ts';
+import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../../protocol/decode/decoded.ts';
@@ -114,8 +114,8 @@ export class SteadyTraffic {
   readonly #connections = new Map<number, Connection>();
   /** By client and API. */
   readonly #sharedTimings = new Map<string, Timing>();
-  /** The last request of each source. Sources may end at different times. */
-  readonly #latestBySource: PacketPosition[] = [];
+  /** The last request of each capture point. They may end at different times. */
+  readonly #latestByTap: PacketPosition[] = [];
 
   constructor(options: SteadyOptions) {
     this.#options = options;
@@ -162,15 +162,15 @@ export class SteadyTraffic {
     const isEndKnown = !mayLackExchanges && !this.#options.choosesResources;
     if (last === null || !hasLastSucceeded || !isEndKnown || !continualApis.has(apiKey)) return null;
 
-    const millis = elapsed(last.at, this.#latestBySource[sourceOf(last.at)] ?? null);
+    const millis = elapsed(last.at, this.#latestByTap[last.at.tap ?? 0] ?? null);
     return pauses.isUnusual(millis) ? { apiKey, client, server, captureStart, after: last, millis } : null;
   }
 
   /** Requests that are missing would look like a pause or a skip. The bytes between two requests reveal them. */
   #noteRequest({ connection, first, request }: Exchange): void {
-    const source = sourceOf(first);
-    const latest = this.#latestBySource[source];
-    if (latest === undefined || isAfter(first, latest)) this.#latestBySource[source] = first;
+    const { tap = 0 } = first;
+    const latest = this.#latestByTap[tap];
+    if (latest === undefined || isAfter(first, latest)) this.#latestByTap[tap] = first;
 
     const known = this.#connections.get(connection.stream);
     if (known === undefined || request === null) return;
