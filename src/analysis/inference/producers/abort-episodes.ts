@@ -2,6 +2,7 @@ import { groupBy, groupByFields, sumOf, unique } from '../../../base/collections
 import { elapsed, isAfter, type Span, spanOf } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { RECOVERY_MILLIS } from '../../../request/timings.ts';
+import { isGenericId } from '../../../wording/service-name.ts';
 import { clusterIdOf, mayBeOneCluster } from '../../entities/brokers/brokers.ts';
 import { failuresByClient } from '../../entities/failures.ts';
 import { type Group, groupAt } from '../../entities/groups/groups.ts';
@@ -10,6 +11,7 @@ import { inPartition, type Partition, type Topic } from '../../entities/topics/t
 import { type Model, memoized } from '../../model/model.ts';
 import { type AbortRun, lengthMillis } from '../../model/producers/abort-runs.ts';
 import type { Transaction } from '../../model/producers/transactions/transaction.ts';
+import type { RereadLoop } from '../consumers/stalls/loop-criteria.ts';
 import { rereadLoops } from '../consumers/stalls/stuck-waits.ts';
 import { routineFailures } from '../requests/routine-failures.ts';
 import { type Timeouts, timeoutsOf } from './timeouts.ts';
@@ -33,8 +35,8 @@ export interface AbortEpisode extends Span {
   readonly group: Group | null;
   /** The consumers with read_committed that fetched the aborted records throughout, and therefore did not hang. */
   readonly readers: readonly Client[];
-  /** What explains the aborts: transactions that timed out, clients whose requests failed, or a group that is stuck at a record. */
-  readonly explainedBy: readonly (Timeouts | Client | Group)[];
+  /** What explains the aborts: transactions that timed out, clients whose requests failed, or consumers that are stuck at a record. */
+  readonly explainedBy: readonly (Timeouts | Client)[];
 }
 
 export function abortEpisodesOf(model: Model): AbortEpisode[] {
@@ -75,7 +77,9 @@ function episodeOf(model: Model, run: AbortRun, producerRuns: readonly AbortRun[
 
   // Instances that fence each other share a producer id.
   const clients = unique([...(producer ? [producer] : []), ...transactions], ({ client }) => client);
-  const isRetryingRecord = group !== null && rereadLoops(model).some((loop) => loop.group === group && overlap(loop, span));
+  const stuckClients = rereadLoops(model)
+    .filter((loop) => overlap(loop, span) && isOfProducer(loop, group, clients))
+    .map(({ position }) => position.request.client);
 
   return {
     ...span,
@@ -85,7 +89,7 @@ function episodeOf(model: Model, run: AbortRun, producerRuns: readonly AbortRun[
     topics: [...new Set([...markedTopics, ...writtenTopics])],
     group,
     readers: unique(readings, (each) => each.request.client),
-    explainedBy: [...failuresBehind(model, run, clients), ...(isRetryingRecord ? [group] : [])],
+    explainedBy: [...failuresBehind(model, run, clients), ...stuckClients],
   };
 }
 
@@ -111,6 +115,13 @@ function partitionOf(model: Model, { outcomes: { source } }: AbortRun): Partitio
 function isReadToTheEnd({ outcomes: { source }, lastRequest, pauses }: AbortRun, run: AbortRun): boolean {
   if (source.api !== 'Fetch' || !source.isReadCommitted) return false;
   return elapsed(lastRequest.answeredAt, run.lastRequest.answeredAt) <= RECOVERY_MILLIS + pauses.longestMillis;
+}
+
+/** Whether a stuck consumer belongs to the producer's application. Unrelated applications may share a generic client id. */
+function isOfProducer(loop: RereadLoop, group: Group | null, clients: readonly Client[]): boolean {
+  const { client } = loop.position.request;
+  if (group !== null && loop.group === group) return true;
+  return clients.includes(client) && !isGenericId(client.id);
 }
 
 const timeoutsByClient = memoized((model) => groupBy(timeoutsOf(model), ({ client }) => client));

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { commits, reads } from '../../../helpers/consumer-lab.ts';
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
-import { changed, connectionOnPort, heartbeat, leaders, range } from '../../../helpers/group-lab.ts';
+import { changed, connectionOnPort, leaders, range } from '../../../helpers/group-lab.ts';
 import type { ScriptedExchange } from '../../../helpers/lab.ts';
 import { commit as commitOffsets } from '../../../helpers/traffic-lab.ts';
 import { abort, commit, INVALID_STATE, init, job, markers, write } from '../../transaction-lab.ts';
@@ -84,7 +84,6 @@ const hangs = fetchedMarkers(STALL).filter(({ at }) => at < 60 || at > 141);
 /** It reads the record at offset 5 of "input", sends its offset in a transaction, aborts that, and seeks back. */
 const failsOnRecord = job(
   eachTransaction(aborts(20), (at, _, producerEpoch) => [
-    heartbeat(at - 0.1),
     reads(at, { offset: 5, count: 3, highWatermark: 8 }),
     changed(
       { ...commitOffsets(at + 0.2, 'billing', { 'orders-0': { committedOffset: 8 } }), api: 28, version: 3, clientId: 'job' },
