@@ -8,6 +8,7 @@ export const CLUSTER_AUTHORIZATION_FAILED = 31;
 export const UNSUPPORTED_VERSION = 35;
 export const INVALID_REQUEST = 42;
 export const KAFKA_STORAGE_ERROR = 56;
+export const UNSTABLE_OFFSET_COMMIT = 88;
 
 // In the order of their codes, from -1.
 const names: readonly string[] = [

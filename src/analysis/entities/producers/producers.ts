@@ -5,6 +5,7 @@ import { type Model, memoized } from '../../model/model.ts';
 import type { Transaction } from '../../model/producers/transactions/transaction.ts';
 import type { TransactionalWriter } from '../../model/producers/transactions/transactional-writer.ts';
 import type { FetchPosition } from '../consumers/positions.ts';
+import { type Group, groupAt } from '../groups/groups.ts';
 import { type InPartition, inPartition, logsOf, type Topic, topicAt } from '../topics/topics.ts';
 
 /** A transactional producer in one partition. */
@@ -17,6 +18,11 @@ export const writersOf = memoized((model): PartitionWriter[] =>
 /** The topics to which a transaction wrote. */
 export function topicsWrittenBy(model: Model, { writes }: Transaction): Topic[] {
   return Array.from(writes.keys(), ({ nameOrId, server }) => topicAt(model, nameOrId, server));
+}
+
+/** The group whose offsets a transaction commits. */
+export function groupCommittedBy(model: Model, { groupId, request }: Transaction): Group | null {
+  return groupId === null ? null : groupAt(model, groupId, request.server);
 }
 
 const abortedWritesByPartition = memoized((model) =>

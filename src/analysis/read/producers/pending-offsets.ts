@@ -1,8 +1,6 @@
-import { errorCodesOf } from '../../../protocol/schema/error-codes.ts';
+import { UNSTABLE_OFFSET_COMMIT } from '../../../protocol/schema/error-codes.ts';
 import { fetchedOffsets, topicOf } from '../consumers/commits.ts';
 import type { Handler } from '../handler.ts';
-
-const [UNSTABLE_OFFSET_COMMIT] = errorCodesOf('UNSTABLE_OFFSET_COMMIT');
 
 /** The offsets in open transactions, and the consumers that wait for them. The handler `transactions` must see each exchange first. */
 export const pendingOffsets: Handler = {

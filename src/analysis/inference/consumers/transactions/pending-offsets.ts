@@ -1,11 +1,13 @@
 import { groupBy, maxOf, unique } from '../../../../base/collections.ts';
+import { UNSTABLE_OFFSET_COMMIT } from '../../../../protocol/schema/error-codes.ts';
 import { elapsed, isAfter } from '../../../../request/instants.ts';
-import type { Failure } from '../../../entities/failures.ts';
+import { mayBeOneCluster } from '../../../entities/brokers/brokers.ts';
+import { type Failure, failuresOf } from '../../../entities/failures.ts';
 import { topicAt } from '../../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import type { OffsetWait } from '../../../model/producers/transactions/pending-offsets.ts';
 import type { Transaction } from '../../../model/producers/transactions/transaction.ts';
-import { LONG_MILLIS } from './blocked-consumers.ts';
+import { type BlockedConsumer, LONG_MILLIS } from './blocked-consumers.ts';
 
 const waitsByClient = memoized((model) => groupBy(model.pendingOffsets.waits.values(), ({ firstRefusal }) => firstRefusal.client));
 
@@ -24,4 +26,22 @@ export function transactionsWithPendingOffsets(model: Model, { request, topic, f
 
   const longestWaits = waits.filter((wait) => openMillis(wait) === longestMillis);
   return unique(longestWaits, ({ transaction }) => transaction);
+}
+
+const failuresByTransactionalId = memoized((model) => {
+  const failures = failuresOf(model).filter(({ code }) => code === UNSTABLE_OFFSET_COMMIT);
+  const causes = failures.flatMap((failure) =>
+    transactionsWithPendingOffsets(model, failure).map(({ producer }) => ({ producer, failure })),
+  );
+  return groupBy(causes, ({ producer }) => producer.transactionalId);
+});
+
+/** The UNSTABLE_OFFSET_COMMIT errors that are due to the transaction for which a consumer waits. */
+export function failuresDueTo(model: Model, { atCoordinator: { transactionalId }, position, wait }: BlockedConsumer): Failure[] {
+  if (transactionalId === null) return [];
+
+  const isDuringWait = ({ request, first, last }: Failure) =>
+    mayBeOneCluster(model, request.server, position.request.server) && !isAfter(first, wait.until.last) && !isAfter(wait.first, last);
+  const causes = failuresByTransactionalId(model).get(transactionalId) ?? [];
+  return causes.map(({ failure }) => failure).filter(isDuringWait);
 }

@@ -30,6 +30,7 @@ export class PendingOffsets extends PerClusterStore {
   readonly #latest = this.perCluster<string, PendingOffset>('partitions with transactional commits', MAX_COMMITTED_OFFSETS);
 
   recordCommit(commit: GroupPartition, transaction: Transaction): void {
+    transaction.groupId = commit.group;
     this.#latest.set(commit.request.server, keyOf(commit, commit.topic), { transaction, wait: null });
   }
 

@@ -48,6 +48,8 @@ export class Transaction {
   readonly timeoutMillis: number | null;
   /** The writes by partition. The key is the partition's unfiltered log. The unfiltered write is first, then one per matching filter. */
   readonly writes = new Map<StoredPartitionLog, Write[]>();
+  /** The group whose offsets it commits. */
+  groupId: string | null = null;
   /** Its latest accepted request. */
   lastRequest: RequestInfo;
   /** The earliest evidence that the transaction has ended; null while it is open. */
