@@ -23,9 +23,10 @@ const WIDTHS = range(61).map((index) => 80 + index);
 const theme = createTheme(new Chalk({ level: 0 }));
 const cells = new Cells(theme, new RowTimes('utc', { firstTime: null, lastTime: null }), { captures: [], keyLogs: [], isRedacted: false });
 
-const SUBCOMMAND = '(?:list|describe|describe-producers|find-hanging|format)';
+const SUBCOMMAND = '(?:abort|list|describe|describe-producers|find-hanging|format)';
 const OPTION_WITH_VALUE =
   '--(?:add-config|allow-principal|bootstrap-server|broker|cluster-id|config|delete-config|entity-type|files|group|operation|partition|' +
+  'max-transaction-timeout|start-offset|' +
   'allow-host|client|deny-host|deny-principal|resource-pattern-type|time|topic|topic-id|transactional-id|user|user-principal)';
 /** Reads a command as a shell would: a word ends only at a space. A parenthesis ends it too. */
 const COMMAND = new RegExp(
