@@ -5,7 +5,7 @@ import { errorNames } from '../../protocol/schema/error-codes.ts';
 import { exactPattern } from '../../wording/exact-pattern.ts';
 import { Group } from '../entities/groups/groups.ts';
 import { Topic } from '../entities/topics/topics.ts';
-import type { Evidence } from '../findings/evidence.ts';
+import type { Evidence, EvidenceSelection } from '../findings/evidence.ts';
 import { resourceOf } from './names.ts';
 import { clientIdPattern, MAX_OPTION_VALUES } from './narrowed-selection.ts';
 
@@ -16,23 +16,12 @@ const outcomeFilters = {
 };
 
 /** The command-line options that select a finding's evidence, such as `--client-id a`. Undefined members give no option. */
-export function evidenceOptions({
-  clients = [],
-  host,
-  server,
-  resource,
-  configKey,
-  errors = [],
-  outcome,
-  counted,
-}: Evidence): OptionWords[] {
-  const clientIds = unique(clients, ({ id }) => id);
-  // A command for exactly the requests that the finding counted may list several client ids. A command for context names at most one.
-  const maxClientIds = counted ? MAX_OPTION_VALUES : 1;
+export function evidenceOptions(evidence: Evidence): OptionWords[] {
+  const { host, server, resource, configKey, errors = [], outcome } = evidence;
   const errorList = unique(errors, (code) => errorNames.get(code) ?? code);
 
   return filterWords({
-    clientId: clientIds.length <= maxClientIds ? clientIdPattern(clientIds) : undefined,
+    clientId: clientIdOption(evidence),
     client: host,
     server: server?.address,
     ...(resource && resourceFilter(resource)),
@@ -40,6 +29,14 @@ export function evidenceOptions({
     error: errorList.length > 0 ? errorList.join() : undefined,
     ...(outcome && outcomeFilters[outcome]),
   });
+}
+
+/** The value of `--client-id`, if the command has one. */
+export function clientIdOption({ clients = [], counted }: EvidenceSelection): string | undefined {
+  const clientIds = unique(clients, ({ id }) => id);
+  // A command for exactly the requests that the finding counted may list several client ids. A command for context names at most one.
+  const maxClientIds = counted ? MAX_OPTION_VALUES : 1;
+  return clientIds.length <= maxClientIds ? clientIdPattern(clientIds) : undefined;
 }
 
 export function resourceFilter(resource: NonNullable<Evidence['resource']>): object {

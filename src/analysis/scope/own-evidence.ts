@@ -9,6 +9,7 @@ import { memberships } from '../entities/groups/memberships.ts';
 import type { Evidence } from '../findings/evidence.ts';
 import type { Finding } from '../findings/rule.ts';
 import { type Model, memoized } from '../model/model.ts';
+import { clientIdOption } from './evidence-options.ts';
 import { MAX_OPTION_VALUES } from './narrowed-selection.ts';
 
 type NamedClient = Pick<Client, 'id' | 'host'>;
@@ -18,6 +19,9 @@ export function ownEvidence(model: Model, finding: Finding, evidence: Evidence):
   if (evidence.host !== undefined) return evidence;
 
   if (evidence.clients !== undefined) {
+    // A command without a client id is meant to show other clients too, such as the proxy that failed for them.
+    if (clientIdOption(evidence) === undefined) return evidence;
+
     const ids = new Set(evidence.clients.map(({ id }) => id));
     // A rule may give one instance as an example for all.
     const instances = (finding.about.clients ?? []).filter(({ id }) => ids.has(id));
@@ -32,7 +36,7 @@ export function ownEvidence(model: Model, finding: Finding, evidence: Evidence):
   const clients = unique(own, ({ client }) => client);
   const otherClients = others.map(({ client }) => client);
   // A consumer may have a new client id after each restart. The command then has no option for the id.
-  const hasOneId = unique(clients, ({ id }) => id).length === 1;
+  const hasOneId = clientIdOption({ clients }) !== undefined;
   const alsoSelected = hasOneId ? otherClients.filter(({ id }) => id === clients[0]?.id) : otherClients;
   return { ...evidence, clients, host: distinguishingHosts(clients, alsoSelected) };
 }

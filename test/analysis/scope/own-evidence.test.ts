@@ -37,3 +37,8 @@ for (const [refusedHosts, option] of [
     t.is(refusal?.see.join(' ').match(/--client (\S+)/)?.[1] ?? null, option);
   });
 }
+
+test("a command for several clients keeps their proxy's connections", async (t) => {
+  const findings = await findingsIn('test/data/answers/places/compose-broker-not-up-yet.pcap.gz');
+  t.deepEqual(findings.find(({ code }) => code === 'closed-unanswered')?.see, ['trace']);
+});
