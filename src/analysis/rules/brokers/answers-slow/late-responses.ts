@@ -54,11 +54,11 @@ export function describeLate(model: Model, responses: CountedResponses) {
   const allResponses = [...responses.slowAndQueued, ...responses.simultaneous];
   const { words, fields } = describeWaits(model, responses.slow, allResponses);
   // `fields.last` is when the last slow request was sent. This finding lasts until the last slow response instead.
-  const slowAt = responses.slow.map(({ request }) => request.answeredAt);
-  const { last } = spanOf(slowAt);
+  const { last } = spanOf(responses.slow.map(({ request }) => request.answeredAt));
+  const delayedAt = responses.slowAndQueued.map(({ request }) => request.answeredAt);
 
   return {
-    fields: { ...fields, last, course: [...fields.course, ...recurrences(slowAt, null)] },
+    fields: { ...fields, last, course: [...fields.course, ...recurrences(delayedAt, null)] },
     words: {
       ...words,
       responses: say.pluralize(allResponses.length, 'response'),
