@@ -3,7 +3,7 @@
 
 import type { Instant } from '../../contract/time.ts';
 import { elapsed, isKnownBefore } from '../../request/instants.ts';
-import type { Pauses } from '../model/statistics/pauses.ts';
+import { NO_PAUSES, type Pauses, withPause } from '../model/statistics/pauses.ts';
 
 /** The parts of a fault, such as one for each partition or client. It goes on while one of them does, and has ended once all have. */
 export type Course = readonly FaultPart[];
@@ -88,6 +88,12 @@ export function recoveredMillis(course: Course): number | null {
   return shortest;
 }
 
+/** Failures that are not expected again, since a success followed them. It may take more successes to prove that they have ended. */
+export function interrupted(failures: Omit<RepeatedFailure, 'successes'>, successes: Successes | null): RepeatedFailure {
+  const { last, pauses } = failures;
+  return { first: last, last, count: 1, pauses: pauses ?? withPause(NO_PAUSES, meanPauseOf(failures)), successes };
+}
+
 function hasPartEnded(part: FaultPart): boolean {
   if ('confirmedAt' in part) return part.isOver;
 
@@ -119,6 +125,6 @@ function keepsFailing(failure: RepeatedFailure, end: Instant | null): boolean {
   return elapsed(last, end) <= allowedQuietMillis;
 }
 
-function meanPauseOf({ first, last, count }: RepeatedFailure): number {
+function meanPauseOf({ first, last, count }: Omit<RepeatedFailure, 'successes'>): number {
   return count > 1 ? elapsed(first, last) / (count - 1) : 0;
 }

@@ -5,7 +5,7 @@ import type { Client } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { connectionCount } from '../../entities/connections/connection-counts.ts';
 import type { CapturedConnection } from '../../entities/connections/connections.ts';
-import { type Course, type FaultPart, type RepeatedFailure, UNDECIDED } from '../../findings/course.ts';
+import { type Course, type FaultPart, interrupted, type RepeatedFailure, UNDECIDED } from '../../findings/course.ts';
 import { aboutServers, type Finding, type PartialFinding } from '../../findings/rule.ts';
 import { clientsOf } from '../../inference/network/paths.ts';
 import { hostAndServer, workingConnections } from '../../inference/requests/successes.ts';
@@ -95,7 +95,10 @@ export function failedConnections(model: Model, connections: readonly CapturedCo
   });
 }
 
-/** A later connection that works is a success only if none worked before: the host may run another process, which never had the fault. */
+/**
+ * The host may run another process, which never had the fault. So later connections that work count as successes only if none worked
+ * before, and only once the next failure is overdue.
+ */
 export function withLaterConnections(
   failures: Omit<RepeatedFailure, 'successes'>,
   lastAttemptAt: PacketPosition,
@@ -103,5 +106,5 @@ export function withLaterConnections(
 ): FaultPart {
   const later = working.filter(({ first }) => isAfter(first, lastAttemptAt));
   if (later.length === 0) return { ...failures, successes: null };
-  return later.length < working.length ? UNDECIDED : { ...failures, successes: spanOf(later) };
+  return later.length < working.length ? UNDECIDED : interrupted(failures, { ...spanOf(later), timeToFailMillis: 0 });
 }

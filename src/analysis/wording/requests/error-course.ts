@@ -7,7 +7,7 @@ import { errorCodesOf, isAuthorizationError } from '../../../protocol/schema/err
 import { elapsed, spanOf } from '../../../request/instants.ts';
 import { REPETITION_MILLIS } from '../../../request/timings.ts';
 import { type Failure, groupEpisodesByError } from '../../entities/failures.ts';
-import { type Course, type FaultPart, hasEnded, type Successes, UNDECIDED } from '../../findings/course.ts';
+import { type Course, type FaultPart, hasEnded, interrupted, UNDECIDED } from '../../findings/course.ts';
 import { laterLogins, passedHandshakes } from '../../inference/access/later-logins.ts';
 import { wasAllowedLater } from '../../inference/access/needed-rights.ts';
 import { causingChanges } from '../../inference/requests/blame.ts';
@@ -97,20 +97,20 @@ function relapsesOf(model: Model, episodes: NonEmpty<Failure>, isComparable: boo
   const { first, last } = spanOf(series);
   const successes = isComparable ? intermittentSuccesses(model, latestOf(episodes).request, longestRelapseMillis(episodes)) : null;
 
-  if (minRelapseCount(series) < MIN_RELAPSES) return { first: last, last, count: 1, successes };
-  return { first, last, count: sumOf(series, ({ count }) => count), pauses: pausesIn(series), successes };
+  const failures = { first, last, count: sumOf(series, ({ count }) => count), pauses: pausesIn(series) };
+  return minRelapseCount(series) < MIN_RELAPSES ? interrupted(failures, successes) : { ...failures, successes };
 }
 
 /** Until the next failure is overdue, the login that succeeded may have been that of another process with the same client id. */
 function loginsOf(model: Model, episodes: NonEmpty<Failure>): FaultPart {
   const latest = latestOf(episodes);
-  const { last } = latest;
-  const loggedInAt = laterLogins(model).get(latest)?.firstAfterRefusal ?? last;
+  const loggedInAt = laterLogins(model).get(latest)?.firstAfterRefusal ?? latest.last;
   const lastRequestAt = model.profiles.of(latest.request.client)?.lifeCycle.lastRequest.answeredAt ?? loggedInAt;
 
-  const { longestMillis } = pausesIn(episodes);
-  const successes: Successes = { first: loggedInAt, last: lastRequestAt, ...(longestMillis > 0 && { timeToFailMillis: longestMillis }) };
-  return { first: last, last, count: 1, successes };
+  const { first, last } = spanOf(episodes);
+  const count = sumOf(episodes, (each) => each.count);
+  const successes = { first: loggedInAt, last: lastRequestAt, ...(count > 1 && { timeToFailMillis: 0 }) };
+  return interrupted({ first, last, count, pauses: pausesIn(episodes) }, successes);
 }
 
 /** The last episodes, between which nothing suggests that the cause was gone. */
