@@ -16,15 +16,15 @@ test('ARCHITECTURE.md has a row for each folder of src, and names the folders in
 });
 
 test('the files that the maps of the code name exist', (t) => {
-  const paths = [...text.matchAll(/`([\w/.-]+\.(?:tsx?|js|md))`/g)].map(([, path = '']) => path);
+  const named = text.match(/(?<=`)(?:[\w/.-]+\.(?:tsx?|js|md)|(?:analysis|test)\/[\w/.-]+)(?=`)/g) ?? [];
+  const paths = named.filter((path) => !path.includes('SUBJECT'));
   const missing = paths.filter((path) => !existsSync(/^(test|tools)\//.test(path) ? path : `src/${path}`));
   t.true(paths.length > 0);
   t.deepEqual(missing, []);
 });
 
 test('the files that the guides for contributors name exist', (t) => {
-  const paths =
-    textOf('CONTRIBUTING.md', 'test/README.md', '.ci/README.md').match(/(?<=`)(?:src|test|tools)\/(?!.*SUBJECT)[\w/.-]+(?=`)/g) ?? [];
+  const paths = textOf('CONTRIBUTING.md', 'test/README.md', '.ci/README.md').match(/(?<=`)(?:src|test|tools)\/[\w/.-]+(?=`)/g) ?? [];
   t.true(paths.length > 0);
   t.deepEqual(
     paths.filter((path) => !existsSync(path)),
@@ -32,9 +32,10 @@ test('the files that the guides for contributors name exist', (t) => {
   );
 });
 
-test('each step of ARCHITECTURE.md names a function that its file declares', (t) => {
-  const steps = [...text.matchAll(/^\d+\. `(.+?)` \(`(.+?)`\)/gm)];
-  t.is(steps.length, text.match(/^\d+\. /gm)?.length ?? -1);
+test('each step through the code names a function that its file declares', (t) => {
+  const [walks = ''] = text.split('\n## Recipes\n');
+  const steps = [...walks.matchAll(/^\d+\. `(.+?)` \(`(.+?)`\)/gm)];
+  t.is(steps.length, walks.match(/^\d+\. /gm)?.length ?? -1);
   for (const [, names = '', path] of steps) {
     const source = readFileSync(`src/${path}`, 'utf8');
     for (const name of names.split('.'))
