@@ -9,6 +9,7 @@ import { type Message, message, typed } from '../../../wording/message.ts';
 import { type Broker, brokersDescribedAt, sharedAddressesOf } from '../../entities/brokers/brokers.ts';
 import { serverAt } from '../../entities/brokers/servers.ts';
 import { countResponses, failuresOf } from '../../entities/failures.ts';
+import { UNDECIDED } from '../../findings/course.ts';
 import { blockedDuring } from '../../findings/harm.ts';
 import type { Finding, Rule } from '../../findings/rule.ts';
 import type { SeenIds } from '../../model/connections/bootstraps.ts';
@@ -65,7 +66,8 @@ function advertisedBySeveral(model: Model, address: string, brokers: readonly Br
     ...spanOf([request, ...misdirected]),
     server,
     evidence: { view: 'lines', apis: [METADATA], server },
-    course: errorCourse(model, misdirected),
+    // A request also succeeds if the broker at that address has become the leader, so the end of the errors proves no cure.
+    course: [...errorCourse(model, misdirected), UNDECIDED],
     harm: misdirected.length === 0 ? null : blockedDuring(misdirected.flatMap((each) => [each.request, each.lastRequest])),
     subjects: misdirected,
   };
