@@ -39,8 +39,9 @@ export interface Successes {
   readonly first: Instant;
   readonly last: Instant;
   /**
-   * Set if the attempt can also succeed while the fault lasts, as a producer does between two fencings. It is the longest time that an
-   * attempt took to fail, such as the length of a session, or else 0. Without it, one success ends the fault.
+   * Absent if one success proves that the fault has ended. Present if an attempt can also succeed while the fault lasts, as a producer's
+   * does between two fencings. It is then the longest time that an attempt took to fail, such as the length of a session, or 0 if it
+   * failed at once.
    */
   readonly timeToFailMillis?: number;
 }
@@ -88,7 +89,10 @@ export function recoveredMillis(course: Course): number | null {
   return shortest;
 }
 
-/** Failures that are not expected again, since a success followed them. It may take more successes to prove that they have ended. */
+/**
+ * Failures that a success followed. They count as one, so they are never ongoing. Their pace still decides for how long the successes must
+ * last before the fault has ended.
+ */
 export function interrupted(failures: Omit<RepeatedFailure, 'successes'>, successes: Successes | null): RepeatedFailure {
   const { last, pauses } = failures;
   return { first: last, last, count: 1, pauses: pauses ?? withPause(NO_PAUSES, meanPauseOf(failures)), successes };

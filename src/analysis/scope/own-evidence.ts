@@ -1,5 +1,5 @@
-// A finding's evidence must belong to the clients that it is about. Two things would lead to others: a client id that several hosts use,
-// and a group, in which one member's fault first shows in the requests of healthy members.
+// A finding's evidence must belong to the clients that it is about. That needs care in two cases: several hosts may use one client id,
+// and in a group, one member's fault first shows in the requests of healthy members.
 
 import { groupBy, unique } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -60,7 +60,7 @@ function distinguishingHosts(clients: readonly NamedClient[], others: readonly N
   return others.some(({ host }) => !hosts.includes(host)) ? hosts.join() : undefined;
 }
 
-/** The stored requests with which the members of the finding's groups joined, rebalanced and left, by whether it is about their senders. */
+/** The stored requests with which the members of the finding's groups joined, rebalanced and left. `own` are those of its clients. */
 function memberRequests(model: Model, { about: { groups = [], clients = [] } }: Finding): Record<'own' | 'others', RequestInfo[]> {
   if (clients.length === 0) return { own: [], others: [] };
 

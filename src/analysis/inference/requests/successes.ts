@@ -19,7 +19,7 @@ function latestSuccesses(model: Model, { client, apiKey }: Attempt): Span | null
   return latest;
 }
 
-/** The same for a fault that lets the attempt succeed for a while, and makes it fail after `timeToFailMillis` at most. */
+/** The latest successes after a fault that doesn't make every attempt fail. See `Successes.timeToFailMillis`. */
 export function intermittentSuccesses(model: Model, attempt: Attempt, timeToFailMillis = 0) {
   const successes = latestSuccesses(model, attempt);
   return successes && { ...successes, timeToFailMillis };
@@ -47,11 +47,11 @@ export function successesAfterCloses(model: Model, cutOff: NonEmpty<RequestInfo>
   const { last } = spanOf(servedByApi.values().map((served) => served.last));
   const next = connectionsByRoute(model)
     .get(hostAndServer({ host: client.host, server }))
-    ?.find(({ first }) => isAfter(first, lastClose));
+    ?.find(({ first, stream }) => isAfter(first, lastClose) && model.network.byStream.get(stream)?.client === client);
   return { first: next?.first ?? lastClose, last, timeToFailMillis };
 }
 
 /** The connections that a host opened to a server, and that got more responses than any of its failed ones. */
-export function workingConnections(model: Model, route: Route, responsesOfFailures: number): CapturedConnection[] {
-  return (connectionsByRoute(model).get(hostAndServer(route)) ?? []).filter(({ responses }) => responses > responsesOfFailures);
+export function workingConnections(model: Model, route: Route, mostResponsesOfFailed: number): CapturedConnection[] {
+  return (connectionsByRoute(model).get(hostAndServer(route)) ?? []).filter(({ responses }) => responses > mostResponsesOfFailed);
 }

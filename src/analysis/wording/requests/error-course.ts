@@ -59,13 +59,14 @@ function partsOfError(model: Model, episodes: NonEmpty<Failure>): FaultPart[] {
   const latest = latestOf(episodes);
   if (latest.isResent) return [UNDECIDED];
 
-  const isCauseGone = isFixed(model, latest);
+  const isCauseGone = showsCauseGone(model, latest);
   if (!hasSucceededSince(model, latest)) return isCauseGone ? [UNDECIDED] : failedAttempts(episodes);
   if (latest.details.login !== null) return [loginsOf(model, episodes)];
 
-  const isProvenFixed = isCauseGone && !isAuthorizationError(latest.code);
+  // Brokers apply a changed ACL one after another, so a refusal may still return.
+  const cannotReturn = isCauseGone && !isAuthorizationError(latest.code);
   const isComparable = isCauseGone || !mayHaveSucceededByChance(latest);
-  if (!isProvenFixed && longestRelapseMillis(episodes) > 0) return [relapsesOf(model, episodes, isComparable)];
+  if (!cannotReturn && longestRelapseMillis(episodes) > 0) return [relapsesOf(model, episodes, isComparable)];
   return [{ confirmedAt: null, isOver: isComparable }];
 }
 
@@ -101,7 +102,10 @@ function relapsesOf(model: Model, episodes: NonEmpty<Failure>, isComparable: boo
   return minRelapseCount(series) < MIN_RELAPSES ? interrupted(failures, successes) : { ...failures, successes };
 }
 
-/** Until the next failure is overdue, the login that succeeded may have been that of another process with the same client id. */
+/**
+ * The login that succeeded may have been that of another process with the same client id. So after repeated failures, the client must stay
+ * active until the next one is overdue.
+ */
 function loginsOf(model: Model, episodes: NonEmpty<Failure>): FaultPart {
   const latest = latestOf(episodes);
   const loggedInAt = laterLogins(model).get(latest)?.firstAfterRefusal ?? latest.last;
@@ -148,7 +152,7 @@ function minRelapseCount(series: readonly Failure[]): number {
 }
 
 /** Whether a captured change, or the success of another request, shows that the cause is gone. */
-function isFixed(model: Model, failure: Failure): boolean {
+function showsCauseGone(model: Model, failure: Failure): boolean {
   if (laterLogins(model).has(failure) || passedHandshakes(model).has(failure)) return true;
 
   const wasAllowedInOtherRequest = failure.recoveredAt === null && wasAllowedLater(model, failure);

@@ -133,14 +133,14 @@ function keptPartitionsSentence(model: Model, timeouts: readonly PollTimeout[]):
 function consumerAdvice(model: Model, { group }: Membership, clients: readonly Client[], missing: MissingMember[]): Message {
   // For an unknown library, name the Java key as the title does. `clientSetting` would add "(or your library's equivalent)".
   const limit = commonLibrary(model, clients) ? clientSetting(model, clients, POLL_KEY) : literal(POLL_KEY);
-  const slowAdvice = message`${pollSoonerAdvice(model, clients)}. Otherwise raise ${limit} above the time that the records of one poll take`;
+  const slowAdvice = message`${pollSoonerAdvice(model, clients)}. If that is not possible, raise ${limit} above the time that the records of one poll take`;
   if (!isNonEmpty(missing)) return slowAdvice;
 
   // Members that hang in turn may have taken over the record of the first, while their own partitions are fine.
   const offsets = unpassedOffsets(model, group, missing[0].timeout);
   const recordAdvice =
     offsets.length > 0 &&
-    message`no member has committed past ${offsetsInPartitions(offsets)}. Check the next records there, since a restarted consumer reads them again`;
+    message`no member has committed past ${offsetsInPartitions(offsets)}. One of the next records there may cause the hang, and a restarted consumer reads them again`;
   return joinSentences(hangAdvice(missing), recordAdvice, message`if the consumer is only slow: ${slowAdvice}`);
 }
 

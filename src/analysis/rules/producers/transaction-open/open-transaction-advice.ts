@@ -68,6 +68,6 @@ function abortAdvice({ position, wait, atCoordinator }: BlockedConsumer): Messag
   return joinSentences(
     message`run ${findHangingTransactions} to check whether it is hanging`,
     message`if it is listed, run ${abort} to abort it. ${warning}`,
-    message`otherwise read the log of its coordinator, which has failed to end it`,
+    message`if it is not listed, read the log of its coordinator, which has failed to end it`,
   );
 }
