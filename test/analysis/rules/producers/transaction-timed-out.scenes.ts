@@ -15,7 +15,7 @@ export const scenes: readonly Scene[] = [
     expected:
       'problem: A transaction of client "job" ran past the timeout of 10 s | ' +
       'The transaction of client "job" (transactional.id "pay") got no commit or abort from the client for 24 s, and transaction.timeout.ms was 10 s. ' +
-      'The capture shows nothing added to it in the last 24 s. The coordinator aborted the transaction, with 3 records in topic "orders". ' +
+      'The capture shows nothing added to it in its last 24 s. The coordinator aborted the transaction, with 3 records in topic "orders". ' +
       'That is why EndTxn then failed with INVALID_TXN_STATE.',
     also: ['request-refused'],
     nearMiss: [
