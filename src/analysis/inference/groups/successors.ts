@@ -1,5 +1,5 @@
 import { groupBy, lastWhere } from '../../../base/collections.ts';
-import { compareTimes, isAfter } from '../../../request/instants.ts';
+import { inOrder, isAfter } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { connectionOf } from '../../entities/connections/connections.ts';
 import type { Group } from '../../entities/groups/groups.ts';
@@ -32,8 +32,10 @@ const latestJoins = memoized((model) => {
   const joinsOfGroup = ({ members }: Membership) => {
     const joins = members.filter(({ isNew }) => isNew).map(({ request }) => request);
     const staticJoins = members.flatMap((member) => staticRejoinsOf(model, member)).map(({ join }) => join);
-    const inOrder = [...joins, ...staticJoins].sort((one, other) => compareTimes(one.sentAt, other.sentAt));
-    return { ofGroup: inOrder.at(-1), byClient: new Map(inOrder.map((join) => [join.client, join])) };
+    // If the capture lacks a client's JoinGroup, its first request with a new member id stands in for it.
+    const firstRequests = members.map(({ request }) => request);
+    const byClient = new Map(inOrder([...firstRequests, ...staticJoins]).map((join) => [join.client, join]));
+    return { ofGroup: inOrder([...joins, ...staticJoins]).at(-1), byClient };
   };
   return new Map(Array.from(memberships(model), ([group, membership]) => [group, joinsOfGroup(membership)]));
 });

@@ -21,6 +21,11 @@ const longestFirst = (cuts: readonly Cut[]) =>
 const nameOf = ({ code, title }: FindingRow) => `${code} (${title})`;
 const shares = <Item>(one: readonly Item[] = [], other: readonly Item[] = []) => one.some((item) => other.includes(item));
 
+function rootOf(row: FindingRow, rows: readonly FindingRow[]): FindingRow {
+  const cause = rows.find(({ id }) => id === row.causedBy);
+  return cause ? rootOf(cause, rows) : row;
+}
+
 /** Each cut of each problem, with the earlier pauses that the shorter cuts reveal. */
 async function* cutsIn(subject: Subject) {
   for (const problem of subject.problems) {
@@ -71,7 +76,7 @@ export const laws: Readonly<Record<string, (subject: Subject) => AsyncIterable<s
       const later = afterSilence.find((each) => isSameFault(each, problem));
       if (later?.hasEnded && !problem.hasEnded) yield `${nameOf(problem)} has ended after a silence`;
 
-      const hasState = states.some(({ id, causedBy }) => id === later?.id || causedBy === later?.id);
+      const hasState = states.some((state) => rootOf(state, afterSilence) === later);
       if (later?.isOngoing && !hasState) yield `${nameOf(problem)} is ongoing after a silence`;
     }
   },

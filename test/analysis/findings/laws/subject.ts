@@ -1,4 +1,5 @@
 import type { FindingRow } from '../../../../src/contract/rows.ts';
+import { CaptureError } from '../../../../src/errors.ts';
 import { dissect } from '../../../../src/index.ts';
 import type { Packet } from '../../../../src/pipeline/capture/packet.ts';
 import { readPackets } from '../../../helpers/dissect-packets.ts';
@@ -43,7 +44,11 @@ export type Subject = Awaited<ReturnType<typeof subjectOf>>;
 
 /** A capture with its findings. The copies and exchanges that only some laws need are made on demand. */
 export async function subjectOf(capture: string | Uint8Array) {
-  const findings = await analysed(capture);
+  const findings = await analysed(capture).catch((error) => {
+    // Some recordings are of files that can't be read.
+    if (error instanceof CaptureError) return [];
+    throw error;
+  });
   const rows = findings.map(({ row }) => row);
   const packets = rows.some(isProblem) ? await readPackets(capture) : [];
   const [first] = packets;

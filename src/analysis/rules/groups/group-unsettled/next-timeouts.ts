@@ -4,6 +4,7 @@ import type { RequestInfo } from '../../../../request/request-info.ts';
 import { REPETITION_MILLIS } from '../../../../request/timings.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
+import type { Group } from '../../../entities/groups/groups.ts';
 import type { Membership } from '../../../entities/groups/memberships.ts';
 import type { LastingState } from '../../../findings/course.ts';
 import { showsAllBrokers } from '../../../inference/capture/capture-point.ts';
@@ -11,6 +12,7 @@ import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
 import { wouldShowClosing } from '../../../inference/capture/tcp-coverage.ts';
 import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
 import type { Removal } from '../../../inference/groups/removals.ts';
+import { laterJoinOf } from '../../../inference/groups/successors.ts';
 import { heartbeatMillisOf } from '../../../inference/groups/withdrawals.ts';
 import { HEARTBEATS_PER_SESSION, type Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
@@ -43,7 +45,7 @@ export function nextTimeouts(model: Model, { group, members }: Membership, timeo
     if (intervalMillis > REPETITION_MILLIS || hasCommitted) return [];
     if (!isStillRunning(model, latest, membersByClient.get(latest.client)?.at(-1))) return [];
 
-    const dueAt = Math.max(secondsOf(latest.sentAt) + intervalMillis / 1000, nextSignAt(model, pollTimeouts.get(latest)));
+    const dueAt = Math.max(secondsOf(latest.sentAt) + intervalMillis / 1000, nextSignAt(model, group, pollTimeouts.get(latest)));
     return [{ confirmedAt: instantAt(dueAt), isOver: false }];
   });
 }
@@ -52,12 +54,13 @@ export function nextTimeouts(model: Model, { group, members }: Membership, timeo
  * Each batch takes longer while the backlog grows. But the fault lasts while the consumer is away, and returns one poll interval after it is
  * back. In seconds since 1970; 0 if the capture shows neither.
  */
-function nextSignAt(model: Model, timeout: PollTimeout | undefined): number {
+function nextSignAt(model: Model, group: Group, timeout: PollTimeout | undefined): number {
   if (timeout === undefined) return 0;
 
   const { request, rejoin, intervalMillis, how, state } = timeout;
   const unnoticedMillis = how === 'silent' ? HEARTBEATS_PER_SESSION * heartbeatMillisOf(state) : 0;
   if (rejoin !== null) return secondsOf(rejoin.answeredAt) + ((intervalMillis ?? 0) + unnoticedMillis) / 1000;
+  if (laterJoinOf(model, group, request) !== undefined) return 0;
 
   const isAway = connectionOf(model, request)?.outcome === 'open' && wouldShowClosing(model);
   return isAway && wouldShowTraffic(model, request, request.answeredAt, null) ? secondsAt(model.capture.end) : 0;
