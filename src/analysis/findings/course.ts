@@ -90,7 +90,7 @@ export function recoveredMillis(course: Course): number | null {
 }
 
 /**
- * Failures that a success followed. They count as one, so they are never ongoing. Their pace still decides for how long the successes must
+ * Failures that a success followed. They count as a single failure, which is never ongoing. Their pace still decides for how long the successes must
  * last before the fault has ended.
  */
 export function interrupted(failures: Omit<RepeatedFailure, 'successes'>, successes: Successes | null): RepeatedFailure {
@@ -105,10 +105,10 @@ function hasPartEnded(part: FaultPart): boolean {
   if (successes === null) return false;
   if (successes.timeToFailMillis === undefined) return true;
 
-  const returnMillis = Math.max(pauses?.longestMillis ?? meanPauseOf(part), successes.timeToFailMillis);
-  const isFailureOverdue = elapsed(last, successes.last) > Math.max(OVERDUE_FACTOR * returnMillis, MIN_RECOVERY_MILLIS);
+  const recurrenceMillis = Math.max(pauses?.longestMillis ?? meanPauseOf(part), successes.timeToFailMillis);
+  const isFailureOverdue = elapsed(last, successes.last) > OVERDUE_FACTOR * recurrenceMillis;
   // A client that was silent for most of that time gave the fault no chance to return.
-  return isFailureOverdue && workingMillis(last, successes) >= returnMillis;
+  return isFailureOverdue && workingMillis(last, successes) >= Math.max(recurrenceMillis, MIN_RECOVERY_MILLIS);
 }
 
 function workingMillis(lastFailure: Instant, { first, last }: Successes): number {

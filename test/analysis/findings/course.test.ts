@@ -43,6 +43,7 @@ const cases: readonly (readonly [about: string, course: Course, end: number, sta
   ['an intermittent fault, and successes until it was overdue', [failures(everyTen, { from: 31, to: 51, timeToFail: 0 })], 51, 'ended'],
   ['an intermittent fault, a few successes, and silence', [failures(everyTen, { from: 31, to: 39, timeToFail: 0 })], 3600, 'unknown'],
   ['an intermittent fault, silence, and a few successes', [failures(everyTen, { from: 600, to: 605, timeToFail: 0 })], 605, 'unknown'],
+  ['a rapid intermittent fault, silence, and a few successes', [failures([0, 1, 2], { from: 20, to: 23, timeToFail: 0 })], 23, 'unknown'],
   ['an intermittent fault with one long pause', [failures(withOnePause, { from: 41, to: 80, timeToFail: 0 })], 80, 'unknown'],
   ['one expired session, and a shorter one since', [failures([0], { from: 1, to: 50, timeToFail: 60 })], 50, 'unknown'],
   ['one expired session, and a much longer one since', [failures([0], { from: 1, to: 130, timeToFail: 60 })], 130, 'ended'],

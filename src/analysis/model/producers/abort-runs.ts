@@ -10,7 +10,7 @@ import { NO_PAUSES, type Pauses, withPause } from '../statistics/pauses.ts';
 import type { PartitionEvent } from '../traffic/traffic-events.ts';
 import type { TransactionalProducer } from './transactions/transaction.ts';
 
-/** A run goes on while there are more than this many aborts for each commit, which is 80 %. */
+/** A run goes on while there are more than this many aborts for each commit: over 80 % of its transactions. */
 const ABORTS_PER_COMMIT = 4;
 /** This many commits in a row end a run, however long it was. */
 const ENDING_COMMITS = 5;
@@ -50,7 +50,7 @@ export interface AbortRun {
   readonly request: RequestInfo;
   lastRequest: RequestInfo;
   aborts: number;
-  /** `outcomes.aborts` and `outcomes.commits` before the first abort, and the latter at the last abort. */
+  /** `outcomes.aborts` and `outcomes.commits` before the first abort, and `outcomes.commits` at the last one. */
   readonly abortsAtStart: number;
   readonly commitsAtStart: number;
   commitsAtEnd: number;
@@ -136,14 +136,14 @@ export class AbortRuns extends PerClusterStore {
       return;
     }
 
-    const wasKept = lengthMillis(run) >= MIN_RUN_MILLIS;
+    const isAlreadyListed = lengthMillis(run) >= MIN_RUN_MILLIS;
     run.lastRequest = request;
     run.aborts++;
     run.commitsAtEnd = outcomes.commits;
     run.nextCommitAt = null;
     run.pauses = withPause(run.pauses, pauseMillis);
     run.balance = Math.min(run.balance + 1, ENDING_COMMITS * ABORTS_PER_COMMIT);
-    if (!wasKept && lengthMillis(run) >= MIN_RUN_MILLIS) this.runs.push(run);
+    if (!isAlreadyListed && lengthMillis(run) >= MIN_RUN_MILLIS) this.runs.push(run);
   }
 }
 
