@@ -138,7 +138,7 @@ export const scenes: readonly Scene[] = [
     about: 'the heartbeats of a static member stop one poll interval after its Fetch',
     trigger: [connectionOnPort('worker', 0, stopsHeartbeatsAt(24))],
     expected:
-      /^problem: .* "billing" may have exceeded max.poll.interval.ms \(20 s\) \| .* Its heartbeats stopped 19 s after its last Fetch/,
+      /^problem: .* "billing" may have exceeded max.poll.interval.ms \(20 s\) \| .* Its last heartbeat came 19 s after its last Fetch/,
     also: ['request-refused'],
     nearMiss: [connectionOnPort('worker', 0, stopsHeartbeatsAt(24).slice(0, -1), heartbeat(60))],
   },

@@ -175,7 +175,7 @@ function gapSentence(timeouts: readonly PollTimeout[]): Message | null {
 
   // The sentence must say so if it covers only some timeouts: the others have a gap of another kind, or no known gap.
   const count = typicalGaps.length;
-  const clause = message`${haveAllLeft(timeouts) ? 'the consumer left' : 'its heartbeats stopped'} ${durationRange(typicalGaps)} after ${literal(LAST_POLL_SIGNS[typicalGaps[0].since])}`;
+  const clause = message`${haveAllLeft(timeouts) ? 'the consumer left' : 'its last heartbeat came'} ${durationRange(typicalGaps)} after ${literal(LAST_POLL_SIGNS[typicalGaps[0].since])}`;
   if (count < knownGaps.length) return message`on ${say.number(count)} of those occasions, ${clause}`;
   if (count < timeouts.length) return message`in the ${say.pluralize(count, 'case')} that the capture shows in full, ${clause}`;
   return count > 1 ? message`each time ${clause}` : clause;
