@@ -47,9 +47,12 @@ export async function jobFigures(scale: Scale): Promise<Figure[]> {
   const figures: Figure[] = [];
   for (const { baseName = 'tshark', base, target, jobs } of comparisons) {
     const costs = await scale.measure<string>({ [baseName]: base, ...jobs }, scale.runs);
-    const secondsOf = (name: string) => costs[name]?.cpuSeconds ?? Number.NaN;
+    const share = (name: string, time: 'cpuSeconds' | 'wallSeconds') => Number(costs[name]?.[time]) / Number(costs[baseName]?.[time]);
     for (const name of Object.keys(jobs)) {
-      figures.push(figure('jobs', `${name}, CPU / ${baseName}`, secondsOf(name) / secondsOf(baseName), '×', target));
+      figures.push(
+        figure('jobs', `${name}, CPU / ${baseName}`, share(name, 'cpuSeconds'), '×', target),
+        figure('jobs', `${name}, wall / ${baseName}`, share(name, 'wallSeconds'), '×', null),
+      );
     }
   }
   return figures;
