@@ -42,12 +42,12 @@ export function closesLikeExpired(
 }
 
 /** The age of the connection when the request was sent. */
-export function ageMillis(model: Model, close: UnansweredClose): number {
+export function ageMillis(model: Model, close: Pick<UnansweredClose, 'request'>): number {
   return elapsed(openedAt(model, close), close.request.sentAt);
 }
 
 /** The first captured packet of the connection. */
-export function openedAt(model: Model, { request }: UnansweredClose): PacketPosition | null {
+export function openedAt(model: Model, { request }: Pick<UnansweredClose, 'request'>): PacketPosition | null {
   return connectionOf(model, request)?.first ?? null;
 }
 

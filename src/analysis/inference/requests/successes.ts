@@ -3,26 +3,23 @@
 import { groupBy, type NonEmpty } from '../../../base/collections.ts';
 import { isAfter, type Span, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
-import { type CapturedConnection, tcpConnections } from '../../entities/connections/connections.ts';
+import { type CapturedConnection, connectionsOf, tcpConnections } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
 
 type Attempt = Pick<RequestInfo, 'client' | 'apiKey'>;
 
-/** The client's responses of this API since its last one with an error, at the server that responded last. */
-function latestSuccesses(model: Model, { client, apiKey }: Attempt): Span | null {
+/**
+ * The client's responses of this API since its last one with an error, at the server that responded last. They follow a fault that doesn't
+ * make every attempt fail: see `Successes.timeToFailMillis`.
+ */
+export function intermittentSuccesses(model: Model, { client, apiKey }: Attempt, timeToFailMillis = 0) {
   let latest: Span | null = null;
   for (const servedByApi of model.profiles.of(client)?.served?.values() ?? []) {
     const served = servedByApi.get(apiKey);
     if (!served?.first) continue;
     if (latest === null || isAfter(served.last, latest.last)) latest = { first: served.first, last: served.last };
   }
-  return latest;
-}
-
-/** The latest successes after a fault that doesn't make every attempt fail. See `Successes.timeToFailMillis`. */
-export function intermittentSuccesses(model: Model, attempt: Attempt, timeToFailMillis = 0) {
-  const successes = latestSuccesses(model, attempt);
-  return successes && { ...successes, timeToFailMillis };
+  return latest && { ...latest, timeToFailMillis };
 }
 
 type Route = Pick<CapturedConnection, 'host' | 'server'>;
@@ -45,9 +42,7 @@ export function successesAfterCloses(model: Model, cutOff: NonEmpty<RequestInfo>
   if (!isRetried || servedByApi === undefined) return null;
 
   const { last } = spanOf(servedByApi.values().map((served) => served.last));
-  const next = connectionsByRoute(model)
-    .get(hostAndServer({ host: client.host, server }))
-    ?.find(({ first, stream }) => isAfter(first, lastClose) && model.network.byStream.get(stream)?.client === client);
+  const next = connectionsOf(model, client).find((each) => each.server === server && isAfter(each.first, lastClose));
   return { first: next?.first ?? lastClose, last, timeToFailMillis };
 }
 
