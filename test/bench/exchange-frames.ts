@@ -6,7 +6,7 @@ import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { configsOf, type Described } from './configs.ts';
 import type { Random } from './random.ts';
 
-export const Api = { produce: 0, fetch: 1, heartbeat: 12, syncGroup: 14, apiVersions: 18, describeConfigs: 32 } as const;
+export const Api = { produce: 0, fetch: 1, offsetCommit: 8, heartbeat: 12, syncGroup: 14, apiVersions: 18, describeConfigs: 32 } as const;
 const CLIENT_ID = 'billing-service-7';
 const RECORD_BYTES = 400;
 const FIXED_SYNC_REQUEST_BYTES = 38;
@@ -22,6 +22,11 @@ export interface LogPosition {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
+}
+
+export interface PartitionRead extends Omit<LogPosition, 'topic'> {
+  /** The batches, in base64. */
+  readonly records: string;
 }
 
 /** Builds realistic request and response frames with this project's schema-based encoder. */
@@ -53,23 +58,25 @@ export class FrameMaker {
 
   /** A Fetch v11 exchange whose response has one record batch of about `bytes` bytes. */
   fetch(bytes: number): ExchangeFrames {
-    return this.fetchAt({ topic: 'payments', partition: 3, offset: 1_000_000 }, this.#batch(bytes));
+    return this.fetchAt('payments', [{ partition: 3, offset: 1_000_000, records: this.#batch(bytes) }]);
   }
 
-  /** A Fetch v11 exchange that reads these batches, which are in base64. */
-  fetchAt({ topic, partition, offset }: LogPosition, records: string): ExchangeFrames {
-    const asked = { partition, currentLeaderEpoch: 5, fetchOffset: offset, logStartOffset: -1, partitionMaxBytes: 1 << 20 };
-    const came = { errorCode: 0, highWatermark: 2_000_000, lastStableOffset: 2_000_000, logStartOffset: 0, preferredReadReplica: -1 };
+  /** A Fetch v11 exchange without a session. */
+  fetchAt(topic: string, reads: readonly PartitionRead[]): ExchangeFrames {
+    const settings = { currentLeaderEpoch: 5, logStartOffset: -1, partitionMaxBytes: 1 << 20 };
+    const asked = reads.map(({ partition, offset }) => ({ partition, fetchOffset: offset, ...settings }));
+    const log = { errorCode: 0, highWatermark: 2_000_000, lastStableOffset: 2_000_000, logStartOffset: 0, preferredReadReplica: -1 };
+    const returned = reads.map(({ partition, records }) => ({ partitionIndex: partition, ...log, abortedTransactions: null, records }));
     return this.exchange(
       Api.fetch,
       11,
       {
         ...{ replicaId: -1, maxWaitMs: 500, minBytes: 1, maxBytes: 50 << 20, isolationLevel: 0, sessionId: 0, sessionEpoch: -1 },
-        ...{ topics: [{ topic, partitions: [asked] }], forgottenTopicsData: [], rackId: '' },
+        ...{ topics: [{ topic, partitions: asked }], forgottenTopicsData: [], rackId: '' },
       },
       {
         ...{ throttleTimeMs: 0, errorCode: 0, sessionId: 0 },
-        responses: [{ topic, partitions: [{ partitionIndex: partition, ...came, abortedTransactions: null, records }] }],
+        responses: [{ topic, partitions: returned }],
       },
     );
   }

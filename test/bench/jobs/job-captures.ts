@@ -42,12 +42,12 @@ export class JobCaptures {
     return this.#plaintext('tiny.pcap', (clients) => [clients.poller(2, 4)]);
   }
 
-  /** About 650,000 records in batches of 40, and ten DescribeConfigs exchanges. */
+  /** About 610,000 records in batches of 40, and ten DescribeConfigs exchanges. */
   records(): Promise<string> {
     return this.#plaintext('records.pcap', (clients) => withApplications(clients, 20, this.#scaled(900), 40));
   }
 
-  /** 96,000 exchanges with one record or a heartbeat. */
+  /** 96,000 exchanges with one record, a heartbeat or a commit. */
   smallRequests(): Promise<string> {
     return this.#plaintext('small-requests.pcap', (clients) => withApplications(clients, 200, this.#scaled(480), 1));
   }
