@@ -30,6 +30,7 @@ export class ConnectionState {
   #mayHaveMissedLogin = false;
   /** The capture lacks some bytes of this connection. */
   hasGap = false;
+  hasMalformedResponse = false;
   /** The current period in which the capture is incomplete: from when bytes go missing until the next complete exchange. */
   hole: Hole | null = null;
 

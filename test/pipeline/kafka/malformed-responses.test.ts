@@ -45,6 +45,40 @@ for (const [mistake, change] of Object.entries(mistakes)) {
   }
 }
 
+const wrongSizes = {
+  'is negative': withSizePrefix(() => -1),
+  'is zero': withSizePrefix(() => 0),
+  'is left out': (bytes: Uint8Array) => bytes.subarray(4),
+  'is little-endian': withSizePrefix((size) => size << 24),
+  'takes in the later responses': withSizePrefix((size) => size + 5000),
+};
+
+for (const [mistake, change] of Object.entries(wrongSizes)) {
+  test(`a size prefix that ${mistake} is one malformed response, and the pipelined requests are not called unanswered`, async (t) => {
+    const [request, response] = withChanged('response', change, exchanges.DescribeConfigs(2)) as [Raw, Raw];
+    const [nextRequest, nextResponse] = withChanged('response', (bytes) => bytes, exchanges.DescribeConfigs(3)) as [Raw, Raw];
+    const script = [exchanges.DescribeConfigs(1), request, nextRequest, { ...response, at: 3.0005 }, nextResponse];
+    const later = { client: '10.0.0.8:40001', script: [exchanges.DescribeConfigs(70)] };
+
+    for (const connection of [{ closedAt: 60 }, { closedAt: 60, handshake: false }, { closedBy: null }]) {
+      const findings = await findingsIn([{ script, ...connection }, later]);
+      t.deepEqual(
+        findings.map(({ title }) => title),
+        ['Broker 10.0.0.1:9092 sent a malformed DescribeConfigs v4 response'],
+      );
+    }
+  });
+}
+
+test('a lost packet in a response that its connection cuts short is no wrong size prefix', async (t) => {
+  const [request, { bytes }] = withChanged('response', resizedBy(1000), exchanges.DescribeConfigs(2)) as [Raw, Raw];
+  const parts = [0, 10, 20].map(
+    (from): Raw => ({ from: 'server', at: 3.1, bytes: bytes.subarray(from, from + 10), isMissing: from === 10 }),
+  );
+  const script = [exchanges.DescribeConfigs(1), request, { ...exchanges.DescribeConfigs(3), response: null }, ...parts];
+  t.deepEqual((await readAll(captureOf({ script }), { filter: { status: 'malformed' } })).exchanges, []);
+});
+
 test('a server that is still sending an earlier response has not answered a request', async (t) => {
   const request = { ...exchanges.DescribeConfigs(1), response: null };
   const rest: Raw = { from: 'server', at: 1.1, bytes: Buffer.from('0000002000000009'.repeat(8), 'hex') };

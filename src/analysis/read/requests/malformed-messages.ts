@@ -1,5 +1,5 @@
 import { int16 } from '../../../base/wire/bytes.ts';
-import type { Frame, Reason } from '../../../pipeline/kafka/exchange.ts';
+import { mayBeOversized } from '../../../pipeline/kafka/exchange.ts';
 import type { Decoded } from '../../../protocol/decode/decoded.ts';
 import { isMalformed } from '../../../protocol/decode/malformed.ts';
 import { API_VERSIONS } from '../../../protocol/schema/api-keys.ts';
@@ -11,8 +11,6 @@ import type { Handler, ReadExchange } from '../handler.ts';
 
 /** In an ApiVersions response of any version, the error code follows the size prefix and the correlation id. */
 const ERROR_CODE_OFFSET = 8;
-/** With these, the bytes end where the sender's did. A size prefix that is too large makes the receiver wait until one of them. */
-const ENDS_OF_STREAM: readonly Reason[] = ['connection-closed', 'connection-reset', 'capture-ended'];
 
 /** The messages that violate their schema or their size prefix. It reads where they do, and none of their values. */
 export const malformedMessages: Handler = {
@@ -26,24 +24,41 @@ export const malformedMessages: Handler = {
   },
 };
 
-function recordIfMalformed({ request, decoded, connectionState }: ReadExchange, side: MessageSide, model: Model): void {
-  const message = decoded[side];
-  const { connection, apiVersion, [side]: frame } = decoded.exchange;
-  if (message === null || frame === null || !isMalformed(message) || !isCapturedWhole(frame) || refusesVersion(message)) return;
+function recordIfMalformed(exchange: ReadExchange, side: MessageSide, model: Model): void {
+  const { request, decoded, connectionState } = exchange;
+  const fault = faultOf(exchange, side);
+  if (fault === null) return;
 
+  const { connection, apiVersion } = decoded.exchange;
+  const message = decoded[side];
+  if (side === 'response') connectionState.hasMalformedResponse = true;
   model.connections.malformed.push({
     request,
     side,
     apiVersion,
-    fault: faultPlaceText(message),
-    isPadded: isPadded(message),
+    fault,
+    isPadded: message !== null && isPadded(message),
     mayFollowLoss: !connection.fromStart || connectionState.hasGap,
     connectionState,
   });
 }
 
-function isCapturedWhole({ damage }: Frame): boolean {
-  return damage === null || ENDS_OF_STREAM.includes(damage);
+function faultOf(exchange: ReadExchange, side: MessageSide): string | null {
+  const message = exchange.decoded[side];
+  const frame = exchange.decoded.exchange[side];
+  if (frame === null) return side === 'response' && isUnframed(exchange) ? 'does not begin with a valid size prefix and header' : null;
+
+  const isCaptured = frame.damage === null || mayBeOversized(frame.damage);
+  if (message === null || !isMalformed(message) || !isCaptured || refusesVersion(message)) return null;
+  return faultPlaceText(message);
+}
+
+/**
+ * Whether the bytes in place of the response are no frame. Only the first such response of a connection counts, since one mistake can hide
+ * all later ones. A server that has sent no valid response may not be a broker at all.
+ */
+function isUnframed({ decoded, connectionState: { hasGap, hasMalformedResponse, lastResponseAt } }: ReadExchange): boolean {
+  return decoded.exchange.reason === 'malformed' && lastResponseAt !== null && !hasGap && !hasMalformedResponse;
 }
 
 /** A server that doesn't know the version of an ApiVersions request can't respond in it, and clients then need only the error (KIP-511). */
