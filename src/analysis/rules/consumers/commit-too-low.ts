@@ -157,6 +157,9 @@ function countUncorrectedCommits(model: Model, groupOffset: CommittedOffset, due
 function restartsAtLastRecord(model: Model, groupOffset: CommittedOffset): RequestInfo[] {
   const { committed, lastCommit } = groupOffset;
   const restarts = positionsOfGroup(model, groupOffset).filter(({ firstOffset }) => firstOffset === committed.value);
+  // On a single connection, the record may be new and still being processed.
+  if (restarts.length < 2) return [];
+
   const lastCommitTime = secondsAt(lastCommit?.sentAt);
   return restarts.map(({ request }) => request).filter(({ answeredAt }) => secondsAt(answeredAt) < lastCommitTime);
 }

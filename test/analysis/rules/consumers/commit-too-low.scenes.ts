@@ -1,6 +1,6 @@
 import { commits, consumerConnection, endAt, everySecond, reads } from '../../../helpers/consumer-lab.ts';
 import { connectionOnPort, range } from '../../../helpers/group-lab.ts';
-import { batch } from '../../../helpers/traffic-lab.ts';
+import { batch, commit, fetchExchange } from '../../../helpers/traffic-lab.ts';
 import type { Scene } from '../scene.ts';
 
 /** A consumer that fetches ten records every 6 s. After each poll it commits an offset that is `short(poll)` below the log end offset. */
@@ -18,6 +18,23 @@ const committing = (polls: number, short: (poll: number) => number) => [
 const committingFetchedOffsets = (times: readonly number[]) => [
   consumerConnection(times.flatMap((at, n) => [reads(at, { offset: n, count: 1, highWatermark: n + 1 }), commits(at + 0.1, n)])),
 ];
+
+const inThreePartitions = <Fields>(fields: Fields) => ({ 'orders-0': fields, 'orders-1': fields, 'orders-2': fields });
+
+/** Each connection gets offset 9 of three partitions, and twice commits 9, as a consumer does until it has processed that record. */
+const startingAtLastRecords = (connections: number) =>
+  range(connections).map((n) =>
+    connectionOnPort(
+      'reader',
+      n,
+      fetchExchange(
+        9 * n,
+        inThreePartitions({ fetchOffset: 9 }),
+        inThreePartitions({ highWatermark: 10, records: [batch(1, { offset: 9 })] }),
+      ),
+      [1, 6].map((second) => commit(9 * n + second, 'billing', inThreePartitions({ committedOffset: 9 }))),
+    ),
+  );
 
 export const scenes: readonly Scene[] = [
   {
@@ -57,5 +74,12 @@ export const scenes: readonly Scene[] = [
         commits(9 * n + 1, 9),
       ),
     ),
+  },
+  {
+    code: 'commit-too-low',
+    about: 'records that a second connection gets too, not new ones that are still being processed',
+    trigger: startingAtLastRecords(2),
+    expected: /again at the start of 2 connections/,
+    nearMiss: startingAtLastRecords(1),
   },
 ];
