@@ -8,6 +8,7 @@ import type { Model } from '../../model/model.ts';
 import { secondsOf } from '../../model/statistics/series.ts';
 import type { Timed } from '../statistics/episodes.ts';
 import { replacementsOf } from '../topics/replacements.ts';
+import { positionsOfGroup } from './partition-consumers.ts';
 import { rewindsAmong } from './stalls/offset-changes.ts';
 
 /** The commits of a group that went back in one partition. */
@@ -30,6 +31,16 @@ export function hasTwoCommitters(model: Model, { run, group }: Rewinds): boolean
 
   const disconnectedAt = connectionOf(model, previousCommit)?.ended ?? null;
   return disconnectedAt === null || isAfter(disconnectedAt, request.answeredAt);
+}
+
+/** Whether a connection fetched the partition throughout the latest rewind, and no fetch went back. A seek looks the same in commits. */
+export function rulesOutSeeks(model: Model, { run, group, partition, first }: Rewinds): boolean {
+  const { request, previousCommit } = run.latest;
+  const positions = positionsOfGroup(model, { group, partition, lastCommit: request });
+  if (positions.some(({ latestReread }) => latestReread !== null && isAfter(latestReread.last, first))) return false;
+
+  const olderPositions = positions.filter((position) => isBefore(position.request.sentAt, previousCommit.sentAt));
+  return olderPositions.some((position) => elapsed(request.sentAt, position.lastConfirmation()) > 0);
 }
 
 function rewindsOf(model: Model, run: RewindRun): Rewinds {

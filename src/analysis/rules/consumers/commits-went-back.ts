@@ -3,7 +3,7 @@ import { REPETITION_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { hasEnded, type RepeatedFailure, recoveredMillis } from '../../findings/course.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { hasTwoCommitters, type Rewinds, repeatedRewindsOf } from '../../inference/consumers/commit-rewinds.ts';
+import { hasTwoCommitters, type Rewinds, repeatedRewindsOf, rulesOutSeeks } from '../../inference/consumers/commit-rewinds.ts';
 import { soleGroupOfTraffic } from '../../inference/consumers/consumer-groups.ts';
 import { countRereadRecords } from '../../inference/consumers/reread-records.ts';
 import { splitAtGaps } from '../../inference/statistics/episodes.ts';
@@ -24,11 +24,12 @@ export const commitsWentBack: Rule = {
     causes: [
       'The application commits an old copy of its offsets, for example from a timer or when it retries a commit.',
       'Several threads commit their records in the order in which they finish.',
+      'The application keeps seeking back to retry a record, and commits its position in between.',
       'Two applications that assign their own partitions have the same group.id.',
     ],
     routineWhen: 'The application seeks back on purpose, to read records again.',
     action:
-      'Change the application so that it commits only the latest offset of each partition. ' +
+      'If the application seeks back, find in its log which record fails. Otherwise change it so that it commits only the latest offset of each partition. ' +
       'If two applications share the group.id, give each its own.',
   },
   causedBy: ['consumer-stuck'],
@@ -74,14 +75,17 @@ function failuresOf({ first, last, run: { count, pauses, advances } }: Rewinds):
 
 function diagnosisOf(model: Model, rewinds: Rewinds): Pick<Finding, 'probableCause' | 'action'> {
   const client = say.clientOnHost(rewinds.run.latest.request.client);
-  if (!hasTwoCommitters(model, rewinds))
+  if (hasTwoCommitters(model, rewinds))
     return {
-      action: message`change ${client} so that it commits only the latest offsets of the partitions that it owns, and never an old copy`,
+      probableCause: message`two applications read this partition with the same group.id`,
+      action: message`give ${client} a group.id of its own. Set that group's offsets before you restart it, or auto.offset.reset may make it skip or repeat records`,
     };
 
+  const commitLatest = message`so that it commits only the latest offsets of the partitions that it owns, and never an old copy`;
+  if (rulesOutSeeks(model, rewinds)) return { action: message`change ${client} ${commitLatest}` };
+
   return {
-    probableCause: message`two applications read this partition with the same group.id`,
-    action: message`give ${client} a group.id of its own. Set that group's offsets before you restart it, or auto.offset.reset may make it skip or repeat records`,
+    action: message`check in the log of ${client} whether it seeks back, on purpose or to retry a record that fails. If it does not, change it ${commitLatest}`,
   };
 }
 

@@ -81,3 +81,21 @@ for (const [about, capture, expected] of cases) {
     );
   });
 }
+
+const fetchesFrom = (offsetAt: (second: number) => number) =>
+  connectionOnPort(
+    'reader',
+    1,
+    range(24).map((second) => reads(second + 0.5, { offset: offsetAt(second), count: 1, highWatermark: 200 })),
+  );
+
+for (const [about, fetches, advice] of [
+  ['advance', [fetchesFrom((second) => 100 + second)], /^Change client "reader"/],
+  ['go back', [fetchesFrom((second) => 10 + (second % 4))], /whether it seeks back/],
+  ['are not captured', [], /whether it seeks back/],
+] as const) {
+  test(`the advice for commits that went back, if the fetches ${about}`, async (t) => {
+    const findings = await findingsIn([reader(rounds(5)), ...fetches]);
+    t.regex(findings.find(({ code }) => code === 'commits-went-back')?.advice ?? '', advice);
+  });
+}
