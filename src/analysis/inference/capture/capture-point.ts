@@ -77,6 +77,11 @@ function coverageOfOneClientHost(model: Model): Coverage {
   return { ...UNKNOWN, isAtClient: !isAtBroker };
 }
 
+/** Whether the capture would look the same if it was taken at the one broker that it shows, with a filter for the client's host. */
+export function mayBeAtBroker(model: Model): boolean {
+  return !showsAllBrokers(model) && model.servers.paths().every(({ server }) => model.servers.of(server).isOnCapturingHost !== false);
+}
+
 /** The brokers that got requests of applications. A capture at one broker also has that broker's own requests to the others. */
 function brokersWithClients(model: Model): Broker[] {
   const paths = model.servers.paths();

@@ -34,8 +34,8 @@ export interface ServerState {
   lastHeartbeat: PacketPosition | null;
   /** It responded on a connection without TLS. */
   isPlaintext: boolean;
-  /** The link layer shows that its responses were sent by the capturing host. */
-  isOnCapturingHost: boolean;
+  /** Whether the capturing host sent its responses; null if the link layer has no directions. */
+  isOnCapturingHost: boolean | null;
   /** It served a connection that had not logged in. */
   servesWithoutLogin: boolean;
   /** It served a connection without TLS, or without asking for the client's certificate. */
@@ -242,7 +242,7 @@ function newState(server: Server): ServerState {
     isController: false,
     lastHeartbeat: null,
     isPlaintext: false,
-    isOnCapturingHost: false,
+    isOnCapturingHost: null,
     servesWithoutLogin: false,
     ignoresCertificates: false,
     hasIamLogins: false,

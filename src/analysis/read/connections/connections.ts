@@ -28,7 +28,7 @@ export const connections: Handler = {
       connectionState.unanswered = null;
       const server = model.servers.recordResponse(connectionState.server, apiKey, response.first);
       server.isPlaintext ||= connection.tls === undefined;
-      server.isOnCapturingHost ||= connection.isInbound === true;
+      server.isOnCapturingHost ||= connection.isInbound ?? server.isOnCapturingHost;
       server.servesWithoutLogin ||= connectionState.hasServedRequest && connectionState.hasNoLogin;
       server.ignoresCertificates ||= connection.tls === undefined || connection.asksNoCertificate === true;
     } else if (wasLeftWaiting(responseState)) {

@@ -3,10 +3,12 @@ import { groupBy, groupByFields, isNonEmpty, maxBy, maxOf } from '../../../../ba
 import { lengthOf, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { Model } from '../../../model/model.ts';
+import { mayBeAtBroker } from '../../capture/capture-point.ts';
 import { isGone } from '../../groups/presence.ts';
 import { fixedDelay, movedAt, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
 import { historyOf } from '../group-partitions.ts';
+import { positionsOfGroup } from '../partition-consumers.ts';
 import { waitsForOrdinaryTransaction } from '../transactions/awaited-transactions.ts';
 import { abandonedFetchOf } from './abandoned-fetches.ts';
 import type { ConsumerKind } from './batch-jobs.ts';
@@ -38,6 +40,8 @@ import { MIN_OVERTAKEN_SECONDS, pastWaits, repeatsCommit, unresolvedWaits } from
 //   all consumers of a service are gone                            a stall, whatever the usual wait
 //   they are back, and their first commit is not yet overdue       a stall with the doubt `restarted`
 //   a record that is retried, or fetched and never committed       a stall, whatever the usual wait
+//   the same or stale commits, without a Fetch to tell which       a stall with the doubt `stale-commits`
+//   a hang, or an idle partition whose leader is not captured      a stall with the doubt `other-leader`
 //   any of these, but the capture would miss later commits         a stall with `hiddenSince`
 
 export interface Stall extends Wait {
@@ -50,7 +54,7 @@ export interface Stall extends Wait {
   /** The part of the stall in which all of the group's consumers were gone. */
   readonly downtime: Period | null;
   /** A harmless explanation that the capture doesn't rule out. */
-  readonly doubt: 'job' | 'fixed-delay' | 'transaction' | 'restarted' | 'too-short' | null;
+  readonly doubt: 'job' | 'fixed-delay' | 'transaction' | 'restarted' | 'too-short' | 'stale-commits' | 'other-leader' | null;
 }
 
 /** The stalls that no commit had ended by the time `end`. */
@@ -124,13 +128,17 @@ function doubtOf(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean)
     return isBetweenRuns(model, history, pause) ? 'job' : null;
   }
 
+  if (stall.state === 'stuck' && positionsOfGroup(model, consumed).length === 0) return 'stale-commits';
   if (stoppedConsumerKind(model, stall) === 'job') return 'job';
   if (waitsForOrdinaryTransaction(model, stall)) return 'transaction';
   if (stall.downtime?.to === stall.to) return null;
 
   const isSlowCommitRuledOut = rulesOutSlowCommit(model, stall, hadBacklog);
   if (stall.downtime !== null && !(isSlowCommitRuledOut && isUnusuallyLong(stall, stall.usualWait))) return 'restarted';
-  return isSlowCommitRuledOut ? null : 'too-short';
+  if (!isSlowCommitRuledOut) return 'too-short';
+
+  // Without a log end, the only sign of waiting records is that the consumer doesn't fetch.
+  return consumed.log === undefined && mayBeAtBroker(model) ? 'other-leader' : null;
 }
 
 /** Null if the consumer is still there, or never committed. */

@@ -4,7 +4,7 @@ import { literal, type Message, message } from '../../../../wording/message.ts';
 import { stateText } from '../../../../wording/progress.ts';
 import { isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
 import type { Obstacle } from '../../../inference/consumers/progress/obstacles.ts';
-import type { ProgressResult } from '../../../inference/consumers/progress/progress.ts';
+import type { Halt, ProgressResult } from '../../../inference/consumers/progress/progress.ts';
 import { type Advance, areWriteBoundsClose } from '../../../inference/consumers/progress/rates.ts';
 import type { Stall } from '../../../inference/consumers/stalls/stalls.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
@@ -23,6 +23,8 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'no-members': 'no active consumer seen at the end',
   'may-be-job': 'it read its backlog and exited, so it may be a job between two runs',
   restarted: 'it has restarted, and not yet committed',
+  'stale-commits': 'its commits keep going back: it retries a record, or commits old offsets',
+  'other-leader': 'its offsets stand still: it hangs, or waits for records at a broker outside the capture',
   'transactions-unseen': 'needs a capture of its transaction coordinator too',
   'no-offset': 'none of its commits was seen to succeed',
   interrupted: 'no commit seen since the break in the capture',
@@ -43,11 +45,16 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'too-short': 'needs a longer capture',
 };
 
+const HALT_TEXTS: Readonly<Record<Halt, string>> = {
+  quota: 'a quota leaves its Fetch responses empty, although records are waiting',
+  transaction: 'an open transaction holds back its records',
+};
+
 /** `keeps up`, `makes no progress at offset 7 of partition 1`, `progress unknown (needs a longer capture)` */
 export function progressText(progress: ProgressResult): Message {
   const state = literal(stateText(progress.state));
   if (progress.state === 'unknown') return message`${state} (${literal(OBSTACLE_TEXTS[progress.obstacle])})`;
-  if ('isHaltedByQuota' in progress) return message`${state} (a quota leaves its Fetch responses empty, although records are waiting)`;
+  if ('halt' in progress) return message`${state} (${literal(HALT_TEXTS[progress.halt])})`;
   if (progress.state === 'no-progress') return message`${state} ${stallText(progress.stalls, progress.topicCount > 1)}`;
 
   const coverage = coverageText(progress);

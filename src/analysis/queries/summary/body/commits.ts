@@ -1,3 +1,4 @@
+import type { Obstacle } from '../../../inference/consumers/progress/obstacles.ts';
 // The clauses on a group's commits and lag, for the group's line under a topic in `summary`. The lag is a number of offsets. The time lag
 // is how long the oldest uncommitted record has waited.
 
@@ -30,6 +31,9 @@ export interface GroupUse {
   /** What each of the group's clients fetched from the topic. */
   readonly traffic: readonly ClientTopicTraffic[];
 }
+
+/** With these obstacles, something looks wrong although no lag shows it. */
+const MAY_HIDE_LAG: ReadonlySet<Obstacle> = new Set(['writes-without-offsets', 'throttled', 'stale-commits', 'other-leader']);
 
 /** The state of a group, the rates that show it, and its lag in one topic. `hasFinding` says whether a finding is about the group. */
 export function commitClauses(facts: ScopeFacts, use: GroupUse, hasFinding: boolean): Clauses {
@@ -77,7 +81,7 @@ function progressClauses(facts: ScopeFacts, use: GroupUse, topicLag: Lag, hasFin
   const progress = facts.lag.progressOf(use.group);
   const rates = ratesText(facts, progress);
   const isLagNotable = isTrouble(progress.state) ? hasOverdueRecords(topicLag) : isOverdueDespiteCommits(use, topicLag, progress.state);
-  const mayHideLag = progress.state === 'unknown' && ['writes-without-offsets', 'throttled'].includes(progress.obstacle);
+  const mayHideLag = progress.state === 'unknown' && MAY_HIDE_LAG.has(progress.obstacle);
   const isStateNotable = isTrouble(progress.state) || isLagNotable || mayHideLag;
 
   const showsLag = topicLag.lag !== null || progress.state !== 'idle';

@@ -23,6 +23,19 @@ for (const [place, host, progress] of [
     t.like(await groupRowOf(captureOnHost([host], [withoutFetches])), { progress });
   });
 
+test.serial('a consumer without a Fetch is worth a look if the capture may be from its host or its coordinator', async (t) => {
+  const { stdout } = await runInProcess(['summary', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(withoutFetches))]);
+  t.regex(stdout.toString(), /Worth a look\n.*progress unknown \(.*it hangs, or waits for records at a broker outside the capture/);
+});
+
+test('a group without commits makes no progress while a hanging transaction blocks it', async (t) => {
+  const rows = await traffic('test/data/findings/transaction-hangs-and-is-described.pcap.gz');
+  t.like(
+    rows.find((row) => row.type === 'group'),
+    { group: 'report08', progress: 'no-progress' },
+  );
+});
+
 /** Reads each record once, and commits offset 10 instead of the log end in every fourth second. */
 function withStaleCommits(seconds: number): Uint8Array {
   const script = everySecond(seconds, (n) => [

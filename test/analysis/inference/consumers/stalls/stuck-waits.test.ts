@@ -16,8 +16,8 @@ async function progressAfter(seconds: number, fetchOffsetAt: ((second: number) =
 }
 
 for (const seconds of [60, 61])
-  test(`commits that go back and forth for ${seconds} s are a stall unless the fetches advance`, async (t) => {
+  test(`commits that go back and forth for ${seconds} s are a stall only if the fetches go back too`, async (t) => {
     t.is(await progressAfter(seconds, () => OLD_OFFSET), 'no-progress');
-    t.is(await progressAfter(seconds, null), 'no-progress');
+    t.is(await progressAfter(seconds, null), 'unknown');
     t.true(['keeps-up', 'unknown'].includes((await progressAfter(seconds, (second) => 10 * second)) ?? ''));
   });
