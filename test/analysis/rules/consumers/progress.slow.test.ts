@@ -1,4 +1,5 @@
 import test from 'ava';
+import { dissect } from '../../../../src/index.ts';
 import { commits, commitsAll, consumerConnection, endAt, everySecond, keepsUp, outOfRange, reads } from '../../../helpers/consumer-lab.ts';
 import {
   changed,
@@ -13,10 +14,10 @@ import {
   range,
   sync,
 } from '../../../helpers/group-lab.ts';
-import type { ScriptedConnection, ScriptedExchange } from '../../../helpers/lab.ts';
+import { captureOf, type ScriptedConnection, type ScriptedExchange } from '../../../helpers/lab.ts';
 import { numbered, without } from '../../../helpers/lost-packets.ts';
 import { batch, commit, produce } from '../../../helpers/traffic-lab.ts';
-import { type Capture, findingsIn } from '../scene.ts';
+import { analysed, type Capture, findingsIn } from '../scene.ts';
 
 // Whether a consumer that makes no progress is a problem, a notice or nothing, on both sides of each threshold.
 
@@ -401,5 +402,15 @@ for (const [title, [capture, expected]] of Object.entries(cases)) {
     const findings = (await findingsIn(capture)).filter(({ resourceName }) => resourceName !== undefined);
     const text = findings.map((finding) => `${finding.severity}: ${finding.text}`).join('\n');
     t.regex(text, expected ?? /^$/);
+  });
+}
+
+for (const title of ['a hang that ends after a minute', 'a hang that ends long after another member has joined']) {
+  test(`the evidence of ${title} is a commit of the member that hung`, async (t) => {
+    const capture = captureOf(...(cases[title]?.[0] as ScriptedConnection[]));
+    const [stall] = await analysed(capture);
+    const exchanges = await Array.fromAsync(dissect(capture, { apis: 'all' }));
+    const cited = exchanges.find(({ requestFrame }) => requestFrame?.packet === stall?.linked.finding.proof?.number);
+    t.like(cited, { apiName: 'OffsetCommit', clientId: 'reader' });
   });
 }

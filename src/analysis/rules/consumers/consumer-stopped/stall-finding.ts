@@ -11,7 +11,7 @@ import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { isLogEndOld } from '../../../inference/consumers/lag/log-end-age.ts';
 import { positionsOfGroup } from '../../../inference/consumers/partition-consumers.ts';
 import { abandonedFetchOf } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
-import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
+import { type CommitPause, MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { StableOffsetWait } from '../../../model/consumers/stable-offset-waits.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
@@ -51,8 +51,7 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
   const effect = stallSentence(stalls);
 
   const requests = stalls.flatMap((each) => requestOf(each) ?? []);
-  const commitsResumedAt = stall.pause?.endedBy.sentAt;
-  const proof = commitsResumedAt ?? lastRequestAt(requests) ?? committedOffset.committed.lastSeenAt;
+  const proof = stall.pause ? proofOfPause(stall.pause).sentAt : (lastRequestAt(requests) ?? committedOffset.committed.lastSeenAt);
 
   return {
     title: stallTitle(model, stalls),
@@ -97,6 +96,12 @@ function lastsToTheEnd({ state, hiddenSince, isUnconfirmed, doubt }: CommitStall
 function requestOf({ pause, committedOffset, owner }: CommitStall): RequestInfo | null {
   if (pause?.before.lastCommit) return pause.before.lastCommit;
   return committedOffset.lastCommit ?? owner?.lastRequest ?? null;
+}
+
+/** The commit that ended a pause if the stalled member sent it, and otherwise that member's last commit before the pause. */
+function proofOfPause({ before, endedBy, owner }: CommitPause): RequestInfo {
+  const isEndedByItself = endedBy.client === before.lastCommit?.client && owner?.hasEndedPause !== false;
+  return isEndedByItself ? endedBy : (before.lastCommit ?? endedBy);
 }
 
 function hasInexactLogEnd(model: Model, { committedOffsets, to }: CommitStall): boolean {
