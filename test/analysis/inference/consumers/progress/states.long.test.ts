@@ -2,7 +2,7 @@ import test from 'ava';
 import { summary, traffic } from '../../../../../src/index.ts';
 import { commits, consumerConnection, everySecond, keepsUp, reads } from '../../../../helpers/consumer-lab.ts';
 import { heartbeat, leaders } from '../../../../helpers/group-lab.ts';
-import { captureOf, timeAt } from '../../../../helpers/lab.ts';
+import { captureOf, captureOnHost, timeAt } from '../../../../helpers/lab.ts';
 import { runCli } from '../../../../helpers/run-cli.ts';
 import { scratchFile } from '../../../../helpers/scratch.ts';
 import { fc } from '../../../../helpers/seeded.ts';
@@ -197,7 +197,9 @@ test('with --until, the progress is that of that time', async (t) => {
 
 test('the absence of fetches is no stall if the capture may lack a broker', async (t) => {
   const repeats = everySecond(40, (second) => commits(second + 1, 7));
-  t.is(await progressIn(traffic(captureOf(consumerConnection(repeats)))), 'no-progress');
+  const atClient = captureOnHost(['10.0.0.9'], [{ ...consumerConnection(repeats), client: '10.0.0.9:40000' }]);
+  t.is(await progressIn(traffic(atClient)), 'no-progress');
+  t.is(await progressIn(traffic(captureOf(consumerConnection(repeats)))), 'unknown');
   t.is(await progressIn(traffic(captureOf(consumerConnection(leaders(0, [2]), repeats)))), 'unknown');
 });
 
@@ -257,7 +259,7 @@ test('a trend has the direction of the slowest member, whatever the commit inter
 
 test('a trend never contradicts the slowest member if each has its own commit interval', async (t) => {
   const intervals = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 4, maxLength: 4 });
-  // At least 70 s, so that every member commits twice. A member with only one commit would look hung (docs/summary.md).
+  // At least 70 s, so that every member commits twice. A member with only one commit would look hung.
   const property = fc.property(RATES, intervals, fc.integer({ min: 70, max: 120 }), isConsistentWithSlowestMember);
   await t.notThrowsAsync(fc.assert(property, { numRuns: 100 }));
 });
