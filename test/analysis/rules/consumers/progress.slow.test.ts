@@ -407,7 +407,7 @@ for (const [title, [capture, expected]] of Object.entries(cases)) {
 
 for (const title of ['a hang that ends after a minute', 'a hang that ends long after another member has joined']) {
   test(`the evidence of ${title} is a commit of the member that hung`, async (t) => {
-    const capture = captureOf(...(cases[title]?.[0] as ScriptedConnection[]));
+    const capture = captureOf(...((cases[title]?.[0] ?? []) as ScriptedConnection[]));
     const [stall] = await analysed(capture);
     const exchanges = await Array.fromAsync(dissect(capture, { apis: 'all' }));
     const cited = exchanges.find(({ requestFrame }) => requestFrame?.packet === stall?.linked.finding.proof?.number);
