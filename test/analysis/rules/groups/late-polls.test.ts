@@ -1,5 +1,9 @@
 import test from 'ava';
+import { commits, reads } from '../../../helpers/consumer-lab.ts';
+import { changed, connectionOnPort, heartbeat, leaders, range } from '../../../helpers/group-lab.ts';
+import type { ScriptedConnection } from '../../../helpers/lab.ts';
 import { analysed, findingsIn } from '../scene.ts';
+import { asStatic } from './member-lab.ts';
 
 // test/data/consumers/README.md says what happened in these recordings.
 
@@ -29,4 +33,47 @@ test('nobody took over a partition if another member saw no rebalance', async (t
     stalls.map(({ linked }) => linked.finding.doubt),
     [undefined],
   );
+});
+
+/** A static member that joined before the capture. Its commits stop at second 10 while records wait, and its heartbeats at `silentAt`. */
+function fallsSilent(silentAt: number): ScriptedConnection {
+  const work = range(10).flatMap((n) => [
+    reads(n + 0.5, { offset: 10 * n, count: 10, highWatermark: 500 }),
+    asStatic(changed(commits(n + 1, 10 * n + 10), { memberId: 'member-1' })),
+  ]);
+  const heartbeats = range(silentAt / 3 + 1).map((n) => asStatic(heartbeat(3 * n + 0.1)));
+  const script = [...work, ...heartbeats].sort((one, other) => one.at - other.at);
+  return { ...connectionOnPort('worker', 0, script), handshake: false };
+}
+
+const asksForMetadata = (client: string, from: number): ScriptedConnection => ({
+  client,
+  script: range(50).map((n) => leaders(from + 10 * n, [1, 1])),
+  closedBy: null,
+});
+const otherHost = asksForMetadata('10.0.0.8:40000', 0);
+
+const POLL_TITLE = /may have exceeded max\.poll\.interval\.ms/;
+const NEUTRAL_TITLE = /stopped making progress, and then stopped sending heartbeats/;
+
+for (const [about, capture, title, advice] of [
+  ['nothing else comes from its host', [fallsSilent(30)], NEUTRAL_TITLE, /^Check whether 10\.0\.0\.9 went down/],
+  ['its host only opens a new connection', [fallsSilent(30), asksForMetadata('10.0.0.9:40001', 90)], NEUTRAL_TITLE, /^Check whether/],
+  ['the broker closes its idle connection', [{ ...fallsSilent(30), closedBy: 'server', closedAt: 400 }], NEUTRAL_TITLE, /^Check whether/],
+  ['another connection of its host goes on', [fallsSilent(30), asksForMetadata('10.0.0.9:40001', 0)], POLL_TITLE, /^Take a thread dump/],
+  ['its heartbeats stop after the default interval', [fallsSilent(309)], POLL_TITLE, /^Take a thread dump/],
+] as const) {
+  test(`a member with an unknown poll interval falls silent, and ${about}`, async (t) => {
+    const finding = (await findingsIn([...capture, otherHost])).find(({ code }) => code === 'group-unsettled');
+    t.is(finding?.severity, 'problem');
+    t.regex(finding?.title ?? '', title);
+    t.regex(finding?.advice ?? '', advice);
+    t.is(finding?.probableCause !== null, title === POLL_TITLE);
+  });
+}
+
+test('a silent member did not exceed its poll interval if its host stopped acknowledging data', async (t) => {
+  const findings = await findingsIn([{ ...fallsSilent(30), retransmissions: 20 }, otherHost]);
+  t.true(findings.some(({ code }) => code === 'never-acknowledged'));
+  t.false(findings.some(({ code }) => code === 'group-unsettled'));
 });

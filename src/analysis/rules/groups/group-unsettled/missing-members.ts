@@ -25,7 +25,7 @@ const HANG_MILLIS = 60_000;
 export interface MissingMember {
   readonly timeout: PollTimeout;
   /**
-   * - `hung`: it kept running, and stayed away for long.
+   * - `hung`: it kept its connection, and stayed away for long.
    * - `replaced`: it joined on a new connection, as after a restart.
    * - `unknown`: the capture shows too little of the time after its timeout.
    */
