@@ -42,21 +42,21 @@ function unresponsiveBroker(model: Model, outage: Outage): Finding {
     count: 1,
     impact: description.delayHarm?.effect,
     harm: { kind: 'blocked', clients: description.clientCount, millis: description.millis },
-    ...fields,
     followUp: fields.action,
+    ...fields,
   };
 }
 
 type SilenceFields = PartialFinding & Pick<Finding, 'evidence'>;
 
 function silentFollower(model: Model, outage: Outage, { broker, listener, theNode, millis }: OutageDescription): SilenceFields {
-  const isOver = outage.recoveredAt !== null;
-  const advice = message`check whether ${broker} ${isOver ? 'was' : 'is'} frozen or cut off from its leaders`;
+  const periodsBelowMinIsr = underMinIsrPeriodsIn(model, outage);
   return {
     title: message`${broker} did not replicate ${durationClause(outage, millis)}`,
     seen: [message`${listener} was silent, and did not fetch from its leader`],
-    outcome: isOver ? message`${theNode} then fetched again` : null,
-    action: withMinIsrAdvice(model, advice, underMinIsrPeriodsIn(model, outage)),
+    outcome: outage.recoveredAt === null ? null : message`${theNode} then fetched again`,
+    action: withMinIsrAdvice(model, message`check whether ${broker} is frozen or cut off from its leaders`, periodsBelowMinIsr),
+    followUp: withMinIsrAdvice(model, message`check whether ${broker} was frozen or cut off from its leaders`, periodsBelowMinIsr),
     evidence: { view: 'lines', outcome: 'late' },
   };
 }
