@@ -16,7 +16,7 @@ export const transactionsAborted: Rule = {
   docs: {
     title: 'Nearly all transactions aborted',
     what:
-      "At least 10 of a producer's transactions were aborted, and it committed at most one in five meanwhile. " +
+      'At least 10 transactions of one transactional.id were aborted over 10 s or more, and at most one in five committed meanwhile. ' +
       'Consumers with isolation.level=read_committed get none of the aborted records, so they seem to stall. Other consumers get them all.',
     causes: [
       'The application fails after it has sent its records, for example because its database refuses the commit.',

@@ -20,7 +20,7 @@ export const recordsLost: Rule = {
     title: 'Acknowledged records lost',
     what:
       'A broker acknowledged records, and later the log was truncated below them, or other records got their offsets. ' +
-      'The count is a lower bound. It leaves out the records that a captured retry wrote again, and those whose producer had already disconnected.',
+      'The count is a lower bound. Records are not counted if a retry wrote them again, or if their producer disconnected before the acknowledgment.',
     causes: [
       'The producer uses acks=1, and the leader changed before its followers had the records.',
       'A replica that was not in the ISR became the leader in an unclean election.',

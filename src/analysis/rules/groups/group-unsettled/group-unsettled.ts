@@ -31,12 +31,12 @@ export const groupUnsettled: Rule = {
     title: 'Rebalance loop or removed members',
     what:
       "A member's session expired, a consumer exceeded max.poll.interval.ms, or a consumer drops out of its group and rejoins again and again. " +
-      'Each time the group rebalances, and uncommitted records are read again. ' +
+      'When the group then rebalances, uncommitted records are read again. ' +
       "Also reported if a group's leader goes away before it has sent the assignment in its SyncGroup.",
     causes: [
       'The application hangs, or takes longer than max.poll.interval.ms to process the records of one poll.',
       'The process keeps crashing and restarting.',
-      'The process was paused, for example by garbage collection, or could not reach its coordinator.',
+      'The process was paused, for example by garbage collection, or its host went down or could not reach the coordinator.',
       'The client library sends no heartbeats while a handler runs, as in KafkaJS, or a handler blocks the event loop.',
       'A member did not rejoin within the rebalance timeout.',
       "The leader's assignor failed, for example because an internal topic of Kafka Streams has the wrong number of partitions.",
