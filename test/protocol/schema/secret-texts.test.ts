@@ -63,6 +63,19 @@ for (const example of [
   '<entry key="db.password">|x</entry>',
   '<property><name>fs.s3a.secret.key</name>\n  <value>|x</value></property>',
   '<property name="password" value=|"x"/>',
+  // A name and its value, in any order and with other fields.
+  '<property value=|"x" name="password"/>',
+  '<p name="user" value="bob"/><p value=|"x/><p" type="text" name="password"/><p value="1" name="port"/>',
+  '<p name="user" value="bob"/><p name="password" type="text" value=|"x"/>',
+  '<p name="debug" value="true" /><p type="text" name="password" final="1" value=|"x"/>',
+  '<add value=|"name=x" key="ApiKey"/>',
+  '<property><value>|x</value>\n  <name>fs.s3a.secret.key</name></property>',
+  '<p><name>a</name><value>1</value></p><p>\n  <name>password</name><final>true</final><value |type="text">x</value></p>',
+  '[{"value": "bob", "name": "DB_USER"}, {"value":| "x}", "name": "DB_PASSWORD"}]',
+  '- value: bob\n  name: DB_USER\n- value:| x\n  name: DB_PASSWORD',
+  'value=|x,name=password',
+  '<property value="/etc/a" name="passwordFile"/>',
+  '[{"name": "A", "value": "1"}, {"name": "DB_PASSWORD", "valueFrom": {"name": "db", "key": "password"}}, {"name": "B", "value": "2"}]',
   // Escapes.
   'https://idp/cb?next=client_id%3Da%26client_secret%3D|x',
   'next=client_secret%253d|x',
@@ -218,6 +231,11 @@ const FORMS: readonly ((name: string) => string)[] = [
   (name) => `<a><${name}>§</${name}></a>`,
   (name) => `<a name="${name}" value="§"/>`,
   (name) => `<name>${name}</name><value>§</value>`,
+  (name) => `<a value="§" name="${name}"/>`,
+  (name) => `<a name="${name}" type="text" value="§"/>`,
+  (name) => `<value>§</value><name>${name}</name>`,
+  (name) => `{"value": "§", "name": "${name}"}`,
+  (name) => `- value: §\n  name: ${name}`,
 ];
 const ESCAPINGS: readonly ((text: string) => string)[] = [
   (text) => text,
@@ -280,6 +298,7 @@ test('the search for secrets takes linear time in crafted texts', (t) => {
     'use',
     '<',
     'jdbc:oracle:a:',
+    'value=a name=',
   ];
   const units = [
     ' ',
@@ -300,6 +319,7 @@ test('the search for secrets takes linear time in crafted texts', (t) => {
     ' a:',
     '<a ',
     'A',
+    ' value= name=',
   ];
   for (const text of starts.flatMap((start) => units.map((unit) => start + unit.repeat(50_000 / unit.length)))) {
     const started = process.cpuUsage();
