@@ -49,8 +49,12 @@ export function requestsBehind(
   const candidatesBetweenReports = candidates.filter(({ notAfter }) => !isAfter(reportedChange.notBefore, notAfter));
 
   // A request that may only have repeated the value yields to the one before it. Each write of a secret counts.
-  const mayBeRepeat = ({ effect, isSecret, previous }: ConfigChange) =>
-    effect === 'unknown' && !isSecret && previous?.effect === 'changed' && candidatesBetweenReports.includes(previous);
+  const mayBeRepeat = ({ effect, isSecret, edit, previous }: ConfigChange) => {
+    if (effect !== 'unknown' || isSecret || previous === null || !candidatesBetweenReports.includes(previous)) return false;
+
+    const isSameEdit = edit !== null && edit.op === previous.edit?.op && edit.value === previous.edit.value;
+    return isSameEdit || previous.effect === 'changed';
+  };
   const lastChange = candidates.findLast((change) => !mayBeRepeat(change));
   if (lastChange === undefined) return { by: [], inherited: [] };
 
