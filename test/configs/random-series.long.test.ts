@@ -16,8 +16,8 @@ const scenarios: readonly Scenario[] = [
   {
     name: 'a healthy cluster',
     failedSeeds: [
-      5, 7, 9, 11, 21, 28, 49, 58, 1099, 2024, 2197, 65443788, 65443793, 152610009, 393058779, 834841367, 867589157, 867589163, 991188247,
-      395633605, 395633621, 395633763, 395633877, 385752743, 385752893, 700000005, 810000318,
+      5, 7, 9, 11, 21, 26, 28, 49, 58, 1099, 2024, 2197, 65443788, 65443793, 152610009, 393058779, 834841367, 867589157, 867589163,
+      991188247, 395633605, 395633621, 395633763, 395633877, 385752743, 385752893, 700000005, 810000318,
     ],
   },
   {
@@ -53,7 +53,7 @@ for (const scenario of scenarios)
 
 test('a response from a broker that is applying a change shows no change of its own', async (t: ExecutionContext) => {
   const file = scratchFile(t, 'series.pcap', '');
-  for (const seed of seedsFromEnvironment() ?? [...SEEDS, 7, 8, 15, 19, 21, 24, 30, 44, 48]) {
+  for (const seed of seedsFromEnvironment() ?? [...SEEDS, 7, 8, 15, 19, 21, 24, 26, 30, 44, 48, 59]) {
     const series = withHalfAppliedReads(seriesOf(seed), seed);
     const hasSynonyms = series.steps.some(({ isHalfApplied, request }) => isHalfApplied && 'keys' in request && request.includeSynonyms);
     // The terminal view judges each response as it arrives, so it needs the synonyms.
