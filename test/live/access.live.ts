@@ -80,7 +80,14 @@ const deny = (name: string, operation: string, more: Partial<Acl> = {}) => allow
 /** The operations that our ACL matching allows Alice. The broker reports no operations for a topic unless DESCRIBE is allowed. */
 function expectedOperations(acls: readonly Acl[], name: string): string[] {
   const allowed = TOPIC_OPERATIONS.filter((operation) => {
-    const { outcome } = authorize(acls, { typeName: 'TOPIC', name, operation, principal: PRINCIPAL, host: '127.0.0.1' });
+    const { outcome } = authorize(acls, {
+      typeName: 'TOPIC',
+      name,
+      operation,
+      principal: PRINCIPAL,
+      host: '127.0.0.1',
+      appliesRanges: null,
+    });
     return outcome === 'allowed' || outcome === 'no-acls';
   });
   return allowed.includes('DESCRIBE') ? allowed : [];

@@ -26,6 +26,8 @@ export interface Access {
   /** Null if it isn't known. Then only ACLs for `User:*` match. */
   readonly principal: string | null;
   readonly host: string;
+  /** Whether the broker applies ACLs for a range of hosts. Null if it isn't known, and such ACLs then match. */
+  readonly appliesRanges: boolean | null;
 }
 
 /** `unmatched`: the resource has ACLs, but none for this access, which is refused. With `no-acls`, `allow.everyone.if.no.acl.found` decides. */
@@ -57,7 +59,8 @@ const impliedBy = new Map([
 export function authorize(acls: readonly Acl[], access: Access): AclDecision {
   const ofResource = acls.filter((acl) => coversResource(acl, access));
   const matching = ofResource.filter((acl) => mismatchesOf(acl, access).length === 0);
-  const acl = matching.find(({ permission }) => permission === 'DENY') ?? matching[0];
+  const denials = matching.filter(({ permission }) => permission === 'DENY');
+  const acl = denials.find((denial) => !mayBeIgnored(denial, access)) ?? denials[0] ?? matching[0];
   if (acl !== undefined) return { outcome: acl.permission === 'DENY' ? 'denied' : 'allowed', acl };
   return { outcome: ofResource.length > 0 ? 'unmatched' : 'no-acls' };
 }
@@ -68,7 +71,7 @@ export function mismatchesOf(acl: Acl, access: Access): AclPart[] {
   if (!coversResource(acl, access)) parts.push('resource');
   if (acl.principal !== ANY_PRINCIPAL && acl.principal !== access.principal) parts.push('principal');
   if (!coversOperation(acl, access.operation)) parts.push('operation');
-  if (!coversHost(acl, access.host)) parts.push('host');
+  if (!coversHost(acl, access)) parts.push('host');
   return parts;
 }
 
@@ -95,8 +98,13 @@ export function isForHostRange({ host }: Acl): boolean {
   return host.includes('/');
 }
 
-function coversHost(acl: Acl, host: string): boolean {
-  if (isForHostRange(acl)) return isInRange(host, acl.host);
+/** Whether an ACL is for a range of hosts, and the broker's release is unknown. */
+export function mayBeIgnored(acl: Acl, { appliesRanges }: Access): boolean {
+  return isForHostRange(acl) && appliesRanges === null;
+}
+
+function coversHost(acl: Acl, { host, appliesRanges }: Access): boolean {
+  if (isForHostRange(acl)) return appliesRanges !== false && isInRange(host, acl.host);
   return acl.host === WILDCARD || acl.host === aclHostOf(host);
 }
 

@@ -9,7 +9,14 @@ import {
 } from '../../../src/protocol/schema/acls.ts';
 import { filterSelectsEntity, type QuotaClient, quotaEntitiesOf } from '../../../src/protocol/schema/quotas.ts';
 
-const access = { typeName: 'TOPIC', name: 'orders', operation: 'DESCRIBE', principal: 'User:ann', host: '2001:db8::9' };
+const access = {
+  typeName: 'TOPIC',
+  name: 'orders',
+  operation: 'DESCRIBE',
+  principal: 'User:ann',
+  host: '2001:db8::9',
+  appliesRanges: true,
+};
 const allow: Acl = { ...access, isPrefixed: false, host: '*', permission: 'ALLOW' };
 
 const decisions: readonly (readonly [about: string, acls: Partial<Acl>[], outcome: AclDecision['outcome']])[] = [

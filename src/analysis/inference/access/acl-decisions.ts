@@ -1,8 +1,9 @@
 import { onlyOne } from '../../../base/collections.ts';
 import { type Access, type Acl, filterSelectsAllOn, isGrantable } from '../../../protocol/schema/acls.ts';
-import { INIT_PRODUCER_ID } from '../../../protocol/schema/api-keys.ts';
+import { INIT_PRODUCER_ID, UNREGISTER_CONTROLLER } from '../../../protocol/schema/api-keys.ts';
 import { CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import { type AclResourceType, requiredAcl } from '../../../protocol/schema/required-acls.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
 import { accessControlAt, principalOf } from '../../entities/access/access.ts';
 import { type Failure, failuresOf } from '../../entities/failures.ts';
@@ -89,7 +90,14 @@ export function refusedAccess(model: Model, failure: Failure): (Access & Missing
   const needed = missingAcl(model, failure);
   if (needed === null || needed.name === null) return null;
   const { operation, typeName, name } = needed;
-  return { operation, typeName, name, principal: principalOf(model, failure.request), host: failure.request.client.host };
+  return { operation, typeName, name, ...senderOf(model, failure.request) };
+}
+
+/** The parts of an access that don't depend on the resource. Kafka 4.4 added both ranges of hosts and UnregisterController (KIP-1312). */
+export function senderOf(model: Model, request: RequestInfo): Pick<Access, 'principal' | 'host' | 'appliesRanges'> {
+  const { offer } = model.servers.of(request.server);
+  const appliesRanges = offer?.versions.has(UNREGISTER_CONTROLLER) ?? null;
+  return { principal: principalOf(model, request), host: request.client.host, appliesRanges };
 }
 
 /** Whether an idempotent producer was refused a producer id, for which WRITE on any one topic would have been enough (KIP-679). */
@@ -103,7 +111,7 @@ export function needsAnyTopic({ request, code }: Failure): boolean {
  * are taken from `acls`.
  */
 export function alternativeAccesses(model: Model, failure: Failure, acls: readonly Acl[]): Access[] {
-  const sender = { principal: principalOf(model, failure.request), host: failure.request.client.host };
+  const sender = senderOf(model, failure.request);
   const onCluster = (operation: string) => ({ typeName: 'CLUSTER', name: 'kafka-cluster', operation, ...sender });
 
   if (needsAnyTopic(failure)) {

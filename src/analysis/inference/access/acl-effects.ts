@@ -1,4 +1,4 @@
-import { type Access, type Acl, authorize, coversResource, mismatchesOf } from '../../../protocol/schema/acls.ts';
+import { type Access, type Acl, authorize, coversResource, mayBeIgnored, mismatchesOf } from '../../../protocol/schema/acls.ts';
 import type { Server } from '../../../request/server.ts';
 import { accessControlAt } from '../../entities/access/access.ts';
 import type { EntryMoment } from '../../entities/access/entry-history.ts';
@@ -28,6 +28,7 @@ export function aclEffect(model: Model, change: AclChange, failure: Failure): Ac
   const matchesAccess = mismatchesOf(change.acl, access).length === 0;
   if (matchesAccess && isRestriction(change)) {
     if (isAllowedInAnotherWay(model, change, failure, access.principal)) return null;
+    if (mayBeIgnored(change.acl, access) && !workedBefore(model, change, failure, access)) return null;
     if (change.kind === 'acl-deleted') return 'revoked';
 
     // A new DENY is the cause, unless the client was already refused for lack of an ALLOW.

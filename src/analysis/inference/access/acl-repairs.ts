@@ -1,4 +1,4 @@
-import { type Access, type Acl, ANY_PRINCIPAL, aclHostOf, isForHostRange, mismatchesOf, WILDCARD } from '../../../protocol/schema/acls.ts';
+import { type Access, type Acl, ANY_PRINCIPAL, aclHostOf, mayBeIgnored, mismatchesOf, WILDCARD } from '../../../protocol/schema/acls.ts';
 import { elapsed, isAfter, isBefore, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
@@ -29,7 +29,7 @@ export interface AclChangeStep {
  * - `retry`: the ACLs were repaired after the last refusal, or just before it.
  * - `find-deny`: an ALLOW exists. `find-deny-after-change`: it was added since the refusals began, and did not help.
  * - `read-log`: all ACLs of the resource are known, and they allow the access.
- * - `check-release`: only an ACL for a range of hosts allows the access, which an older broker ignores.
+ * - `check-release`: only an ACL for a range of hosts allows the access, and the broker may be too old to apply it.
  */
 export interface RightStep {
   readonly kind:
@@ -58,7 +58,7 @@ export function aclSteps(model: Model, right: NeededRight): AclStep[] {
     if (denySteps.length > 0) return denySteps;
 
     const step = { kind: stepKindDespiteAllow(model, right, access), right };
-    return allowsAtEnd.every(isForHostRange) ? [step, { kind: 'check-release', right }] : [step];
+    return allowsAtEnd.every((acl) => mayBeIgnored(acl, access)) ? [step, { kind: 'check-release', right }] : [step];
   }
 
   const deletedAllow = deletedAllowOf(model, right, access);

@@ -1,12 +1,13 @@
 import { groupByFields, type NonEmpty } from '../../../base/collections.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
+import type { Access } from '../../../protocol/schema/acls.ts';
 import { apiKeysOf } from '../../../protocol/schema/api-keys.ts';
 import { isAuthorizationError } from '../../../protocol/schema/error-codes.ts';
 import { compareTimes, isAfter } from '../../../request/instants.ts';
 import { principalOf } from '../../entities/access/access.ts';
 import { type Failure, failuresOf, groupEpisodesByError } from '../../entities/failures.ts';
 import { type Model, memoized } from '../../model/model.ts';
-import { type MissingAcl, missingAcl, needsAnyTopic } from './acl-decisions.ts';
+import { type MissingAcl, missingAcl, needsAnyTopic, senderOf } from './acl-decisions.ts';
 import { type NeededOperation, operationAfterLookup, topicsOfProducer } from './client-purposes.ts';
 
 // What refused clients still lack at the end of the capture. A `Failure` is one episode of an error: the same error code, repeated to one
@@ -16,9 +17,7 @@ import { type NeededOperation, operationAfterLookup, topicsOfProducer } from './
 const lookupApis = apiKeysOf('Metadata', 'FindCoordinator', 'ConsumerGroupHeartbeat', 'ShareGroupHeartbeat');
 
 /** An operation on a resource that a principal needs, and that it was refused at its last attempt. */
-export interface NeededRight extends MissingAcl, NeededOperation {
-  readonly principal: string | null;
-  readonly host: string;
+export interface NeededRight extends MissingAcl, NeededOperation, Pick<Access, 'principal' | 'host' | 'appliesRanges'> {
   /** The failures that show the need, the latest first. */
   readonly failures: Readonly<NonEmpty<Failure>>;
 }
@@ -104,13 +103,7 @@ function rightsFor(model: Model, failure: Failure): NeededRight[] {
   if (acl === null) return [];
 
   const { request } = failure;
-  const right: NeededRight = {
-    possibleOperations: [],
-    principal: principalOf(model, request),
-    host: request.client.host,
-    failures: [failure],
-    ...acl,
-  };
+  const right: NeededRight = { possibleOperations: [], failures: [failure], ...senderOf(model, request), ...acl };
 
   const isLookup = acl.operation === 'DESCRIBE' && lookupApis.has(request.apiKey);
   if (isLookup) return [{ ...right, ...operationAfterLookup(model, request.client, acl.typeName) }];

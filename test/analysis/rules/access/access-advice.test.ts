@@ -107,6 +107,37 @@ test('a refusal despite an ALLOW for a range of hosts leads to the release of th
   t.regex(advice, /older than Kafka 4\.4/);
 });
 
+const RANGE = { host: '10.0.0.0/24' };
+const OLD_KAFKA = offering(4, 'CreateAcls');
+const KAFKA_4_4 = offering(4, 'CreateAcls', 'UnregisterController');
+const REMOVAL = "--remove --force --deny-principal User:ann --deny-host '10.0.0.0/24' --operation WRITE --topic orders";
+const GRANT = '--add --allow-principal User:ann --operation WRITE --topic orders';
+
+for (const [release, offer, cause, expectedOptions] of [
+  ['Kafka 4.4', [KAFKA_4_4], 'DENY', [REMOVAL, GRANT]],
+  ['an older broker', [OLD_KAFKA], 'no ALLOW', [GRANT]],
+  ['an unknown release', [], 'unknown', [REMOVAL, GRANT]],
+] as const)
+  for (const api of ['CreateAcls', 'DescribeAcls'] as const)
+    test(`on ${release}, the cause of a refusal after ${api} with a DENY for a range is: ${cause}`, async (t) => {
+      const findings = await findingsIn([ops(...offer, aclChange(1, api, { ...DENY, ...RANGE })), ann(write(3, DENIED))]);
+      const blamesDeny = findings.some((finding) => /denies "User:ann"/.test(finding.cause ?? ''));
+      t.is(blamesDeny, cause === 'DENY');
+
+      const hasCaveat = findings.some(({ text }) => text.includes('before Kafka 4.4 ignore'));
+      t.is(hasCaveat, cause === 'unknown');
+
+      const options = findings.flatMap(({ commands }) => commands).map((command) => command.replace(/^.* BROKER /, ''));
+      t.deepEqual([...new Set(options)], [...expectedOptions]);
+    });
+
+test("an older broker ignores an ALLOW for a range, so the advice allows the client's address", async (t) => {
+  const listing = ops(OLD_KAFKA, aclChange(1, 'DescribeAcls', { ...ANN, ...RANGE }));
+  const { options, text } = await findingOf('right-missing', listing, ann(write(3, DENIED)));
+  t.regex(text, /a range of hosts needs Kafka 4\.4/);
+  t.deepEqual(options, ['--add --allow-principal User:ann --allow-host 10.0.0.9 --operation WRITE --topic orders']);
+});
+
 test('--redact replaces a range of hosts, and keeps its length', async (t) => {
   const deny = ops(aclChange(2, 'CreateAcls', { ...DENY, host: '10.0.0.0/24' }));
   const file = scratchFile(t, 'range.pcap', captureOf(deny, ann(write(1), write(3, DENIED))));
