@@ -10,10 +10,11 @@ export const pendingOffsets: Handler = {
     const transaction = model.transactions.namedBy(request, requestBody);
     if (transaction === undefined) return;
 
+    const { groupId: group, memberId = null } = requestBody;
     for (const responseTopic of responseBody.topics) {
       const topic = topicOf(responseTopic);
       for (const { partitionIndex: partition, errorCode } of responseTopic.partitions)
-        if (errorCode === 0) model.pendingOffsets.recordCommit({ request, group: requestBody.groupId, topic, partition }, transaction);
+        if (errorCode === 0) model.pendingOffsets.recordCommit({ request, group, topic, partition }, memberId, transaction);
     }
   },
 

@@ -86,16 +86,11 @@ const openTransactions: readonly Case[] = [
 ];
 
 const pendingOffsets: readonly Case[] = [
-  [
-    'names the transaction of a replaced instance',
-    recording('offsets-pending-in-a-transaction'),
-    /in transaction "proc-a", .* \| .* restart it with the same transactional.id, "proc-a"/,
-    /proc-b/,
-  ],
+  ['names the transaction of a replaced instance', recording('offsets-pending-in-a-transaction'), /in transaction "proc-a", /, /proc-b/],
   [
     'names only the transaction with that partition',
     [job(pendingOffset(1), pendingOffset(2, 'orders-1', { transactionalId: 'other', producerId: 8 })), refusedForAMinute],
-    /in transaction "pay"/,
+    /in transaction "pay".* \| .* restart it with the same transactional.id, "pay"/,
     /"other"/,
   ],
   ['names no transaction that had ended', [job(pendingOffset(1), commit(2)), refusedForAMinute], /Find the open/, /"pay"/],
@@ -121,6 +116,13 @@ for (const [subject, code, cases] of [
     });
   }
 }
+
+test('UNSTABLE_OFFSET_COMMIT is a symptom of the consumer that hangs in its transaction', async (t) => {
+  const [hang, ...others] = await findingsIn(recording('offsets-pending-in-a-transaction'));
+  t.is(hang?.code, 'group-unsettled');
+  t.regex(hang?.advice ?? '', /thread dump .* with the same transactional.id, "proc-a"/);
+  t.like(others, [{ code: 'request-refused', causedBy: hang?.id }]);
+});
 
 test('an exactly-once consumer that prefetches a record has no finding', async (t) => {
   t.deepEqual(await findingsIn(recording('exactly-once-consumer-prefetches')), []);

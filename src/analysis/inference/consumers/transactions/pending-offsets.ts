@@ -4,6 +4,7 @@ import { elapsed, isAfter } from '../../../../request/instants.ts';
 import { mayBeOneCluster } from '../../../entities/brokers/brokers.ts';
 import { type Failure, failuresOf } from '../../../entities/failures.ts';
 import { topicAt } from '../../../entities/topics/topics.ts';
+import type { Member } from '../../../model/groups/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import type { OffsetWait } from '../../../model/producers/transactions/pending-offsets.ts';
 import type { Transaction } from '../../../model/producers/transactions/transaction.ts';
@@ -28,13 +29,25 @@ export function transactionsWithPendingOffsets(model: Model, { request, topic, f
   return unique(longestWaits, ({ transaction }) => transaction);
 }
 
-const failuresByTransactionalId = memoized((model) => {
+/** An UNSTABLE_OFFSET_COMMIT error, and a transaction that caused it. */
+export interface PendingOffsetsFailure {
+  readonly failure: Failure;
+  readonly transaction: Transaction;
+}
+
+const pendingOffsetsFailures = memoized((model): PendingOffsetsFailure[] => {
   const failures = failuresOf(model).filter(({ code }) => code === UNSTABLE_OFFSET_COMMIT);
-  const causes = failures.flatMap((failure) =>
-    transactionsWithPendingOffsets(model, failure).map(({ producer }) => ({ producer, failure })),
-  );
-  return groupBy(causes, ({ producer }) => producer.transactionalId);
+  return failures.flatMap((failure) => transactionsWithPendingOffsets(model, failure).map((transaction) => ({ failure, transaction })));
 });
+const failuresByTransactionalId = memoized((model) =>
+  groupBy(pendingOffsetsFailures(model), ({ transaction }) => transaction.producer.transactionalId),
+);
+const failuresByMemberId = memoized((model) => groupBy(pendingOffsetsFailures(model), ({ transaction }) => transaction.memberId));
+
+/** The errors that are due to a transaction which has this member's offsets, and is still open. */
+export function failuresDueToMember(model: Model, { id }: Member): PendingOffsetsFailure[] {
+  return (failuresByMemberId(model).get(id) ?? []).filter(({ transaction }) => transaction.endedAt === null);
+}
 
 /** The UNSTABLE_OFFSET_COMMIT errors that are due to the transaction for which a consumer waits. */
 export function failuresDueTo(model: Model, { atCoordinator: { transactionalId }, position, wait }: BlockedConsumer): Failure[] {

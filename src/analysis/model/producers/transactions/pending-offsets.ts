@@ -29,8 +29,9 @@ export class PendingOffsets extends PerClusterStore {
   /** By group and partition, the latest TxnOffsetCommit. */
   readonly #latest = this.perCluster<string, PendingOffset>('partitions with transactional commits', MAX_COMMITTED_OFFSETS);
 
-  recordCommit(commit: GroupPartition, transaction: Transaction): void {
+  recordCommit(commit: GroupPartition, memberId: string | null, transaction: Transaction): void {
     transaction.groupId = commit.group;
+    transaction.memberId = memberId;
     this.#latest.set(commit.request.server, keyOf(commit, commit.topic), { transaction, wait: null });
   }
 

@@ -50,6 +50,8 @@ export class Transaction {
   readonly writes = new Map<StoredPartitionLog, Write[]>();
   /** The group whose offsets it commits. */
   groupId: string | null = null;
+  /** The member in whose name it commits them (KIP-447). */
+  memberId: string | null = null;
   /** Its latest accepted request. */
   lastRequest: RequestInfo;
   /** The earliest evidence that the transaction has ended; null while it is open. */

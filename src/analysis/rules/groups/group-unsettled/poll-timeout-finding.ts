@@ -6,6 +6,7 @@ import type { Client } from '../../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../../wording/message.ts';
 import type { Membership } from '../../../entities/groups/memberships.ts';
 import type { Finding } from '../../../findings/rule.ts';
+import { failuresDueToMember, type PendingOffsetsFailure } from '../../../inference/consumers/transactions/pending-offsets.ts';
 import { POLL_KEY } from '../../../inference/groups/member-libraries.ts';
 import type { PollGap } from '../../../inference/groups/poll-intervals.ts';
 import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
@@ -18,6 +19,7 @@ import * as say from '../../../names/say.ts';
 import { clientSetting, commonLibrary } from '../../../wording/client-settings.ts';
 import { offsetsInPartitions } from '../../../wording/consumers/partition-offsets.ts';
 import { pollSoonerAdvice } from '../../../wording/groups/group-findings.ts';
+import { sameTransactionalIdAdvice } from '../../../wording/requests/hints/pending-offsets-hint.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 import { type MissingMember, missingMembers, unpassedOffsets } from './missing-members.ts';
 import { howOften, type LoopRebalances, timeoutFields } from './timeout-findings.ts';
@@ -62,6 +64,7 @@ export function findingOfPollTimeouts(
   const knownIntervals = unique(timeouts, ({ intervalMillis }) => intervalMillis).filter((millis) => millis !== null);
   const missing = isWorker ? [] : missingMembers(model, membership.group, timeouts);
   const hung = missing.filter(({ fate }) => fate === 'hung');
+  const pendingOffsets = hung.flatMap(({ timeout }) => failuresDueToMember(model, timeout.member));
   const wasRemoved = timeouts.some(({ state }) => state.end?.how === 'removed');
   const isProblem = isCertain || timeouts.length > 1 || hung.length > 0 || wasRemoved;
 
@@ -83,9 +86,10 @@ export function findingOfPollTimeouts(
       ),
     ],
     probableCause: !isCertain && !mayBeUnreachable && message`the application exceeded ${key}`,
-    action: isWorker ? WORKER_ADVICE : consumerAdvice(model, membership, clients, missing),
+    action: isWorker ? WORKER_ADVICE : consumerAdvice(model, membership, clients, missing, pendingOffsets),
     followUp: isNonEmpty(missing) ? hangAdvice(missing) : null,
     ...fields,
+    subjects: [...fields.subjects, ...pendingOffsets.map(({ failure }) => failure)],
     impact: joinSentences(keptPartitionsSentence(model, timeouts), fields.impact),
     first,
     last: hung.reduce<Instant | null>(
@@ -136,7 +140,13 @@ function keptPartitionsSentence(model: Model, timeouts: readonly PollTimeout[]):
 }
 
 /** Until a consumer comes back, a hang and a very slow handler look the same. */
-function consumerAdvice(model: Model, { group }: Membership, clients: readonly Client[], missing: MissingMember[]): Message {
+function consumerAdvice(
+  model: Model,
+  { group }: Membership,
+  clients: readonly Client[],
+  missing: MissingMember[],
+  pendingOffsets: readonly PendingOffsetsFailure[],
+): Message {
   // For an unknown library, name the Java key as the title does. `clientSetting` would add "(or your library's equivalent)".
   const limit = commonLibrary(model, clients) ? clientSetting(model, clients, POLL_KEY) : literal(POLL_KEY);
   const slowAdvice = message`${pollSoonerAdvice(model, clients)}. If that is not possible, raise ${limit} above the time that the records of one poll take`;
@@ -147,7 +157,12 @@ function consumerAdvice(model: Model, { group }: Membership, clients: readonly C
   const recordAdvice =
     offsets.length > 0 &&
     message`no member has committed past ${offsetsInPartitions(offsets)}. One of the next records there may cause the hang, and a restarted consumer reads them again`;
-  return joinSentences(hangAdvice(missing), recordAdvice, message`if the consumer is only slow: ${slowAdvice}`);
+  return joinSentences(
+    hangAdvice(missing),
+    sameTransactionalIdAdvice(pendingOffsets),
+    recordAdvice,
+    message`if the consumer is only slow: ${slowAdvice}`,
+  );
 }
 
 function hangAdvice(missing: NonEmpty<MissingMember>): Message {
