@@ -7,6 +7,7 @@ import { resizedBy, withChanged } from '../helpers/malformed-lab.ts';
 import { whyMissing } from '../helpers/maven.ts';
 import { runScript } from '../helpers/run-cli.ts';
 import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
+import { batch, produce } from '../helpers/traffic-lab.ts';
 import { examplesOf } from './console.ts';
 import { documents } from './documents.ts';
 
@@ -42,4 +43,13 @@ test('no example of the manual hides warnings with -q', (t) => {
     commands.filter((command) => /kafka-dissect\b[^|]* (-q|--quiet)\b/.test(command)),
     [],
   );
+});
+
+jqTest('complete.jq of docs/jq.md passes a Produce that asks for no response', async (t) => {
+  const write = produce(1, { 'orders-0': { records: [batch(1)] } });
+  const file = scratchFile(t, 'a.pcap', captureOf({ script: [{ ...write, request: { ...write.request, acks: 0 }, response: null }] }));
+  const script = `${recipe?.command}\nkafka_dissect --api all --events "$FILE" 2> /dev/null | jq -c -f complete.jq`;
+  const { code, stdout } = await runScript(script, { FILE: file }, scratchFolder(t));
+  t.is(code, 0);
+  t.like(JSON.parse(stdout), { apiName: 'Produce', status: 'unanswered' });
 });
