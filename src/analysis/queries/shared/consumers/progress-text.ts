@@ -24,7 +24,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'may-be-job': 'it read its backlog and exited, so it may be a job between two runs',
   restarted: 'it has restarted, and not yet committed',
   'stale-commits': 'its commits keep going back: it retries a record, or commits old offsets',
-  'other-leader': 'its offsets stand still: it hangs, or waits for records at a broker outside the capture',
+  'other-leader': 'its offsets do not advance: it hangs, or waits for records at a broker outside the capture',
   'transactions-unseen': 'needs a capture of its transaction coordinator too',
   'no-offset': 'none of its commits was seen to succeed',
   interrupted: 'no commit seen since the break in the capture',

@@ -1,4 +1,3 @@
-import type { Obstacle } from '../../../inference/consumers/progress/obstacles.ts';
 // The clauses on a group's commits and lag, for the group's line under a topic in `summary`. The lag is a number of offsets. The time lag
 // is how long the oldest uncommitted record has waited.
 
@@ -11,6 +10,7 @@ import type { Group } from '../../../entities/groups/groups.ts';
 import type { ClientTopicTraffic, Topic } from '../../../entities/topics/topics.ts';
 import { blindSpotOf } from '../../../inference/capture/blind-spots.ts';
 import { isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
+import type { Obstacle } from '../../../inference/consumers/progress/obstacles.ts';
 import { NORMAL_WAIT_SECONDS } from '../../../inference/consumers/progress/partitions.ts';
 import { isUnsubscribed } from '../../../inference/consumers/subscribers.ts';
 import * as say from '../../../names/say.ts';
