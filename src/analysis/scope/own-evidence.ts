@@ -3,7 +3,7 @@
 
 import { groupBy, unique } from '../../base/collections.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
-import { compareTimes, isAfter } from '../../request/instants.ts';
+import { compareTimes, isAfter, isKnownBefore } from '../../request/instants.ts';
 import type { Client, RequestInfo } from '../../request/request-info.ts';
 import { memberships } from '../entities/groups/memberships.ts';
 import type { Evidence } from '../findings/evidence.ts';
@@ -41,14 +41,20 @@ export function ownEvidence(model: Model, finding: Finding, evidence: Evidence):
   return { ...evidence, clients, host: distinguishingHosts(clients, alsoSelected) };
 }
 
-/** `packet`, unless it belongs to a member of the group that the finding is not about. Then the nearest request of one that it is about. */
+/**
+ * `packet`, unless it belongs to a member of the group that the finding is not about. Then the next request of one that it is about, or
+ * its latest request if it sent none while the finding lasted.
+ */
 export function ownPacket(model: Model, finding: Finding, packet: PacketPosition): PacketPosition {
   const { own, others } = memberRequests(model, finding);
   const isSame = ({ capture, number }: PacketPosition) => capture === packet.capture && number === packet.number;
   if (!others.some(({ sentAt, answeredAt }) => isSame(sentAt) || isSame(answeredAt))) return packet;
 
   const ownPackets = own.map(({ sentAt }) => sentAt).sort(compareTimes);
-  return ownPackets.findLast((each) => !isAfter(each, packet)) ?? ownPackets[0] ?? packet;
+  const next = ownPackets.find((each) => isAfter(each, packet));
+  if (next !== undefined && !isKnownBefore(finding.last, next)) return next;
+
+  return ownPackets.findLast((each) => !isAfter(each, packet)) ?? next ?? packet;
 }
 
 const clientsById = memoized((model) => groupBy(model.clients.all(), ({ id }) => id));

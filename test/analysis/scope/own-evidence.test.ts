@@ -19,6 +19,16 @@ test("a loop's packet and command belong to the member that restarts, and not to
   t.is(hostOf(cited?.client ?? ''), RESTARTING_HOST);
 });
 
+for (const [name, packet, which] of [
+  ['coordinator-holds-syncgroup', 848, "the leader's request in that rebalance, and not in the one before"],
+  ['static-member-is-gone', 59, 'the last request of a member that is gone'],
+] as const) {
+  test(`the packet of a slow rebalance is ${which}`, async (t) => {
+    const findings = await findingsIn(`test/data/answers/consumers/${name}.pcap.gz`);
+    t.is(findings.find(({ code }) => code === 'rebalance-slow')?.packet, packet);
+  });
+}
+
 for (const [refusedHosts, option] of [
   [['10.0.0.8'], '10.0.0.8'],
   [['10.0.0.7', '10.0.0.9'], '10.0.0.7,10.0.0.9'],
