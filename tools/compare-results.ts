@@ -17,10 +17,7 @@ interface Result {
 const COMMANDS = [[], ['timeline'], ['summary']];
 
 const [otherCheckout = '', ...captures] = process.argv.slice(2);
-// Up to 2.0.0, only the compiled file runs.
-const compiledCli = join(otherCheckout, 'dist/test/helpers/run-cli.js');
-const oldCliPath = existsSync(compiledCli) ? compiledCli : join(otherCheckout, 'test/helpers/run-cli.ts');
-const oldCli: typeof newCli = await import(pathToFileURL(oldCliPath).href);
+const oldCli: typeof newCli = await import(pathToFileURL(join(otherCheckout, 'test/helpers/run-cli.ts')).href);
 
 const scratch = mkdtempSync(join(tmpdir(), 'compare-results-'));
 try {
@@ -56,7 +53,7 @@ async function compare(heading: string, input: readonly string[]): Promise<void>
   if (gone.length + added.length > 0) console.log([heading, ...gone, ...added].join('\n'));
 }
 
-/** The exit codes, exchanges, config changes and findings for a capture. Each has `facts` to compare and a `line` to print. */
+/** The exit codes, exchanges, config changes, findings and states of groups for a capture. Each has `facts` to compare and a `line` to print. */
 async function resultsOf(cli: typeof newCli, input: readonly string[]): Promise<Result[]> {
   const results: Result[] = [];
   for (const command of COMMANDS) {
@@ -85,7 +82,9 @@ function factsOf(row: PrintedRecord): unknown[] | null {
     case 'history':
       return [...factsOfChange(row), row.effect];
     case 'finding':
-      return [row.severity, row.code, row.resourceName, row.clientId, row.packet, row.count, row.isOngoing];
+      return [row.severity, row.code, row.resourceName, row.clientId, row.packet, row.count, row.isOngoing, row.hasEnded];
+    case 'group':
+      return [row.group, row.topic, row.progress];
     default:
       return null;
   }
