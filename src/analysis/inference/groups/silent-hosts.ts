@@ -21,13 +21,14 @@ const unacknowledgedByHost = memoized((model) => {
   return groupBy(unacknowledged, ({ host }) => host);
 });
 
-/** The state of a member's host just after the member withdrew. */
+/** The state of a member's host just after the member left its group, or stopped sending heartbeats. */
 export function hostStateAfter(model: Model, { how, request, rejoin, state }: Withdrawal): HostState {
   if (how === 'left' || rejoin !== null) return 'up';
 
   const host = connectionOf(model, request)?.host;
   if (host === undefined) return 'unknown';
 
+  // A few missed heartbeats. The session timeout itself may be minutes.
   const silenceMillis = HEARTBEATS_PER_SESSION * heartbeatMillisOf(state);
   const isInSilence = ({ first, last }: TcpStall) => elapsed(request.sentAt, first) <= silenceMillis && isBefore(request.sentAt, last);
   const stalledStreams = new Set(
