@@ -18,7 +18,8 @@ interface Coverage {
 async function callsOf(t: ExecutionContext, words: readonly string[], capture: Uint8Array, says: RegExp): Promise<Map<string, number>> {
   const folder = scratchFolder(t);
   const { code, stdout, stderr } = await spawnCli([...words, scratchFile(t, 'a.pcap', capture)], {
-    environment: { NODE_V8_COVERAGE: folder },
+    // V8 counts calls less precisely in code from the compile cache.
+    environment: { NODE_V8_COVERAGE: folder, NODE_DISABLE_COMPILE_CACHE: '1' },
   });
   t.is(code, 0, stderr);
   t.regex(stdout, says);
