@@ -125,7 +125,7 @@ function absenceSentence(hung: NonEmpty<MissingMember>): Message {
       connectedUntil,
     },
   ] = hung;
-  const sentence = message`a consumer of ${say.clientOnHost(request.client)} did not join again in the next ${say.duration(elapsed(request.sentAt, connectedUntil))}, although its connection stayed open`;
+  const sentence = message`a consumer of ${say.client(request.client)} did not join again in the next ${say.duration(elapsed(request.sentAt, connectedUntil))}, although its connection from ${say.endpoint(request.endpoint)} stayed open`;
   return joinSentences(sentence, hung.length > 1 && message`${say.pluralize(hung.length - 1, 'other consumer')} did not join again either`);
 }
 
