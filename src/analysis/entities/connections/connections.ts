@@ -125,6 +125,13 @@ export function connectionsOf(model: Model, client: Client): readonly CapturedCo
   return byClient(model).get(client) ?? [];
 }
 
+const byHost = memoized((model) => groupBy(tcpConnections(model), ({ host }) => host));
+
+/** The connections of a client's host, with or without a request. */
+export function connectionsOfHost(model: Model, host: CapturedConnection['host']): readonly CapturedConnection[] {
+  return byHost(model).get(host) ?? [];
+}
+
 /** The totals of the data that could not be read, by reason. */
 export const unreadData = memoized((model): readonly Unread[] => {
   const totals = model.capture.record?.unread ?? [];

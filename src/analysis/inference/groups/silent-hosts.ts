@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../../base/collections.ts';
 import { elapsed, isBefore } from '../../../request/instants.ts';
-import { type CapturedConnection, connectionOf, type TcpStall, tcpConnections } from '../../entities/connections/connections.ts';
+import { type CapturedConnection, connectionOf, connectionsOfHost, type TcpStall } from '../../entities/connections/connections.ts';
 import { HEARTBEATS_PER_SESSION } from '../../model/groups/members.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import { stalls } from '../network/paths.ts';
@@ -13,8 +13,6 @@ import { heartbeatMillisOf, type Withdrawal } from './withdrawals.ts';
  * - `unreachable`: the host stopped acknowledging data when the heartbeats stopped.
  */
 export type HostState = 'up' | 'unreachable' | 'unknown';
-
-const connectionsByHost = memoized((model) => groupBy(tcpConnections(model), ({ host }) => host));
 
 const unacknowledgedByHost = memoized((model) => {
   const unacknowledged = stalls(model).filter(({ kind }) => kind === 'unacknowledged');
@@ -42,7 +40,7 @@ export function hostStateAfter(model: Model, { how, request, rejoin, state }: Wi
     isBefore(connection.first, request.sentAt) &&
     !stalledStreams.has(connection.stream) &&
     elapsed(request.sentAt, connection.ended ?? connection.last) - idleMillisAtEnd(connection) > silenceMillis;
-  if (connectionsByHost(model).get(host)?.some(hasOutlasted)) return 'up';
+  if (connectionsOfHost(model, host).some(hasOutlasted)) return 'up';
   return stalledStreams.size > 0 ? 'unreachable' : 'unknown';
 }
 

@@ -1,13 +1,13 @@
 // The course of a network fault.
 
-import { groupBy, maxBy, maxOf } from '../../../base/collections.ts';
+import { maxBy, maxOf } from '../../../base/collections.ts';
 import { STALL_MILLIS } from '../../../pipeline/tcp/connection-facts.ts';
 import { elapsed, isAfter } from '../../../request/instants.ts';
 import { EARLY_MILLIS, REQUEST_TIMEOUT_MILLIS } from '../../../request/timings.ts';
-import { type CapturedConnection, type TcpStall, tcpConnections } from '../../entities/connections/connections.ts';
+import { type CapturedConnection, connectionsOfHost, type TcpStall } from '../../entities/connections/connections.ts';
 import type { Course, LastingState } from '../../findings/course.ts';
 import type { PathFault } from '../../inference/network/path-faults.ts';
-import { type Model, memoized } from '../../model/model.ts';
+import type { Model } from '../../model/model.ts';
 import { instantAt, secondsOf } from '../../model/statistics/series.ts';
 
 export function courseOfFault(model: Model, { kind, stalls, episodes }: PathFault): Course {
@@ -42,15 +42,13 @@ function untilNextRetransmission({ first, millis, maxPossibleMillis }: TcpStall)
   return { confirmedAt: instantAt(secondsOf(first) + presumedMillis / 1000), isOver: false };
 }
 
-const connectionsByHost = memoized((model) => groupBy(tcpConnections(model), ({ host }) => host));
-
 /** Closing a connection doesn't end an MTU fault: the client connects again, and its next large message stalls too. */
 function abandonedAtMtu(model: Model, stalls: readonly TcpStall[]): LastingState[] {
   const closedStalls = stalls.filter(({ outcome }) => outcome === 'closed');
   if (closedStalls.length === 0) return [];
 
   const stall = maxBy(closedStalls, ({ last }) => secondsOf(last));
-  const connections = connectionsByHost(model).get(stall.host) ?? [];
+  const connections = connectionsOfHost(model, stall.host);
   // A connection that has only just been opened can't show its stall yet.
   const isTooNew = ({ first }: CapturedConnection) => elapsed(first, model.capture.end) < STALL_MILLIS;
   const replacements = connections.filter((each) => each.server === stall.server && isAfter(each.first, stall.last) && !isTooNew(each));

@@ -15,7 +15,7 @@ export function pendingOffsetsHint(model: Model, failure: Failure): Hint | null 
   const producers = say.clients(unique(transactions, ({ client }) => client));
   return {
     sentence: message`${producers} committed the group's offsets in ${say.plural(transactions.length, 'transaction')} ${ids}, which had not ended`,
-    action: message`if the producer hangs or has crashed, restart it with the same transactional.id, ${ids}, which ends its transaction. With another id, the group waits until the transaction times out`,
+    action: message`if the producer hangs or has crashed, ${restartAdvice(ids)}`,
   };
 }
 
@@ -24,5 +24,9 @@ export function sameTransactionalIdAdvice(failures: readonly PendingOffsetsFailu
   if (failures.length === 0) return null;
 
   const ids = say.list(unique(failures, ({ transaction }) => transaction.producer.transactionalId).map(say.quoted));
+  return restartAdvice(ids);
+}
+
+function restartAdvice(ids: Message): Message {
   return message`restart it with the same transactional.id, ${ids}, which ends its open transaction. With another id, the group waits until the transaction times out`;
 }
