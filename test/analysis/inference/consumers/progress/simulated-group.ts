@@ -25,6 +25,8 @@ export interface SimulatedGroup {
   readonly commitsOnlyChanges?: boolean;
   readonly transactions?: 'committed' | 'aborted' | 'ended-elsewhere';
   readonly hasNoWrites?: boolean;
+  /** Before each commit, the member fetches from the offset that it commits. */
+  readonly hasFetches?: boolean;
 }
 
 export function simulate(group: SimulatedGroup): ScriptedConnection[] {
@@ -80,7 +82,7 @@ function commitIntervalOf({ commitSeconds = 5 }: SimulatedGroup, member: number)
 }
 
 function requestsOf(group: SimulatedGroup, member: number): ScriptedExchange[] {
-  const { partitions, seconds = 60, commitsOnlyChanges, transactions } = group;
+  const { partitions, seconds = 60, commitsOnlyChanges, transactions, hasFetches } = group;
   const commitSeconds = commitIntervalOf(group, member);
   const memberId = `member-${member}`;
   const own = [...partitions.entries()].filter(([, each]) => (each.member ?? 0) === member);
@@ -90,7 +92,14 @@ function requestsOf(group: SimulatedGroup, member: number): ScriptedExchange[] {
     const due = own.filter(([, each]) => !commitsOnlyChanges || offsetAt(group, each, at) !== offsetAt(group, each, at - commitSeconds));
     if (due.length === 0) continue;
 
-    const offsets = Object.fromEntries(due.map(([index, each]) => [`orders-${index}`, { committedOffset: offsetAt(group, each, at) }]));
+    const inDue = (fieldsAt: (offset: number) => Record<string, unknown>) =>
+      Object.fromEntries(due.map(([index, each]) => [`orders-${index}`, fieldsAt(offsetAt(group, each, at))]));
+    const positions = inDue((fetchOffset) => ({ fetchOffset }));
+    const highWatermark = logEndAt(group, at);
+    const fetched = inDue((offset) => ({ highWatermark, records: offset < highWatermark ? [batch(WRITTEN_PER_SECOND, { offset })] : [] }));
+    const offsets = inDue((committedOffset) => ({ committedOffset }));
+
+    if (hasFetches) requests.push(fetchExchange(at - 0.1, positions, fetched));
     requests.push(changed(commit(at, 'billing', offsets, transactions && { api: 28, version: 3 }), { memberId, generationId: 1 }));
     if (transactions && transactions !== 'ended-elsewhere')
       requests.push(changed(endTxn(at + 0.1, 'txn'), { committed: transactions === 'committed' }));

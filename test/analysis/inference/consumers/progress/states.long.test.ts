@@ -14,6 +14,7 @@ const [SLOW, FAST, STUCK] = [atRate(4), atRate(30), atRate(0)];
 const REPAIRED = { handled: (second: number) => 2 * second + 18 * Math.max(0, second - 120) };
 /** Hangs for 201 s, handles 200 records a second for 14 s, and hangs again. */
 const BRIEFLY_RECOVERED = { backlog: 5000, handled: (second: number) => 200 * Math.min(14, Math.max(0, second - 201)) };
+const UP_AND_DOWN = { handled: (second: number) => (second % 10 < 5 ? 0 : 10 * second) };
 const elsewhere = (partition = {}) => ({ ...partition, isElsewhere: true });
 
 const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegExp]> = {
@@ -122,11 +123,8 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
     'unknown',
     /needs a longer capture/,
   ],
-  'an offset that goes up and down': [
-    { partitions: [{ handled: (second) => (second % 10 < 5 ? 0 : 10 * second) }] },
-    'no-progress',
-    /at offset 10000 /,
-  ],
+  'commits and fetches that go up and down': [{ partitions: [UP_AND_DOWN], hasFetches: true }, 'no-progress', /at offset 10000 /],
+  'commits that go up and down, without a Fetch': [{ partitions: [UP_AND_DOWN] }, 'unknown', /its commits keep going back/],
   'a lag that stays the same for long': [{ partitions: [atRate(10)], seconds: 300 }, 'unknown', /it is behind, without a clear trend/],
   'a partition that stops at another broker': [
     { partitions: [{}, elsewhere({ handled: (second: number) => Math.min(second, 10) })] },
