@@ -33,6 +33,10 @@ const rejoins = (...partitions: number[]) => [
   changed(join(20.2, 2), { memberId: 'member-1' }),
   changed(sync(20.5, 'member-1', partitions), { generationId: 2 }),
 ];
+const waitingMember = connectionOnPort('other', 5, [
+  heartbeat(21, 'member-2', errorCodeOf('REBALANCE_IN_PROGRESS')),
+  { ...changed(join(21.1, 2), { memberId: 'member-2' }), response: null },
+]);
 
 /** `until` is the second of the last exchange that shows the offset to be unchanged; null for the end of the capture. */
 const cases: Record<string, [connections: ScriptedConnection[], until: number | null]> = {
@@ -43,6 +47,10 @@ const cases: Record<string, [connections: ScriptedConnection[], until: number | 
   'a member that left': [[writer, consumerConnection(works, leave(20.5))], 20.5],
   'a member that left just before the end': [[writer, consumerConnection(works, beats(90), leave(96))], null],
   'a member that left, at the coordinator': [[remoteWriter, consumerConnection(works, leave(20.5))], null],
+  'a member that left, at the coordinator, while another waits for a rebalance': [
+    [remoteWriter, consumerConnection(works, leave(20.5)), waitingMember],
+    null,
+  ],
   'a member that left, on loopback': [
     [writer, consumerConnection(works, leave(20.5))].map((connection) => ({ ...connection, server: '127.0.0.1:9092' })),
     null,
