@@ -269,9 +269,15 @@ test('the config table of a response is sorted, and has units, sources and no se
   t.deepEqual(
     table?.rows.filter(({ key }) => /^(node\.id|log\.segment\.bytes|ssl\.key\.password)$/.test(key)),
     [
-      { key: 'log.segment.bytes', value: '1073741824 (1 GiB)', source: "Kafka's default", isOverride: false },
-      { key: 'node.id', value: '1', source: 'static broker config', isOverride: true },
-      { key: 'ssl.key.password', value: '(sensitive)', source: "Kafka's default", isOverride: false },
+      {
+        key: 'log.segment.bytes',
+        value: '1073741824 (1 GiB)',
+        source: "Kafka's default",
+        isOverride: false,
+        indexed: ['log.segment.bytes', '1073741824'],
+      },
+      { key: 'node.id', value: '1', source: 'static broker config', isOverride: true, indexed: ['node.id', '1'] },
+      { key: 'ssl.key.password', value: '(sensitive)', source: "Kafka's default", isOverride: false, indexed: ['ssl.key.password'] },
     ],
   );
   t.is(viewOf(page, exchange, 'request').configs, null);
