@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 export const RELEASED = 'test/data/released';
 
 /** The commit of the last release. */
-export const LAST_RELEASE = '72aa1cb';
+export const LAST_RELEASE = 'd57fb7a';
 
 /** A line of NDJSON. */
 export type Line = Readonly<Record<string, unknown>>;

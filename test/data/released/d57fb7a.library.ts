@@ -1,4 +1,4 @@
-// A program that follows docs/library.md of 3.0.0. It must go on compiling in strict mode, and printing the same.
+// A program that follows docs/library.md of 3.1.0. It must go on compiling in strict mode, and printing the same.
 import { createReadStream, readFileSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { CaptureError, describe, diff, dissect, FilterError, records, summary, timeline, trace, traffic } from 'kafka-dissect';
@@ -35,6 +35,10 @@ for (const row of await timeline(readFileSync(capture), { filter: retention })) 
 
 const sides = { filter: retention, left: '@2026-11-29T18:14:30Z', right: '@2026-11-29T18:16:00Z' };
 for (const row of await diff({ name: 'incident', stream: createReadStream(capture) }, sides)) console.log(row.key, row.left?.value, row.right?.value);
+
+for (const row of await diff(capture, { left: 'topic:or*', right: 'topic:pay*', onUnseen() {} })) {
+  if (row.type === 'unpaired') console.log(row.resourceName, row.isPartnerMissing);
+}
 
 await timeline('captures/kafka4.1-tls1.3.pcap', { onUnseen: ({ reason }) => console.log(reason) });
 
