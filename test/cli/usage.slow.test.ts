@@ -93,7 +93,7 @@ for (const [title, words, message] of errors) {
   });
 }
 
-/** hints.long.test.ts runs these. */
+/** hints.nightly.test.ts runs these. */
 const WHOLE_COMMAND = /^ {2}kafka-dissect .*/gm;
 
 for (const { name, options } of COMMANDS) {

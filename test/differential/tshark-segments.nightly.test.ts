@@ -9,6 +9,8 @@ import { PacketDecoder } from '../../src/pipeline/net/packet-decoder.ts';
 import { Checksum } from '../../src/pipeline/net/segment.ts';
 import { concat, ethernet, hex, ipv4, ipv6, ipv6FragmentHeader, pcapFile, tcp, tcpConversation, udp } from '../helpers/packets.ts';
 
+// Needs its own process: it has a top-level await.
+
 const hasTshark = spawnSync('tshark', ['-v']).status === 0;
 const directory = 'captures';
 const captures = (await readdir(directory)).filter((name) => /\.(pcap|pcapng|cap)(\.gz)?$/.test(name)).sort();

@@ -8,6 +8,8 @@ import { cliPath, runScript } from '../helpers/run-cli.ts';
 import { examplesOf, shows } from './console.ts';
 import { duckdb, testExamples } from './examples.ts';
 
+// Needs its own process: it changes the environment.
+
 const PAGE = 'docs/fleet/README.md';
 const missingForTable = whyMissing('jq') ?? whyMissing('python3');
 const missingForSpark = missingForTable ?? whyMissing('java') ?? whyMissing('spark-submit');

@@ -6,6 +6,8 @@ import test from 'ava';
 import { linuxTest } from '../helpers/linux.ts';
 import { duckdb, testExamples } from './examples.ts';
 
+// Needs its own process: its hooks start a server.
+
 /** In the place of Elasticsearch: takes documents in the bulk form, as its reference describes it, on a socket that only the example knows. */
 const elasticsearch = createServer(async (request, response) => {
   const lines = (await text(request)).trimEnd().split('\n');

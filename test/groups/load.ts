@@ -1,9 +1,9 @@
 import { filesOf } from './files.ts';
 
-/** Declares a group's tests of the tier `quick` or `slow`. */
-export async function load(group: string, tier: 'quick' | 'slow'): Promise<void> {
+/** Declares a group's tests. */
+export async function load(group: string): Promise<void> {
   // One generated module imports all the files, because AVA requires all tests to be declared in one turn of the event loop.
-  const paths = ['./one-at-a-time.ts', ...filesOf(group, tier).map((path) => `../${path}`)];
+  const paths = ['./one-at-a-time.ts', ...filesOf(group).map((path) => `../../${path}`)];
   const imports = paths.map((path) => `import ${JSON.stringify(new URL(path, import.meta.url))};`);
   try {
     await import(`data:text/javascript,${encodeURIComponent(imports.join(''))}`);

@@ -4,9 +4,9 @@ if (!Number.isSafeInteger(STEP) || STEP < 1) throw new Error('SWEEP_STEP must be
 if (!Number.isSafeInteger(OFFSET) || OFFSET < 0) throw new Error('SWEEP_OFFSET must be an integer, and not negative');
 
 /**
- * The inputs of a long sweep, which checks one property on every scene or recording. With `SWEEP_STEP=13`, which `.ci/run` sets,
- * only every 13th input is used, from the one at `SWEEP_OFFSET` on. Tests that compare an input with its own expected answer always use
- * all inputs. `.ci/run all` also runs in full the test files that import this module, so don't import it in a helper.
+ * The inputs of a long sweep, which checks one property on every scene or recording. With `SWEEP_STEP=13`, which all tiers but the last
+ * set, only every 13th input is used, from the one at `SWEEP_OFFSET` on. Tests that compare an input with its own expected answer always
+ * use all inputs.
  */
 export function sweep<Input>(inputs: Iterable<Input>): Input[] {
   const all = [...inputs];

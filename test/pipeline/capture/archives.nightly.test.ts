@@ -6,6 +6,8 @@ import { MemorySource, readBytes } from '../../helpers/capture-bytes.ts';
 import { pcapFile } from '../../helpers/packets.ts';
 import { first, NOT_READ, notes } from './archived-files.ts';
 
+// Needs its own process: it measures memory.
+
 test('reads the captures among thousands of files, and names one of the others', async (t) => {
   const one = pcapFile([Uint8Array.of(1)]);
   const many = Array.from({ length: 3000 }, (_, index) =>

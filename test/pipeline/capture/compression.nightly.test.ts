@@ -8,6 +8,8 @@ import { Step } from '../../../src/pipeline/capture/packet.ts';
 import { brief, drain, MemorySource, readBytes } from '../../helpers/capture-bytes.ts';
 import { bigEndian, concat, pcapFile } from '../../helpers/packets.ts';
 
+// Needs its own process: it has a top-level await.
+
 const PACKETS = 500;
 const plain = pcapFile(Array.from({ length: PACKETS }, (_, index) => Uint8Array.from({ length: 300 }, (_, at) => (index * at * 7) & 0xff)));
 const half = plain.length >> 1;

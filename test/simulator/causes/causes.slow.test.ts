@@ -4,10 +4,7 @@ import { firstSeeds } from '../assert-seeds.ts';
 import { SEEDS_PER_ROUND } from './cases.ts';
 import { brokenLaws } from './laws.ts';
 
-/** It shares no factor with the number of kinds, so these seeds have every plot and every kind of member. */
-const SEED_STEP = 3;
-
-for (const seed of sweep(firstSeeds(SEEDS_PER_ROUND).filter((each) => each % SEED_STEP === 0))) {
+for (const seed of sweep(firstSeeds(2 * SEEDS_PER_ROUND))) {
   test.serial(`the laws of causes hold for seed ${seed}`, async (t) => {
     t.deepEqual(await brokenLaws(seed), []);
   });

@@ -6,7 +6,7 @@ import { runCli } from '../../../helpers/run-cli.ts';
 import { sweep } from '../../../helpers/sweep.ts';
 
 // The percentiles of each command are compared with those of the latencies that the main command prints for the same exchanges.
-// queries/describe/rows-recordings.long.test.ts compares the pages of `describe` with `summary`.
+// queries/describe/rows-recordings.nightly.test.ts compares the pages of `describe` with `summary`.
 
 const SHARES = { p50: 0.5, p95: 0.95, p99: 0.99, max: 1 };
 const ROLES = { Produce: ['producer'], Fetch: ['consumer', 'follower'] };

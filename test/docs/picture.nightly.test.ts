@@ -3,6 +3,8 @@ import { matchesGoldenFile } from '../helpers/golden-file.ts';
 import { runInProcess } from '../helpers/run-cli.ts';
 import { terminalPicture } from './terminal-picture.ts';
 
+// Needs its own process: it changes the environment.
+
 const COMMAND = ['summary', 'captures/incident-max-message-bytes.pcap.gz'];
 const TERMINAL = { columns: 100, rows: 50 };
 

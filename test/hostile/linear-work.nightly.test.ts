@@ -16,6 +16,8 @@ import { scratchFile, scratchFolder } from '../helpers/scratch.ts';
 import { batch, commit, fetchExchange, produce } from '../helpers/traffic-lab.ts';
 import { pageOf } from '../report/incident.ts';
 
+// Needs its own process: its hook restores all mocks.
+
 // These count the calls that would grow with the square of the input.
 
 const COUNT = 200;

@@ -23,6 +23,8 @@ import { batch, fetchExchange, produce, topicNames } from '../helpers/traffic-la
 import { chromiumPath, launchBrowser, openPage, shown } from './browser.ts';
 import { incident, manyTopics, pageOf, restartOfCapturedBroker } from './incident.ts';
 
+// Needs its own process: its hooks start and clean up a browser.
+
 const INCIDENT = 'captures/incident-orders-retention.pcap.gz';
 /** Holds the secrets of its connections, which the command uses. */
 const ENCRYPTED = 'kafka4.1-python-tls1.3-secrets-inside.pcapng';

@@ -12,6 +12,8 @@ import { runInProcess } from '../helpers/run-cli.ts';
 import { chromiumPath, launchBrowser, openPage, shown } from './browser.ts';
 import { captureFile, pageOf, removeCaptures } from './incident.ts';
 
+// Needs its own process: its hooks start and clean up a browser.
+
 const DENIED = 'test/data/configs/write-denied.pcap.gz';
 const NOT_THE_COORDINATOR = 'test/data/progress/not-the-coordinator.pcap.gz';
 const SET = 0;

@@ -11,7 +11,7 @@ import { blocksMarked, mentionedArguments } from './commands.ts';
 import { brokenLinks, documents } from './documents.ts';
 
 // Runs the blocks marked `sh test`. Commands in prose are parsed, never executed, except those of docs/questions.md.
-// Blocks of `console` are run by examples.long.test.ts, fleet.nightly.test.ts and integrations.nightly.test.ts.
+// Blocks of `console` are run by examples.nightly.test.ts, fleet.nightly.test.ts and integrations.nightly.test.ts.
 
 const CAPTURE = resolve('captures/kafka2.8-franz-v4.pcap');
 const TLS = resolve('captures/kafka4.1-java-tls1.3-client-certificate');

@@ -12,6 +12,8 @@ import { batch, produce } from '../helpers/traffic-lab.ts';
 import { chromiumPath, launchBrowser, openPage, shown } from './browser.ts';
 import { captureFile, pageOf, removeCaptures } from './incident.ts';
 
+// Needs its own process: its hooks start and clean up a browser.
+
 const RETENTION = 'captures/incident-orders-retention.pcap.gz';
 const MESSAGE_SIZE = 'captures/incident-max-message-bytes.pcap.gz';
 const SMALL = 'captures/kafka2.8-franz-v4.pcap';

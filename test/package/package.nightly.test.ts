@@ -8,6 +8,8 @@ import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
 import { matchesGoldenFile } from '../helpers/golden-file.ts';
 
+// Needs its own process: its hooks install the package.
+
 const execute = promisify(execFile);
 const CAPTURE = resolve('captures', 'kafka2.8-franz-v4.pcap');
 

@@ -9,7 +9,9 @@ import { readAll } from '../../helpers/read-all.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { recordTls } from '../../helpers/tls-recording.ts';
 
-// limits.long.test.ts checks the exact boundaries in each class. These tests check that a whole run enforces them.
+// Needs its own process: it has a top-level await.
+
+// limits.nightly.test.ts checks the exact boundaries in each class. These tests check that a whole run enforces them.
 
 const requests = (count: number, topic: string) =>
   range(count).map((id) => ({ from: 0 as const, content: Buffer.from(describeConfigsRequest(id, topic)) }));

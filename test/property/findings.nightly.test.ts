@@ -12,6 +12,8 @@ import { fc, SEED, sample } from '../helpers/seeded.ts';
 import { sweep } from '../helpers/sweep.ts';
 import { captureFrom, endpointsOf, segmentsIn, timeOf, withInserted, withNames, withPorts } from './rewritten.ts';
 
+// Needs its own process: it has a top-level await.
+
 /** For each capture. A run is a whole `summary`. */
 const RUNS = Number(process.env['PROPERTY_RUNS'] ?? 1);
 const CUTS_PER_RUN = 12;

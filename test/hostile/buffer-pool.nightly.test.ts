@@ -11,6 +11,8 @@ import { recordOldConnection } from '../helpers/old-tls.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { ecdsa, recordTls, type TlsRecording } from '../helpers/tls-recording.ts';
 
+// Needs its own process: it measures memory.
+
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 

@@ -13,6 +13,8 @@ import { readAll } from '../../helpers/read-all.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { recordTls, type TlsRecording } from '../../helpers/tls-recording.ts';
 
+// Needs its own process: it has a top-level await.
+
 /** Two exchanges with so many bytes of another request between them. */
 function record(bytesBetween: number): Promise<TlsRecording> {
   const bulk = Buffer.concat([request({ apiKey: 100, version: 0, correlationId: 9 }), Buffer.alloc(bytesBetween)]);

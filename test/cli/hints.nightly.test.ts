@@ -63,7 +63,7 @@ const ANSWERS: Readonly<Record<string, RegExp>> = {
   z: /Produce/,
 };
 
-/** The hints for these only describe other options or programs, or need a network interface. subjects.long.test.ts has the last. */
+/** The hints for these only describe other options or programs, or need a network interface. subjects.nightly.test.ts has the last. */
 const WITHOUT_COMMAND = [
   ...['D', 'R', 'Y', 'd', 's', 't', 'v', 'decode-as', 'display-filter', 'read-filter', 'selector', 'output'],
   ...['follow', 'live', 'watch', 'resource-type'],

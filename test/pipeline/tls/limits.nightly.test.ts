@@ -10,6 +10,8 @@ import { TlsStage } from '../../../src/pipeline/tls/tls-stage.ts';
 import { connection } from '../../helpers/decrypt.ts';
 import { recordTls } from '../../helpers/tls-recording.ts';
 
+// Needs its own process: it has a top-level await.
+
 const MEGABYTE = 1 << 20;
 
 /** A stage for which secrets may still come, how many bytes it passed on, and what it told of connections that ended. */

@@ -1,3 +1,3 @@
 import { load } from './load.ts';
 
-await load('analysis', 'slow');
+await load('packets');

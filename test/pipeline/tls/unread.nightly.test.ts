@@ -7,6 +7,8 @@ import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { recordTls, type TlsRecording } from '../../helpers/tls-recording.ts';
 
+// Needs its own process: it has a top-level await.
+
 type Sent = TlsRecording['sent'];
 
 const exchanges = [1, 2, 3].flatMap((id) => [

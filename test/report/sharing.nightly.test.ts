@@ -15,6 +15,8 @@ import { batch, fetchExchange, produce } from '../helpers/traffic-lab.ts';
 import { chromiumPath, launchBrowser, openPage, shown } from './browser.ts';
 import { captureFile, pageOf, removeCaptures, type WrittenPage } from './incident.ts';
 
+// Needs its own process: its hooks start and clean up a browser.
+
 const SCREEN = { width: 1366, height: 768 };
 /** A4 without its margins, in CSS pixels. */
 const PAPER = { width: 718, height: 1024 };
