@@ -1,3 +1,3 @@
 import { load } from './load.ts';
 
-await load('commands');
+await load('analysis-nightly');
