@@ -66,7 +66,7 @@ test('all APIs are printed, DescribeConfigs as without the others', async (t) =>
 });
 
 test('--api also accepts the former name of an API', async (t) => {
-  const { code, stderr } = await runCli(['--api', 'ListClientMetricsResources', INCIDENT]);
+  const { code, stderr } = await runCli(['--api', 'ListClientMetricsResources', 'captures/kafka2.8-franz-v4.pcap']);
   t.is(code, 0, stderr);
 });
 

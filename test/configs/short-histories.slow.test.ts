@@ -8,7 +8,7 @@ import { brokenViewLawsIn } from './simulation/view-laws.ts';
 test.serial('every history of two or three events keeps the laws', async (t) => {
   const histories = [2, 3].flatMap((length) => [...historiesOf(length, ['write', 'recreation', 'read without request'])]);
   t.is(histories.length, 372);
-  t.deepEqual(await brokenLawsIn(histories, scratchFile(t, 'history.pcap', '')), []);
+  t.deepEqual(await brokenLawsIn(sweep(histories), scratchFile(t, 'history.pcap', '')), []);
 });
 
 test.serial('in every history of two or three events, trace, describe, summary and the report agree with the responses', async (t) => {

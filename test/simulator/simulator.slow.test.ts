@@ -3,8 +3,9 @@ import { sweep } from '../helpers/sweep.ts';
 import { assertSeedsPass, firstSeeds } from './assert-seeds.ts';
 import { describeWriting, OTHER_WRITINGS } from './story.ts';
 
-test('the judgement of 100 simulated groups agrees with the truth', async (t) => {
-  await assertSeedsPass(t, firstSeeds(100));
+// The last of these seeds is a healthy group whose offsets advance in large steps. The nightly test has many more.
+test('the judgement of 16 simulated groups agrees with the truth', async (t) => {
+  await assertSeedsPass(t, firstSeeds(16));
 });
 
 for (const writing of OTHER_WRITINGS) {
