@@ -5,6 +5,8 @@ import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { MISSING } from './needs.ts';
 import { COMMAND, unbroken, Wine } from './wine.ts';
 
+// Needs its own process: its hooks start Wine, and handle signals.
+
 // The packed command on Node for Windows, under Wine. The tests share one console, so they run one at a time.
 
 const SMALL = 'captures/kafka2.8-franz-v4.pcap';
