@@ -5,7 +5,7 @@ import { allowedWaitMillis } from '../protocol/decode/allowed-wait.ts';
 import { isMalformed } from '../protocol/decode/malformed.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../protocol/decode/walk.ts';
 import type { ExchangeTiming } from './exchange-detail.ts';
-import { millisBetween } from './time.ts';
+import { measuredMillis } from './time.ts';
 
 /** A response with this delay or more is late. */
 export const LATE_MILLIS = 1000;
@@ -22,7 +22,7 @@ export function delayMillis({ exchange: { apiKey, request, response }, request: 
 
 /** The part of the delay that the server caused: without the time behind earlier requests, and the time that the response took to arrive. */
 export function serverDelayMillis({ exchange: { apiKey, request, response, waited }, request: body }: DecodedExchange): number {
-  return (withoutQueueTime(millisBetween(request?.last ?? null, response?.first ?? null), waited) ?? 0) - allowedWaitMillis(apiKey, body);
+  return (withoutQueueTime(measuredMillis(request?.last ?? null, response?.first ?? null), waited) ?? 0) - allowedWaitMillis(apiKey, body);
 }
 
 export function exchangeTiming({ exchange, response: decoded }: DecodedExchange): ExchangeTiming {
@@ -36,10 +36,10 @@ export function exchangeTiming({ exchange, response: decoded }: DecodedExchange)
     requestLast,
     responseFirst,
     responseLast,
-    requestMs: millisBetween(requestFirst, requestLast),
-    brokerMs: withoutQueueTime(millisBetween(requestLast, responseFirst), exchange.waited),
-    responseMs: millisBetween(responseFirst, responseLast),
-    latencyMs: millisBetween(requestLast, responseLast),
+    requestMs: measuredMillis(requestFirst, requestLast),
+    brokerMs: withoutQueueTime(measuredMillis(requestLast, responseFirst), exchange.waited),
+    responseMs: measuredMillis(responseFirst, responseLast),
+    latencyMs: measuredMillis(requestLast, responseLast),
     throttleMs: decoded === null ? null : throttleMillis(decoded),
   };
 }

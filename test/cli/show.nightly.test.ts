@@ -168,11 +168,11 @@ test('show marks the latency and throttle time of an unanswered request as unkno
   t.regex(stdout, /\n {2}response {14}none seen\n/);
 });
 
-test('standard input is read once: the packets between are not looked for', async (t) => {
+test('standard input is read again for the packets of a frame', async (t) => {
   const input = readFileSync(PLAIN_V2);
   const { code, stdout } = await spawnCli(['show', '-f', 'tree', '1', '-'], { input });
   t.is(code, 0);
-  t.regex(stdout, /request {15}first \d+, last \d+; those between are unknown/);
+  t.notRegex(stdout, /those between are unknown/);
 });
 
 test('the tree comes with its byte layout, in the times asked for', async (t) => {

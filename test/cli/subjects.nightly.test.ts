@@ -90,14 +90,14 @@ for (const line of ['traffic topics', 'trace topic', 'timeline groups']) {
   });
 }
 
-test.serial('a name without its kind is an error if the capture can be read only once', async (t) => {
+test.serial('a name without its kind is looked up in a pipe too', async (t) => {
   const { code, stdout, stderr } = await spawnCli(['trace', 'missing', '-'], { input: readFileSync(INCIDENT) });
   t.deepEqual([code, stdout], [1, '']);
-  t.regex(stderr, /missing is not a file\n.*trace topic missing/s);
+  t.regex(stderr, /no file, topic, group, client or broker is named missing/);
 });
 
 for (const command of ['trace', 'traffic']) {
-  linuxTest(`${command} with --interface and a name without its kind fails as with a pipe`, async (t) => {
+  linuxTest(`${command} with --interface and a name without its kind fails`, async (t) => {
     const { code, stderr } = await spawnCli([command, 'orders', '--interface', 'eth7']);
     t.is(code, 1);
     t.regex(stderr, new RegExp(`give the kind too: ${command} topic orders`));

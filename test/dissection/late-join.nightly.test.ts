@@ -50,9 +50,9 @@ test.serial('older exchanges follow those that were printed, and show finds each
   t.deepEqual((await list('--count', '6', path)).ids, ids.slice(0, 6));
 });
 
-test.serial('the view for people compares no older exchange with a newer one', async (t) => {
+test.serial('the view for people begins again in order of time, with ranges that rise', async (t) => {
   const { stdout } = await runCli(['-f', 'table', gzipped(t, wrappedAt(requestOf(6)))]);
-  t.deepEqual(stdout.match(/^#\d+( to #\d+)?/gm), ['#1', '#2 to #4', '#5', '#6 to #9']);
+  t.deepEqual(stdout.match(/^#\d+( to #\d+)?/gm), ['#1', '#2 to #4', '#5', '#6 to #9', '#1 to #4']);
 });
 
 test.serial('a response whose request is in a later part is printed once, with that request', async (t) => {

@@ -1,20 +1,17 @@
 import test from 'ava';
-import { WindowTracker } from '../../src/dissection/time/window-tracker.ts';
-import { TimeWindow } from '../../src/filters/time-window.ts';
-import type { Packet } from '../../src/pipeline/capture/packet.ts';
+import { Liveness, STRICT_PACE } from '../../src/dissection/time/liveness.ts';
 
 const NOW_SECONDS = 1_700_000_000;
 const HOUR = 3600;
 
 /** The second in which a pipe first counts as live; null if it doesn't within a minute. `timeAt` gives the latest packet's time. */
 function liveFrom(timeAt: (second: number) => number): number | null {
-  const tracker = new WindowTracker(TimeWindow.of({ until: '+1s' }) as TimeWindow, () => ({ requests: 0, responses: 0 }));
-  const packetAt = (second: number) => ({ seconds: NOW_SECONDS + timeAt(second), nanos: 0, start: 0, end: 0 }) as Packet;
+  const liveness = new Liveness(STRICT_PACE);
+  const millisAt = (second: number) => (NOW_SECONDS + second) * 1000;
 
   for (let second = 0; second < 60; second++) {
-    tracker.packet(packetAt(second), packetAt(0));
-    tracker.recordWait((NOW_SECONDS + second) * 1000);
-    if (tracker.isLive) return second;
+    liveness.add({ now: millisAt(second), firstPacketAt: millisAt(timeAt(0)), latestPacketAt: millisAt(timeAt(second)), hasWaited: true });
+    if (liveness.isLive) return second;
   }
   return null;
 }

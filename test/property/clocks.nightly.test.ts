@@ -83,7 +83,7 @@ async function printed(args: readonly string[]): Promise<{ id: string; time: str
 async function reportOf(files: readonly string[]) {
   const read: Parameters<typeof readReport>[0]['read'] = (pass) => observe(captureInputs(files), {}, pass);
   const sample = { exchange() {}, prove() {}, preview() {}, skips: () => false };
-  return (await readReport({ captures: files, dependsOn: () => [], clockOf: () => String, read, readAgain: null }, sample)).contents;
+  return (await readReport({ captures: files, dependsOn: () => [], clockOf: () => String, read, readAgain: null }, () => sample)).contents;
 }
 
 for (const name of sweep(RECORDINGS)) {

@@ -16,7 +16,7 @@
 
 import type { SummaryRecord } from '../../contract/records.ts';
 import type { Instant } from '../../contract/time.ts';
-import type { OffsetChange } from '../../pipeline/tcp/connection-facts.ts';
+import type { OffsetChange, SetBack } from '../../pipeline/tcp/connection-facts.ts';
 import { AcceptedLogins } from './access/logins.ts';
 import { Brokers } from './brokers/brokers.ts';
 import { ServerDirectory } from './brokers/server-directory.ts';
@@ -64,6 +64,7 @@ export interface CaptureState {
   readonly hasUnalignedClocks: boolean;
   /** Where the difference between the clocks of two capture points changed. These are clock offsets, not Kafka offsets. */
   readonly clockOffsetChanges: readonly OffsetChange[];
+  readonly clockSetBacks: readonly SetBack[];
 }
 
 /** The largest amount that was subtracted from the times of any capture to align its clock. */
@@ -76,7 +77,15 @@ export function maxShiftMillis({ shiftsNanos }: CaptureState): number {
  * `limits.separate()` shares the memory budget, but what it drops is left out of `limits.dropped`, which is reported to the user.
  */
 export class Model {
-  capture: CaptureState = { record: null, start: null, end: null, shiftsNanos: [], hasUnalignedClocks: false, clockOffsetChanges: [] };
+  capture: CaptureState = {
+    record: null,
+    start: null,
+    end: null,
+    shiftsNanos: [],
+    hasUnalignedClocks: false,
+    clockOffsetChanges: [],
+    clockSetBacks: [],
+  };
   /** What {@link memoized} has cached for the current query, by the function that derived it. */
   derivedValues = new Map<unknown, unknown>();
   readonly limits = new Limits();

@@ -5,6 +5,8 @@
 // - The clock was set back. The file's order is then right. That is certain if a connection goes on across the step, and otherwise
 //   assumed unless a join is proved. Such a clock repeats a period, in which a segment may look misplaced although no files were joined.
 //
+// `set-backs.ts` corrects the times of such a clock.
+//
 // The interfaces of a pcapng file usually belong to one host, and a connection may use one for each direction. They are separate sources only
 // if they prove to have different clocks.
 
@@ -18,16 +20,11 @@ import type { Stretch, SurveyedCapture, Track } from './survey.ts';
 /** One host stamps a packet at two of its interfaces within microseconds. */
 const MIN_INTERFACE_OFFSET_NANOS = 1e6;
 
-export interface FoundSource {
-  readonly id: number;
-  /** The tracks of each run. A run is read in the order of the capture, and the runs are merged by time. */
-  readonly runs: readonly (readonly Track[])[];
-  readonly span: PacketTimeSpan;
-}
-
 export interface CaptureOrder {
-  /** In the order in which they are stored. */
-  readonly sources: readonly FoundSource[];
+  /** The stretches that are read one after the other. */
+  readonly sequences: readonly (readonly Stretch[])[];
+  /** The tracks of each run of each source, in the order in which they are stored. */
+  readonly sources: readonly (readonly (readonly Track[])[])[];
   /** Merging the sources gives another order than the capture has. */
   readonly isMisordered: boolean;
 }
@@ -45,18 +42,18 @@ interface Sequence {
 
 /** `comparisons` are those between the capture's own tracks. */
 export function orderOf(capture: SurveyedCapture, comparisons: readonly Comparison<Track>[]): CaptureOrder {
-  if (capture.isTooFragmented) return { sources: [sourceOf([capture.tracks])], isMisordered: false };
+  if (capture.isTooFragmented) return { sequences: [], sources: [[capture.tracks]], isMisordered: false };
 
   const repeats = betweenGroups(comparisons, ({ stretch }) => stretch).filter(({ isReliable }) => isReliable);
   const partsWithRepeats = new Set(repeats.filter(({ pair }) => pair[0].part === pair[1].part).map(({ pair }) => pair[0].part));
 
-  const spans = new Map<Stretch, PacketTimeSpan>();
-  for (const { stretch, span } of capture.tracks) spans.getOrInsertComputed(stretch, () => new PacketTimeSpan()).include(span);
-  const repeatedPeriods = periodsShownTwice(spans);
+  const allStretches = new Set(capture.tracks.map(({ stretch }) => stretch));
+  const repeatedPeriods = periodsShownTwice(allStretches);
 
   const sequences = new Map<Stretch, Sequence>();
   let isMisordered = false;
-  for (const [stretch, span] of spans) {
+  for (const stretch of allStretches) {
+    const { span } = stretch;
     const before = stretch.previous && sequences.get(stretch.previous);
     const goesBack = before ? goesBackFrom(before.span, span) : false;
     const mayBeMisplaced = capture.isUnsorted && !repeatedPeriods.some((period) => beginsWithin(span, period));
@@ -74,22 +71,25 @@ export function orderOf(capture: SurveyedCapture, comparisons: readonly Comparis
     isMisordered ||= goesBack && !follows;
   }
 
-  const byPart = groupBy(new Set(sequences.values()), ({ stretches }) => (stretches[0] as Stretch).part);
+  const found = Array.from(new Set(sequences.values()), ({ stretches }) => stretches);
+  const byPart = groupBy(found, ([first]) => (first as Stretch).part);
   const sources = [...byPart]
     .sort(([one], [other]) => compareParts(one, other))
     .flatMap(([part, ofPart]) => {
-      const runs = ofPart.map(({ stretches }) => stretches.flatMap(({ tracks }) => [...tracks.values()]));
+      const runs = ofPart.map((stretches) => stretches.flatMap(({ tracks }) => [...tracks.values()]));
       // One capture point records each segment once, so runs that share segments are different sources.
       return partsWithRepeats.has(part) ? runs.map((run) => [run]) : [runs];
     });
-  return { sources: sources.flatMap((runs) => byClock(runs, comparisons)).map(sourceOf), isMisordered };
+
+  const comparisonsOf = groupBy(comparisons, ({ pair }) => pair[0]);
+  return { sequences: found, sources: sources.flatMap((runs) => byClock(runs, comparisonsOf)), isMisordered };
 }
 
 /** For each step back across which a connection goes on, the period from the time after the step to the time before it. */
-function periodsShownTwice(spans: ReadonlyMap<Stretch, PacketTimeSpan>): RepeatedPeriod[] {
-  return [...spans].flatMap(([{ previous, continuesPrevious }, { first }]) => {
-    const last = previous && continuesPrevious ? (spans.get(previous)?.last ?? null) : null;
-    return first === null || last === null ? [] : { first, last };
+function periodsShownTwice(stretches: ReadonlySet<Stretch>): RepeatedPeriod[] {
+  return [...stretches].flatMap(({ previous, continuesPrevious, span: { first } }) => {
+    const last = previous && continuesPrevious ? previous.span.last : null;
+    return first === null || last === null || nanosBetween(first, last) < 0 ? [] : { first, last };
   });
 }
 
@@ -101,12 +101,13 @@ function goesBackFrom({ last }: PacketTimeSpan, { first }: PacketTimeSpan): bool
   return last !== null && first !== null && nanosBetween(first, last) >= MIN_MISPLACED_MILLIS * 1e6;
 }
 
-/** Splits the runs of a source by interface, if those have different clocks. */
-function byClock(runs: Track[][], comparisons: readonly Comparison<Track>[]): Track[][][] {
+/** Splits the runs of a source by interface, if those have different clocks. `comparisonsOf` is by the first of each pair. */
+function byClock(runs: Track[][], comparisonsOf: ReadonlyMap<Track, Comparison<Track>[]>): Track[][][] {
   const own = new Set(runs.flat());
   const interfaceIds = [...new Set(own.values().map(({ interfaceId }) => interfaceId))].sort((one, other) => one - other);
   if (interfaceIds.length === 1) return [runs];
 
+  const comparisons = own.values().flatMap((track) => comparisonsOf.get(track) ?? []);
   const betweenInterfaces = betweenGroups(comparisons, (track) => (own.has(track) ? { id: track.interfaceId } : undefined));
   if (!betweenInterfaces.some((comparison) => comparison.provesOffset(MIN_INTERFACE_OFFSET_NANOS))) return [runs];
 
@@ -115,15 +116,4 @@ function byClock(runs: Track[][], comparisons: readonly Comparison<Track>[]): Tr
 
 function compareParts(one: readonly number[], other: readonly number[]): number {
   return one.map((number, level) => number - (other[level] ?? 0)).find((difference) => difference !== 0) ?? 0;
-}
-
-function sourceOf(runs: readonly (readonly Track[])[]): FoundSource {
-  const tracks = runs.flat();
-  return { id: (tracks[0] as Track).id, runs, span: spanOf(tracks) };
-}
-
-function spanOf(tracks: readonly Track[]): PacketTimeSpan {
-  const span = new PacketTimeSpan();
-  for (const track of tracks) span.include(track.span);
-  return span;
 }

@@ -13,9 +13,9 @@ const MAX_DIFFERING_SHARE = 1 / 8;
 const MAX_SIGHTINGS = 8;
 const COMPARED_PAYLOAD_BYTES = 256;
 /** A shifted copy stays this much later than the other one. It is the resolution of a classic pcap file. */
-const MARGIN_NANOS = 1000;
+export const MARGIN_NANOS = 1000;
 /** 2^32 divided by the golden ratio (Knuth's multiplicative hash). */
-const HASH_FACTOR = 0x9e3779b1;
+export const HASH_FACTOR = 0x9e3779b1;
 
 interface Numbered {
   readonly id: number;
@@ -50,6 +50,17 @@ export class Comparison<Item extends Numbered> {
   /** Whether one recorded both directions of a connection later by at least that much. No delay on the way can explain that. */
   provesOffset(nanos: number): boolean {
     return this.isReliable && Number.isFinite(this.lowNanos) && Math.abs(this.leadNanos) >= nanos;
+  }
+
+  /** The comparison after the times of the pair were lowered, by that much more for the second. */
+  shiftedBy(nanos: number): Comparison<Item> {
+    const shifted = new Comparison(...this.pair);
+    shifted.include(this, false);
+    shifted.minNanos -= nanos;
+    shifted.maxNanos -= nanos;
+    shifted.lowNanos -= nanos;
+    shifted.highNanos -= nanos;
+    return shifted;
   }
 
   /** `isReversed`: the other comparison has its pair in the opposite order. */
@@ -106,12 +117,11 @@ export class SharedSegments<Item extends Numbered> {
     return [...this.#comparisons.values()];
   }
 
-  /** `item` is what recorded the segment. */
+  /** `item` is what recorded the segment, which must have data. */
   add(segment: Segment, item: Item): void {
-    const { seq, ack, sourcePort, destinationPort, payloadLength, packet } = segment;
+    const { seq, ack, sourcePort, destinationPort, packet } = segment;
     const rank = Math.clz32(Math.imul(seq, HASH_FACTOR));
-    // Bare ACKs and keep-alive probes repeat their numbers.
-    if (payloadLength <= 1 || rank < this.#minRank) return;
+    if (rank < this.#minRank) return;
 
     const details = this.#details;
     segment.readDetails(details);

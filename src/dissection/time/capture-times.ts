@@ -1,5 +1,7 @@
+import { durationText } from '../../base/text/quantities.ts';
+import type { DiagnosticSink } from '../../diagnostics.ts';
 import type { Packet, PacketPosition } from '../../pipeline/capture/packet.ts';
-import type { OffsetChange } from '../../pipeline/tcp/connection-facts.ts';
+import type { OffsetChange, SetBack } from '../../pipeline/tcp/connection-facts.ts';
 import type { AlignedTimes } from '../interfaces.ts';
 import type { ClockAlignment } from '../sources/clocks.ts';
 import { haveOverlappingClocks, PacketTimeSpan } from './time-span.ts';
@@ -34,6 +36,18 @@ export class CaptureTimes implements AlignedTimes {
 
   get offsetChanges(): readonly OffsetChange[] {
     return this.alignment?.offsetChanges ?? [];
+  }
+
+  get setBacks(): readonly SetBack[] {
+    return this.alignment?.setBacks ?? [];
+  }
+
+  /** The diagnostics have no time, so that `--since` and `--until` don't hide them. */
+  reportSetBacks(diagnostics: DiagnosticSink): void {
+    for (const { at, nanos } of this.setBacks) {
+      const message = `the clock was set back by at least ${durationText(nanos / 1e6)}: the order is corrected for it, but printed times are not`;
+      diagnostics.report({ code: 'time-goes-back', message, capture: at.capture, packet: at.number });
+    }
   }
 
   get hasUnalignedClocks(): boolean {

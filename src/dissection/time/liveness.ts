@@ -7,6 +7,9 @@ export interface SteadyPace {
   readonly forMillis: number;
 }
 
+/** A download that is taken for a live capture isn't read again, or to its end. libpcap holds packets back for up to a second. */
+export const STRICT_PACE: SteadyPace = { toleranceMillis: 1500, forMillis: 10_000 };
+
 /** Times are milliseconds since 1970. */
 export interface ArrivalSample {
   readonly now: number;
@@ -30,6 +33,8 @@ export class Liveness {
   }
 
   add({ now, firstPacketAt, latestPacketAt, hasWaited }: ArrivalSample): void {
+    if (Number.isNaN(latestPacketAt)) return;
+
     const isFresh = this.#steady === null && Math.abs(now - firstPacketAt) <= FRESH_MILLIS;
 
     const ageMillis = now - latestPacketAt;

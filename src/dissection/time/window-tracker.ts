@@ -1,13 +1,10 @@
 import type { Diagnostic, DiagnosticSink } from '../../diagnostics.ts';
 import { LATE_NANOS, LATE_PACKETS } from '../../limits.ts';
-import { epochMillis, type Packet, type PacketPosition, type PacketTime } from '../../pipeline/capture/packet.ts';
+import type { Packet, PacketPosition, PacketTime } from '../../pipeline/capture/packet.ts';
 import type { RequestedTimeRange, Totals } from '../interfaces.ts';
-import { Liveness, type SteadyPace } from './liveness.ts';
 
 /** Looking for open requests takes a pass over all connections, so it is done only once in this many packets after the range. */
 const CHECK_INTERVAL_PACKETS = 1024;
-/** Strict, since a file that is taken for a live capture isn't read to its end. libpcap holds packets back for up to a second. */
-const LIVE_PACE: SteadyPace = { toleranceMillis: 1500, forMillis: 10_000 };
 
 /** Follows the packets through the requested time range: counts what lies in it, and detects when the captures are past its end. */
 export class WindowTracker {
@@ -23,9 +20,6 @@ export class WindowTracker {
   #responses = 0;
   /** The number of consecutive packets well after the range. One is not enough to stop, since its time may be wrong. */
   #late = 0;
-  /** The time of the latest packet since the last wait, in milliseconds since 1970; NaN if there was none with a time. */
-  #latestMillis = Number.NaN;
-  readonly #liveness = new Liveness(LIVE_PACE);
 
   constructor(range: RequestedTimeRange, frames: () => Totals['frames']) {
     this.#range = range;
@@ -35,7 +29,6 @@ export class WindowTracker {
   /** Call this for each packet before the stages see it. Returns whether it lies in the range. `start` is the first packet with a time. */
   packet(packet: Packet, start: PacketPosition | null): boolean {
     this.#start = start;
-    this.#latestMillis = epochMillis(packet);
     this.#late = this.#range.nanosAfterEnd(packet, start) >= LATE_NANOS ? this.#late + 1 : 0;
     const isInside = this.has(packet);
     if (isInside !== this.#isInside) {
@@ -49,19 +42,6 @@ export class WindowTracker {
     this.#packets++;
     this.#bytes += packet.end - packet.start;
     return true;
-  }
-
-  /** Call this whenever all bytes that a pipe has delivered are used up. `now` is in milliseconds since 1970. */
-  recordWait(now: number): void {
-    if (this.#start === null || Number.isNaN(this.#latestMillis)) return;
-
-    this.#liveness.add({ now, firstPacketAt: epochMillis(this.#start), latestPacketAt: this.#latestMillis, hasWaited: true });
-    this.#latestMillis = Number.NaN;
-  }
-
-  /** Whether the packets are being captured while they are read, so that no earlier ones can follow. */
-  get isLive(): boolean {
-    return this.#liveness.isLive;
   }
 
   has(at: PacketTime): boolean {

@@ -1,7 +1,7 @@
 import { canDecrypt } from '../../base/platform/can-decrypt.ts';
 import { yieldToEventLoop } from '../../base/platform/node.ts';
-import { type CaptureInput, isFile } from '../../base/platform/open-source.ts';
 import type { DiagnosticSink } from '../../diagnostics.ts';
+import type { Input } from '../../pipeline/capture/input.ts';
 import type { StreamSinkFactory } from '../../pipeline/tcp/stream-sink.ts';
 import { KeyLog } from '../../pipeline/tls/key-log.ts';
 import { SecretStore } from '../../pipeline/tls/secret-store.ts';
@@ -15,7 +15,8 @@ const POLL_MILLIS = 50;
 
 /** How a run reads encrypted connections. */
 export interface DecryptionOptions {
-  readonly captures: readonly CaptureInput[];
+  /** By the index of the capture. */
+  inputOf(capture: number): Promise<Input>;
   /** Paths of key logs. */
   readonly keyLogs: readonly string[];
   /** Whether the captures are still being written. If so, the key logs may be too. */
@@ -81,9 +82,9 @@ export class Decryption {
    * A capture may hold secrets after the packets that need them. A file is read ahead for them; with a pipe, the TLS records are buffered.
    */
   async expectSecretsIn(capture: number): Promise<void> {
-    const input = this.#options.captures[capture];
-    if (!canDecrypt || input === undefined) return;
-    if (await isFile(input)) {
+    if (!canDecrypt) return;
+    const input = await this.#options.inputOf(capture);
+    if (input.canReopen) {
       this.#ahead.add(input);
       this.stage.canReadAhead = true;
     } else this.stage.mayBringSecrets = true;

@@ -1,5 +1,5 @@
-import type { CaptureInput } from '../../base/platform/open-source.ts';
 import { ignoreDiagnostics } from '../../diagnostics.ts';
+import type { Input } from '../../pipeline/capture/input.ts';
 import { openCaptures } from '../../pipeline/capture/open-captures.ts';
 import { Step } from '../../pipeline/capture/packet.ts';
 import type { SecretsSink } from '../../pipeline/capture/pcapng-reader.ts';
@@ -12,7 +12,7 @@ import type { CaptureReader } from '../../pipeline/capture/record-reader.ts';
 export class SecretsAhead {
   readonly #secrets: SecretsSink;
   /** The files that haven't been opened yet. */
-  readonly #files: CaptureInput[] = [];
+  readonly #files: Input[] = [];
   #reader: CaptureReader | null = null;
 
   /** The bytes given to `onKeyLog` are valid only during that call. */
@@ -20,7 +20,7 @@ export class SecretsAhead {
     this.#secrets = { expectSecretsIn() {}, keyLog: onKeyLog };
   }
 
-  add(file: CaptureInput): void {
+  add(file: Input): void {
     this.#files.push(file);
   }
 

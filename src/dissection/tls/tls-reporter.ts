@@ -19,6 +19,8 @@ const UNREAD_REASONS: Readonly<Record<PartialRecord['cause'], UnreadReason>> = {
 export class TlsReporter implements TlsSink {
   /** The connections whose server didn't respond with TLS. */
   unanswered = 0;
+  /** A connection was given up before its secrets came through a pipe. */
+  hasLateSecrets = false;
   readonly #undecrypted = new Map<UndecryptedReason, number>();
   #withoutHandshake = 0;
   #waiting = 0;
@@ -87,6 +89,7 @@ export class TlsReporter implements TlsSink {
   }
 
   secretCameLate({ stream, client, server }: TlsIdentity): void {
+    this.hasLateSecrets = true;
     const message = 'its TLS secrets came too late to decrypt it: read the capture from a file instead of a pipe';
     this.#diagnostics.report({ code: 'tls-not-decrypted', message, stream, connection: `${client} → ${server}` });
   }

@@ -1,6 +1,6 @@
 import type { Provenance } from '../../contract/provenance.ts';
 import type { SummaryRecord } from '../../contract/records.ts';
-import { isoTime } from '../../contract/time.ts';
+import { isoEndTime, isoTime } from '../../contract/time.ts';
 import type { Unread } from '../../contract/unread.ts';
 import type { Totals } from '../interfaces.ts';
 
@@ -15,7 +15,7 @@ export function summaryRecord(totals: Totals, logged: readonly Unread[], provena
     packets,
     bytes,
     firstTime: totals.first && isoTime(totals.first),
-    lastTime: totals.last && isoTime(totals.last),
+    lastTime: totals.last && isoEndTime(totals.first ?? totals.last, totals.last),
     connections: { kafka, tls, other },
     ...(totals.tlsUnanswered === 0 ? {} : { tlsUnanswered: totals.tlsUnanswered }),
     frames: { requests, responses },

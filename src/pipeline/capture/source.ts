@@ -21,7 +21,7 @@ export interface Source {
   readonly number: number;
   /** What is subtracted from its times. */
   readonly shiftNanos: number;
-  /** They are merged by time. There are several if one capture point's files were joined in the wrong order, and without their headers. */
+  /** They are merged by time. There are several if one capture point's files were joined in the wrong order, and without their headers, or if its clock was set back. */
   readonly runs: readonly Run[];
 }
 
@@ -31,4 +31,6 @@ export interface Run {
   readonly start: PacketTime;
   /** The number of its last packet. Infinity for the run that ends the capture, since a file may grow. */
   readonly lastNumber: number;
+  /** What is subtracted from its times, besides the shift of its source, because the clock was set back later. */
+  readonly shiftNanos: number;
 }

@@ -188,7 +188,7 @@ async function pageOf(file: string) {
     read: (pass: Pass) => observe([file], {}, pass),
     readAgain: null,
   };
-  return (await readReport(source, { exchange() {}, prove() {}, preview() {}, skips: () => false })).contents;
+  return (await readReport(source, () => ({ exchange() {}, prove() {}, preview() {}, skips: () => false }))).contents;
 }
 
 test("a page's trace ends at MAX_REPORT_TRACE_BYTES, and says when", async (t) => {

@@ -1,8 +1,9 @@
-import { PassThrough } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
-import { dissect, type GivenCapture } from '../../../src/index.ts';
+import { CaptureStore } from '../../../src/dissection/sources/capture-store.ts';
+import { type DiagnosticRecord, dissect, type GivenCapture } from '../../../src/index.ts';
 import { Reading } from '../../../src/library/reading.ts';
 import { MAX_TLS_WAITING_BYTES } from '../../../src/limits.ts';
 import { tarArchive } from '../../helpers/archives.ts';
@@ -70,18 +71,38 @@ test('secrets at the end of a file decrypt a connection that began before the ca
   t.like((await readAll(scratchFile(t, 'a.pcapng', capture))).exchanges, [{ correlationId: 2, status: 'complete' }]);
 });
 
-test('secrets at the end of a pipe decrypt what could wait for them', async (t) => {
+async function readLive(bytes: Uint8Array) {
+  const input = { name: 'eth0', stream: Readable.from([bytes]) };
+  const store = new CaptureStore();
+  store.addInterface(input);
+
+  const diagnostics: DiagnosticRecord[] = [];
+  const reading = new Reading([input], { onDiagnostic: (each) => diagnostics.push(each) }, { store });
+  await reading.run();
+  return { count: reading.record.exchanges.complete, diagnostics };
+}
+
+test('secrets at the end of a live capture decrypt what could wait for them', async (t) => {
   const capture = longCapture((each) => {
     replay(each.link().open(), short.sent).close();
     each.secrets(short.keyLog);
   });
-  const { exchanges, codes } = await readAll(capture);
-  t.deepEqual([exchanges.length, codes], [2, []]);
+  const { count, diagnostics } = await readLive(capture);
+  t.deepEqual([count, diagnostics], [2, []]);
 });
 
-test('secrets that a pipe brings after MAX_TLS_WAITING_BYTES are reported as too late', async (t) => {
-  const { exchanges, diagnostics } = await readAll(secretsAtEnd);
-  t.is(exchanges.length, 0);
+test('a pipe that brings its secrets after MAX_TLS_WAITING_BYTES is read again', async (t) => {
+  const archive = tarArchive([
+    { name: 'a.pcapng', bytes: packets },
+    { name: 'keys.log', bytes: Buffer.from(long.keyLog) },
+  ]);
+  for (const bytes of [secretsAtEnd, archive])
+    t.like((await readAll(Readable.from([bytes]))).exchanges, [{ status: 'complete' }, { status: 'complete' }]);
+});
+
+test('secrets that a live capture brings after MAX_TLS_WAITING_BYTES are reported as too late', async (t) => {
+  const { count, diagnostics } = await readLive(secretsAtEnd);
+  t.is(count, 0);
   t.like(diagnostics, { length: 2, 0: { code: 'not-kafka' }, 1: { code: 'tls-not-decrypted', stream: 0 } });
   t.regex(diagnostics[1]?.message ?? '', /too late.* from a file/);
 });
@@ -124,5 +145,5 @@ test('gaps between the records that wait in a pipe count towards the limit', asy
     const head = Buffer.from([23, 3, 3, 0, 100]);
     for (let count = 0; count < MAX_TLS_WAITING_BYTES / 256; count++) link.packet(0, Flag.ack, head, 100);
   });
-  t.true((await bytesReadUntilGivenUp(capture)) < 0.75 * capture.length);
+  t.true((await bytesReadUntilGivenUp(Readable.from([capture]))) < 0.75 * capture.length);
 });

@@ -1,4 +1,5 @@
-import type { ClockOffset, OffsetChange } from '../../../pipeline/tcp/connection-facts.ts';
+import { isNonEmpty, maxBy, type NonEmpty } from '../../../base/collections.ts';
+import type { ClockOffset, OffsetChange, SetBack } from '../../../pipeline/tcp/connection-facts.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import type { PartialNotice, Rule } from '../../findings/rule.ts';
 import type { Model } from '../../model/model.ts';
@@ -23,7 +24,7 @@ export const clockOffset: Rule = {
       'Two captures hold the same packets, and their clocks differ by at least 100 ms after allowing for the travel time. ' +
       'They are then analysed on one clock, also if they were archived or joined, but each time is printed as its file has it. ' +
       'The clocks of live captures are not corrected. ' +
-      'Also reported if the offset changes, or if captures overlap in time and their clocks could not be compared.',
+      'Also reported if a clock was set back, if the offset changes, or if captures overlap in time and their clocks could not be compared.',
     routineWhen: 'The offset was corrected, or NTP keeps the clocks of the hosts in step.',
     action: 'Check NTP on the hosts. Correct a known offset with editcap -t SECONDS.',
   },
@@ -31,6 +32,9 @@ export const clockOffset: Rule = {
     const { connections, capture } = model;
     // There is no evidence to suggest, because no command prints both copies of a packet.
     const commonFields = { about: {}, count: 1, first: capture.start, last: capture.end, evidence: null };
+
+    const setBacks = capture.clockSetBacks.filter(({ nanos }) => nanos >= MIN_OFFSET_MILLIS * 1e6);
+    if (isNonEmpty(setBacks)) yield { ...commonFields, ...describeSetBacks(setBacks) };
 
     for (const change of capture.clockOffsetChanges) yield { ...commonFields, ...describeChange(change) };
 
@@ -77,6 +81,22 @@ function describeOffset({ aheadCapture, behindCapture, isCorrected, millis, erro
       message`packets that are in both captures show this`,
       consequence,
     ],
+  };
+}
+
+function describeSetBacks(setBacks: NonEmpty<SetBack>): PartialNotice {
+  const { at, nanos } = maxBy(setBacks, (each) => each.nanos);
+  const step = say.duration(nanos / 1e6);
+  const often = setBacks.length > 1 ? message`${setBacks.length} times, once ` : message``;
+
+  return {
+    title: message`a clock was set back ${often}by at least ${step}`,
+    text: [
+      message`the time goes back at packet ${at.number} of capture ${at.capture + 1}`,
+      message`the order of events is corrected for it, but printed times are not`,
+      message`durations across that packet may be too short`,
+    ],
+    action: 'Check NTP on the capturing host. The capture needs no correction, so do not sort it by time.',
   };
 }
 

@@ -1,0 +1,52 @@
+import { epochMillis } from '../../pipeline/capture/packet.ts';
+import type { Segment } from '../../pipeline/net/segment.ts';
+import { HASH_FACTOR } from './shared-segments.ts';
+
+/** Only the first pairs are followed. A capture with many more also has connections that last. */
+const MAX_PAIRS = 16;
+/** Rotated files that were joined in the wrong order overlap too, but each part then lies in a pause of the other. */
+const MIN_OVERLAP_IN_PAUSES = 3;
+
+/** Times are milliseconds since 1970. */
+interface Activity {
+  readonly first: number;
+  last: number;
+  longestPause: number;
+}
+
+/** When each host has sent data to another, on any connection to the same port. */
+export class HostPairs {
+  readonly #activities = new Map<number, Activity>();
+
+  add({ source3, destination3, sourcePort, destinationPort, packet }: Segment): void {
+    // A client's port is usually the higher one, and changes with each connection.
+    const port = Math.min(sourcePort, destinationPort);
+    const hash = Math.imul(Math.imul(source3, HASH_FACTOR) ^ destination3, HASH_FACTOR) ^ port;
+    const millis = epochMillis(packet);
+    this.#extend(hash, millis, millis, 0);
+  }
+
+  /** Adds those of a later period. */
+  include(later: HostPairs): void {
+    for (const [hash, { first, last, longestPause }] of later.#activities) this.#extend(hash, first, last, longestPause);
+  }
+
+  /** Whether a pair is active throughout some period both here and in `other`. */
+  talkAtSameTimes(other: HostPairs): boolean {
+    return this.#activities.entries().some(([hash, one]) => {
+      const same = other.#activities.get(hash);
+      if (same === undefined) return false;
+
+      const overlap = Math.min(one.last, same.last) - Math.max(one.first, same.first);
+      return overlap > MIN_OVERLAP_IN_PAUSES * Math.max(one.longestPause, same.longestPause);
+    });
+  }
+
+  #extend(hash: number, first: number, last: number, longestPause: number): void {
+    const known = this.#activities.get(hash);
+    if (known !== undefined) {
+      known.longestPause = Math.max(known.longestPause, longestPause, first - known.last);
+      known.last = Math.max(known.last, last);
+    } else if (this.#activities.size < MAX_PAIRS) this.#activities.set(hash, { first, last, longestPause });
+  }
+}

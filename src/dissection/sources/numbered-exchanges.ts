@@ -1,0 +1,153 @@
+import { groupBy } from '../../base/collections.ts';
+import { MAX_PROVISIONAL_EXCHANGES } from '../../limits.ts';
+import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
+
+/**
+ * Remembers the exchanges of a provisional pass. If a second pass follows, an exchange keeps the number that the first gave it, and the others
+ * get the following ones. `show N` reads in the same way, and so finds the exchange that was printed with that number.
+ */
+export class NumberedExchanges {
+  /** How many exchanges the first pass has printed. */
+  printedCount = 0;
+  /** Called once, when the second pass is about to print an exchange that belongs before one of those. */
+  onOutOfOrder = () => {};
+  readonly #onFull: () => void;
+  #isRemembering = true;
+  readonly #numbered = new ExchangeList();
+  /** The config writes that were passed on without a number. */
+  readonly #writes = new ExchangeList();
+  /** By the number of the exchange, less one. */
+  readonly #isPrinted: boolean[] = [];
+  /** How many of the printed exchanges the second pass has yet to meet. */
+  #unmetCount = 0;
+  #count = 0;
+
+  /** `onFull` is called at {@link MAX_PROVISIONAL_EXCHANGES}. */
+  constructor(onFull: () => void) {
+    this.#onFull = onFull;
+  }
+
+  numberOf(exchange: Exchange): number {
+    if (!this.#isRemembering) return this.#numbered.take(exchange) ?? ++this.#count;
+
+    this.#remember(exchange, this.#numbered);
+    this.#isPrinted.push(false);
+    return ++this.#count;
+  }
+
+  /** Whether to print the exchange with this number. */
+  admits(number: number): boolean {
+    if (this.#isRemembering) {
+      this.#isPrinted[number - 1] = true;
+      this.printedCount++;
+      return true;
+    }
+
+    if (this.#isPrinted[number - 1]) {
+      this.#unmetCount--;
+      return false;
+    }
+
+    if (this.#unmetCount > 0) this.onOutOfOrder();
+    this.#unmetCount = 0;
+    return true;
+  }
+
+  admitsWrite(exchange: Exchange): boolean {
+    if (!this.#isRemembering) return this.#writes.take(exchange) === null;
+
+    this.#remember(exchange, this.#writes);
+    return true;
+  }
+
+  /** Whether an exchange with a lower number was the same on the wire. Call it with rising numbers. */
+  isRepeat(exchange: Exchange, number: number): boolean {
+    return this.#numbered.hasBefore(number, exchange);
+  }
+
+  /** Lets the second pass print all exchanges again, under the same numbers. */
+  forgetPrinted(): void {
+    this.printedCount = 0;
+    this.#unmetCount = 0;
+    this.#isPrinted.length = 0;
+    this.#writes.clear();
+  }
+
+  confirm(): void {
+    this.#isRemembering = false;
+    this.#numbered.clear();
+    this.forgetPrinted();
+  }
+
+  abandon(): void {
+    this.#isRemembering = false;
+    this.#unmetCount = this.printedCount;
+    this.#numbered.index();
+    this.#writes.index();
+  }
+
+  #remember(exchange: Exchange, list: ExchangeList): void {
+    if (list.add(exchange) >= MAX_PROVISIONAL_EXCHANGES) this.#onFull();
+  }
+}
+
+/**
+ * Identifies exchanges by what was on the wire, since another pass may use another host's copy of their packets. Keys are made only after a
+ * sign of a join, so that an ordinary file costs no allocation for each exchange.
+ */
+class ExchangeList {
+  readonly #clients: string[] = [];
+  readonly #seqs: number[] = [];
+  readonly #correlationIds: number[] = [];
+  #numbersByKey: ReadonlyMap<string, number[]> | null = null;
+  /** The keys of the first `#keyedCount` exchanges. */
+  readonly #keys = new Set<string>();
+  #keyedCount = 0;
+
+  /** Returns the exchange's number in the list, from 1. */
+  add({ connection, request, response, correlationId }: Exchange): number {
+    this.#seqs.push((request ?? response)?.seq ?? 0);
+    this.#correlationIds.push(correlationId);
+    return this.#clients.push(connection.client);
+  }
+
+  hasBefore(number: number, exchange: Exchange): boolean {
+    while (this.#keyedCount < number - 1) this.#keys.add(this.#keyAt(++this.#keyedCount));
+    return this.#keys.has(keyOf(exchange, exchange.request));
+  }
+
+  /** Prepares {@link take}. */
+  index(): void {
+    const numbers = this.#clients.map((_, index) => index + 1);
+    const numbersByKey = groupBy(numbers, (number) => this.#keyAt(number));
+    this.clear();
+    this.#numbersByKey = numbersByKey;
+  }
+
+  /** Removes an exchange, and returns its number; null if the list doesn't have it. The list may have it without its request. */
+  take(exchange: Exchange): number | null {
+    const numbersByKey = this.#numbersByKey;
+    if (numbersByKey === null) return null;
+
+    const takeBy = (frame: Frame | null) => (frame === null ? undefined : numbersByKey.get(keyOf(exchange, frame))?.shift());
+    return takeBy(exchange.request) ?? takeBy(exchange.response) ?? null;
+  }
+
+  clear(): void {
+    for (const list of [this.#clients, this.#seqs, this.#correlationIds]) list.length = 0;
+    this.#keys.clear();
+    this.#numbersByKey = null;
+  }
+
+  #keyAt(number: number): string {
+    return exchangeKey(this.#clients[number - 1], this.#seqs[number - 1], this.#correlationIds[number - 1]);
+  }
+}
+
+function keyOf({ connection, correlationId }: Exchange, frame: Frame | null): string {
+  return exchangeKey(connection.client, frame?.seq ?? 0, correlationId);
+}
+
+function exchangeKey(client: string | undefined, seq: number | undefined, correlationId: number | undefined): string {
+  return `${client} ${seq} ${correlationId}`;
+}

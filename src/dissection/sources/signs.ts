@@ -1,0 +1,97 @@
+// What the timestamps alone can tell: whether captures may have more than one source. This runs for every packet of a large file.
+
+import { nanosBetween, type Packet, type PacketTime } from '../../pipeline/capture/packet.ts';
+import { MIN_MISPLACED_MILLIS, MIN_STEP_MILLIS } from '../../pipeline/net/packet-order.ts';
+
+/**
+ * A rotated file begins right after the one before it. Another host's clock may be off by just the length of a file, so the gap must also be
+ * small against that length. A longer one only costs a survey.
+ */
+const MAX_ROTATION_GAP = { nanos: 1e9, share: 0.01 };
+
+/** Finds the places at which the time of a file goes back by more than is routine. */
+export class TimeSteps {
+  #seconds = 0;
+  #nanos = 0;
+  #interfaceId = 0;
+
+  get latest(): PacketTime {
+    return { seconds: this.#seconds, nanos: this.#nanos };
+  }
+
+  /** Call this for each packet. */
+  goesBackAt({ seconds, nanos, interfaceId }: Packet): boolean {
+    if (Number.isNaN(seconds)) return false;
+
+    // Nearly all packets are decided by these comparisons of integers.
+    const isEarlier = seconds < this.#seconds || (seconds === this.#seconds && nanos < this.#nanos);
+    const goesBack = isEarlier && this.#isLongStep(seconds, nanos, interfaceId);
+    this.#seconds = seconds;
+    this.#nanos = nanos;
+    this.#interfaceId = interfaceId;
+    return goesBack;
+  }
+
+  #isLongStep(seconds: number, nanos: number, interfaceId: number): boolean {
+    const millis = (this.#seconds - seconds) * 1000 + (this.#nanos - nanos) / 1e6;
+    return millis >= (interfaceId === this.#interfaceId ? MIN_MISPLACED_MILLIS : MIN_STEP_MILLIS);
+  }
+}
+
+/** Follows the packets of one capture, or of several that are merged. */
+export class Signs {
+  /** The time goes back, or there is a second interface, or a file that is no rotation of the one before it. */
+  isIrregular = false;
+  /** There are packets of several files or interfaces. */
+  hasSeveralParts = false;
+  /** Which packets of the capture a preview has seen. A `sample` includes the last one. */
+  coverage: 'beginning' | 'sample' | 'all' = 'beginning';
+  /** The time of the first packet; null before it. */
+  first: PacketTime | null = null;
+  /** The same for the current file. */
+  #partStart: PacketTime | null = null;
+  #part: Packet['part'] | null = null;
+  #interfaceId = 0;
+  readonly #steps = new TimeSteps();
+
+  /** `includesRotated`: rotated files are worth a survey too. */
+  callForSurvey(includesRotated: boolean): boolean {
+    return this.isIrregular || (includesRotated && this.hasSeveralParts);
+  }
+
+  add(packet: Packet): void {
+    if (packet.part !== this.#part || packet.interfaceId !== this.#interfaceId) this.#beginPart(packet);
+    if (this.#steps.goesBackAt(packet)) this.isIrregular = true;
+  }
+
+  /** Whether a file with this first packet begins where the packets so far end. */
+  isRotatedTo(next: PacketTime): boolean {
+    const { latest } = this.#steps;
+    const length = nanosBetween(this.#partStart ?? latest, latest);
+    return Math.abs(nanosBetween(latest, next)) <= Math.min(MAX_ROTATION_GAP.nanos, MAX_ROTATION_GAP.share * length);
+  }
+
+  #beginPart({ part, interfaceId, tap, seconds, nanos }: Packet): void {
+    const start = { seconds, nanos };
+    if (this.#part !== null) {
+      const isRotation = part !== this.#part && tap === 0 && this.isRotatedTo(start);
+      this.hasSeveralParts = true;
+      this.isIrregular ||= !isRotation;
+    }
+
+    this.first ??= start;
+    this.#partStart = start;
+    this.#part = part;
+    this.#interfaceId = interfaceId;
+  }
+}
+
+/** Whether each capture begins where another one ends, as far as their previews show. */
+export function areRotated(previews: readonly Signs[]): boolean {
+  const started = previews.flatMap((signs) => (signs.first === null ? [] : { signs, first: signs.first }));
+  const sorted = started.sort((one, other) => nanosBetween(other.first, one.first));
+  return sorted.every(({ first }, index) => {
+    const before = sorted[index - 1]?.signs;
+    return before === undefined || before.coverage === 'beginning' || before.isRotatedTo(first);
+  });
+}
