@@ -55,6 +55,12 @@ test('a clock that is set back between two rotated files is found by the connect
   t.deepEqual(await polledValues(inputs), POLLED);
 });
 
+test('a clock that is set back to just before the first file is corrected', async (t) => {
+  const inputs = steppedFiles(cutAndUndo(), 155, 240).map((file) => pcapFile(file));
+  t.deepEqual(await polledValues(inputs), POLLED);
+  t.deepEqual(await changedValues(inputs), [SHORT, LONG]);
+});
+
 test('a clock that is set back is reported, and times are printed as the file has them', async (t) => {
   const packets = steppedFiles(cutAndUndo(), 155, 100).flat();
   const { exchanges, diagnostics } = await readAll(pcapFile(packets));

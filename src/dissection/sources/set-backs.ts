@@ -6,7 +6,7 @@
 // on either side of the step must not share a segment:
 //
 // - Connections go on across the step, and their later bytes have the earlier times.
-// - The same two hosts talk throughout the times that come twice. Two capture points would both have those segments.
+// - The same two hosts exchange data at the same times in both periods. Two capture points would both have recorded that data, so this is one.
 
 import { countWhile } from '../../base/collections.ts';
 import { nanosBetween, type PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -17,7 +17,7 @@ import { HostPairs } from './host-pairs.ts';
 import { betweenGroups, type Comparison, MARGIN_NANOS } from './shared-segments.ts';
 import type { Stretch, Track } from './survey.ts';
 
-/** A single packet with a wrong time reverses one sender. */
+/** Senders whose later bytes have the earlier time. A single packet with a wrong time makes one such sender, so one is no proof. */
 const MIN_REVERSED_SENDERS = 2;
 /** A rotated file follows the one before it within this share of the longer one's length. A longer gap is a missing file. */
 const MAX_GAP_SHARE = 0.5;
@@ -45,6 +45,7 @@ export function findSetBacks(sequences: readonly Sequence[], comparisons: readon
   const recordings = recordingsOf(timed).map(periodsOf);
 
   const periodOf = new Map(recordings.flat().flatMap((period) => period.stretches.map((stretch) => [stretch, period] as const)));
+  // Pairs of periods with at least one identical segment.
   const sharing = betweenGroups(comparisons, ({ stretch }) => periodOf.get(stretch)).filter((each) => each.segments > each.differing);
   const sharingKeys = new Set(sharing.map(({ pair }) => pairKey(...pair)));
 
@@ -78,22 +79,30 @@ function reverses(before: Sequence, after: Sequence): boolean {
 /** Chains the sequences that one capture point has written one after the other. */
 function recordingsOf(sequences: readonly Sequence[]): Stretch[][] {
   const nextOf = new Map<Sequence, Sequence>();
-  const unlinked = new Set(sequences);
+  // The two ends of each chain, by the other end.
+  const lastByFirst = new Map(sequences.map((each) => [each, each]));
+  const firstByLast = new Map(lastByFirst);
   const link = (one: Sequence, next: Sequence | undefined) => {
-    if (next === undefined || next === one || !unlinked.has(next) || !continues(one, next)) return;
+    const first = firstByLast.get(one);
+    const last = next && lastByFirst.get(next);
+    if (first === undefined || next === undefined || last === undefined || first === next || !continues(one, next)) return;
+
     nextOf.set(one, next);
-    unlinked.delete(next);
+    firstByLast.delete(one);
+    lastByFirst.delete(next);
+    lastByFirst.set(first, last);
+    firstByLast.set(last, first);
   };
 
-  // The given order comes first, since a clock that repeats a period can make two files end at the same time.
+  // The given order comes first. After a step back, two files may end at the same time, so the times alone can be ambiguous.
   for (const [index, one] of sequences.entries()) link(one, sequences[index + 1]);
 
   const firstOf = (sequence: Sequence) => sequence[0] as Stretch;
-  const byStart = [...unlinked].sort((one, other) => nanosBetween(startOf(firstOf(other)), startOf(firstOf(one))));
-  for (const one of sequences.filter((each) => !nextOf.has(each)))
+  const byStart = [...lastByFirst.keys()].sort((one, other) => nanosBetween(startOf(firstOf(other)), startOf(firstOf(one))));
+  for (const one of [...firstByLast.keys()])
     link(one, byStart[countWhile(byStart, (other) => goesBack(one.at(-1) as Stretch, firstOf(other)))]);
 
-  return Array.from(unlinked, (first) => {
+  return Array.from(lastByFirst.keys(), (first) => {
     const stretches: Stretch[] = [];
     for (let each: Sequence | undefined = first; each !== undefined; each = nextOf.get(each)) stretches.push(...each);
     return stretches;

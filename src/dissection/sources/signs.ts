@@ -48,14 +48,14 @@ export class Signs {
   coverage: 'beginning' | 'sample' | 'all' = 'beginning';
   /** The time of the first packet; null before it. */
   first: PacketTime | null = null;
-  /** The same for the current file. */
+  /** The time of the current file's first packet. */
   #partStart: PacketTime | null = null;
   #part: Packet['part'] | null = null;
   #interfaceId = 0;
   readonly #steps = new TimeSteps();
 
   /** `includesRotated`: rotated files are worth a survey too. */
-  callForSurvey(includesRotated: boolean): boolean {
+  needSurvey(includesRotated: boolean): boolean {
     return this.isIrregular || (includesRotated && this.hasSeveralParts);
   }
 
@@ -74,6 +74,7 @@ export class Signs {
   #beginPart({ part, interfaceId, tap, seconds, nanos }: Packet): void {
     const start = { seconds, nanos };
     if (this.#part !== null) {
+      // A packet's `tap` is above 0 if its file overlaps with another.
       const isRotation = part !== this.#part && tap === 0 && this.isRotatedTo(start);
       this.hasSeveralParts = true;
       this.isIrregular ||= !isRotation;

@@ -96,7 +96,7 @@ function describeSetBacks(setBacks: NonEmpty<SetBack>): PartialNotice {
       message`the order of events is corrected for it, but printed times are not`,
       message`durations across that packet may be too short`,
     ],
-    action: 'Check NTP on the capturing host. The capture needs no correction, so do not sort it by time.',
+    action: 'Check NTP on the capturing host. Leave the capture as it is: sorting it with reordercap would break its order.',
   };
 }
 
