@@ -5,7 +5,7 @@ import { UsageError } from '../usage-error.ts';
 import type { Arguments, Command, Option, OptionTable } from './command.ts';
 import { commandNamed, DEFAULT_COMMAND, OPTIONS } from './commands.ts';
 import { normalizeOptions } from './spellings.ts';
-import { bareNames, takeSubjects } from './subject-words.ts';
+import { bareNames, takeSides, takeSubjects } from './subject-words.ts';
 import { misplacedFilter, misplacedName, missingValue, misspeltCommand, unknownChoice, unknownOption, wordList } from './suggestions.ts';
 
 /** What a command line asks for. */
@@ -54,12 +54,14 @@ export function readCommandLine(args: readonly string[]): CommandLine {
   throwIfProblem(operandProblem(command, operand));
 
   const afterRedact = args.find((_, index) => args[index - 1] === '--redact');
+  const needsSides = command.name === 'diff' && !givenOptions.includes('left') && !givenOptions.includes('right');
+  const sides = needsSides ? takeSides(positionals) : {};
   const subjects = takeSubjects(positionals, command, afterRedact);
   const inputs = [...inTypedOrder(positionals, read as string[], words), ...(rest as string[])];
   throwIfProblem(misplacedFilter([...bareNames(subjects), ...inputs], command, words));
 
   const nameHint = misplacedName(inputs, command, words);
-  return { command, asksFor: 'run', parsed: { ...values, operand, ...subjects, inputs, afterRedact, nameHint } };
+  return { command, asksFor: 'run', parsed: { ...values, operand, ...sides, ...subjects, inputs, afterRedact, nameHint } };
 }
 
 /** A yargs instance that parses and validates these options. */
