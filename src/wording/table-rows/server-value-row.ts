@@ -19,6 +19,8 @@ export interface ReportedValue extends BrokerValue {
   readonly isOneCluster: boolean;
   readonly isSensitive: boolean;
   readonly firstSeen: Time | null;
+  /** The broker's own config that the value comes from, if the capture shows it. */
+  readonly brokerConfig?: { readonly key: string; readonly value: string };
   /** Present in `diff`. */
   readonly kind?: 'left' | 'right';
 }
