@@ -12,6 +12,32 @@ const ATTACHED_MARK = /^[.,:;]/;
 /** Between the commands of one step. */
 const SEPARATOR = '; ';
 
+/** The commands of one step, such as one for each topic. */
+export function commandList(commands: readonly Message[]): Message {
+  return commands.flatMap((command, index) => (index === 0 ? command : [SEPARATOR, ...command]));
+}
+
+/** Shortens each series of commands to at most `maxLines` passages, the last of which `countRest` makes from the number of the others. */
+export function withFewCommands<Text>(
+  passages: readonly Passage<Text>[],
+  maxLines: number,
+  countRest: (count: number) => Text,
+): Passage<Text>[] {
+  const series: Passage<Text>[][] = [];
+  for (const [index, passage] of passages.entries()) {
+    const continuesSeries = passage.isCommand && passages[index - 1]?.isCommand;
+    if (continuesSeries) series.at(-1)?.push(passage);
+    else series.push([passage]);
+  }
+
+  return series.flatMap((each) => {
+    if (each.length <= maxLines) return each;
+
+    const kept = each.slice(0, maxLines - 1);
+    return [...kept, { text: countRest(each.length - kept.length), isCommand: false }];
+  });
+}
+
 export function hasCommand(advice: Message): boolean {
   return advice.some(isCommand);
 }
@@ -45,12 +71,15 @@ export function withoutMarksAtCommands(advice: Message): Message {
 
 /** The commands, and the unchanged words before, between and after them. */
 function split(advice: Message): Passage<Message>[] {
-  const at = advice.findIndex(isCommand);
-  if (at < 0) return [{ text: advice, isCommand: false }];
+  const passages: Passage<Message>[] = [];
+  let start = 0;
+  for (const [index, part] of advice.entries()) {
+    if (!isCommand(part)) continue;
 
-  const before = { text: advice.slice(0, at), isCommand: false };
-  const command = { text: advice.slice(at, at + 1), isCommand: true };
-  return [before, command, ...split(advice.slice(at + 1))];
+    passages.push({ text: advice.slice(start, index), isCommand: false }, { text: [part], isCommand: true });
+    start = index + 1;
+  }
+  return [...passages, { text: advice.slice(start), isCommand: false }];
 }
 
 /** The marks may span several parts. */

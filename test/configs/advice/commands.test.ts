@@ -34,18 +34,24 @@ test('a few cut topics get a command each', async (t) => {
   t.deepEqual(commandsIn(cut), [`--topic t1 --add-config ${KEY}=${week}`, `--topic t2 --add-config ${KEY}=${week}`]);
 });
 
-test('many cut topics get one command and all their names', async (t) => {
-  const [cut] = await cutsIn(purgeOf(Array(12).fill(week)));
+test('many cut topics get a command each, with their own old values', async (t) => {
+  const oldValues = Array.from({ length: 12 }, (_, index) => `${index + 1}00000`);
+  const [cut] = await cutsIn(purgeOf(oldValues));
 
-  t.deepEqual(commandsIn(cut), [`--topic TOPIC --add-config ${KEY}=${week}`]);
-  t.regex(cut?.advice ?? '', /each topic: "t1", "t2", ("t\d+", ){8}"t11" and "t12"\./);
+  t.deepEqual(
+    commandsIn(cut),
+    oldValues.map((value, index) => `--topic t${index + 1} --add-config ${KEY}=${value}`),
+  );
 });
 
-test('many cut topics with different old values are listed with them', async (t) => {
-  const [cut] = await cutsIn(purgeOf(Array.from({ length: 12 }, (_, index) => `${index + 1}00000`)));
+test('each topic whose cut a later response contradicts gets a command that reads it again', async (t) => {
+  const reads = (at: number) => topics(2).map((name, index) => read(at + index / 100, { [KEY]: week }, OWN, name));
+  const [cut] = await cutsIn(ops(...reads(1), set(5, KEY, '1000', 'topic:t1'), set(5.1, KEY, '1000', 'topic:t2'), ...reads(8)));
 
-  t.deepEqual(commandsIn(cut), [`--topic TOPIC --add-config ${KEY}=OLD_VALUE`]);
-  t.regex(cut?.advice ?? '', /"t1" \(100000\), .* and "t12" \(1200000\)\./);
+  t.deepEqual(
+    cut?.commands.map((command) => command.replace(/.* --describe/, '')),
+    [' --all --topic t1', ' --all --topic t2'],
+  );
 });
 
 test('one command restores the keys that AlterConfigs reset, except a retention that it would shorten', async (t) => {

@@ -8,9 +8,9 @@ import { isoTime } from '../../../contract/time.ts';
 import { MAX_REPORT_ROWS } from '../../../limits.ts';
 import type { Client } from '../../../request/request-info.ts';
 import { type FindingLine, linesInForm } from '../../../wording/finding-lines.ts';
-import type { Message } from '../../../wording/message.ts';
+import { type Message, message } from '../../../wording/message.ts';
 import { withSubjectWords } from '../../../wording/page-command.ts';
-import { hasCommand, passagesOf } from '../../../wording/passages.ts';
+import { hasCommand, passagesOf, withFewCommands } from '../../../wording/passages.ts';
 import type { LinkedText, ReportFinding, SubjectKey } from '../../../wording/report.ts';
 import type { LinkedFinding } from '../../findings/link.ts';
 import type { About, Finding } from '../../findings/rule.ts';
@@ -19,6 +19,9 @@ import { ownPacket } from '../../scope/own-evidence.ts';
 import { isPossibleProblem, type RenderedFinding } from '../shared/findings/finding-rows.ts';
 import { millisOf } from './axis.ts';
 import type { ReportContext } from './context.ts';
+
+/** The commands of one step get at most this many lines. */
+const MAX_COMMAND_LINES = 50;
 
 /** These rules report lost or skipped records without `harm`, since the client may have accepted the loss. */
 const LOSSES_WITHOUT_HARM = new Set<FindingCode>(['began-at-end', 'offsets-went-back']);
@@ -65,7 +68,8 @@ function findingOf(context: ReportContext, { linked, wording, endState, row }: R
 function linesOf(context: ReportContext, { label, text }: FindingLine<Message>): FindingLine<LinkedText>[] {
   if (!hasCommand(text)) return [{ label, text: context.linked(text) }];
 
-  return passagesOf(text).map((passage) => {
+  const countRest = (count: number) => message`and ${say.number(count)} more commands, which "summary --full" lists`;
+  return withFewCommands(passagesOf(text), MAX_COMMAND_LINES, countRest).map((passage) => {
     const command = passage.isCommand ? context.command(passage.text) : null;
     if (command === null) return { label, text: context.linked(passage.text) };
     return { label, text: [command], passages: [{ text: command, isCommand: true }] };
