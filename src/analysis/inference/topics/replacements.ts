@@ -1,9 +1,15 @@
 import { groupBy } from '../../../base/collections.ts';
+import { isOnlyDescribed } from '../../../configs/levels/change.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
-import { elapsed, isAfter, isBefore, isKnownBefore, type Span } from '../../../request/instants.ts';
+import { DESCRIBE_CONFIGS } from '../../../protocol/schema/api-keys.ts';
+import { TOPIC } from '../../../protocol/schema/enums.ts';
+import { compareTimes, elapsed, isAfter, isBefore, isKnownBefore, type Span } from '../../../request/instants.ts';
+import type { RequestInfo } from '../../../request/request-info.ts';
 import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
+import { isOneCluster } from '../../entities/brokers/brokers.ts';
 import type { AdminOperation } from '../../entities/operations.ts';
-import { idChangesOf, type Topic } from '../../entities/topics/topics.ts';
+import { topicOfConfig } from '../../entities/resources.ts';
+import { idChangesOf, type Topic, topicAt } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { IdChange } from '../../model/topics/topic-ids.ts';
 import { adjacentOperations, isTemporaryTopic } from '../admin/operations.ts';
@@ -16,6 +22,8 @@ export interface Replacement extends Span {
   readonly creation: AdminOperation | undefined;
   /** What shows the replacement if the capture lacks one of the two requests. */
   readonly idChange?: Pick<IdChange, 'from' | 'to'>;
+  /** The API of the response that shows the new topic, if neither a request nor a change of id does. */
+  readonly shownByApi?: number;
   /** The client that deleted the old topic had created it, and no other host had used it, as in a test. */
   readonly wasTemporary: boolean;
 }
@@ -37,8 +45,57 @@ export const replacements = memoized((model): Replacement[] => {
     return { topic: deletion.topic, deletion, creation, first, last, wasTemporary: isTemporaryTopic(model, deletion) };
   });
   const shownByIds = idChangesOf(model).flatMap((change) => replacementShownById(model, change.topic, change) ?? []);
-  return [...shownByRequests, ...shownByIds];
+
+  const explained = new Set([...shownByRequests, ...shownByIds].map(({ deletion }) => deletion));
+  const otherDeletions = [...adjacentOperations(model).keys()].filter((each) => !explained.has(each));
+  return [...shownByRequests, ...shownByIds, ...otherDeletions.flatMap((each) => replacementShownByResponse(model, each) ?? [])];
 });
+
+const reappearancesByTopic = memoized((model) =>
+  groupBy(model.topics.reappearances.values(), ({ topic, sighting }) => topicAt(model, topic, sighting.server)),
+);
+
+/** A broker may create a deleted topic again for a client that asks for it. Only later responses about the topic show that. */
+function replacementShownByResponse(model: Model, deletion: AdminOperation): Replacement | null {
+  if (deletion.kind !== 'topic-deleted') return null;
+
+  const { topic, request } = deletion;
+  const listings = (reappearancesByTopic(model).get(topic) ?? []).map(({ sighting }) => ({
+    apiKey: sighting.apiKey,
+    at: sighting.answeredAt,
+  }));
+  const descriptions = timesOfNewConfigs(model, topic, request).map((at) => ({ apiKey: DESCRIBE_CONFIGS, at }));
+
+  const nextOperationAt = adjacentOperations(model).get(deletion)?.next?.request.sentAt;
+  const [proof] = [...listings, ...descriptions]
+    .filter(({ at }) => isAfter(at, request.answeredAt) && (nextOperationAt === undefined || isBefore(at, nextOperationAt)))
+    .sort((one, other) => compareTimes(one.at, other.at));
+  if (proof === undefined) return null;
+
+  const wasTemporary = isTemporaryTopic(model, deletion);
+  return { topic, deletion, creation: undefined, shownByApi: proof.apiKey, first: request.sentAt, last: proof.at, wasTemporary };
+}
+
+/** The changes that turned the configs of a deleted topic into those of a new one, and that may have had an effect. */
+export const changesAtCreationByTopic = memoized((model) =>
+  groupBy(
+    model.configs.changes().filter(({ op, effect }) => op === 'CREATE' && effect !== 'none'),
+    (change) => topicOfConfig(model, change),
+  ),
+);
+
+/** When responses had configs that can't be those of the deleted topic: they differ, or every broker must have learned of the deletion. */
+function timesOfNewConfigs(model: Model, topic: Topic, deletion: RequestInfo): PacketPosition[] {
+  const { configs } = model;
+  const descriptions = configs.get(TOPIC, topic.name, deletion.server)?.descriptions ?? [];
+  const lateTimes = descriptions
+    .filter(({ server }) => isOneCluster(model, server, deletion.server))
+    .flatMap(({ first, last }) => [first, last])
+    .filter((at) => elapsed(deletion.answeredAt, at) > PROPAGATION_MILLIS);
+
+  const changes = changesAtCreationByTopic(model).get(topic) ?? [];
+  return [...lateTimes, ...changes.filter(isOnlyDescribed).map(({ at }) => at)];
+}
 
 const byTopic = memoized((model) => groupBy(replacements(model), ({ topic }) => topic));
 

@@ -2,9 +2,10 @@ import { MAX_SUMMARY_ROWS, MAX_TOPIC_NAMES } from '../../../limits.ts';
 import type { PacketPosition } from '../../../pipeline/capture/packet.ts';
 import type { NameSource } from '../../../protocol/decode/topic-names.ts';
 import { NO_TOPIC_ID } from '../../../protocol/decode/topic-names.ts';
-import { isOlderThanKnown } from '../../../request/instants.ts';
+import { elapsed, isAfter, isKnownBefore, isOlderThanKnown } from '../../../request/instants.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Server } from '../../../request/server.ts';
+import { PROPAGATION_MILLIS } from '../../../request/timings.ts';
 import { textLength, UNREPORTED } from '../memory/bounded.ts';
 import { BoundedMap, isConnected } from '../memory/bounded-map.ts';
 import { PerClusterStore } from '../memory/per-cluster.ts';
@@ -21,11 +22,27 @@ export interface TopicEntry {
   readonly serial: number;
   id: string | null;
   lastSightingOfId: Sighting | null;
-  /** For a topic that was deleted and created again, when its new id was first seen. */
+  /** For a topic that was deleted and created again, when the new one was first seen. */
   recreatedAt: PacketPosition | null;
   partitionCount: number | null;
   /** The latest response with the highest partition count that the topic has had since it was created. */
   highestCount: ListedCount | null;
+}
+
+/** A response listed a topic after its deletion, so the topic was created again. */
+export interface Reappearance {
+  readonly topic: string;
+  readonly sighting: Sighting;
+}
+
+/** An accepted DeleteTopics request, after which the topic has not been seen to exist again. */
+interface PendingDeletion {
+  readonly answeredAt: PacketPosition;
+  readonly oldId: string | null;
+  /** The servers that have since said that they don't know the topic. */
+  readonly informedServers: Set<Server>;
+  /** A CreateTopics request for the name has been accepted since. */
+  isCreatedAgain: boolean;
 }
 
 /**
@@ -45,6 +62,7 @@ export interface TopicEntry {
 export abstract class TopicCatalog extends PerClusterStore {
   readonly countIncreases = this.list<CountIncrease>('changes of partition counts', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
   readonly idChanges = this.list<IdChange>('changes of topic ids', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
+  readonly reappearances = this.list<Reappearance>('topics that were created again', MAX_SUMMARY_ROWS, ({ topic }) => topic.length);
   readonly batchNames: BatchNames = new BatchNames(this.limits, (id, name) => this.#isEitherStated(id, name));
   /** Topic ids are unique over all clusters, so one map serves all of them. */
   readonly #statedNamesById = this.map<string, string>('topic names', MAX_TOPIC_NAMES, textLength).keepWhile(
@@ -59,6 +77,7 @@ export abstract class TopicCatalog extends PerClusterStore {
   /** For each topic, one client that writes or reads it. */
   readonly #clientsBySerial = new BoundedMap<number, Client>(this.limits.separate(), UNREPORTED, MAX_TOPIC_NAMES).keepWhile(isConnected);
   readonly #changesByFormerId = this.map<string, IdChange>('changes of topic ids', MAX_SUMMARY_ROWS);
+  readonly #pendingDeletions = this.perCluster<string, PendingDeletion>('deleted topics', MAX_SUMMARY_ROWS);
   #nextSerial = 0;
   #cachedEntry: TopicEntry | undefined;
 
@@ -89,12 +108,51 @@ export abstract class TopicCatalog extends PerClusterStore {
     const entry = this.ensureEntry(name, sighting.server);
     if (entry.id !== null && entry.id !== id) {
       this.#recordIdChange(entry, entry.id, id, sighting);
-      entry.recreatedAt = sighting.answeredAt;
-      entry.highestCount = null;
-      this.forgetPartitions(entry);
+      this.#startOver(entry, sighting);
+      this.#pendingDeletions.delete(sighting.server, name);
     }
     entry.id = id;
     entry.lastSightingOfId = sighting;
+  }
+
+  #startOver(entry: TopicEntry, { answeredAt }: Sighting): void {
+    entry.recreatedAt = answeredAt;
+    entry.highestCount = null;
+    this.forgetPartitions(entry);
+  }
+
+  /** Records an accepted DeleteTopics request. */
+  recordDeletion(topic: string, { server, sentAt, answeredAt }: Sighting): void {
+    const name = this.name(topic);
+    const entry = this.entries.get(server, name);
+    // A new topic may be seen before the response to the deletion of the old one.
+    if (isKnownBefore(sentAt, entry?.recreatedAt ?? null)) return;
+
+    this.#pendingDeletions.set(server, name, { answeredAt, oldId: entry?.id ?? null, informedServers: new Set(), isCreatedAgain: false });
+  }
+
+  /** Records an accepted CreateTopics request. */
+  recordCreation(name: string, server: Server): void {
+    const deletion = this.#pendingDeletions.get(server, name);
+    if (deletion !== undefined) deletion.isCreatedAgain = true;
+  }
+
+  /** Call this before recording the partitions that a response lists. Without topic ids, only a deletion shows that they are a new topic's. */
+  recordListing(name: string, id: string | null, sighting: Sighting): void {
+    const { server, answeredAt } = sighting;
+    const deletion = this.#pendingDeletions.get(server, name);
+    if (deletion === undefined || !isAfter(answeredAt, deletion.answeredAt)) return;
+
+    const isOldTopic = id !== null && id === deletion.oldId;
+    if (isOldTopic) return;
+
+    // A lagging broker may still list the old topic. That proves nothing, but the new topic must not be compared with it either.
+    this.#startOver(this.ensureEntry(name, server), sighting);
+    const mayLag = !deletion.informedServers.has(server) && !(elapsed(deletion.answeredAt, answeredAt) > PROPAGATION_MILLIS);
+    if (mayLag && !deletion.isCreatedAgain) return;
+
+    this.#pendingDeletions.delete(server, name);
+    this.reappearances.push({ topic: name, sighting });
   }
 
   #recordIdChange({ topic, lastSightingOfId }: TopicEntry, formerId: string, newId: string, sighting: Sighting): void {
@@ -198,6 +256,7 @@ export abstract class TopicCatalog extends PerClusterStore {
   recordUnknownTopic(name: string, server: Server): void {
     const entry = this.entries.get(server, name);
     if (entry?.highestCount?.topicId === null) entry.highestCount = null;
+    this.#pendingDeletions.get(server, name)?.informedServers.add(server);
   }
 
   partitionCount(topic: string, server?: Server): number | null {

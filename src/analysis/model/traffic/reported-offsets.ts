@@ -46,18 +46,6 @@ export function recordUnobservedPeriod(
   log.unobservedPeriods.add(from, to, MAX_OBSERVED_PERIODS);
 }
 
-/** Records the log start offset in a response; -1 if it has none. */
-export function recordLogStart(log: StoredPartitionLog, { sentAt }: RequestInfo, offset: number): void {
-  if (offset < 0) return;
-  // The response to an older request may have had to wait, and so have an offset from before a deletion.
-  const isLower = offset < (log.logStartOffset ?? 0);
-  const isStale = isLower && isOlderThanKnown(sentAt, log.logStartSeen);
-  if (isStale) return;
-
-  log.logStartOffset = offset;
-  log.logStartSeen = sentAt;
-}
-
 /** Call this after recording the high watermark of the same response. */
 export function recordLastStableOffset(log: StoredPartitionLog, event: Watermarks): void {
   // Only a response with the current high watermark may lower the last stable offset. Any other may be out of date.

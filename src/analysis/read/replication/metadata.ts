@@ -5,6 +5,7 @@ import { UNKNOWN_TOPIC } from '../../../protocol/schema/error-codes.ts';
 import type { Model } from '../../model/model.ts';
 import type { ReplicationState } from '../../model/replication/partition-states.ts';
 import { sightingOf } from '../../model/topics/topic-ids.ts';
+import { succeeded } from '../admin/admin-actions.ts';
 import type { Handler, ReadExchange } from '../handler.ts';
 import { provenState } from './listed-partitions.ts';
 import type { PartitionListing } from './partition-listing.ts';
@@ -36,6 +37,16 @@ export const partitionStates: Handler = {
     // This response lists no brokers.
     const nodesWithListener = null;
     readTopics(exchange, nodesWithListener, model, exchange.responseBody?.nextCursor?.topicName);
+  },
+
+  DeleteTopics({ request, responseBody }, { topics }) {
+    for (const { name, topicId } of responseBody?.responses.filter(succeeded) ?? [])
+      topics.recordDeletion(name ?? topicId ?? '', sightingOf(request));
+  },
+
+  CreateTopics({ request, requestBody, responseBody }, { topics }) {
+    if (requestBody === null || requestBody.validateOnly) return;
+    for (const { name } of responseBody?.topics.filter(succeeded) ?? []) topics.recordCreation(name, request.server);
   },
 
   LeaderAndIsr: readControllerRequest,
@@ -92,6 +103,7 @@ function readTopics(
     // A lagging broker may still list a topic under the id that it had before it was deleted and created again.
     if (name === null || topics.isFormerId(name, topicId, sighting)) continue;
     if (errorCode === UNKNOWN_TOPIC) topics.recordUnknownTopic(name, server);
+    if (partitions.length > 0) topics.recordListing(name, topicId === NO_TOPIC_ID ? null : topicId, sighting);
 
     const previousStateOf = (partition: number) => topics.partition(name, partition, server);
     let partitionCount = 0;

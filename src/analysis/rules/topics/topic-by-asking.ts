@@ -15,6 +15,7 @@ import { millisCapturedBefore } from '../../inference/capture/captured-spans.ts'
 import { type Replacement, replacementAt } from '../../inference/topics/replacements.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
+import { replacementAdvice } from '../../wording/topics/replacement-finding.ts';
 
 /** A topic that appears more than this long after the request was not auto-created by it. */
 const CREATION_MILLIS = 10_000;
@@ -162,6 +163,7 @@ function findingOf(model: Model, appearances: NonEmpty<AppearedTopic>): Finding 
     ],
     probableCause: isProbablyAutoCreated(model, appearances[0]) && message`a broker auto-created ${them} (${say.configKey(AUTO_CREATE)})`,
     isProbableCauseDeeper: true,
+    action: replacement && replacementAdvice(model, replacement),
     about: { topics, configKeys: [AUTO_CREATE] },
     showValuesOf: [AUTO_CREATE],
     ...spanOf(requests.map(({ answeredAt }) => answeredAt)),

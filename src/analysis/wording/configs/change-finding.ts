@@ -7,6 +7,7 @@ import { TOPIC } from '../../../protocol/schema/enums.ts';
 import type { Client } from '../../../request/request-info.ts';
 import type { Broker } from '../../entities/brokers/brokers.ts';
 import { entitiesOfConfigs, namedResource, type PlacedResource } from '../../entities/resources.ts';
+import type { Topic } from '../../entities/topics/topics.ts';
 import { PAST_EVENT } from '../../findings/course.ts';
 import type { Evidence } from '../../findings/evidence.ts';
 import { type Finding, resourceFields, senderFields } from '../../findings/rule.ts';
@@ -15,9 +16,10 @@ import type { Model } from '../../model/model.ts';
 /** A change of one key, or a request for several keys. `madeBy` is the request, or null if the capture lacks it. */
 type ConfigEvent = Pick<ConfigChange, 'resource' | 'server' | 'madeBy' | 'at'> & { readonly key: string | readonly string[] };
 
-/** Resources, keys, brokers and clients that a finding's text names in addition to those of its changes. */
+/** Resources, topics, keys, brokers and clients that a finding's text names in addition to those of its changes. */
 interface Mentioned {
   readonly resources?: readonly PlacedResource[];
+  readonly topics?: readonly Topic[];
   readonly keys?: readonly string[];
   readonly brokers?: readonly Broker[];
   readonly clients?: readonly Client[];
@@ -50,6 +52,7 @@ export function changeFinding(model: Model, events: readonly ConfigEvent[], ment
   return {
     about: {
       ...entities,
+      topics: [...new Set([...entities.topics, ...(mentioned.topics ?? [])])],
       brokers: [...new Set([...entities.brokers, ...(mentioned.brokers ?? [])])],
       resources: otherResources.map(({ resource }) => namedResource(resource)),
       clients: [...new Set([...authors, ...(mentioned.clients ?? [])])],
