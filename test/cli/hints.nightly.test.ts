@@ -184,7 +184,7 @@ for (const [mistake, hint] of [
   ['describe topic invoices retention.ms', /write --key retention\.ms\n/],
   ['summary 127.0.10.1:9092', /is not a file: write --server or --client before an address/],
   ['kafka.api_key==32', /is not a file: --resource, --client-id, --server and other filters/],
-  ['diff @18:14 @18:17', /write --left before one and --right before the other/],
+  ['diff @18:14', /write --left before one and --right before the other/],
   ['-n 1', /1 is not a file: -c 1 stops after/],
   ['summary 1', /1 is not a file: if it is a name/],
 ] as const) {

@@ -55,5 +55,5 @@ test('topics on which servers differ alike share a table, whose times cover all 
   const { stdout } = await runCli(['timeline', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(...CONNECTIONS))]);
   t.is(stdout.match(/^Servers differ on retention\.ms/gm)?.length, 1);
   t.regex(stdout, /and 4 more +retention\.ms +broker 2 +2000 .* 22:13:22 +22:15:02$/m);
-  t.regex(stdout, /changed and changed back/);
+  t.regex(stdout, /log\.retention\.ms=1000 on broker 1; log\.retention\.ms=2000 on broker 2/);
 });
