@@ -6,13 +6,13 @@ import { Run } from './run.ts';
 import type { SubjectArguments, SubjectCommand } from './subject-options.ts';
 
 /** Like {@link Run.of}, but `work` gets the options that mean the same as the subjects: `--client-id billing` for `client billing`. */
-export function runWithSubjects<Parsed extends SubjectArguments>(
+export async function runWithSubjects<Parsed extends SubjectArguments>(
   command: SubjectCommand,
   given: Parsed,
   streams: Streams,
   work: (run: Run, parsed: Parsed) => Promise<void>,
 ): Promise<ExitCode> {
-  const parsed = withMissingCaptures(given, streams);
+  const parsed = await withMissingCaptures(given, streams);
   return Run.of(parsed, streams, async (run) => {
     if (parsed.subject === undefined) return work(run, parsed);
 
@@ -26,8 +26,8 @@ export function runWithSubjects<Parsed extends SubjectArguments>(
 }
 
 /** If there is nothing else to read, a name without a kind is a capture that is missing. */
-function withMissingCaptures<Parsed extends SubjectArguments>(parsed: Parsed, streams: Streams): Parsed {
+async function withMissingCaptures<Parsed extends SubjectArguments>(parsed: Parsed, streams: Streams): Promise<Parsed> {
   const names = bareNames(parsed);
-  if (names.length === 0 || hasCapture(parsed, streams)) return parsed;
+  if (names.length === 0 || (await hasCapture(parsed, streams))) return parsed;
   return { ...parsed, subject: undefined, otherSubject: undefined, inputs: names };
 }
