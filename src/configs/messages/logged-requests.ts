@@ -3,7 +3,7 @@
 import { countWhile, groupBy, groupByFields } from '../../base/collections.ts';
 import { isSameValue } from '../../protocol/schema/config-verdicts.ts';
 import { compareTimes, elapsed, isAfter } from '../../request/instants.ts';
-import { type ConfigEdit, mayResultFrom } from '../semantics/values.ts';
+import { type ConfigEdit, isUnknownOperation, mayResultFrom } from '../semantics/values.ts';
 import {
   type ConfigResource,
   type ConfigWrite,
@@ -89,6 +89,7 @@ function around<Item extends Source>(record: LogRecord, sources: readonly Item[]
 }
 
 function mayGive(edit: ConfigEdit, value: string | null): boolean {
+  if (isUnknownOperation(edit.op)) return true;
   if (edit.op === 'DELETE' || edit.value === null || value === null) return value === null && (edit.op === 'DELETE' || edit.value === null);
   return edit.op === 'APPEND' || edit.op === 'SUBTRACT' ? mayResultFrom(edit, value) : isSameValue(edit.key, edit.value, value);
 }

@@ -5,7 +5,7 @@ import { listenerConfig } from '../../protocol/schema/broker-configs.ts';
 import { isPseudonym, mayBeDescribedAs } from '../../protocol/schema/config-verdicts.ts';
 import { BROKER_LOGGER, DYNAMIC_DEFAULT_BROKER_CONFIG } from '../../protocol/schema/enums.ts';
 import { rankOf } from '../semantics/precedence.ts';
-import { isPlaceholder, mayResultFrom, ownSource } from '../semantics/values.ts';
+import { isPlaceholder, isUnknownOperation, mayResultFrom, ownSource } from '../semantics/values.ts';
 import { actualValue, type ShownConfig, type ShownEdit, type ShownValue } from './shown-config.ts';
 
 /** Whether a config is set on the resource or on one broker, so that the defaults of all brokers don't affect it. */
@@ -19,6 +19,8 @@ export function isBelow(config: ShownValue | null, source: number): boolean {
 }
 
 export function resultsIn(edit: ShownEdit, config: ShownValue): boolean {
+  if (isUnknownOperation(edit.operation)) return false;
+
   const value = actualValue(config) ?? null;
   if (value === null) return config.isSensitive;
   if (edit.operation !== 'set') return mayResultFrom({ op: edit.operation === 'append' ? 'APPEND' : 'SUBTRACT', value: edit.value }, value);
@@ -30,7 +32,7 @@ export function contradicts(config: ShownConfig, edit: ShownEdit | null, written
   const source = ownSource(written);
   if (source === null) return false;
   if (edit === null) return config.source === source && sourceShowsOverride(config, written);
-  if (edit.value === null) return false;
+  if (edit.value === null || isUnknownOperation(edit.operation)) return false;
   if (areComparable(edit, config)) return !resultsIn(edit, config);
 
   const isWrittenValue = config.value !== null && resultsIn(edit, config);

@@ -38,7 +38,7 @@ export class Decryption {
   readonly stage: TlsStage;
   readonly #secrets = new SecretStore();
   readonly #options: DecryptionOptions;
-  readonly #ahead = new SecretsAhead((bytes) => this.keyLog(bytes));
+  readonly #ahead = new SecretsAhead((bytes) => this.#readEmbedded(bytes));
   /** The key logs that may still grow. */
   #growing: KeyLogFile[] = [];
   #timer: ReturnType<typeof setInterval> | null = null;
@@ -70,12 +70,23 @@ export class Decryption {
     this.#timer.unref();
   }
 
-  /** Reads a key log that is embedded in a capture. */
+  /** Reads a key log that is embedded in a capture, and reports the secrets that it refuses. */
   keyLog(bytes: Uint8Array): void {
     if (!canDecrypt) return;
+
+    const { firstRefused, refusedCount: count } = this.#readEmbedded(bytes);
+    if (firstRefused === null) return;
+
+    const message = `the key log in the capture has ${firstRefused.fault}`;
+    this.#options.diagnostics.report({ code: 'key-log-damaged', message, ...(count > 1 && { count }) });
+  }
+
+  #readEmbedded(bytes: Uint8Array): KeyLog {
     const log = new KeyLog(this.#secrets);
     log.read(bytes);
     log.end();
+    if (log.refusedCount > 0) this.stage.hasKeyLog = true;
+    return log;
   }
 
   /**

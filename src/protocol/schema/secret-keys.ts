@@ -1,5 +1,5 @@
-import { isNonSecretBrokerConfig } from './broker-configs.ts';
-import { BROKER, codeName, configTypes } from './enums.ts';
+import { isNonSecretBrokerConfig, isNonSecretOtherConfig } from './broker-configs.ts';
+import { BROKER, codeName, configTypes, resourceTypes } from './enums.ts';
 
 // A name is compared by its words, in whatever way they are joined or numbered: `client.secret`, `clientSecret`, `CLIENT_SECRET_2` and
 // `X-Client-Secret` all end alike. Only the end counts, so `password.encoder.iterations` is not a secret.
@@ -70,8 +70,14 @@ export function isSecretKey(key: string): boolean {
 
 /**
  * Whether the value of a resource's config must not be shown. Brokers treat every broker config that they don't define as sensitive
- * (`KafkaConfig.maybeSensitive`), since plugins keep passwords under arbitrary keys, and we do the same.
+ * (`KafkaConfig.maybeSensitive`), since plugins keep passwords under arbitrary keys, and we do the same. So we
+ * do for a resource type that we don't know.
  */
 export function isSecretConfig(resourceType: number, key: string): boolean {
-  return isSecretKey(key) || (resourceType === BROKER && !isNonSecretBrokerConfig(key));
+  if (isSecretKey(key)) return true;
+  if (resourceType === BROKER) return !isNonSecretBrokerConfig(key);
+
+  // The code 0 is named UNKNOWN.
+  const isKnownType = resourceType !== 0 && resourceTypes.has(resourceType);
+  return !isKnownType && !isNonSecretBrokerConfig(key) && !isNonSecretOtherConfig(key);
 }
