@@ -7,7 +7,7 @@ export interface FilterOptions {
   /** Addresses, networks, ports. */
   readonly client?: string | undefined;
   readonly server?: string | undefined;
-  /** `topic:orders`, `broker:1`, `orders*`. */
+  /** `topic:orders`, `broker:1`, `orders*`. DescribeConfigs responses lose the configs of other resources. */
   readonly resource?: string | undefined;
   /** Topics and groups by name: texts, globs, a /regex/. Short for `resource`. A match of any one of these three options is enough. */
   readonly topic?: string | undefined;
