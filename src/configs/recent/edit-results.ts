@@ -10,7 +10,12 @@ import { actualValue, type ShownConfig, type ShownEdit, type ShownValue } from '
 
 /** Whether a config is set on the resource or on one broker, so that the defaults of all brokers don't affect it. */
 export function isAboveAllBrokers(config: ShownValue | null): boolean {
-  return config !== null && config.source !== null && rankOf(config.source) < rankOf(DYNAMIC_DEFAULT_BROKER_CONFIG);
+  return overrides(config, DYNAMIC_DEFAULT_BROKER_CONFIG);
+}
+
+/** Whether a config has its value from a higher level than `source`. */
+export function overrides(config: ShownValue | null, source: number): boolean {
+  return config !== null && config.source !== null && rankOf(config.source) < rankOf(source);
 }
 
 /** Whether a config is absent, or has its value from a lower level than `source`. */

@@ -1,0 +1,34 @@
+import type { ExchangeFilter } from '../dissection/interfaces.ts';
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
+import { Filter } from './filter.ts';
+
+/**
+ * Applies a filter to the rows of config changes. The resource and config options select what is compared. The others select only rows,
+ * since the old value of a write may come from any client, server or time.
+ */
+export class ChangeFilter {
+  /** For the dissection. */
+  readonly exchanges: ExchangeFilter;
+  /** The resource and config options alone. */
+  readonly content: Filter;
+  readonly #others: Filter | null;
+  readonly #asksForAuthor: boolean;
+
+  constructor(filter: Filter) {
+    const { resource, topic, group, key, nonDefault, client, clientId, principal } = filter.options;
+    this.content = new Filter({ resource, topic, group, key, nonDefault });
+    this.#others = filter.withoutResourceAndConfigOptions();
+    this.#asksForAuthor = (client ?? clientId ?? principal) !== undefined;
+    this.exchanges = {
+      window: filter.window,
+      apply: (decoded) => this.content.apply(decoded),
+      applyToWrite: (decoded) => filter.applyToWrite(decoded),
+      admitsConnection: (connection) => filter.admitsConnection(connection),
+    };
+  }
+
+  /** Whether the changes that only this response shows get rows. Their author is unknown, so no option about clients selects them. */
+  admitsResponse(decoded: DecodedExchange): boolean {
+    return !this.#asksForAuthor && (this.#others === null || this.#others.apply(decoded) !== null);
+  }
+}
