@@ -23,15 +23,24 @@ const TITLE = /^ {4}(\S.*?)(?:: [\d,]+ (?:of [\d,]+ )?configs?)?$/;
 const CHANGED = /^ {6}(?<key>\S+) .* → (?<value>\S+).*\(changed since #/;
 const DIFFERS = /^ {6}(?<key>\S+) +(?<value>\S+) .*(differs from #|may be out of date|replaced later)/;
 const SAME_IN_RESOURCES = /^ {6}the same in [\d,]+ more resources?: (.*)/;
-const SAME_AS_EXCHANGE = /^#\d+ {2}(.*?)(?: at \S+)?: .* changed as in #\d+/;
+const HEADING = /^#(\d+) {2}/;
+const SAME_AS_EXCHANGE =
+  /^#\d+ {2}(?<subjects>.*?): .* (?:changed|differs between the servers) as (?:for (?<original>.*) )?in #(?<number>\d+)/;
 
 /** Lines are not wrapped in a pipe, and `--full` names every resource. */
 function marksIn(list: string): Mark[] {
   const marks: Mark[] = [];
   let resource = '';
   let ofResource: Mark[] = [];
-  let lastChanges: Mark[] = [];
+  let ofExchange: Mark[] = [];
+  const byExchange = new Map<string, Mark[]>();
   for (const line of list.split('\n')) {
+    const heading = HEADING.exec(line)?.[1];
+    if (heading !== undefined) {
+      ofExchange = [];
+      byExchange.set(heading, ofExchange);
+    }
+
     const title = TITLE.exec(line)?.[1];
     if (title !== undefined) {
       resource = title;
@@ -49,15 +58,23 @@ function marksIn(list: string): Mark[] {
       };
       marks.push(mark);
       ofResource.push(mark);
+      ofExchange.push(mark);
     }
-    if (line.includes('(changed since #')) lastChanges = ofResource;
 
     for (const other of SAME_IN_RESOURCES.exec(line)?.[1]?.split(', ') ?? [])
       marks.push(...ofResource.map((mark) => ({ ...mark, resource: other })));
-    const sameAs = SAME_AS_EXCHANGE.exec(line)?.[1];
-    if (sameAs !== undefined) marks.push(...lastChanges.map((mark) => ({ ...mark, resource: sameAs })));
+    marks.push(...sameMarksIn(line, byExchange));
   }
   return marks;
+}
+
+/** The marks of a line that refers to an earlier exchange. */
+function sameMarksIn(line: string, byExchange: ReadonlyMap<string, readonly Mark[]>): Mark[] {
+  const { subjects, original, number = '' } = SAME_AS_EXCHANGE.exec(line)?.groups ?? {};
+  const earlier = byExchange.get(number) ?? [];
+  const ofOriginal = earlier.filter(({ resource }) => resource === (original ?? earlier[0]?.resource));
+  const resources = subjects?.split(', ').map((subject) => subject.replace(/ at \S+$/, '')) ?? [];
+  return resources.flatMap((resource) => ofOriginal.map((mark) => ({ ...mark, resource })));
 }
 
 /** A `change` row compares two responses of one broker, or one with the deletion of a default for all brokers, which is a line of its own. */

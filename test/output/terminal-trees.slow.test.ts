@@ -78,9 +78,9 @@ test.serial('the trees are printed although the file is damaged', async (t) => {
   t.deepEqual([code, outlineOf(stdout.toString())], [1, '#1, #2, tree of #1']);
 });
 
-linuxTest('live input has each tree after its exchange', async (t) => {
+linuxTest('live input has each tree that --depth asks for after its exchange', async (t) => {
   const file = scratchFile(t, 'a.pcap', captureOf(...inTurn([read('a'), failed('b'), read('c')])));
-  t.is(outlineOf(await onTerminal(`cat '${file}' | kafka_dissect --no-color -`)), '#1, tree of #1, #2, tree of #2, #3');
+  t.is(outlineOf(await onTerminal(`cat '${file}' | kafka_dissect --depth 9 --no-color -`)), '#1, tree of #1, #2, tree of #2, #3');
 });
 
 test.serial('a folded line wraps to name its clients, and says how to list more than 20', async (t) => {

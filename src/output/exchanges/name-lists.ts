@@ -2,6 +2,8 @@ import { nonBreaking } from '../../base/text/no-break.ts';
 import { countText } from '../../base/text/quantities.ts';
 import type { ExchangeView } from './view.ts';
 
+/** A resource with up to this many configs has all of them listed: with the heading, they fit on a screen. */
+export const FEW_CONFIGS = 10;
 /** From this many topics on, a row for each value is shorter than a table for each topic. */
 export const GROUPED_RESOURCES = 4;
 /** Lists of up to this many resources are printed in full. Longer ones are shortened. */
