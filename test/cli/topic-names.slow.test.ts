@@ -5,6 +5,7 @@ import type { PlanNode } from '../../src/protocol/schema/plan.ts';
 import { Schemas } from '../../src/protocol/schema/schemas.ts';
 import { changed, range } from '../helpers/group-lab.ts';
 import { captureOf, type ScriptedExchange } from '../helpers/lab.ts';
+import { beyondPipeMemory } from '../helpers/packings.ts';
 import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { batch, fetchExchange, idOf, produce, topicNames } from '../helpers/traffic-lab.ts';
@@ -106,7 +107,8 @@ test('a filter by name finds both ids of a topic that was created again', async 
 
 test('trace warns of the exchanges that its topic filter leaves out for want of a name', async (t) => {
   const args = ['trace', '--topic', 'orders', '-f', 'table'];
-  const pipe = await spawnCli([...args, '-'], { input: captureOf({ script: [writeById(1), topicNames(2, 'orders')] }) });
+  const input = beyondPipeMemory(captureOf({ script: [writeById(1), topicNames(2, 'orders')] }));
+  const pipe = await spawnCli([...args, '-'], { input });
   t.regex(pipe.stderr, new RegExp(`could not judge 1 exchange,.* add "topic:${idOf('orders')}"`));
   const file = await runCli([...args, scratchFile(t, 'a.pcap', captureOf({ script: [writeById(1), writeById(2)] }))]);
   t.regex(file.stderr, /could not judge 2 exchanges, whose topic ids had no name/);

@@ -11,6 +11,7 @@ import { errorCodeOf } from '../helpers/error-codes.ts';
 import { captureOf, frame, metadata, type ScriptedExchange, timeAt } from '../helpers/lab.ts';
 import { linuxTest } from '../helpers/linux.ts';
 import { pcapFile, tcpConversation } from '../helpers/packets.ts';
+import { beyondPipeMemory } from '../helpers/packings.ts';
 import { runCli, spawnCli } from '../helpers/run-cli.ts';
 import { scratchFile } from '../helpers/scratch.ts';
 import { onTerminal } from '../helpers/terminal.ts';
@@ -90,8 +91,13 @@ test('a filter by name finds exchanges of a file before the name comes, and coun
   t.regex(stderr, /could not judge 1 exchange,/);
 });
 
-test('in a pipe it names the id that would have matched', async (t) => {
-  const { stdout, stderr } = await spawnCli([...choose('topic:orders'), '-'], { input: lateName });
+test('a small pipe is read ahead for the name, like a file', async (t) => {
+  const { stdout } = await spawnCli([...choose('topic:orders'), '-'], { input: lateName });
+  t.is(stdout.match(/Produce orders-0/g)?.length, 2);
+});
+
+test('in a large pipe it names the id that would have matched', async (t) => {
+  const { stdout, stderr } = await spawnCli([...choose('topic:orders'), '-'], { input: beyondPipeMemory(lateName) });
   t.is(stdout.match(/Produce/g)?.length, 1);
   t.regex(stderr, new RegExp(`could not judge 2 exchanges.*topic:${idOf('orders')}`));
 });

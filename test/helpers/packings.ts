@@ -5,10 +5,13 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import type { ExecutionContext } from 'ava';
+import { MAX_PIPE_MEMORY_BYTES } from '../../src/limits.ts';
 import { tarArchive, zipArchive } from './archives.ts';
 import { type CapturedPacket, pcapFile } from './packets.ts';
 import { PcapngWriter } from './pcapng.ts';
 import { scratchFile, scratchFolder } from './scratch.ts';
+
+const PCAP_HEADER_BYTES = 24;
 
 /** The packets of each file, in the order of the files' names. */
 export type Files = readonly (readonly CapturedPacket[])[];
@@ -19,6 +22,12 @@ export const microsOf = ({ seconds = 0, nanos = 0 }: CapturedPacket) => seconds 
 export function padded(packets: readonly CapturedPacket[], bytes: number): CapturedPacket[] {
   const filler = { ...packets.at(-1), bytes: new Uint8Array(60_000).fill(0xee) };
   return [...packets, ...Array.from({ length: bytes / 60_000 }, () => filler)];
+}
+
+/** Pads a pcap file of the lab, so that in a pipe it is dissected as it comes. */
+export function beyondPipeMemory(capture: Uint8Array): Buffer {
+  const padding = pcapFile(padded([{ bytes: new Uint8Array(60).fill(0xee), seconds: 1_700_000_060 }], MAX_PIPE_MEMORY_BYTES + 1e5));
+  return Buffer.concat([capture, padding.subarray(PCAP_HEADER_BYTES)]);
 }
 
 /** Like `mergecap -I none`: an interface for each file, and all packets sorted by time. */
