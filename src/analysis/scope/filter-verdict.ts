@@ -56,7 +56,7 @@ function resourceVerdicts({ stated, related }: ComparedNames, scope: Scope, filt
 
 /** The verdicts for the options that select exchanges. `filter.head` has a test for each option on a request's sender or server. */
 function exchangeVerdicts(
-  { first, proof, principal }: Finding,
+  { first, proof, principal, clientId }: Finding,
   { stated, related, inExchanges }: ComparedNames,
   scope: Scope,
   filter: Filter,
@@ -71,12 +71,12 @@ function exchangeVerdicts(
     const hasMatch = some(related.clientIds, head.clientId);
     verdicts.push(verdict(hasMatch, stated.clientIds.size > 0));
   }
-  if (head.principal && principal) {
-    verdicts.push(head.principal(principal) ? 'match' : 'mismatch');
-  } else if (head.principal) {
-    // The finding names no principal. It matches if one of its clients sent a matching request, and so had logged in as that user.
-    const hasMatch = intersects(related.clientIds, inExchanges.clientIds);
-    verdicts.push(verdict(hasMatch, stated.clientIds.size > 0));
+  if (head.principal) {
+    // Only the principal of the finding's own client may be known. Any other client matches if it sent a matching request, and so had logged in
+    // as that user.
+    const otherIds = principal ? related.clientIds.difference(new Set([clientId])) : related.clientIds;
+    const hasMatch = (principal ? head.principal(principal) : false) || intersects(otherIds, inExchanges.clientIds);
+    verdicts.push(verdict(hasMatch, Boolean(principal) || stated.clientIds.size > 0));
   }
   if (head.client) {
     const hasMatch = some(related.clientAddresses, head.client);
