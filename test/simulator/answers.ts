@@ -9,6 +9,7 @@ export interface Answer {
   readonly state: ProgressState | 'absent';
   /** With the symptoms that are listed under them. */
   readonly problems: readonly FindingRow[];
+  readonly possibleProblems: readonly FindingRow[];
 }
 
 export interface Answers {
@@ -37,7 +38,8 @@ function answerOf(rows: readonly (SummaryRow | TrafficRow)[]): Answer {
   // A break is rightly a problem of the capture, but none of the group.
   const problems = findings.filter(({ severity, code }) => severity === 'problem' && code !== 'capture-incomplete');
   const symptoms = findings.filter(({ causedBy }) => problems.some(({ id }) => id === causedBy));
-  return { groupRows, state: groupRows[0]?.progress ?? 'absent', problems: [...problems, ...symptoms] };
+  const possibleProblems = findings.filter(({ isPossibleProblem }) => isPossibleProblem);
+  return { groupRows, state: groupRows[0]?.progress ?? 'absent', problems: [...problems, ...symptoms], possibleProblems };
 }
 
 export type Verdict = 'healthy' | 'bad' | 'undecided';

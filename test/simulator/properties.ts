@@ -53,6 +53,19 @@ export const properties: readonly Property[] = [
       return reportsLastingStall && state !== 'no-progress' ? state : null;
     },
   },
+  {
+    name: 'a bad state has a finding, and an ongoing stall has a bad state',
+    appliesTo: () => true,
+    faultOf({ cutSummary }) {
+      const { state, problems, possibleProblems } = cutSummary;
+      if (verdictOf(cutSummary) === 'bad') return problems.length + possibleProblems.length > 0 ? null : `${state} without a finding`;
+
+      const stall = problems.find(
+        ({ code, isOngoing }) => isOngoing && ['consumer-stopped', 'consumer-stuck', 'lag-growing'].includes(code),
+      );
+      return stall ? `${state} beside an ongoing ${stall.code}` : null;
+    },
+  },
   { name: 'a consumer that exits or is killed is a problem', appliesTo: (truth) => truth.showsAbandonedGroup, faultOf: missingProblem },
   { name: 'a second stall is a bad state', appliesTo: (truth) => truth.showsSecondStall, faultOf: missingBadState },
   { name: 'a finished job raises no alarm', appliesTo: (truth) => truth.showsFinishedJob, faultOf: falseAlarm },

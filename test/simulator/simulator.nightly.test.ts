@@ -9,17 +9,10 @@ const MIN_APPLIED_COUNT = 50;
 const MIN_RIGHT_SHARE = 0.8;
 /** The stories take about eight minutes of CPU, which on a busy machine exceeds the usual timeout. */
 const TIMEOUT_MILLIS = 40 * 60_000;
-const KNOWN_MISSES = [
-  // A hang gets "unknown": one partition has only three waits, of which a break and an earlier stall made two long, so those seem usual.
-  { seed: 833, title: 'a hang is found although a break and a stall make up most of the earlier waits' },
-];
 
 test('the judgement of 1,250 simulated groups agrees with the truth, and is mostly known', async (t) => {
   t.timeout(TIMEOUT_MILLIS);
-  const outcomes = await assertSeedsPass(
-    t,
-    firstSeeds(STORY_COUNT).filter((seed) => KNOWN_MISSES.every((miss) => miss.seed !== seed)),
-  );
+  const outcomes = await assertSeedsPass(t, firstSeeds(STORY_COUNT));
   t.log(describeTally(outcomes));
 
   for (const property of properties) {
@@ -31,9 +24,3 @@ test('the judgement of 1,250 simulated groups agrees with the truth, and is most
     t.true(right >= MIN_RIGHT_SHARE * total, `only ${right} of ${total} clearly ${expected} groups have the right state`);
   }
 });
-
-for (const { seed, title } of KNOWN_MISSES) {
-  test.failing(title, async (t) => {
-    await assertSeedsPass(t, [seed]);
-  });
-}

@@ -29,3 +29,7 @@ test("a killed member's stall does not include its time at an uncaptured coordin
 test('a reader that is halfway through a transaction that has just ended raises no alarm', async (t) => {
   await assertSeedsPass(t, [1152]);
 });
+
+test('a hang is found although a break and a stall make up most of the earlier waits', async (t) => {
+  await assertSeedsPass(t, [833]);
+});

@@ -34,7 +34,7 @@ interface ChosenTraffic {
   readonly traffic: readonly ClientTopicTraffic[];
 }
 
-/** The `group` rows of `traffic`: one for each group and topic, the largest lag first. Groups in trouble don't count towards `maxRows`. */
+/** The `group` rows of `traffic`: one for each group and topic, the largest lag first. Groups that may be in trouble don't count towards `maxRows`. */
 export function* groupRows(
   scope: Scope,
   lagQuery: LagQuery,
@@ -42,7 +42,7 @@ export function* groupRows(
   maxRows = Number.POSITIVE_INFINITY,
 ): Generator<GroupRow> {
   for (const [index, use] of listedGroups(scope.model, lagQuery, chosen).entries()) {
-    if (index < maxRows || lagQuery.isInTrouble(use.group)) yield groupRow(scope, lagQuery, use);
+    if (index < maxRows || lagQuery.mayBeInTrouble(use.group)) yield groupRow(scope, lagQuery, use);
   }
 }
 

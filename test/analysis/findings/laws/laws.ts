@@ -2,6 +2,8 @@
 // finding's course: they learn what a fault did next from the packets that a shorter copy lacks.
 
 import type { FindingRow } from '../../../../src/contract/rows.ts';
+import { isTrouble } from '../../../../src/wording/progress.ts';
+import { levelOf } from '../../../../src/wording/verdict.ts';
 import { type Attempt, type Cut, isSameFault, LEAD_SECONDS, type Subject, secondsOf } from './subject.ts';
 
 /** A fault has a pace once it has this count, over this time. */
@@ -13,6 +15,7 @@ const MAX_QUIET_SECONDS = 60;
 /** A client has recovered once it has worked for this long, and for two of the fault's longest pauses. */
 const RECOVERY_SECONDS = 45;
 const SILENCE_SECONDS = 600;
+const PROGRESS_CODES = ['consumer-stopped', 'consumer-stuck', 'lag-growing'];
 
 const spanSeconds = ({ firstTime, lastTime }: FindingRow) => secondsOf(lastTime) - secondsOf(firstTime);
 const meanPause = (row: FindingRow) => (row.count > 1 ? spanSeconds(row) / (row.count - 1) : 0);
@@ -135,13 +138,23 @@ export const laws: Readonly<Record<string, (subject: Subject) => AsyncIterable<s
     }
   },
 
-  async *"the mark of a lag agrees with its group's progress"(subject) {
-    for (const { code, resourceName, isOngoing, title } of subject.problems) {
-      if (!isOngoing || !['lag-growing', 'consumer-stopped'].includes(code)) continue;
+  async *'a stall or a growing lag that is still going on fails --fail-on lag'(subject) {
+    for (const { row, linked } of subject.findings) {
+      if (!row.isOngoing || !PROGRESS_CODES.includes(row.code)) continue;
 
-      const states = (await subject.groups()).filter(({ group }) => group === resourceName).map(({ progress }) => progress);
-      if (states.length > 0 && !shares(states, ['falls-behind', 'no-progress']))
-        yield `"${title}" is ongoing, but the progress is ${states}`;
+      const ids = linked.finding.about.groups?.map(({ id }) => id) ?? [];
+      const states = (await subject.groups()).filter(({ group }) => ids.includes(group)).map(({ progress }) => progress);
+      if (states.length > 0 && !states.some(isTrouble)) yield `${nameOf(row)} is ongoing, but the progress is ${states}`;
+    }
+  },
+
+  async *'a group in a bad state has a problem or a possible one'(subject) {
+    const rows = subject.findings.map(({ row }) => row);
+    const alarms = subject.findings.filter(({ row }) => levelOf(rootOf(row, rows)) !== 'notice');
+    const reported = new Set(alarms.flatMap(({ linked }) => linked.finding.about.groups ?? []).map(({ id }) => id));
+
+    for (const { group, progress } of await subject.groups()) {
+      if (isTrouble(progress) && !reported.has(group)) yield `group ${group} has the state ${progress}, but no finding`;
     }
   },
 };

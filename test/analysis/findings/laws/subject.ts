@@ -1,4 +1,5 @@
 import type { FindingRow } from '../../../../src/contract/rows.ts';
+import type { GroupRow } from '../../../../src/contract/traffic-rows.ts';
 import { CaptureError } from '../../../../src/errors.ts';
 import { dissect } from '../../../../src/index.ts';
 import type { Packet } from '../../../../src/pipeline/capture/packet.ts';
@@ -44,11 +45,7 @@ export type Subject = Awaited<ReturnType<typeof subjectOf>>;
 
 /** A capture with its findings. The copies and exchanges that only some laws need are made on demand. */
 export async function subjectOf(capture: string | Uint8Array) {
-  const findings = await analysed(capture).catch((error) => {
-    // Some recordings are of files that can't be read.
-    if (error instanceof CaptureError) return [];
-    throw error;
-  });
+  const findings = await analysed(capture).catch(emptyIfUnreadable);
   const rows = findings.map(({ row }) => row);
   const packets = rows.some(isProblem) ? await readPackets(capture) : [];
   const [first] = packets;
@@ -83,6 +80,7 @@ export async function subjectOf(capture: string | Uint8Array) {
   }
 
   const cuts = new Map<FindingRow, Promise<Cut[]>>();
+  let groups: Promise<GroupRow[]> | undefined;
   let attempts: Promise<Attempt[]> | undefined;
   return {
     findings,
@@ -91,8 +89,18 @@ export async function subjectOf(capture: string | Uint8Array) {
     findingsUntil,
     cutsOf: (problem: FindingRow) => cuts.getOrInsertComputed(problem, cut),
     attempts: () => (attempts ??= attemptsIn(capture)),
-    groups: async () => (await strictSummary(capture)).filter((row) => row.type === 'group'),
+    groups: () => (groups ??= groupsIn(capture).catch(emptyIfUnreadable)),
   };
+}
+
+/** Some recordings are of files that can't be read. */
+function emptyIfUnreadable(error: unknown): never[] {
+  if (error instanceof CaptureError) return [];
+  throw error;
+}
+
+async function groupsIn(capture: string | Uint8Array): Promise<GroupRow[]> {
+  return (await strictSummary(capture)).filter((row) => row.type === 'group');
 }
 
 async function attemptsIn(capture: string | Uint8Array): Promise<Attempt[]> {

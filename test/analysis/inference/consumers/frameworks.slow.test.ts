@@ -103,10 +103,14 @@ const atTheBroker: Record<string, [seconds: number, lives: Life[], verdict: stri
 
   'a task with one commit': [60, [{ to: 60, commitsAt: [20] }], ['keeps-up']],
   'a Streams application with one commit': [50, [{ clientId: STREAMS, to: 50, commitsAt: [20] }], ['keeps-up']],
-  'another client with one commit': [60, [{ clientId: 'reader', to: 60, commitsAt: [20] }], ['unknown']],
+  'another client with one commit': [60, [{ clientId: 'reader', to: 60, commitsAt: [20] }], ['unknown', 'notice']],
   'a task whose interval is longer than the default': [110, [{ to: 110, commitsAt: [20] }], ['unknown']],
-  'a Streams application whose second commit is overdue': [65, [{ clientId: STREAMS, to: 65, commitsAt: [20] }], ['unknown']],
-  'a Streams application with one transaction': [50, [{ clientId: STREAMS, to: 50, commitsAt: [20], usesTransactions: true }], ['unknown']],
+  'a Streams application whose second commit is overdue': [65, [{ clientId: STREAMS, to: 65, commitsAt: [20] }], ['unknown', 'notice']],
+  'a Streams application with one transaction': [
+    50,
+    [{ clientId: STREAMS, to: 50, commitsAt: [20], usesTransactions: true }],
+    ['unknown', 'notice'],
+  ],
   'a task that stops after commits every 5 s': [65, [{ to: 65, commitsAt: [5, 10, 15, 20, 25] }], ['no-progress', 'notice']],
   'a task whose only commit is far behind': [70, [{ to: 70, commitsAt: [40], delay: 30 }], ['unknown']],
   'a task that stops fetching after its only commit': [60, [{ to: 60, commitsAt: [20], fetchesUntil: 25 }], ['unknown', 'notice']],
@@ -127,8 +131,8 @@ const pauses = scriptOf({ ...commitsOften, fetchesUntil: 40 });
 const afterLastFetch = (exchanges: readonly ScriptedExchange[]) => [...pauses, ...exchanges].sort((one, other) => one.at - other.at);
 const idleFetch = (at: number) => reads(at, { offset: logEndAt(40), highWatermark: logEndAt(40) });
 
-const atItsHost: Record<string, [script: ScriptedConnection['script'], state: string]> = {
-  'stops fetching and committing': [pauses, 'no-progress'],
+const atItsHost: Record<string, [script: ScriptedConnection['script'], ...verdict: string[]]> = {
+  'stops fetching and committing': [pauses, 'no-progress', 'notice'],
   'fetches, and gets no records': [afterLastFetch(everySecond(59, (second) => idleFetch(41 + second))), 'keeps-up'],
   'was sent to another leader': [
     afterLastFetch([reads(41, { offset: logEndAt(40), highWatermark: -1, errorCode: errorCodeOf('NOT_LEADER_OR_FOLLOWER') })]),
@@ -144,11 +148,12 @@ const atItsHost: Record<string, [script: ScriptedConnection['script'], state: st
   ],
 };
 
-for (const [title, [script, state]] of Object.entries(atItsHost))
+for (const [title, [script, ...verdict]] of Object.entries(atItsHost))
   test(`on its own host, the state of a consumer that ${title}`, async (t) => {
-    t.deepEqual(await verdictOf([{ ...connectionOnPort('reader', 0), script: script.map((each) => ({ ...each, clientId: 'reader' })) }]), [
-      state,
-    ]);
+    t.deepEqual(
+      await verdictOf([{ ...connectionOnPort('reader', 0), script: script.map((each) => ({ ...each, clientId: 'reader' })) }]),
+      verdict,
+    );
   });
 
 test('a consumer that waits for a Fetch response has not stopped fetching', async (t) => {

@@ -79,7 +79,12 @@ for (const prefetches of [false, true])
   for (const isAtOneBroker of [false, true])
     test(`a partition that waits for its turn is not stuck: ${JSON.stringify({ prefetches, isAtOneBroker })}`, async (t) => {
       const workload = { writtenAt: (second: number) => (second === 20 ? 450 : 1), capacity: 5, prefetches };
-      t.deepEqual(await findingsIn(simulatedConsumer(workload, { from: 0, to: 100, isAtOneBroker })), []);
+      const findings = await findingsIn(simulatedConsumer(workload, { from: 0, to: 100, isAtOneBroker }));
+      // One broker sees only the partition that waits, whose lag does grow.
+      t.deepEqual(
+        findings.map(({ code, isPossibleProblem }) => [code, isPossibleProblem]),
+        isAtOneBroker ? [['lag-growing', true]] : [],
+      );
     });
 
 test('a short growth in a hot partition stays a possible problem', async (t) => {

@@ -70,7 +70,7 @@ export const scenes: readonly Scene[] = [
     about: 'it catches up again; one pause is no trend',
     trigger: lagging((n) => (n <= 20 ? 5 * n : Math.max(0, 300 - 10 * n))),
     expected: /^notice: .* to 100 records in 20 s.* The lag was back at 10 after another 9 s\.$/,
-    nearMiss: [writer, consumerConnection(everySecond(10, commitsAll), commits(30.5, 110), commits(31.5, 200))],
+    nearMiss: [writer, consumerConnection(everySecond(10, commitsAll), commits(30.5, 110), commits(31.5, 200), commitsAll(39))],
   },
   {
     code: 'lag-growing',
@@ -106,7 +106,7 @@ export const scenes: readonly Scene[] = [
   },
   {
     code: 'lag-growing',
-    about: 'beside a healthy process with its client id; not the prefetch of a slow poll',
+    about: 'beside a healthy process with its client id; not a growth that is smaller than one commit',
     trigger: [
       consumerConnection(everySecond(130, (n) => reads(n, { offset: 5 * n, count: 5, highWatermark: endAt(n) }))),
       connectionOnPort(
@@ -116,7 +116,7 @@ export const scenes: readonly Scene[] = [
       ),
     ],
     expected: /^problem: Client "reader" fell 655 records behind/,
-    nearMiss: [writer, consumerConnection(everySecond(4, (n) => commits(10 * n + 0.5, endAt(10 * n) - 66 * n)))],
+    nearMiss: [writer, consumerConnection(everySecond(4, (n) => commits(10 * n + 0.5, endAt(10 * n) - 8 * n)))],
   },
   {
     code: 'lag-growing',

@@ -21,10 +21,12 @@ import { analysed, type Capture, findingsIn } from '../scene.ts';
 
 // Whether a consumer that makes no progress is a problem, a notice or nothing, on both sides of each threshold.
 
-/** From another host, ten records a second to each of two partitions. */
-function writer(seconds: number, step = 1): ScriptedConnection {
+/** From another host, ten records a second to each partition. */
+function writer(seconds: number, step = 1, partitions = [0]): ScriptedConnection {
   const fields = (n: number) => ({ baseOffset: 10 * n * step, records: [batch(10)] });
-  const script = everySecond(seconds / step + 1, (n) => produce(n * step, { 'orders-0': fields(n), 'orders-1': fields(n) }));
+  const script = everySecond(seconds / step + 1, (n) =>
+    produce(n * step, Object.fromEntries(partitions.map((index) => [`orders-${index}`, fields(n)]))),
+  );
   return { ...connectionOnPort('writer', 9, script), client: '10.0.0.8:40009' };
 }
 const works = (seconds: number) => everySecond(seconds, (n) => [keepsUp(n), commitsAll(n)]);
@@ -74,6 +76,14 @@ const commitsLate = (seconds: number, delay: (second: number) => number) => [
   ...everySecond(seconds, (n) => commits(n + 1 + delay(n), endAt(n + 1))),
 ];
 const UNKNOWN_MEMBER_ID = 25;
+const MAY_LACK_COMMITS = /^notice: [^\n]* The capture may lack commits, or the group may no longer read this topic\.$/;
+const MAY_BE_TAKEN_OVER = /^notice: [^\n]* A consumer outside the capture may have taken over\.$/;
+/** It commits once, and then only fetches. */
+function fetchesFor(seconds: number, clientId = 'reader'): Capture {
+  const connection = consumerConnection(commitsAll(0), everySecond(seconds + 1, keepsUp), beats(seconds + 1));
+  return [{ ...connection, script: connection.script.map((each) => ({ ...each, clientId })) }];
+}
+const SINK_TASK = 'connector-consumer-files-0';
 
 const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   'a hang of 14 seconds': [[writer(24), consumerConnection(works(10), beats(24))], null],
@@ -111,7 +121,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
         beats(80),
       ),
     ],
-    /^notice: .* It commits records about 70 s after they were written\..* as it is in a retry topic\.$/,
+    /^notice: .* It commits records about 70 s after they were written\..* as it is in a retry topic\.$/m,
   ],
   'a consumer that works off the records of a hang': [
     [
@@ -121,7 +131,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
         beats(80),
       ),
     ],
-    /^problem: .* usually advances within 1 s.* Then the group resumed\.$/,
+    /^problem: .* usually advances within 1 s.* Then the group resumed\.$/m,
   ],
   'a consumer that gives up its Fetch before the wait is over': [
     [writer(100), consumerConnection(works(2), beats(100)), givesUp(2, 32.2)],
@@ -192,7 +202,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
         epoch(100, { from: 3, to: 3 }),
       ),
     ],
-    null,
+    MAY_LACK_COMMITS,
   ],
   'a reader without commits that fetches nothing for a minute after its backlog': [
     [writer(71), consumerConnection(reads(10.2, { offset: 0, count: 110, highWatermark: 110 }))],
@@ -204,7 +214,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   ],
   'hangs of different lengths in two partitions': [
     [
-      writer(100),
+      writer(100, 1, [0, 1]),
       consumerConnection(
         works(10),
         everySecond(30, (n) => commitsOther(n + 0.6, endAt(n))),
@@ -217,7 +227,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   ],
   'a commit that the capture lost': [
     without('lost', writer(70), numbered(consumerConnection(works(10), changed(commitsAll(20), { groupInstanceId: 'lost' }), beats(70)))),
-    null,
+    MAY_LACK_COMMITS,
   ],
   'a hang, up to the first packet that the capture lost': [
     without('lost', writer(100), numbered(consumerConnection(works(10), heartbeat(85, 'lost'), beats(100)))),
@@ -233,7 +243,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   ],
   'one of two members with one client id': [
     [
-      writer(70),
+      writer(70, 1, [0, 1]),
       consumerConnection(works(10), beats(70)),
       connectionOnPort(
         'reader',
@@ -245,7 +255,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   ],
   'a paused partition': [
     [
-      writer(70),
+      writer(70, 1, [0, 1]),
       consumerConnection(
         works(10),
         everySecond(71, (n) => commitsOther(n + 0.6, endAt(n))),
@@ -255,7 +265,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   ],
   'a partition that waits for the backlog of another': [
     [
-      writer(70),
+      writer(70, 1, [0, 1]),
       consumerConnection(
         works(10),
         everySecond(71, (n) => commitsOther(n + 0.6, n)),
@@ -273,11 +283,11 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
         beats(70),
       ),
     ],
-    null,
+    MAY_LACK_COMMITS,
   ],
   'an assigned partition that is never committed': [
     [
-      writer(70),
+      writer(70, 1, [0, 1]),
       consumerConnection(
         join(0, 1),
         sync(0.2, 'member-1', [0, 1]),
@@ -287,19 +297,38 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
     ],
     /^problem: .* from offset 0 in partition 0 of topic "orders" /,
   ],
-  'a hang since before the capture, within max.poll.interval.ms': [
-    [writer(300, 10), consumerConnection(beats(300)), exporter(0, 1, 300)],
-    /^notice: .*"reader" in the group, but no successful commit in these partitions\. The capture ends too early/,
+  'a hang since before the capture, for under two minutes': [
+    [writer(120, 10), consumerConnection(beats(120)), exporter(0, 1, 120)],
+    /^notice: .*"reader" in the group, but no successful commit in these partitions\. The capture is too short/,
   ],
-  'a hang since before the capture, beyond it': [[writer(300, 10), consumerConnection(beats(300)), exporter(0, 1, 302)], /^problem: /],
-  'a group that nobody uses': [[writer(400, 10), exporter(0, 1, 400)], null],
-  'a sink that fetches for 149 seconds without a commit': [
-    [consumerConnection(commitsAll(0), everySecond(150, keepsUp), beats(150))],
-    null,
+  'a hang since before the capture, for longer': [[writer(120, 10), consumerConnection(beats(120)), exporter(0, 1, 122)], /^problem: /],
+  'a group that nobody uses, for under five minutes': [[writer(290, 10), exporter(0, 1, 290)], null],
+  'a group that nobody uses, for longer': [[writer(400, 10), exporter(0, 1, 400)], MAY_LACK_COMMITS],
+  'a member that fetches for 119 seconds without a commit': [fetchesFor(119), /^notice: .*"reader" stayed .* just commits rarely\.$/],
+  'a member that fetches for longer': [fetchesFor(121), /^problem: .*"reader" stayed in the group, which was still fetching\.$/],
+  'a sink task that fetches for 149 seconds without a commit': [fetchesFor(149, SINK_TASK), null],
+  'a sink task that fetches for longer': [fetchesFor(151, SINK_TASK), /^notice: .* just commits rarely\.$/],
+  'a partition without any commit, while another member commits': [
+    [
+      writer(130, 1, [0, 1]),
+      consumerConnection(beats(130)),
+      connectionOnPort(
+        'other',
+        1,
+        everySecond(130, (n) => changed(commitsOther(n + 0.5, endAt(n)), { memberId: 'b' })),
+      ),
+    ],
+    /^problem: .* in partition 0 .* at least 1,3\d\d records\. .* but client "reader" committed nothing\.$/,
   ],
-  'a sink that fetches for longer': [
-    [consumerConnection(commitsAll(0), everySecond(152, keepsUp), beats(152))],
-    /^notice: .* just commits rarely\.$/,
+  'a member that still fetches, but sends nothing to its coordinator': [
+    [
+      writer(40),
+      consumerConnection(
+        works(10),
+        everySecond(30, (n) => keepsUp(n + 10)),
+      ),
+    ],
+    MAY_BE_TAKEN_OVER,
   ],
   'a job that drains and leaves': [
     [writer(400, 10), consumerConnection(join(0, 1), works(1), leave(2))],
@@ -324,11 +353,11 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   'a member that is killed': [[writer(40), consumerConnection(works(5))], /^notice: .* fell silent/],
   'a member whose partition a consumer of no known group takes over': [
     [writer(40), consumerConnection(works(5)), connectionOnPort('successor', 1, everySecond(40, keepsUp).slice(10))],
-    null,
+    MAY_BE_TAKEN_OVER,
   ],
   'a member that is killed before a rebalance': [
     [writer(40), consumerConnection(works(5)), connectionOnPort('successor', 1, join(10, 2, 'member-2'))],
-    null,
+    MAY_BE_TAKEN_OVER,
   ],
   'a member that is killed while a monitor lists its offset': [
     [writer(40), consumerConnection(works(5)), connectionOnPort('successor', 1, join(10, 2, 'member-2')), exporter(endAt(4), 40)],
@@ -336,7 +365,7 @@ const cases: Record<string, [capture: Capture, expected: RegExp | null]> = {
   ],
   'a pause in one partition while the consumer works on the backlog of another': [
     [
-      writer(130),
+      writer(130, 1, [0, 1]),
       consumerConnection(
         works(10),
         everySecond(131, (n) => commitsOther(n + 0.6, n)),

@@ -9,18 +9,16 @@ import { THROTTLED } from '../../../model/requests/errors.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
 import { WINDOW_SECONDS } from '../../access/quota-usage.ts';
 import { throttlingsOf } from '../../access/throttlings.ts';
-import { bottomOf, sumOfSeries } from '../../statistics/trend.ts';
+import { bottomOf } from '../../statistics/trend.ts';
 import { middleThirdOf } from '../commit-rhythm.ts';
 import type { LagGrowth } from './lag-growth.ts';
+import { LEVEL_FRACTION, totalLagOf } from './lag-growth.ts';
 import { mayBeBetweenRuns } from './share-stops.ts';
 import type { TopicLag } from './topic-lag.ts';
 
 // Both limits are heuristics. In recordings of healthy groups, no lag grew for more than 84 s, or reached more than 39 s of writes.
 const MAX_BURST_SECONDS = 120;
 const MAX_BURST_BACKLOG_SECONDS = 60;
-
-/** A lag that has made at most this part of its rise still counts as level. This is a heuristic. */
-const LEVEL_FRACTION = 0.1;
 
 /**
  * - `burst`: one burst of writes can explain the growth.
@@ -53,11 +51,15 @@ function wasThrottled(model: Model, topicLag: TopicLag, growth: LagGrowth): bool
   return throttlesDuring(model, topicLag, growth).length > 0;
 }
 
-/** The latest time at which the rise may have begun. A lag that was level until a throttling began to grow only with that. */
+/**
+ * The latest time at which the rise may have begun. The lag is known only at its measurements, so that is the first one with a higher lag.
+ * A lag that was level until a throttling began to grow only with that.
+ */
 export function latestStartOf(model: Model, topicLag: TopicLag, growth: LagGrowth): number {
   const { from, peak, partitions } = growth;
   const [throttling] = throttlingsOf(model, throttlesDuring(model, topicLag, growth));
-  if (throttling === undefined) return from.time;
+  if (throttling === undefined)
+    return totalLagOf(partitions).find(({ time, value }) => time > from.time && value > from.value)?.time ?? from.time;
 
   const lagAtStart = sumOf(partitions, ({ measurements }) => measurements.findLast(({ time }) => time <= throttling.from)?.value ?? 0);
   const wasLevel = lagAtStart - from.value <= LEVEL_FRACTION * (peak.value - from.value);
@@ -74,7 +76,6 @@ function throttlesDuring(model: Model, { requests }: TopicLag, { from, peak }: L
 
 /** For how long the lag has stayed above the bottom of a growth that has ended. */
 function secondsSinceLastLow(growth: LagGrowth, endedAt: number): number {
-  const trend = sumOfSeries(growth.partitions.map(({ measurements }) => measurements));
-  const lastLow = trend.findLast(({ value }) => value <= bottomOf(growth));
+  const lastLow = totalLagOf(growth.partitions).findLast(({ value }) => value <= bottomOf(growth));
   return growth.latest.time - Math.max(endedAt, lastLow?.time ?? endedAt);
 }

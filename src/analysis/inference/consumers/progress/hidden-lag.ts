@@ -11,11 +11,8 @@ import type { GroupEvidence } from './evidence.ts';
 import { hasNewCommit } from './partitions.ts';
 
 /** The stalls that may still last: those in doubt, and those that were going on when the capture lost sight of the commits. */
-export function possibleStalls({ stalls, partitions, span }: GroupEvidence): Stall[] {
-  const notYetDue = new Set(partitions.filter(({ consumer }) => consumer.assumedInterval !== null).map(({ partition }) => partition));
-  return stalls
-    .filter(({ consumed, doubt }) => doubt !== 'too-short' || !notYetDue.has(consumed.partition))
-    .filter(({ from, hiddenSince }) => hiddenSince === null || hiddenSince >= Math.max(span.from, from + MIN_STALL_SECONDS));
+export function possibleStalls({ stalls, span }: GroupEvidence): Stall[] {
+  return stalls.filter(({ from, hiddenSince }) => hiddenSince === null || hiddenSince >= Math.max(span.from, from + MIN_STALL_SECONDS));
 }
 
 /** Whether the group advances in a partition of which the capture has no log end. */

@@ -20,7 +20,7 @@ export interface AbandonedFetch {
   readonly allowedMillis: number;
 }
 
-type ConsumerWait = Wait & { readonly consumer: Consumer; readonly isFetching: boolean };
+export type ConsumerWait = Wait & { readonly consumer: Consumer; readonly isFetching: boolean };
 
 /** A Fetch that the consumer gave up during a stall in which it was still there (`present`), but got no records. */
 export function abandonedFetchOf(model: Model, stall: ConsumerWait): AbandonedFetch | null {

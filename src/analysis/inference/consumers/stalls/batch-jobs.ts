@@ -2,6 +2,7 @@ import type { RequestInfo } from '../../../../request/request-info.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { knownSince } from '../../../entities/consumers/offsets.ts';
+import { groupOfMember } from '../../../entities/groups/memberships.ts';
 import type { CommitPause } from '../../../model/consumers/group-offset.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { Member } from '../../../model/groups/members.ts';
@@ -13,6 +14,7 @@ import { FEW_OFFSETS, MAX_UNSEEN_MARKERS, RESTART_SECONDS } from '../consumers.t
 import { frameworkOf } from '../frameworks.ts';
 import type { ConsumedPartition } from '../group-partitions.ts';
 import { historyOf } from '../group-partitions.ts';
+import { latePollsOf } from './late-polls.ts';
 
 // Tells a batch job from a service. Records wait between the runs of a job, and that is no fault. Times are seconds since 1970.
 
@@ -96,9 +98,12 @@ export function kindOfReader(model: Model, { position, logEnd, knownFrom, member
   return isStartCaptured || backlog > FEW_OFFSETS ? 'job' : 'unknown';
 }
 
-/** A script may exit without closing its consumer. That looks like a crash, so it counts only if the start of the run was captured. */
 function hasExitedLikeJob(model: Model, member: Member, isStartCaptured: boolean): boolean {
-  if (member.end !== null) return member.end.how === 'left';
+  // A member that exceeds `max.poll.interval.ms` leaves too, but keeps running.
+  if (member.end !== null)
+    return member.end.how === 'left' && !latePollsOf(model, groupOfMember(model, member)).some((poll) => poll.member === member);
+
+  // A script may exit without closing its consumer. That looks like a crash, so it counts only if the start of the run was captured.
   return isStartCaptured && connectionOf(model, member.lastRequest)?.endedBy === 'client';
 }
 

@@ -9,10 +9,17 @@ import { type Model, memoized } from '../../../model/model.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
 import { consumerKey } from '../consumers.ts';
 import { committedOffsetsOfConsumer, positionsOfConsumer } from '../partition-consumers.ts';
+import { wouldShowFetches } from './fetch-activity.ts';
+import { latePollsOf } from './late-polls.ts';
 import { MIN_LOOP_MILLIS, type RereadLoop, soleOffsetWithValue } from './loop-criteria.ts';
 
 // Finds consumers that keep seeking back. A `Reread` says that one `offset` was read `count` times, from `first` to `last`.
 // A `FetchPosition` describes the reads of one partition on one connection.
+
+/** Quicker rereads are not due to a timeout. This is the broker's default `group.min.session.timeout.ms`. */
+const MIN_SLOW_POLL_MILLIS = 6000;
+
+export type LoopCause = 'record' | 'rebalances' | 'record-or-slowness';
 
 interface ConnectionReread extends SeekReread {
   readonly position: FetchPosition;
@@ -75,8 +82,24 @@ function keepsSeekingToBeginning(model: Model, { position, offset, count }: Conn
   return logStartLookups >= count / 3;
 }
 
+/**
+ * Why a consumer reads an offset again. A member that is too slow is removed from its group, joins again, and goes back to its committed
+ * offset, or it crashes on the failed commit. Its fetches are then those of a consumer that fails on a record.
+ */
+export function causeOfLoop(model: Model, { group, count, first, last, isRestart }: RereadLoop): LoopCause {
+  if (!isRestart && isExplainedByRebalances(model, group, count)) return 'rebalances';
+  if (elapsed(first, last) / (count - 1) < MIN_SLOW_POLL_MILLIS) return 'record';
+
+  const mayBeSlow = group === null ? !wouldShowFetches(model) : pollsTooLate(model, group);
+  return mayBeSlow ? 'record-or-slowness' : 'record';
+}
+
+export function pollsTooLate(model: Model, group: Group | null): boolean {
+  return group !== null && latePollsOf(model, group).some(({ isCertain }) => isCertain);
+}
+
 /** Each rebalance sends a consumer back to its committed offset. Rebalances explain the reads if there were at least half as many. */
-export function isExplainedByRebalances(model: Model, group: Group | null, readCount: number): boolean {
+function isExplainedByRebalances(model: Model, group: Group | null, readCount: number): boolean {
   if (group === null) return false;
 
   const rebalanceCount = memberships(model).get(group)?.rebalances?.count ?? 0;

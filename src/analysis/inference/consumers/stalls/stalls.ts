@@ -2,15 +2,17 @@ import type { NonEmpty } from '../../../../base/collections.ts';
 import { groupBy, groupByFields, isNonEmpty, maxBy, maxOf } from '../../../../base/collections.ts';
 import { lengthOf, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
+import { POLL_INTERVAL_MILLIS } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { mayBeAtBroker } from '../../capture/capture-point.ts';
-import { isGone } from '../../groups/presence.ts';
+import { isGone, membersAt } from '../../groups/presence.ts';
 import { fixedDelay, movedAt, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
+import { isConnectTask } from '../frameworks.ts';
 import { historyOf } from '../group-partitions.ts';
 import { positionsOfGroup } from '../partition-consumers.ts';
 import { waitsForOrdinaryTransaction } from '../transactions/awaited-transactions.ts';
-import { abandonedFetchOf } from './abandoned-fetches.ts';
+import { abandonedFetchOf, type ConsumerWait } from './abandoned-fetches.ts';
 import type { ConsumerKind } from './batch-jobs.ts';
 import { isBetweenRuns, kindOfConsumer } from './batch-jobs.ts';
 import type { Consumer } from './consumer.ts';
@@ -32,7 +34,7 @@ import { MIN_OVERTAKEN_SECONDS, pastWaits, repeatsCommit, unresolvedWaits } from
 //   nothing to read                                                no wait
 //   the consumer works on the older records of another partition   no wait
 //   a long batch or rare commits, as seen before                   a wait, but no stall
-//   the same or a hang, with too few commits to tell which         a stall with the doubt `too-short`
+//   the same or a hang, with too few commits to tell which         a stall with the doubt `too-short`, for 2 minutes
 //   a job read everything and exited                               a stall with the doubt `job`
 //   each record is committed after a fixed delay                   a stall with the doubt `fixed-delay`
 //   an ordinary transaction holds back the records                 a stall with the doubt `transaction`
@@ -43,6 +45,10 @@ import { MIN_OVERTAKEN_SECONDS, pastWaits, repeatsCommit, unresolvedWaits } from
 //   the same or stale commits, without a Fetch to tell which       a stall with the doubt `stale-commits`
 //   a hang, or an idle partition whose leader is not captured      a stall with the doubt `other-leader`
 //   any of these, but the capture would miss later commits         a stall with `hiddenSince`
+
+/** A member whose interval is unknown has stalled after this time. It is twice the longest default, that of Kafka Connect. */
+const MAX_WAIT_SECONDS = 120;
+const DEFAULT_POLL_SECONDS = POLL_INTERVAL_MILLIS / 1000;
 
 export interface Stall extends Wait {
   readonly consumer: Consumer;
@@ -69,6 +75,11 @@ export function pastStalls(model: Model, consumer: Consumer): Stall[] {
     consumer,
     consumer.offsets.flatMap((offset) => pastWaits(model, offset)),
   );
+}
+
+/** Whether a stall lasts to the end and has no harmless explanation, so that its group makes no progress. */
+export function isCertainStall({ state, hiddenSince, doubt }: Stall): boolean {
+  return state !== 'resumed' && hiddenSince === null && doubt === null;
 }
 
 /** Whether a wait is far longer than usual. */
@@ -104,7 +115,13 @@ function stallsInTopic(
   // A consumer that still fetches may commit each partition at its own pace, as a sink does when that partition's output file is full. Its
   // other partitions then say nothing about the usual wait.
   const comparableOffsets = isFetching ? waits.flatMap(({ consumed }) => historyOf(consumed) ?? []) : topicOffsets;
-  const usualWait = usualWaitOf(model, comparableOffsets, longest, consumer);
+  const usualWait = usualWaitOf(
+    model,
+    comparableOffsets,
+    longest,
+    consumer,
+    maxHarmlessSeconds(model, { ...longest, consumer, isFetching }),
+  );
 
   // A wait that has ended may have been the normal commit interval, or time spent on another partition.
   const mayBeNormal = isOver && (!usualWait.isReliable || workedOnBacklog(topicOffsets, longest));
@@ -133,9 +150,7 @@ function doubtOf(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean)
   if (waitsForOrdinaryTransaction(model, stall)) return 'transaction';
   if (stall.downtime?.to === stall.to) return null;
 
-  const isSlowCommitRuledOut = rulesOutSlowCommit(model, stall, hadBacklog);
-  if (stall.downtime !== null && !(isSlowCommitRuledOut && isUnusuallyLong(stall, stall.usualWait))) return 'restarted';
-  if (!isSlowCommitRuledOut) return 'too-short';
+  if (!rulesOutSlowCommit(model, stall, hadBacklog)) return stall.downtime === null ? 'too-short' : 'restarted';
 
   // Without a log end, the only sign of waiting records is that the consumer doesn't fetch.
   return consumed.log === undefined && mayBeAtBroker(model) ? 'other-leader' : null;
@@ -150,16 +165,30 @@ export function stoppedConsumerKind(model: Model, { consumed, consumer: { member
 
 /** Whether the capture rules out both harmless reasons for a late commit: a long batch, and a long commit interval. */
 function rulesOutSlowCommit(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean): boolean {
-  const { consumed, consumer, state, usualWait, isFetching } = stall;
+  const { consumed, consumer, state, usualWait } = stall;
   if (state === 'overtaken' && lengthOf(stall) < MIN_OVERTAKEN_SECONDS) return false;
-  if (usualWait.isReliable || state === 'stuck') return true;
+  if (state === 'stuck') return true;
+  if (!isUnusuallyLong(stall, usualWait)) return false;
+  if (usualWait.isReliable) return true;
   if (consumer.member !== null && isGone(model, consumer.member, stall.to)) return true;
 
   // Commits show that the consumer is not in the middle of a batch.
   const isCommitting = state === 'overtaken' ? consumer.isKnown && !hadBacklog : repeatsCommit(consumed, stall.from);
   if (isCommitting || abandonedFetchOf(model, stall) !== null) return true;
 
-  // A consumer that still gets records may be a sink connector that commits once an hour. A consumer that gets none may be processing a
-  // batch, which must not take longer than `max.poll.interval.ms`.
-  return !isFetching && lengthOf(stall) >= pollSecondsOf(consumer.member);
+  return lengthOf(stall) >= maxHarmlessSeconds(model, stall);
+}
+
+/** How long records may wait for a consumer whose commit interval is unknown. Infinite if any wait may be normal. */
+export function maxHarmlessSeconds(model: Model, { consumer, consumed, isFetching, to }: ConsumerWait): number {
+  const members = consumer.isKnown ? [consumer.member].filter((member) => member !== null) : membersAt(model, consumed.group, to);
+
+  // A job that doesn't join its group commits at its checkpoints, and a sink connector when a file is full. Both go on fetching meanwhile.
+  const commitsOnSchedule = members.every(({ lastRequest }) => isConnectTask(lastRequest.client));
+  if (isFetching) return commitsOnSchedule ? Number.POSITIVE_INFINITY : MAX_WAIT_SECONDS;
+  if (members.length === 0) return DEFAULT_POLL_SECONDS;
+
+  // A consumer that gets no records may be processing a batch. A raised `max.poll.interval.ms` shows that long batches are intended.
+  const pollSeconds = maxOf(members, pollSecondsOf);
+  return pollSeconds > DEFAULT_POLL_SECONDS ? pollSeconds : Math.min(pollSeconds, MAX_WAIT_SECONDS);
 }

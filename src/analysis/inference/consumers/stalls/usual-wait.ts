@@ -3,8 +3,9 @@ import { lengthOf, overlaps, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import type { Model } from '../../../model/model.ts';
 import { type GaugeInterval, MIN_PAUSE_SECONDS } from '../../../model/statistics/gauge-intervals.ts';
+import { medianOf } from '../../../model/statistics/percentiles.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
-import { showsUsualInterval } from '../commit-rhythm.ts';
+import { STALL_FACTOR, showsUsualInterval } from '../commit-rhythm.ts';
 import { isBetweenRuns } from './batch-jobs.ts';
 import { commitWaitsOf } from './commit-waits.ts';
 import type { Consumer } from './consumer.ts';
@@ -23,14 +24,30 @@ export interface UsualWait {
 }
 
 /** The longest usual wait in any of these partitions, with which `wait` is compared. */
-export function usualWaitOf(model: Model, offsets: readonly CommittedOffset[], wait: Wait, { member }: Consumer): UsualWait {
+export function usualWaitOf(
+  model: Model,
+  offsets: readonly CommittedOffset[],
+  wait: Wait,
+  { member }: Consumer,
+  harmlessSeconds: number,
+): UsualWait {
   // A wait that is over is itself an interval between two commits, and must not count as a usual one.
   const excludedSpan = wait.state === 'resumed' ? wait : undefined;
   const betweenCommits = maxOf(offsets, (offset) => longestUsualWait(offset, excludedSpan));
 
+  // Among few commits, an earlier stall or a break in the capture passes for a usual wait. So a wait of minutes that exceeds all others is
+  // compared with their median.
+  const isReliable = offsets.some(showsUsualInterval);
+  const isLongestYet = wait.state === 'present' && lengthOf(wait) > Math.max(betweenCommits, harmlessSeconds);
+  if (isLongestYet && lengthOf(wait) <= STALL_FACTOR * betweenCommits) return { seconds: medianWait(offsets), isReliable };
+
   const isRunning = member !== null && (wait.state === 'present' || wait.state === 'overtaken');
   const betweenRuns = isRunning ? 0 : maxOf(offsets, (offset) => longestTimeBetweenRuns(model, offset, excludedSpan));
-  return { seconds: Math.max(betweenCommits, betweenRuns), isReliable: offsets.some(showsUsualInterval) };
+  return { seconds: Math.max(betweenCommits, betweenRuns), isReliable };
+}
+
+function medianWait(offsets: readonly CommittedOffset[]): number {
+  return medianOf(offsets.flatMap((offset) => commitWaitsOf(offset).waits.map(({ seconds }) => seconds)));
 }
 
 /** The time between two runs of a job is usual, however few runs the capture has. */

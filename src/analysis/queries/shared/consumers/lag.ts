@@ -22,15 +22,10 @@ import type { PartitionLog, Topic } from '../../../entities/topics/topics.ts';
 import { plus } from '../../../entities/traffic.ts';
 import { lacksPackets } from '../../../inference/capture/coverage.ts';
 import { MAX_UNSEEN_MARKERS } from '../../../inference/consumers/consumers.ts';
-import {
-  GroupPartitions,
-  isWithoutCommit,
-  type PartitionWithoutCommit,
-  uncommittedCount,
-} from '../../../inference/consumers/group-partitions.ts';
+import { isWithoutCommit, type PartitionWithoutCommit, uncommittedCount } from '../../../inference/consumers/group-partitions.ts';
 import { isLogEndOld } from '../../../inference/consumers/lag/log-end-age.ts';
 import { maxLostCommit } from '../../../inference/consumers/lag/lost-commits.ts';
-import { GroupProgress, type ProgressResult } from '../../../inference/consumers/progress/progress.ts';
+import { GroupProgress, type ProgressResult, progressAtEnd } from '../../../inference/consumers/progress/progress.ts';
 import type { Model } from '../../../model/model.ts';
 import { instantAt, secondsOf } from '../../../model/statistics/series.ts';
 import type { Scope } from '../../../scope/scope.ts';
@@ -60,7 +55,6 @@ export class LagQuery {
   readonly #window: Period | null;
   readonly #counts: Scope['filteredCounts']['offsets'];
   #trend: LagTrend | null = null;
-  readonly #partitions: GroupPartitions;
   readonly #progress: GroupProgress;
 
   constructor({ model, span: { start, end }, filteredCounts }: Scope) {
@@ -68,9 +62,9 @@ export class LagQuery {
     this.#counts = filteredCounts.offsets;
     this.#window = start === null || end === null ? null : { from: secondsOf(start), to: secondsOf(end) };
 
-    this.#partitions = new GroupPartitions(model, this.#counts, this.#window?.to ?? null);
-    this.offsets = [...this.#partitions.all(), ...shareOffsetsIn(model, this.#counts.shares)];
-    this.#progress = new GroupProgress(model, this.#partitions, this.#window);
+    const isWholeCapture = this.#counts === model && start === model.capture.start && end === model.capture.end;
+    this.#progress = isWholeCapture ? progressAtEnd(model) : new GroupProgress(model, this.#counts, this.#window);
+    this.offsets = [...this.#progress.partitions.all(), ...shareOffsetsIn(model, this.#counts.shares)];
   }
 
   /** The lag as fields of a row: the sum over some offsets of a group. The row is about `partitionCount` partitions. */
@@ -104,7 +98,14 @@ export class LagQuery {
   /** Whether a group falls behind or makes no progress. With a `topic`, the group must also still subscribe to it. */
   isInTrouble(group: Group, topic?: Topic): boolean {
     if (!isTrouble(this.progressOf(group).state)) return false;
-    return topic === undefined || !this.#partitions.unsubscribedTopicsOf(group).has(topic);
+    return topic === undefined || !this.#progress.partitions.unsubscribedTopicsOf(group).has(topic);
+  }
+
+  /** Whether a group is in trouble, or has a consumer that may have stalled. */
+  mayBeInTrouble(group: Group): boolean {
+    const progress = this.progressOf(group);
+    if (progress.state !== 'unknown') return isTrouble(progress.state);
+    return progress.obstacle !== 'no-members' && progress.stalls.length > 0;
   }
 
   /** The lag at the end of each of the `TIME_PARTS` equal parts of the time window. */

@@ -7,6 +7,7 @@ import type { Obstacle } from '../../../inference/consumers/progress/obstacles.t
 import type { Halt, ProgressResult } from '../../../inference/consumers/progress/progress.ts';
 import { type Advance, areWriteBoundsClose } from '../../../inference/consumers/progress/rates.ts';
 import type { Stall } from '../../../inference/consumers/stalls/stalls.ts';
+import { isCertainStall } from '../../../inference/consumers/stalls/stalls.ts';
 import { MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import * as say from '../../../names/say.ts';
@@ -23,7 +24,7 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
   'no-members': 'no active consumer seen at the end',
   'may-be-job': 'it read its backlog and exited, so it may be a job between two runs',
   restarted: 'it has restarted, and not yet committed',
-  'stale-commits': 'its commits keep going back: it retries a record, or commits old offsets',
+  'stale-commits': 'its commits keep going back: it reads records again, or commits old offsets',
   'other-leader': 'its offsets do not advance: it hangs, or waits for records at a broker outside the capture',
   'transactions-unseen': 'needs a capture of its transaction coordinator too',
   'no-offset': 'none of its commits was seen to succeed',
@@ -48,14 +49,17 @@ const OBSTACLE_TEXTS: Readonly<Record<Obstacle, string>> = {
 const HALT_TEXTS: Readonly<Record<Halt, string>> = {
   quota: 'a quota leaves its Fetch responses empty, although records are waiting',
   transaction: 'an open transaction holds back its records',
+  rereads: 'it fetches the same offset again and again',
 };
 
 /** `keeps up`, `makes no progress at offset 7 of partition 1`, `progress unknown (needs a longer capture)` */
 export function progressText(progress: ProgressResult): Message {
   const state = literal(stateText(progress.state));
   if (progress.state === 'unknown') return message`${state} (${literal(OBSTACLE_TEXTS[progress.obstacle])})`;
-  if ('halt' in progress) return message`${state} (${literal(HALT_TEXTS[progress.halt])})`;
-  if (progress.state === 'no-progress') return message`${state} ${stallText(progress.stalls, progress.topicCount > 1)}`;
+  if (progress.state === 'no-progress') {
+    if (progress.halt !== null) return message`${state} (${literal(HALT_TEXTS[progress.halt])})`;
+    return message`${state} ${stallText(progress.stalls.filter(isCertainStall), progress.topicCount > 1)}`;
+  }
 
   const coverage = coverageText(progress);
   const assumption = assumptionText(progress);

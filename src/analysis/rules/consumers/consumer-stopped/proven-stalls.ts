@@ -10,10 +10,11 @@ import { isWithoutCommit } from '../../../inference/consumers/group-partitions.t
 import { hiddenGapStart } from '../../../inference/consumers/lag/committer-visibility.ts';
 import { interruptionSince, lastActiveMembers } from '../../../inference/consumers/lag/lag-coverage.ts';
 import { positionsOfGroup, startsIn } from '../../../inference/consumers/partition-consumers.ts';
+import { progressAtEnd } from '../../../inference/consumers/progress/progress.ts';
 import { consumersOf } from '../../../inference/consumers/stalls/consumer.ts';
 import { isGroupFetching } from '../../../inference/consumers/stalls/fetch-activity.ts';
 import type { Stall } from '../../../inference/consumers/stalls/stalls.ts';
-import { isUnusuallyLong, pastStalls, unresolvedStalls } from '../../../inference/consumers/stalls/stalls.ts';
+import { isCertainStall, isUnusuallyLong, pastStalls } from '../../../inference/consumers/stalls/stalls.ts';
 import { confirmedUntil } from '../../../inference/consumers/stalls/unchanged-offsets.ts';
 import { countWaitingRecords } from '../../../inference/consumers/stalls/waiting-records.ts';
 import { isGone, rulesOutTakeover } from '../../../inference/groups/presence.ts';
@@ -22,17 +23,18 @@ import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 
-// A finding needs more evidence than the state of a group: a known offset, in a topic that is still read, and no lost packet that could
-// have been a commit. Times are seconds since 1970.
+// Takes the stalls of a group's verdict and its past ones, and cuts each to the time for which the capture proves an unchanged offset. A lost
+// packet may have been a commit, and a member outside the capture may have taken over. Times are seconds since 1970.
 
 /** The part of a stall that the capture proves. */
 export interface ProvenStall extends Stall {
-  readonly committedOffset: CommittedOffset;
   /** The member that is assigned the partition; null if the capture doesn't show it. */
   readonly owner: Member | null;
-  /** A member outside the capture may have taken over. */
+  /** Nothing of it is proven, since the capture may lack a commit or has no log end, or the group may no longer read the topic. */
   readonly isUnconfirmed: boolean;
 }
+
+type OffsetStall = ProvenStall & { readonly consumed: CommittedOffset };
 
 interface GroupState {
   readonly isEmpty: boolean;
@@ -47,28 +49,37 @@ interface GroupState {
 
 /** `offsets` are those of one group. */
 export function provenStalls(model: Model, offsets: NonEmpty<CommittedOffset>): ProvenStall[] {
-  const end = secondsAt(model.capture.end);
-  const stalls = consumersOf(model, offsets, end).flatMap((consumer) => [
-    ...unresolvedStalls(model, consumer, end),
-    ...pastStalls(model, consumer),
-  ]);
-  if (stalls.length === 0) return [];
+  const current = stallsToReport(progressAtEnd(model).of(offsets[0].group).stalls);
+  const past = consumersOf(model, offsets, secondsAt(model.capture.end)).flatMap((consumer) => pastStalls(model, consumer));
+  if (current.length + past.length === 0) return [];
 
   const group = stateOfGroup(model, offsets);
-  return stalls.flatMap((stall) => provenPart(model, stall, group) ?? []);
+  return [...current, ...past].flatMap((stall): ProvenStall | [] => {
+    const { consumed, consumer, state } = stall;
+    // Such a partition is listed only from the time at which no commit can have been missed.
+    if (isWithoutCommit(consumed)) return { ...stall, owner: consumer.member, isUnconfirmed: false };
+
+    const whole = { ...stall, consumed, owner: ownerOf(model, consumed), isUnconfirmed: false };
+    if (state === 'resumed') return whole;
+
+    // A group that makes no progress always has a finding.
+    return provenPart(model, whole, group) ?? (isCertainStall(stall) ? { ...whole, isUnconfirmed: true } : []);
+  });
 }
 
-function provenPart(model: Model, stall: Stall, group: GroupState): ProvenStall | null {
-  const { consumed: committedOffset, state } = stall;
-  // The rule `consumer-stuck` reports a consumer that is stuck at a record.
-  if (isWithoutCommit(committedOffset) || state === 'stuck') return null;
+/** The rule `consumer-stuck` reports a consumer that is stuck at a record. One that has certainly stalled needs no possible problem too. */
+function stallsToReport(stalls: readonly Stall[]): Stall[] {
+  const stalledConsumers = new Set(stalls.filter(isCertainStall).map(({ consumer }) => consumer));
+  const addsNothing = ({ consumer, doubt }: Stall) =>
+    doubt === 'too-short' && (consumer.isKnown ? stalledConsumers.has(consumer) : stalledConsumers.size > 0);
+  return stalls.filter((stall) => stall.state !== 'stuck' && !addsNothing(stall));
+}
 
-  const owner = ownerOf(model, committedOffset);
-  const whole = { ...stall, committedOffset, owner, isUnconfirmed: false };
-  if (state === 'resumed') return whole;
-
+function provenPart(model: Model, whole: OffsetStall, group: GroupState): ProvenStall | null {
+  const { consumed: committedOffset, owner } = whole;
   // A transaction whose outcome is unknown may have advanced the offset.
   if (committedOffset.unsettledCommits > 0) return null;
+
   // Groups keep the offsets of topics that they no longer read. So there must be an owner, regular commits, or a possible owner.
   const isStillRead = owner !== null || committedOffset.commits > MIN_INTERVALS || group.mayRead(committedOffset.topic);
   if (!isStillRead) return null;
@@ -82,12 +93,12 @@ function provenPart(model: Model, stall: Stall, group: GroupState): ProvenStall 
   if (whileLogWasSeen.to - provenUntil < MIN_STALL_SECONDS) return whileLogWasSeen;
 
   // A part that is long enough for a problem remains one, whatever happened outside the capture afterwards.
-  const observedPart = provenUntil - stall.from >= RESTART_SECONDS ? partUntil(whole, provenUntil) : null;
+  const observedPart = provenUntil - whole.from >= RESTART_SECONDS ? partUntil(whole, provenUntil) : null;
   return observedPart ?? { ...whileLogWasSeen, isUnconfirmed: provenUntil < middleOf(whileLogWasSeen) };
 }
 
 /** Until when the capture would have shown a member that took over a partition after the time `since`. */
-function takeoverVisibleUntil(model: Model, { committedOffset: offset, owner, to }: ProvenStall, group: GroupState, since: number): number {
+function takeoverVisibleUntil(model: Model, { consumed: offset, owner, to }: OffsetStall, group: GroupState, since: number): number {
   const showsAllMembers = group.fullySeenTopics.has(offset.topic);
   if (showsAllMembers && group.remainingSince > to) return to;
 
@@ -99,7 +110,7 @@ function takeoverVisibleUntil(model: Model, { committedOffset: offset, owner, to
 }
 
 /** Null if that part is too short for a stall. */
-function partUntil(stall: ProvenStall, to: number): ProvenStall | null {
+function partUntil(stall: OffsetStall, to: number): OffsetStall | null {
   const part = { ...stall, to, downtime: downtimeUntil(stall, to) };
   const hasWaitingRecords = countWaitingRecords(stall.consumed, stall.offset, part) > MAX_UNSEEN_MARKERS;
   if (!hasWaitingRecords || lengthOf(part) < MIN_STALL_SECONDS) return null;
@@ -112,8 +123,8 @@ function downtimeUntil({ downtime }: Stall, to: number): Period | null {
 }
 
 /** Whether the consumer has stopped, and nothing suggests that another one took over. */
-function isAbandoned(model: Model, stall: ProvenStall, group: GroupState): boolean {
-  const { committedOffset, owner, state } = stall;
+function isAbandoned(model: Model, stall: OffsetStall, group: GroupState): boolean {
+  const { consumed: committedOffset, owner, state } = stall;
   if (state !== 'left' && state !== 'silent') return false;
   if (!wouldShowRequests(model, committedOffset, owner, stall.to)) return false;
 

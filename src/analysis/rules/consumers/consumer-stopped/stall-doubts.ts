@@ -2,27 +2,34 @@ import { lengthOf } from '../../../../base/period.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { DoubtFields } from '../../../findings/rule.ts';
-import { pollSecondsOf, RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
+import { MAX_UNSEEN_MARKERS, RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { isConnectTask } from '../../../inference/consumers/frameworks.ts';
 import { abandonedFetchOf, clientOfStall } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
 import { outlastsRestart } from '../../../inference/consumers/stalls/downtime.ts';
-import { isUnusuallyLong, stoppedConsumerKind } from '../../../inference/consumers/stalls/stalls.ts';
+import { isUnusuallyLong, maxHarmlessSeconds, stoppedConsumerKind } from '../../../inference/consumers/stalls/stalls.ts';
 import { POLL_INTERVAL_MILLIS } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import { CHECK_TASK_STATUS } from '../../../wording/consumers/connect-tasks.ts';
 import { CHECK_OFFSETS, endsTooEarlyToTell, MAY_RUN_AGAIN, tooShortToTell } from '../../../wording/doubts.ts';
 import type { CommitStall } from './combined-stalls.ts';
+import { peakLagOf } from './peak-lag.ts';
 import { isCausedByQuota } from './throttled-stalls.ts';
 
-// Words the harmless explanations of a stall. A problem needs a longer stall than the state "makes no progress" does.
+// Words the harmless explanations of a stall. One that is shorter than a restart is no problem yet, even if its group makes no progress.
 
 const MAY_BE_DELAYED: DoubtFields = {
   doubt: message`the capture cannot tell whether the delay is intended, as it is in a retry topic`,
   actionInDoubt: message`check whether the application is meant to delay these records`,
 };
-const MAY_BE_TAKEN_OVER: DoubtFields = {
-  doubt: message`a consumer outside the capture may have taken over`,
-  actionInDoubt: message`check with ${KAFKA_COMMANDS.describeGroup} whether the group has members, and whether its offsets advance`,
+const CHECK_GROUP = message`check with ${KAFKA_COMMANDS.describeGroup} whether the group has members, and whether its offsets advance`;
+const MAY_BE_TAKEN_OVER: DoubtFields = { doubt: message`a consumer outside the capture may have taken over`, actionInDoubt: CHECK_GROUP };
+const MAY_LACK_COMMITS: DoubtFields = {
+  doubt: message`the capture may lack commits, or the group may no longer read this topic`,
+  actionInDoubt: CHECK_GROUP,
+};
+const MAY_HAVE_NO_RECORDS: DoubtFields = {
+  doubt: message`the consumer did not fetch, so the capture does not show whether records are waiting`,
+  actionInDoubt: message`check with ${KAFKA_COMMANDS.describeGroup} whether the group has a lag. If so, read the consumer's log`,
 };
 // These read: "the capture is too short to tell <first argument>", and "capture again for more than <second argument>".
 // A capture of four intervals includes three whole ones, which are needed to know the usual interval.
@@ -40,17 +47,17 @@ export function doubtOf(model: Model, stall: CommitStall): DoubtFields | null {
   const { state, owner, isFetching, doubt } = stall;
   if (doubt === 'fixed-delay') return MAY_BE_DELAYED;
   if (state === 'resumed') return doubt === 'job' ? MAY_BE_SCHEDULED : null;
-  if (stall.isUnconfirmed) return MAY_BE_TAKEN_OVER;
+  if (stall.isUnconfirmed) return whyUnconfirmed(stall);
   if (doubt === 'job') return MAY_RUN_AGAIN;
 
   const isConnected = stall.committerState === 'connected';
   if (stoppedConsumerKind(model, stall) === 'unknown') return isConnected ? MAY_READ_ON_SCHEDULE : MAY_RUN_AGAIN;
   if (outlastsRestart(stall.downtime)) return null;
-  if (!stall.usualWait.isReliable && isFetching) return MAY_COMMIT_RARELY;
 
   const hasKnownCause = abandonedFetchOf(model, stall) !== null || isCausedByQuota(model, stall);
-  const isLongEnoughForHang = lengthOf(stall) >= minHangSeconds(stall) && isUnusuallyLong(stall, stall.usualWait);
+  const isLongEnoughForHang = lengthOf(stall) >= minHangSeconds(model, stall) && isUnusuallyLong(stall, stall.usualWait);
   if (hasKnownCause || isLongEnoughForHang) return null;
+  if (!stall.usualWait.isReliable && isFetching) return MAY_COMMIT_RARELY;
 
   // A new capture would begin during the stall and show no commits, so it must outlast the slowest allowed poll.
   const neededCaptureMillis = Math.max(owner?.assumedPollIntervalMillis ?? 0, POLL_INTERVAL_MILLIS);
@@ -59,13 +66,17 @@ export function doubtOf(model: Model, stall: CommitStall): DoubtFields | null {
   return endsTooEarlyToTell(model, cannotTell, neededCaptureMillis, checkWithoutCapture(stall));
 }
 
+function whyUnconfirmed({ state, parts }: CommitStall): DoubtFields {
+  if (peakLagOf(parts) <= MAX_UNSEEN_MARKERS) return MAY_HAVE_NO_RECORDS;
+  return state === 'left' || state === 'silent' ? MAY_BE_TAKEN_OVER : MAY_LACK_COMMITS;
+}
+
 function checkWithoutCapture(stall: CommitStall): Message {
   const client = clientOfStall(stall);
   if (client !== undefined && isConnectTask(client)) return message`${CHECK_TASK_STATUS} and read the Connect worker's log`;
   return CHECK_OFFSETS;
 }
 
-/** A hang lasts longer than a restart. If the usual commit interval is unknown, it also lasts longer than one poll may take. */
-function minHangSeconds(stall: CommitStall): number {
-  return stall.usualWait.isReliable ? RESTART_SECONDS : Math.max(pollSecondsOf(stall.owner), RESTART_SECONDS);
+function minHangSeconds(model: Model, stall: CommitStall): number {
+  return Math.max(RESTART_SECONDS, stall.usualWait.isReliable ? 0 : maxHarmlessSeconds(model, stall));
 }

@@ -8,6 +8,7 @@ import type { Harm } from '../../../findings/harm.ts';
 import { type Finding, lastRequestAt, resourceFields } from '../../../findings/rule.ts';
 import { movedAt } from '../../../inference/consumers/commit-rhythm.ts';
 import { RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
+import { historyOf, isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
 import { isLogEndOld } from '../../../inference/consumers/lag/log-end-age.ts';
 import { positionsOfGroup } from '../../../inference/consumers/partition-consumers.ts';
 import { abandonedFetchOf } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
@@ -41,7 +42,7 @@ const evidenceApis = apiKeysOf('OffsetCommit', 'TxnOffsetCommit', 'OffsetFetch',
 /** `stalls` belong to one group and have the same state and doubt. The longest is first. Their times are seconds since 1970. */
 export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Finding {
   const [stall] = stalls;
-  const { group, from, to, committedOffset } = stall;
+  const { group, from, to } = stall;
   const partitions = partitionsOfStalls(stalls);
   const topics = unique(partitions, ({ topic }) => topic);
   const members = stall.state === 'resumed' ? [] : possibleOwners(model, stalls);
@@ -51,14 +52,18 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
   const effect = stallSentence(stalls);
 
   const requests = stalls.flatMap((each) => requestOf(each) ?? []);
-  const proof = stall.pause ? proofOfPause(stall.pause).sentAt : (lastRequestAt(requests) ?? committedOffset.committed.lastSeenAt);
+  const clients = [...requests, ...members.map(({ lastRequest }) => lastRequest)].map(({ client }) => client);
+  const advice = stallAdvice(model, stall, members);
+  const proof = stall.pause
+    ? proofOfPause(stall.pause).sentAt
+    : (lastRequestAt(requests) ?? historyOf(stall.consumed)?.committed.lastSeenAt ?? null);
 
   return {
     title: stallTitle(model, stalls),
     text: [
       effect,
       usualIntervalSentence(stall),
-      message`its lag there reached ${say.atLeastIf(isLagLowerBound, say.pluralize(records, 'record'))}`,
+      records > 0 && message`its lag there reached ${say.atLeastIf(isLagLowerBound, say.pluralize(records, 'record'))}`,
       pastDowntimeSentence(stall),
       whatConsumerDid(model, stall, members),
       stall.otherStalls > 0 && message`this was the longest of at least ${say.pluralize(stall.otherStalls + 1, 'such stall')}`,
@@ -66,13 +71,9 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
     ],
     probableCause: abandonedFetch && message`the consumer's request timeout is shorter than its maximum fetch wait`,
     ...doubtOf(model, stall),
-    action: stallAdvice(model, stall),
-    followUp: stallAdvice(model, stall),
-    about: {
-      groups: [group],
-      topics,
-      clients: [...requests, ...members.map(({ lastRequest }) => lastRequest)].map(({ client }) => client),
-    },
+    action: advice,
+    followUp: advice,
+    about: { groups: [group], topics, clients },
     count: records,
     first: instantAt(longestWaitOf(stalls).from),
     beganBy: instantAt(from + START_TOLERANCE_SECONDS),
@@ -93,9 +94,9 @@ function lastsToTheEnd({ state, hiddenSince, isUnconfirmed, doubt }: CommitStall
 }
 
 /** A request of the client that stalled. The commits after a past stall may be those of a member that took over. */
-function requestOf({ pause, committedOffset, owner }: CommitStall): RequestInfo | null {
+function requestOf({ pause, consumed, owner }: CommitStall): RequestInfo | null {
   if (pause?.before.lastCommit) return pause.before.lastCommit;
-  return committedOffset.lastCommit ?? owner?.lastRequest ?? null;
+  return historyOf(consumed)?.lastCommit ?? owner?.lastRequest ?? null;
 }
 
 /** The commit that ended a pause if the stalled member sent it, and otherwise that member's last commit before the pause. */
@@ -104,14 +105,18 @@ function proofOfPause({ before, endedBy, owner }: CommitPause): RequestInfo {
   return isEndedByItself ? endedBy : (before.lastCommit ?? endedBy);
 }
 
-function hasInexactLogEnd(model: Model, { committedOffsets, to }: CommitStall): boolean {
-  const logs = committedOffsets.flatMap(({ log }) => log ?? []);
+function hasInexactLogEnd(model: Model, { partitions, to }: CommitStall): boolean {
+  // Without a commit, the records from before the capture may be waiting too.
+  if (partitions.some(isWithoutCommit)) return true;
+
+  const logs = partitions.flatMap(({ log }) => log ?? []);
   return logs.some((log) => log.highWatermark.maxInterpolationError(to) > 0 || isLogEndOld(model, log, to));
 }
 
 /** The evidence begins at the last commit that moved the offset, unless that was long before the stall. It always includes `proof`. */
 function evidenceStart(stall: CommitStall, proof: Instant | null): Instant {
-  const lastMovedAt = stall.pause?.from ?? movedAt(stall.committedOffset);
+  const history = historyOf(stall.consumed);
+  const lastMovedAt = stall.pause?.from ?? (history === null ? 0 : movedAt(history));
   const earliestUsefulStart = stall.from - MIN_STALL_SECONDS;
   const preferredStart = Math.max(lastMovedAt, earliestUsefulStart);
 
@@ -130,7 +135,7 @@ function harmOf(model: Model, stalls: NonEmpty<CommitStall>, effect: Message): H
 
 /** Whether the group waited at the last stable offset for most of the stall. */
 function waitedForTransaction(model: Model, stall: CommitStall): boolean {
-  return positionsOfGroup(model, stall.committedOffset)
+  return positionsOfGroup(model, stall.consumed)
     .flatMap(({ transactionWait, longestPastWait }) => [transactionWait, longestPastWait])
     .some((wait) => wait !== null && overlapSeconds(stall, wait) > lengthOf(stall) / 2);
 }

@@ -4,19 +4,18 @@ import type { Group } from '../../../entities/groups/groups.ts';
 import { membersOf } from '../../../entities/groups/memberships.ts';
 import { hasDroppedAtLimit } from '../../../inference/capture/blind-spots.ts';
 import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
+import { historyOf } from '../../../inference/consumers/group-partitions.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
 import type { CommitStall } from './combined-stalls.ts';
 
 /** The members that own the stalled partitions, or that may have been assigned them before the capture began. */
 export function possibleOwners(model: Model, stalls: NonEmpty<CommitStall>): Member[] {
-  const [{ owner, committedOffset, group, state }] = stalls;
+  const [{ owner, consumed, group }] = stalls;
   if (owner !== null) return stalls.flatMap((each) => each.owner ?? []);
 
-  // The owner is unknown. Suspect the members without commits, but only if the owner can't have committed anything either.
-  const hasCommittedThisPartition = committedOffset.lastCommit !== null;
-  const hasCommittedOtherPartitions = state === 'overtaken';
-  if (hasCommittedThisPartition || hasCommittedOtherPartitions || hasDroppedAtLimit(model, 'commits')) return [];
+  // The owner is unknown. Unless it was seen to commit this partition, suspect the members without commits.
+  if (historyOf(consumed)?.lastCommit || hasDroppedAtLimit(model, 'commits')) return [];
   return membersWithoutCommits(model, group);
 }
 

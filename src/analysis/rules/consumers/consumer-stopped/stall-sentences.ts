@@ -1,10 +1,11 @@
-import { groupBy, type NonEmpty } from '../../../../base/collections.ts';
+import { groupBy, type NonEmpty, unique } from '../../../../base/collections.ts';
 import { lengthOf } from '../../../../base/period.ts';
 import type { Client } from '../../../../request/request-info.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { membersOf } from '../../../entities/groups/memberships.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
 import { fixedDelay, isMuchShorter } from '../../../inference/consumers/commit-rhythm.ts';
+import { historyOf, isWithoutCommit } from '../../../inference/consumers/group-partitions.ts';
 import type { AbandonedFetch } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
@@ -41,21 +42,25 @@ function partitionsInBrief(model: Model, stalls: NonEmpty<CommitStall>): Message
 }
 
 export function partitionsOfStalls(stalls: readonly CommitStall[]): Partition[] {
-  return stalls.flatMap(({ committedOffsets }) => committedOffsets.map(({ partition }) => partition));
+  return unique(
+    stalls.flatMap(({ partitions }) => partitions),
+    ({ partition }) => partition,
+  );
 }
 
 export function stallSentence(stalls: NonEmpty<CommitStall>): Message {
-  const [{ group, offset }] = stalls;
+  const [{ group, offset, consumed }] = stalls;
   const partitions = partitionsOfStalls(stalls);
   const partitionsByTopic = groupBy(partitions, ({ topic }) => topic);
 
   const partitionNames = say.list([...partitionsByTopic.values()].map(say.partitions));
-  const fromOffset = partitions.length === 1 ? message`from offset ${offset} ` : '';
+  const fromOffset = partitions.length === 1 && !isWithoutCommit(consumed) ? message`from offset ${offset} ` : '';
   return message`${say.group(group)} did not advance ${fromOffset}in ${partitionNames} for ${durationOf(stalls)}`;
 }
 
 export function usualIntervalSentence(stall: CommitStall): Message | null {
-  const delaySeconds = stall.doubt === 'fixed-delay' ? fixedDelay(stall.committedOffset, stall) : null;
+  const history = historyOf(stall.consumed);
+  const delaySeconds = history !== null && stall.doubt === 'fixed-delay' ? fixedDelay(history, stall) : null;
   if (delaySeconds !== null)
     return message`it commits records about ${say.duration(Math.round(delaySeconds) * 1000)} after they were written`;
   if (!stall.usualWait.isReliable) return null;
@@ -76,12 +81,17 @@ export function abandonedFetchSentence({ allowedMillis, waitedMillis }: Abandone
 
 /** `members` are those that own the stalled partitions, or may own them. */
 export function whatConsumerDid(model: Model, stall: CommitStall, members: readonly Member[]): Message | null {
-  const { state, owner, committedOffset } = stall;
+  const { state, owner, consumed } = stall;
   if (state === 'resumed') return resumptionSentence(stall);
   if (owner !== null) return whatOwnerDid(model, stall, owner, members);
-  if (committedOffset.lastCommit !== null) return whatCommitterDid(stall, committedOffset.lastCommit.client);
 
-  if (state === 'overtaken') return message`the group went on with other partitions`;
+  const lastCommit = historyOf(consumed)?.lastCommit;
+  if (lastCommit) return whatCommitterDid(stall, lastCommit.client);
+
+  if (state === 'overtaken') {
+    const others = message`the group went on with other partitions`;
+    return members.length === 0 ? others : message`${others}, but ${memberNames(model, members)} committed nothing`;
+  }
   if (members.length === 0) return null;
   return message`the capture shows ${memberNames(model, members)} in the group, but no successful commit in these partitions`;
 }

@@ -4,7 +4,7 @@ import { type Message, message } from '../../../../wording/message.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
 import { type Finding, findingFromRequests } from '../../../findings/rule.ts';
 import type { RereadLoop } from '../../../inference/consumers/stalls/loop-criteria.ts';
-import { isExplainedByRebalances } from '../../../inference/consumers/stalls/seek-loops.ts';
+import { causeOfLoop } from '../../../inference/consumers/stalls/seek-loops.ts';
 import { MAX_PAST_LOOPS } from '../../../model/consumers/fetch-position.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
@@ -25,7 +25,7 @@ interface RetriedOffsets {
 }
 
 export function haveRetriedSeveralRecords(model: Model, loops: readonly RereadLoop[]): boolean {
-  if (loops.every(({ group, count, isRestart }) => !isRestart && isExplainedByRebalances(model, group, count))) return false;
+  if (loops.every((loop) => causeOfLoop(model, loop) !== 'record')) return false;
   return retriedOffsetsOf(loops).some(({ offsets }) => offsets.length > 1);
 }
 

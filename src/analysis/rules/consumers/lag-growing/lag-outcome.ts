@@ -2,13 +2,13 @@
 
 import { sumOf } from '../../../../base/collections.ts';
 import type { Instant } from '../../../../contract/time.ts';
-import { GroupPartitions } from '../../../inference/consumers/group-partitions.ts';
-import { type LagGrowth, LEVEL_SECONDS } from '../../../inference/consumers/lag/lag-growth.ts';
+import { growthIn, type LagGrowth, LEVEL_SECONDS } from '../../../inference/consumers/lag/lag-growth.ts';
 import type { TopicLag } from '../../../inference/consumers/lag/topic-lag.ts';
-import { GroupProgress } from '../../../inference/consumers/progress/progress.ts';
+import { progressAtEnd } from '../../../inference/consumers/progress/progress.ts';
 import { advanceIn } from '../../../inference/consumers/progress/rates.ts';
-import { type Model, memoized } from '../../../model/model.ts';
-import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
+import { heightOf } from '../../../inference/statistics/trend.ts';
+import type { Model } from '../../../model/model.ts';
+import { instantAt } from '../../../model/statistics/series.ts';
 
 /** How the group is doing in the topic at the end of the capture. It is unknown for a consumer whose commits aren't captured. */
 type Direction = 'falls-behind' | 'catches-up' | 'keeps-up' | 'unknown';
@@ -47,10 +47,20 @@ export function isGrowthMostlyGone({ from, peak, latest }: LagGrowth): boolean {
   return latest.value < (from.value + peak.value) / 2;
 }
 
-const progressAtEnd = memoized((model) => {
-  const span = { from: secondsAt(model.capture.start), to: secondsAt(model.capture.end) };
-  return new GroupProgress(model, new GroupPartitions(model, model, span.to), span);
-});
+/** The growth for which a group falls behind, if it is in this topic. It may be too small or too short for a steady rise of the lag. */
+export function growthBehindState(model: Model, { group, topic, partitions, isOfShareGroup }: TopicLag): LagGrowth | null {
+  if (group === null || isOfShareGroup) return null;
+
+  const { state, advance } = progressAtEnd(model).of(group);
+  if (state !== 'falls-behind' || advance === null) return null;
+
+  const measured = new Set(advance.partitions.map(({ partition }) => partition).filter((partition) => partition.topic === topic));
+  const lags = partitions.filter(
+    ({ log, measurements }) => log && measured.has(log.partition) && measurements.some(({ time }) => time > advance.from),
+  );
+  const growth = growthIn(lags, advance);
+  return heightOf(growth) > 0 ? growth : null;
+}
 
 function directionOf(model: Model, { group, topic, isOfShareGroup }: TopicLag, { peak, latest }: LagGrowth): Direction {
   if (group === null) return 'unknown';

@@ -95,7 +95,7 @@ test("a lag exporter's samples, which are 20 s apart, show no trend", async (t) 
 
 const statesAtTheEnd: Record<string, Record<string, string>> = {
   'progress/stalled-across-a-break': { billing: 'no-progress', shipping: 'no-progress', mailer: 'keeps-up' },
-  'progress/two-topics': { dispatch: 'falls-behind', notify: 'no-progress' },
+  'progress/two-topics': { dispatch: 'unknown', notify: 'no-progress' },
   'progress/paused-topic-at-the-client': { billing: 'keeps-up, partial' },
   'progress/job': { 'sales-export': 'unknown' },
   'consumers/hang-static-java': { grp23: 'no-progress' },

@@ -78,7 +78,7 @@ const cases: Record<string, [seconds: number, members: Life[], state: string, fi
     'unknown',
     [],
   ],
-  'a job that gives up before the log end': [200, [{ ...jobRun(50), offsetAt: (second) => second - 50 }], 'no-progress', ['notice']],
+  'a job that gives up before the log end': [200, [{ ...jobRun(50), offsetAt: (second) => second - 50 }], 'no-progress', ['problem']],
 };
 
 for (const [title, [seconds, members, state, findings]] of Object.entries(cases))

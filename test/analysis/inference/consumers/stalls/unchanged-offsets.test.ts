@@ -1,11 +1,12 @@
 import test from 'ava';
 import { summary } from '../../../../../src/index.ts';
+import { reads } from '../../../../helpers/consumer-lab.ts';
 import { errorCodeOf } from '../../../../helpers/error-codes.ts';
 import { changed, connectionOnPort, heartbeat, leave, offsetFetch } from '../../../../helpers/group-lab.ts';
 import { captureOf, metadata, type ScriptedConnection, type ScriptedExchange } from '../../../../helpers/lab.ts';
 import { batch, commit, produce } from '../../../../helpers/traffic-lab.ts';
 
-// For 300 s, ten records are written to each of two partitions every 5 s. A consumer that hangs last commits at second 40.
+// For 300 s, ten records are written to a partition every 5 s. A consumer that hangs last commits at second 40.
 
 const times = (from: number, to: number) => Array.from({ length: (to - from) / 5 + 1 }, (_, count) => from + 5 * count);
 const logEndAt = (second: number) => 2 * second + 10;
@@ -29,15 +30,15 @@ function withLoss(connection: ScriptedConnection, at: number): ScriptedConnectio
   return { ...connection, script: [...connection.script, lostPacket].sort((one, other) => one.at - other.at) };
 }
 
-const writes = times(0, 300).map((at) => {
-  const write = { baseOffset: 2 * at, records: [batch(10)] };
-  return produce(at + 0.1, { 'orders-0': write, 'orders-1': write });
-});
+const writes = times(0, 300).map((at) => produce(at + 0.1, { 'orders-0': { baseOffset: 2 * at, records: [batch(10)] } }));
+const otherWrites = times(0, 300).map((at) => produce(at + 0.1, { 'orders-1': { baseOffset: 2 * at, records: [batch(10)] } }));
 const brokers = metadata(0, [
   [1, '10.0.0.1', 9092],
   [2, '10.0.0.2', 9092],
 ]);
 const writer = { ...connectionOnPort('writer', 999, [brokers, ...writes]), client: '10.0.0.8:40000' };
+
+const otherWriter = { ...connectionOnPort('writer', 998, otherWrites), client: '10.0.0.8:40001' };
 
 const hangs = atBroker(1, works(0, 40), beats(0, 140), redirected(140));
 const staysHung = atBroker(2, beats(145, 295));
@@ -78,7 +79,7 @@ const cases: Record<string, [connections: ScriptedConnection[], stallSeconds: nu
   ],
   'a hang with a lost packet at the old coordinator': [[withLoss(hangs, 122), staysHung], [75]],
   'a hang with a lost packet at the new coordinator': [[hangs, withLoss(staysHung, 202)], [155]],
-  'a paused partition whose member leaves later': [[atBroker(1, works(0, 40), works(0, 270, 1), [leave(271)])], [255]],
+  'a paused partition whose member leaves later': [[otherWriter, atBroker(1, works(0, 40), works(0, 270, 1), [leave(271)])], [255]],
   'a healthy group whose coordinator moves and moves back': [[healthy, atBroker(2, works(145, 245), redirected(245)), returns], []],
   'a healthy group whose coordinator leaves the capture and returns': [[healthy, returns], []],
   'a healthy group whose coordinator is killed and returns': [[{ ...atBroker(1, works(0, 140)), closedBy: 'server' }, returns], []],
@@ -99,6 +100,7 @@ const cases: Record<string, [connections: ScriptedConnection[], stallSeconds: nu
       atBroker(
         3,
         times(0, 95).map((at) => commitAt(at, 5)),
+        times(0, 295).map((at) => reads(at + 1, { offset: 5, highWatermark: 5 })),
         [otherCluster],
       ),
       atBroker(1, works(100, 300)),
