@@ -1,3 +1,4 @@
+import { pluralize } from '../../base/text/quantities.ts';
 import { isLater, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
@@ -25,6 +26,8 @@ interface Delivered {
 
 /** Counted for each entry, because an entry may keep the `Peer` of a closed connection in memory. */
 const PEER_BYTES = 300;
+/** A commit may take hundreds of partitions back, and its description is one line. */
+const MAX_LISTED_REWINDS = 3;
 
 /** Detects records that are fetched or produced again, and commits that move an offset backwards. */
 export class RecordRepeats {
@@ -38,12 +41,11 @@ export class RecordRepeats {
     const { apiKey, connection } = decoded.exchange;
     // ShareFetch is not checked, because its response says how often each record has been delivered (KIP-932).
     if (apiKey === FETCH) this.#fetched(transfer, connection.stream, peer);
-    if (kind === 'fetch') return;
-    for (const entry of partitions.all) {
-      if (kind === 'produce') transfer.mark = this.#sent(entry, decoded, peer) || transfer.mark;
-      else if (kind === 'commit' && decoded.response?.hasErrorCode === false)
-        transfer.mark = this.#committed(entry, `${connection.server} ${group}`) || transfer.mark;
+    if (kind === 'produce') {
+      for (const entry of partitions.all) transfer.mark = this.#sent(entry, decoded, peer) || transfer.mark;
     }
+    if (kind === 'commit' && decoded.response?.hasErrorCode === false)
+      transfer.mark = this.#committed(partitions.all, `${connection.server} ${group}`) || transfer.mark;
   }
 
   #fetched(transfer: Transfer, stream: number, peer: Peer): void {
@@ -103,11 +105,18 @@ export class RecordRepeats {
     return resend.kind === 'duplicate' ? `same batch as ${topic}-${partition} @${other.baseOffset}` : 'batch sent again';
   }
 
-  #committed({ topic, partition, offset }: PartitionTransfer, group: string): string {
-    const key = `${group} ${partition} ${topic}`;
-    const before = this.#commits.get(key) ?? offset;
-    this.#commits.set(key, offset);
-    return offset < before ? `${topic}-${partition} goes back from @${before} to @${offset}` : '';
+  #committed(entries: readonly PartitionTransfer[], group: string): string {
+    const rewinds: string[] = [];
+    for (const { topic, partition, offset } of entries) {
+      const key = `${group} ${partition} ${topic}`;
+      const before = this.#commits.get(key) ?? offset;
+      this.#commits.set(key, offset);
+      if (offset < before) rewinds.push(`${topic}-${partition} goes back from @${before} to @${offset}`);
+    }
+
+    const listed = rewinds.slice(0, MAX_LISTED_REWINDS).join(', ');
+    const otherCount = rewinds.length - MAX_LISTED_REWINDS;
+    return otherCount > 0 ? `${listed}, and ${pluralize(otherCount, 'more partition')}` : listed;
   }
 }
 

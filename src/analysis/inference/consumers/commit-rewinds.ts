@@ -1,5 +1,6 @@
 import { elapsed, inOrder, isAfter, isBefore, type Span, spanOf } from '../../../request/instants.ts';
 import { connectionOf } from '../../entities/connections/connections.ts';
+import type { FetchPosition } from '../../entities/consumers/positions.ts';
 import { type Group, groupAt } from '../../entities/groups/groups.ts';
 import { isMemberOf } from '../../entities/groups/memberships.ts';
 import { type Partition, topicAt } from '../../entities/topics/topics.ts';
@@ -33,14 +34,23 @@ export function hasTwoCommitters(model: Model, { run, group }: Rewinds): boolean
   return disconnectedAt === null || isAfter(disconnectedAt, request.answeredAt);
 }
 
-/** Whether a connection fetched the partition throughout the latest rewind, and no fetch went back. A seek looks the same in commits. */
-export function rulesOutSeeks(model: Model, { run, group, partition, first }: Rewinds): boolean {
-  const { request, previousCommit } = run.latest;
-  const positions = positionsOfGroup(model, { group, partition, lastCommit: request });
-  if (positions.some(({ latestReread }) => latestReread !== null && isAfter(latestReread.last, first))) return false;
+/**
+ * Whether the application may seek back on purpose, to retry or replay records. In commits, that looks the same as a fault. It is ruled out
+ * by a second committer, or by a connection that fetched the partition throughout the latest rewind while no fetch went back.
+ */
+export function maySeekOnPurpose(model: Model, rewinds: Rewinds): boolean {
+  if (hasTwoCommitters(model, rewinds)) return false;
 
-  const olderPositions = positions.filter((position) => isBefore(position.request.sentAt, previousCommit.sentAt));
-  return olderPositions.some((position) => elapsed(request.sentAt, position.lastConfirmation()) > 0);
+  const { run, group, partition, first } = rewinds;
+  const { request, previousCommit, from } = run.latest;
+  const positions = positionsOfGroup(model, { group, partition, lastCommit: request });
+  if (positions.some(({ latestReread }) => latestReread !== null && isAfter(latestReread.last, first))) return true;
+
+  // To seek, franz-go cancels its pending Fetch by closing the connection. So the records come again on a new one.
+  const isOlder = (position: FetchPosition) => isBefore(position.request.sentAt, previousCommit.sentAt);
+  if (positions.some((position) => !isOlder(position) && position.deliveredFrom >= 0 && position.deliveredFrom < from)) return true;
+
+  return !positions.filter(isOlder).some((position) => elapsed(request.sentAt, position.lastConfirmation()) > 0);
 }
 
 function rewindsOf(model: Model, run: RewindRun): Rewinds {

@@ -26,6 +26,8 @@ export interface RewindRun {
   readonly request: RequestInfo;
   latest: Rewind;
   count: number;
+  /** How many of these commits have already been counted for another partition of the topic, which they also took back. */
+  sharedCount: number;
   pauses: Pauses;
   /** The commits that have advanced the offset since the latest rewind. */
   advances: { readonly first: PacketPosition; readonly last: PacketPosition } | null;
@@ -35,6 +37,8 @@ export interface RewindRun {
 export class CommitRewinds extends Store {
   readonly runs = this.list<RewindRun>('runs of commits that went back', MAX_REWIND_RUNS);
   readonly #latestRuns = this.map<GroupOffset, RewindRun>('committed offsets that went back', MAX_REWIND_RUNS);
+  /** The run that got the latest rewind. A commit's partitions are recorded one after another. */
+  #previousRun: RewindRun | null = null;
 
   /** Call it before the commit is stored in `offset`. `at` is when the commit took effect. */
   recordCommit(offset: GroupOffset, { request, offset: to }: Commit, at: PacketPosition): void {
@@ -53,18 +57,23 @@ export class CommitRewinds extends Store {
 
   #recordRewind(offset: GroupOffset, rewind: Rewind): void {
     const { request } = rewind;
-    const run = this.#latestRuns.get(offset);
+    const isShared = this.#previousRun?.latest.request === request && this.#previousRun.offset.nameOrId === offset.nameOrId;
+
+    let run = this.#latestRuns.get(offset);
     const pauseMillis = elapsed(run?.latest.request.answeredAt ?? null, request.answeredAt);
     if (run === undefined || pauseMillis > REPETITION_MILLIS) {
-      this.#latestRuns.set(offset, { offset, request, latest: rewind, count: 1, pauses: NO_PAUSES, advances: null });
-      return;
+      run = { offset, request, latest: rewind, count: 0, sharedCount: 0, pauses: NO_PAUSES, advances: null };
+      this.#latestRuns.set(offset, run);
+    } else {
+      run.pauses = withPause(run.pauses, pauseMillis);
     }
 
     run.latest = rewind;
     run.count++;
-    run.pauses = withPause(run.pauses, pauseMillis);
+    if (isShared) run.sharedCount++;
     run.advances = null;
     if (run.count === MIN_REWINDS) this.runs.push(run);
+    this.#previousRun = run;
   }
 }
 

@@ -1,9 +1,9 @@
-import { groupByFields, maxBy, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
+import { groupByFields, isNonEmpty, maxBy, maxOf, type NonEmpty, sumOf, unique } from '../../../base/collections.ts';
 import { REPETITION_MILLIS } from '../../../request/timings.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { hasEnded, type RepeatedFailure, recoveredMillis } from '../../findings/course.ts';
 import { type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
-import { hasTwoCommitters, type Rewinds, repeatedRewindsOf, rulesOutSeeks } from '../../inference/consumers/commit-rewinds.ts';
+import { hasTwoCommitters, maySeekOnPurpose, type Rewinds, repeatedRewindsOf } from '../../inference/consumers/commit-rewinds.ts';
 import { soleGroupOfTraffic } from '../../inference/consumers/consumer-groups.ts';
 import { countRereadRecords } from '../../inference/consumers/reread-records.ts';
 import { splitAtGaps } from '../../inference/statistics/episodes.ts';
@@ -13,6 +13,8 @@ import * as say from '../../names/say.ts';
 import { countedPartitions } from '../../wording/consumers/consumer-names.ts';
 import { joinSentences } from '../../wording/sentences.ts';
 
+const COMMIT_LATEST = message`so that it commits only the latest offsets of the partitions that it owns, and never an old copy`;
+
 export const commitsWentBack: Rule = {
   code: 'commits-went-back',
   docs: {
@@ -20,6 +22,7 @@ export const commitsWentBack: Rule = {
     what:
       'A consumer committed an offset below the committed one, at least 4 times in one partition. The coordinator accepts such a commit. ' +
       'If a restart or a rebalance follows, the group resumes at the lower offset, and processes records again. ' +
+      'It is a problem if two clients overwrite the offsets of each other, or if the fetches kept advancing. Otherwise it is a possible problem. ' +
       'Resets by admin tools are not counted.',
     causes: [
       'The application commits an old copy of its offsets, for example from a timer or when it retries a commit.',
@@ -27,7 +30,7 @@ export const commitsWentBack: Rule = {
       'The application keeps seeking back to retry a record, and commits its position in between.',
       'Two applications that assign their own partitions have the same group.id.',
     ],
-    routineWhen: 'The application seeks back on purpose, to read records again.',
+    routineWhen: 'The application seeks back on purpose, to replay records or to wait until a record of a retry topic is due.',
     action:
       'If the application seeks back, find in its log which record fails. Otherwise change it so that it commits only the latest offset of each partition. ' +
       'If two applications share the group.id, give each its own.',
@@ -43,9 +46,12 @@ export const commitsWentBack: Rule = {
 
 /** `episode` has the rewinds of one group in one topic. */
 function findingOf(model: Model, episode: NonEmpty<Rewinds>): Finding {
-  const latest = maxBy(episode, ({ last }) => secondsOf(last));
-  const { group, partition, run } = latest;
-  const count = sumOf(episode, (each) => each.run.count);
+  // One partition without seeks proves the fault. The capture may lack the fetches of the others, whose leaders are other brokers.
+  const proven = episode.filter((each) => !maySeekOnPurpose(model, each));
+  const isProven = isNonEmpty(proven);
+  const example = maxBy(isProven ? proven : episode, ({ last }) => secondsOf(last));
+  const { group, partition, run } = example;
+  const count = countCommits(episode);
   const requests = episode.flatMap((each) => [each.run.request, each.run.latest.request]);
   const clients = unique([...requests, run.latest.previousCommit], ({ client }) => client);
   const partitions = unique(episode, (each) => each.partition);
@@ -53,19 +59,27 @@ function findingOf(model: Model, episode: NonEmpty<Rewinds>): Finding {
 
   return findingFromRequests(requests, {
     title: message`the commits of ${say.group(group)} went back ${say.times(count)} in ${countedPartitions(partitions)}`,
-    seen: [rewindSentence(latest)],
-    impact: impactSentence(model, latest),
+    seen: [rewindSentence(example)],
+    impact: impactSentence(model, example),
     outcome: hasEnded(course) && message`the commits then only advanced, for ${say.duration(recoveredMillis(course) ?? 0)}`,
-    ...diagnosisOf(model, latest),
+    ...(isProven ? { ...diagnosisOf(model, example), harm: { kind: 'failed', count } } : doubtOf(example)),
     followUp: message`check whether the group processed records twice`,
     about: { clients, groups: [group], topics: [partition.topic] },
     count,
     course,
     resource: group,
-    evidence: { view: 'lines', apis: unique(requests, ({ apiKey }) => apiKey), resource: group },
-    harm: { kind: 'failed', count },
+    evidence: { view: 'lines', apis: unique(requests, ({ apiKey }) => apiKey), resource: group, since: episode[0].first },
+    proof: run.latest.request.sentAt,
     subjects: [group],
   });
+}
+
+/** A commit that took several partitions back counts once. */
+function countCommits(episode: readonly Rewinds[]): number {
+  const distinctCount = sumOf(episode, ({ run }) => run.count - run.sharedCount);
+  // A commit may have been counted for a partition that went back too rarely to be reported.
+  const mostInOnePartition = maxOf(episode, ({ run }) => run.count);
+  return Math.max(distinctCount, mostInOnePartition);
 }
 
 /** The offset also advances between two commits that go back, so one advance ends nothing. */
@@ -81,11 +95,14 @@ function diagnosisOf(model: Model, rewinds: Rewinds): Pick<Finding, 'probableCau
       action: message`give ${client} a group.id of its own. Set that group's offsets before you restart it, or auto.offset.reset may make it skip or repeat records`,
     };
 
-  const commitLatest = message`so that it commits only the latest offsets of the partitions that it owns, and never an old copy`;
-  if (rulesOutSeeks(model, rewinds)) return { action: message`change ${client} ${commitLatest}` };
+  return { action: message`change ${client} ${COMMIT_LATEST}` };
+}
 
+function doubtOf({ run }: Rewinds): Pick<Finding, 'doubt' | 'action'> {
+  const client = say.clientOnHost(run.latest.request.client);
   return {
-    action: message`check in the log of ${client} whether it seeks back, on purpose or to retry a record that fails. If it does not, change it ${commitLatest}`,
+    doubt: message`the application may seek back on purpose, since the capture does not show that its fetches kept advancing`,
+    action: message`check in the log of ${client} whether it seeks back, on purpose or to retry a record that fails. If it does not, change it ${COMMIT_LATEST}`,
   };
 }
 

@@ -1,10 +1,13 @@
-import { commits, consumerConnection } from '../../../helpers/consumer-lab.ts';
+import { commits, consumerConnection, reads } from '../../../helpers/consumer-lab.ts';
 import { range } from '../../../helpers/group-lab.ts';
 import type { Scene } from '../scene.ts';
 
-/** Forty commits, one each second, of which those that `isOld` selects have offset 10. */
+/** Forty commits, one each second, of which those that `isOld` selects have offset 10. The fetches only advance. */
 const committer = (isOld: (second: number) => boolean) =>
-  consumerConnection(range(40).map((second) => commits(second + 1, isOld(second) ? 10 : 100 + second)));
+  consumerConnection(
+    range(41).map((second) => reads(second + 0.5, { offset: 99 + second, count: 1, highWatermark: 100 + second })),
+    range(40).map((second) => commits(second + 1, isOld(second) ? 10 : 100 + second)),
+  );
 
 export const scenes: readonly Scene[] = [
   {

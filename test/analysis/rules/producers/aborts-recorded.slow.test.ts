@@ -5,17 +5,17 @@ import { findingsIn, markOf } from '../scene.ts';
 
 // test/live/cures.live.ts made the recording. Its faults begin after 25 s, and are cured after 103 s.
 const recording = readFile('test/data/findings/aborts-and-old-commits.pcap.gz');
-const PORTS = { producer: 40052, markers: 50224, billing: 40090, mailerCommits: 50438 };
+const PORTS = { producer: [40052], markers: [50224], billing: [40090], mailer: [50438, 40088] };
 /** After the Ethernet and IPv4 headers. */
 const TCP_START = 34;
 
-/** The packets of one connection, between two times in seconds since the start. */
-async function partOf(port: number, from: number, to: number): Promise<Uint8Array> {
+/** The packets of some connections, between two times in seconds since the start. */
+async function partOf(ports: readonly number[], from: number, to: number): Promise<Uint8Array> {
   const { packets } = await recording;
   const start = packets[0]?.seconds ?? 0;
   const kept = packets
     .map(({ data, seconds, nanos }) => ({ bytes: Buffer.from(data, 'hex'), seconds, nanos }))
-    .filter(({ bytes }) => [bytes.readUInt16BE(TCP_START), bytes.readUInt16BE(TCP_START + 2)].includes(port))
+    .filter(({ bytes }) => [bytes.readUInt16BE(TCP_START), bytes.readUInt16BE(TCP_START + 2)].some((port) => ports.includes(port)))
     .filter(({ seconds }) => from <= seconds - start && seconds - start < to);
   return pcapFile(kept);
 }
@@ -24,7 +24,7 @@ for (const [connection, code] of [
   ['producer', 'transactions-aborted'],
   ['markers', 'transactions-aborted'],
   ['billing', 'transactions-aborted'],
-  ['mailerCommits', 'commits-went-back'],
+  ['mailer', 'commits-went-back'],
 ] as const) {
   for (const [period, from, to, expected] of [
     ['before the fault', 0, 24, []],
