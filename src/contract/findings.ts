@@ -1,4 +1,4 @@
-/** A `problem` did harm or will do harm. Any other finding is a `notice`, as is a symptom of another finding. */
+/** A `problem` has harm that the capture shows, and no routine explanation. Any other finding is a `notice`, as is a symptom of another finding. */
 export type FindingSeverity = 'problem' | 'notice';
 
 /** All finding codes of the output contract. Each has a rule of the same name in `analysis/rules/`. */

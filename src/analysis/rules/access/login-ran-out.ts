@@ -11,7 +11,7 @@ export const loginRanOut: Rule = {
     title: 'SASL session expired',
     what: 'A broker closed a connection whose SASL session had expired (KIP-368). It does not process the request that arrives too late.',
     causes: ['The client library does not re-authenticate.'],
-    routineWhen: 'The client reconnects and retries.',
+    routineWhen: 'Never, though a client that reconnects and retries only loses time.',
     action:
       'Use a client library that re-authenticates. Raising connections.max.reauth.ms instead needs a restart of each broker, keeps ' +
       'revoked logins working for longer, and cannot outlast a token.',

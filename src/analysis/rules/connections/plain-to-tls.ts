@@ -1,6 +1,6 @@
 import { message } from '../../../wording/message.ts';
 import { tcpConnections } from '../../entities/connections/connections.ts';
-import { isProxyHeader, isTls } from '../../entities/connections/first-bytes.ts';
+import { isTls } from '../../entities/connections/first-bytes.ts';
 import type { Rule } from '../../findings/rule.ts';
 import { clientsOf } from '../../inference/network/paths.ts';
 import * as say from '../../names/say.ts';
@@ -11,14 +11,14 @@ export const plainToTls: Rule = {
   code: 'plain-to-tls',
   docs: {
     title: 'Plaintext client on a TLS listener',
-    what: 'A client sent plaintext to a TLS listener.',
-    routineWhen: 'The client is a port scanner.',
+    what: 'A Kafka client sent plaintext to a TLS listener. Other protocols, such as the HTTP of a probe or a scanner, are not reported.',
+    routineWhen: 'The client is a scanner that speaks the Kafka protocol.',
     action:
       "Set the client's security.protocol to SSL or SASL_SSL. Use a plaintext listener only if records and passwords may travel " +
       'unencrypted.',
   },
   find(model) {
-    const mismatches = tcpConnections(model).filter((each) => isTls(each.serverFirstBytes) && isPlaintext(each.clientFirstBytes));
+    const mismatches = tcpConnections(model).filter((each) => isTls(each.serverFirstBytes) && mayBeKafkaRequest(each.clientFirstBytes));
     return perServer(model, mismatches, ({ clients, briefHosts, connections }, group) => ({
       title: message`${briefHosts} sent plaintext to the TLS listener ${say.server(group[0].server)}`,
       text: [
@@ -30,7 +30,7 @@ export const plainToTls: Rule = {
   },
 };
 
-/** `isTls` needs three bytes, and a short snapshot length may leave fewer. */
-function isPlaintext(firstBytes: Uint8Array): boolean {
-  return firstBytes.length >= 3 && !isTls(firstBytes) && !isProxyHeader(firstBytes);
+/** A first request begins with its size, which is below 16 MiB. A short snapshot length may leave too few bytes to check more. */
+function mayBeKafkaRequest(firstBytes: Uint8Array): boolean {
+  return firstBytes[0] === 0;
 }

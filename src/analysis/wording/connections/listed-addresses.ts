@@ -1,7 +1,9 @@
+import type { NonEmpty } from '../../../base/collections.ts';
 import type { Server } from '../../../request/server.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { isAdvertised, mayBeOneCluster } from '../../entities/brokers/brokers.ts';
 import { brokersOnHost, type CapturedConnection } from '../../entities/connections/connections.ts';
+import { trafficOf } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 
@@ -14,6 +16,17 @@ const respondingBrokers = memoized((model) =>
 /** Whether brokers that may be of this server's cluster respond at the addresses that they advertise. */
 export function hasRespondingBrokers(model: Model, server: Server): boolean {
   return respondingBrokers(model).some((other) => mayBeOneCluster(model, other, server));
+}
+
+/** The hosts that sent Produce or Fetch to some broker. */
+const hostsWithTraffic = memoized((model) => new Set(trafficOf(model).map(({ request }) => request.client.host)));
+
+/**
+ * Whether no known broker has the address of these failed attempts, and each of their hosts produces or fetches anyway, as with an old
+ * entry in bootstrap.servers.
+ */
+export function mayBeUnneededAddress(model: Model, attempts: NonEmpty<CapturedConnection>): boolean {
+  return attempts[0].broker.nodeId === null && attempts.every(({ host }) => hostsWithTraffic(model).has(host));
 }
 
 /** Advice for an address that never responded and that Metadata doesn't list, although it lists others; otherwise null. */

@@ -49,7 +49,7 @@ export const scenes: readonly Scene[] = [
     about: "the server's data, unlike an ACK that the capture lacks",
     trigger: afterNormalStart(timeouts(1000, { count: 5, from: '<' })),
     expected:
-      /^problem: Traffic from server 10.0.0.1:9093 to host 10.0.0.9 stalled for at least 6.2 s .* Probably the client's host was unreachable.$/,
+      /^notice: Traffic from server 10.0.0.1:9093 to host 10.0.0.9 stalled for at least 6.2 s .* Probably the client's host was unreachable.* removed/,
     also: ['capture-incomplete'],
     nearMiss: afterNormalStart(timeouts(1000, { count: 2, from: '<' }), exchange(60_000)),
   },

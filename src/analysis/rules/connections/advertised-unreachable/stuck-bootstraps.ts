@@ -1,8 +1,9 @@
 import { groupBy, unique } from '../../../../base/collections.ts';
 import { elapsed } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
+import { TIMEOUT_MILLIS } from '../../../../request/timings.ts';
 import { isAdvertised, mayBeOneCluster } from '../../../entities/brokers/brokers.ts';
-import { type CapturedConnection, tcpConnections } from '../../../entities/connections/connections.ts';
+import { type CapturedConnection, connectionOf, tcpConnections } from '../../../entities/connections/connections.ts';
 import { trafficOf } from '../../../entities/topics/topics.ts';
 import { isNotAccepted } from '../../../inference/brokers/connection-outcomes.ts';
 import type { Bootstrap } from '../../../model/connections/bootstraps.ts';
@@ -46,6 +47,14 @@ function isStuckOnHostNames(model: Model, bootstrap: Bootstrap): boolean {
   const usedServers = serversUsedBy(model, request.client.host, request.server);
   const doNamesResolve = usedServers.some((server) => advertised.some(({ port }) => port === server.port));
   return keepsAskingForMetadata(bootstrap) && !doNamesResolve;
+}
+
+/** Whether a client asked about no topic, and disconnected at once, as a health check does. */
+export function mayOnlyWantMetadata(model: Model, bootstrap: Bootstrap): boolean {
+  if (bootstrap.namesTopics || keepsAskingForMetadata(bootstrap)) return false;
+
+  const connection = connectionOf(model, bootstrap.request);
+  return connection?.outcome === 'closed-by-client' && elapsed(bootstrap.request.answeredAt, connection.ended) < TIMEOUT_MILLIS;
 }
 
 function keepsAskingForMetadata({ request, metadataRequestCount, last }: Bootstrap): boolean {

@@ -16,7 +16,7 @@ import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { otherListenerAdvice, ROLLING_RESTART, theClient } from '../../../wording/connections/connection-advice.ts';
 import { clientIdOrCount, failedConnections } from '../../../wording/connections/per-server.ts';
-import { attemptsToReach, isAdvertisedPortWrong, serversUsedBy } from './stuck-bootstraps.ts';
+import { attemptsToReach, isAdvertisedPortWrong, mayOnlyWantMetadata, serversUsedBy } from './stuck-bootstraps.ts';
 
 /** Describes clients that got the same addresses from one server, and reached none of them. */
 export function findingOfUnreached(model: Model, bootstraps: NonEmpty<Bootstrap>): Finding {
@@ -24,6 +24,7 @@ export function findingOfUnreached(model: Model, bootstraps: NonEmpty<Bootstrap>
   const clients = bootstraps.map((each) => each.request.client);
   const hosts = unique(clients, ({ host }) => host);
   const attempts = attemptsToReach(model, bootstraps[0], hosts);
+  const mayBeProbes = attempts.length === 0 && bootstraps.every((each) => mayOnlyWantMetadata(model, each));
 
   return {
     title: message`${clientIdOrCount(clients)} reached the bootstrap server, but not the advertised brokers`,
@@ -35,7 +36,9 @@ export function findingOfUnreached(model: Model, bootstraps: NonEmpty<Bootstrap>
     ...senderFields(request),
     evidence: { view: 'lines', apis: [METADATA], clients: [request.client] },
     course: [...bootstraps.map(metadataRetries), ...failedConnections(model, attempts)],
-    harm: { kind: 'blocked', clients: bootstraps.length, millis: elapsed(request.answeredAt, model.capture.end) },
+    ...(mayBeProbes
+      ? { doubt: message`${theClient(clients)} may have wanted only the list of brokers, as a health check does` }
+      : { harm: { kind: 'blocked', clients: bootstraps.length, millis: elapsed(request.answeredAt, model.capture.end) } }),
     subjects: attempts,
     until: model.capture.end,
   };

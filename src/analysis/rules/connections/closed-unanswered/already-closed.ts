@@ -6,11 +6,12 @@ import { connectionOf, mayLackCloses } from '../../../entities/connections/conne
 import { blockedDuring } from '../../../findings/harm.ts';
 import { repeatedCloses } from '../../../findings/repetitions.ts';
 import { aboutServers, type Finding, findingFromRequests } from '../../../findings/rule.ts';
+import { lacksBrokers } from '../../../inference/capture/capture-point.ts';
 import type { UnansweredClose } from '../../../inference/connections/close-reasons.ts';
 import { closings, RECONNECT_MILLIS } from '../../../inference/connections/closings.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
-import { requestsPhrase } from '../../../wording/connections/closing-findings.ts';
+import { MAY_HAVE_RETRIED_ELSEWHERE, requestsPhrase } from '../../../wording/connections/closing-findings.ts';
 import { theClient } from '../../../wording/connections/connection-advice.ts';
 
 /** One finding for each server whose clients wrote to connections that it had closed, and were not seen to reconnect. */
@@ -31,6 +32,7 @@ function findingOf(model: Model, group: NonEmpty<UnansweredClose>): Finding {
   const wouldShowReconnect = requests.some(({ sentAt }) => elapsed(sentAt, model.capture.end) >= RECONNECT_MILLIS);
   // A connection from before the capture that was never seen to work may be a client's spare one.
   const wasInUse = group.some((each) => each.lastResponseAt !== null);
+  const mayHaveFailed = wouldShowReconnect && wasInUse;
   const idleTime = idleTimeOf(model, group);
 
   return findingFromRequests(requests, {
@@ -39,7 +41,7 @@ function findingOf(model: Model, group: NonEmpty<UnansweredClose>): Finding {
       message`${say.clients(clients)} sent ${requestsPhrase(requests, count)} after ${say.listener(model, server)} had closed the connection, so nothing was delivered`,
       idleTime && message`the connection had been idle for ${idleTime} when it was closed`,
       wouldShowReconnect
-        ? message`the client opened no working connection in the next ${say.duration(RECONNECT_MILLIS)}`
+        ? message`the capture shows no working connection of the client in the next ${say.duration(RECONNECT_MILLIS)}`
         : message`the capture ends too early to show whether the client reconnects`,
     ],
     probableCause: idleTime && message`an idle timeout had expired (connections.max.idle.ms on a broker)`,
@@ -50,7 +52,7 @@ function findingOf(model: Model, group: NonEmpty<UnansweredClose>): Finding {
     count,
     evidence: { view: 'trace', server, clients, since: lastResponseAt },
     course: [repeatedCloses(requests, null)],
-    harm: wouldShowReconnect && wasInUse ? blockedDuring(requests) : null,
+    ...(mayHaveFailed && (lacksBrokers(model) ? MAY_HAVE_RETRIED_ELSEWHERE : { harm: blockedDuring(requests) })),
   });
 }
 

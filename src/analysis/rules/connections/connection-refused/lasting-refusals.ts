@@ -5,14 +5,13 @@ import { EARLY_MILLIS } from '../../../../request/timings.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import { isAdvertised } from '../../../entities/brokers/brokers.ts';
 import type { CapturedConnection } from '../../../entities/connections/connections.ts';
-import { trafficOf } from '../../../entities/topics/topics.ts';
 import type { Finding } from '../../../findings/rule.ts';
 import { isrExits } from '../../../inference/replication/isr.ts';
-import { type Model, memoized } from '../../../model/model.ts';
+import type { Model } from '../../../model/model.ts';
 import type { ReplicationState } from '../../../model/replication/partition-states.ts';
 import * as say from '../../../names/say.ts';
 import { comparedConnections } from '../../../wording/connections/connection-peers.ts';
-import { hasRespondingBrokers, unlistedAddressAdvice } from '../../../wording/connections/listed-addresses.ts';
+import { hasRespondingBrokers, mayBeUnneededAddress, unlistedAddressAdvice } from '../../../wording/connections/listed-addresses.ts';
 import type { ConnectionWords } from '../../../wording/connections/per-server.ts';
 import { underMinIsrPeriods, withMinIsrAdvice } from '../../../wording/replication/min-isr-advice.ts';
 import { withStartOrder } from '../../../wording/replication/start-order.ts';
@@ -31,16 +30,14 @@ interface Refusals {
 
 /** Describes refusals that no outage explains. The server accepted no connection after the last refusal, but may have between refusals. */
 export function describeLastingRefusals(model: Model, words: ConnectionWords, connections: NonEmpty<CapturedConnection>): Partial<Finding> {
-  const [{ server, broker }] = connections;
+  const [{ server }] = connections;
   const refusalSpan = spanOf(connections);
   const hasAcceptedOthers = isKnownBefore(refusalSpan.first, successesAt(model, server).lastAccepted);
   // A broker that is shutting down may still respond briefly after the first refusal, so responses within EARLY_MILLIS don't count.
   const isResponding = elapsed(refusalSpan.first, model.servers.of(server).lastResponse) > EARLY_MILLIS;
   const refusals: Refusals = { connections, words, hasAcceptedOthers, isListening: hasAcceptedOthers || isResponding };
 
-  // No known broker has this address, and every refused host produces or fetches anyway, as with an old entry in bootstrap.servers.
-  const isAddressUnneeded = broker.nodeId === null && connections.every(({ host }) => hostsWithTraffic(model).has(host));
-  if (isAddressUnneeded) return describeAtUnneededAddress(model, refusals);
+  if (mayBeUnneededAddress(model, connections)) return describeAtUnneededAddress(model, refusals);
 
   const exits = isrExits(model, server, refusalSpan.first, refusalSpan.last);
   if (exits.length > 0) return describeWithIsrExits(model, refusals, exits);
@@ -51,9 +48,6 @@ export function describeLastingRefusals(model: Model, words: ConnectionWords, co
     seen: [acceptedSentence(refusals), joinSentences(...comparedConnections(model, connections))],
   };
 }
-
-/** The hosts that sent Produce or Fetch to some broker. */
-const hostsWithTraffic = memoized((model) => new Set(trafficOf(model).map(({ request }) => request.client.host)));
 
 /**
  * The default cause and advice. Through `explainedBy`, the refusals become a symptom of any other finding that lists the same connections

@@ -2,7 +2,7 @@ import { UNKNOWN_OFFSET } from '../../../../protocol/schema/special-values.ts';
 import { elapsed, isAfter } from '../../../../request/instants.ts';
 import { PROPAGATION_MILLIS } from '../../../../request/timings.ts';
 import type { ConsumerRead, FetchPosition } from '../../../entities/consumers/positions.ts';
-import { positionsOfConsumer } from '../../../inference/consumers/partition-consumers.ts';
+import { committedOffsetsOfConsumer, positionsOfConsumer } from '../../../inference/consumers/partition-consumers.ts';
 import type { OffsetReset } from '../../../model/consumers/fetch-position.ts';
 import type { Model } from '../../../model/model.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
@@ -67,6 +67,12 @@ export function hasResumed({ to }: Jump): boolean {
 export function isJumpToLogEnd({ kind, to, logStart, logEnd }: Jump): boolean {
   const wentPastLogStart = isKnownOffset(logStart) && to > logStart;
   return kind === 'forward' && wentPastLogStart && to >= logEnd;
+}
+
+/** Whether the application may have asked for offset 0 only to read the log from its start, wherever that is. */
+export function mayOnlySeekLogStart(model: Model, jump: Jump): boolean {
+  const wentFromZeroToLogStart = jump.from === 0 && jump.to > 0 && jump.to === jump.logStart && jump.skippedInEarlierResets === 0;
+  return wentFromZeroToLogStart && !committedOffsetsOfConsumer(model, jump).some(({ committed }) => committed.first?.value === 0);
 }
 
 export function wasOffsetDeleted({ from, logStart }: Jump): boolean {
