@@ -9,7 +9,7 @@ import { consumerConnection, outOfRange, reads, writes } from '../../helpers/con
 import { heartbeat, offsetFetch } from '../../helpers/group-lab.ts';
 import { metadata, type ScriptedConnection } from '../../helpers/lab.ts';
 import { exchanges, on, timeouts } from '../../helpers/tcp-situations.ts';
-import { alert, attempt, browser, closedAfter, hello, read } from '../rules/connections/connection-lab.ts';
+import { alert, attempt, browser, closedAfter, hello, read, served } from '../rules/connections/connection-lab.ts';
 import { afterNormalStart } from '../rules/network/network-lab.ts';
 import { type Capture, findingsIn } from '../rules/scene.ts';
 
@@ -47,6 +47,8 @@ const cases: readonly (readonly [code: FindingCode, about: string, capture: Capt
 
   ['server-silent', 'an old bootstrap server', [shop, attempt('10.0.0.7:9092', 'ignored', 3)], 'possible problem'],
   ['server-silent', 'a broker of the cluster', [shop, attempt('10.0.0.2:9092', 'ignored', 3)], 'problem'],
+  ['server-silent', 'a controller that a broker needs',
+    [{ ...shop, client: '10.0.0.1:40000', server: '10.0.0.2:9092' }, served, { ...attempt('10.0.0.7:9092', 'ignored', 3), client: '10.0.0.1:40001' }], 'problem'],
   ['server-silent', 'the only bootstrap server', [attempt('10.0.0.7:9092', 'ignored', 3)], 'problem'],
 
   ['advertised-unreachable', 'a health check', [{ script: [advertisesLocalhost] }], 'possible problem'],

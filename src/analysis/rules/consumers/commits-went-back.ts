@@ -22,7 +22,7 @@ export const commitsWentBack: Rule = {
     what:
       'A consumer committed an offset below the committed one, at least 4 times in one partition. The coordinator accepts such a commit. ' +
       'If a restart or a rebalance follows, the group resumes at the lower offset, and processes records again. ' +
-      'It is a problem if two clients overwrite the offsets of each other, or if the fetches kept advancing. Otherwise it is a possible problem. ' +
+      "It is a problem if two clients overwrite each other's offsets, or if the fetches kept advancing. Otherwise it is a possible problem. " +
       'Resets by admin tools are not counted.',
     causes: [
       'The application commits an old copy of its offsets, for example from a timer or when it retries a commit.',
