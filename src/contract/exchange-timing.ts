@@ -1,11 +1,10 @@
-import { nanosBetween } from '../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Waited } from '../pipeline/kafka/exchange.ts';
 import { allowedWaitMillis } from '../protocol/decode/allowed-wait.ts';
 import { isMalformed } from '../protocol/decode/malformed.ts';
 import { auxAt, bodyEntry, memberEntry, NO_ENTRY } from '../protocol/decode/walk.ts';
 import type { ExchangeTiming } from './exchange-detail.ts';
-import { measuredMillis } from './time.ts';
+import { measuredMillis, measuredNanos } from './time.ts';
 
 /** A response with this delay or more is late. */
 export const LATE_MILLIS = 1000;
@@ -16,7 +15,7 @@ export const LATE_MILLIS = 1000;
  */
 export function delayMillis({ exchange: { apiKey, request, response }, request: body }: DecodedExchange): number | null {
   if (!request?.last || response === null) return null;
-  const nanos = nanosBetween(request.last, response.last ?? response.first) - Math.max(0, allowedWaitMillis(apiKey, body)) * 1e6;
+  const nanos = measuredNanos(request.last, response.last ?? response.first) - Math.max(0, allowedWaitMillis(apiKey, body)) * 1e6;
   return Number.isFinite(nanos) ? Math.max(0, nanos) / 1e6 : null;
 }
 

@@ -77,6 +77,18 @@ test('a latency across a clock that is set back is unknown', async (t) => {
     exchanges.map(({ latencyMs }) => latencyMs),
     POLLED.map((_, poll) => (poll === 15 ? null : 2000)),
   );
+  t.like(exchanges[15], { delayMs: null });
+});
+
+test('a latency across a clock that is set back is left out of the percentiles', async (t) => {
+  const inputs = [pcapFile(steppedFiles(cutAndUndo(), 152, 100).flat())];
+  const timesOfPoll = async (poll: number) => {
+    const rows = await summary(inputs, { filter: { correlationId: String(poll + 1) } });
+    return rows.flatMap((row) => (row.type === 'api' ? [row.latencyMs?.max, row.brokerMs?.max] : []));
+  };
+
+  t.deepEqual(await timesOfPoll(14), [2000, 2000]);
+  t.deepEqual(await timesOfPoll(15), [undefined, undefined]);
 });
 
 const [first = [], second = [], third = []] = rotatedAt(cutAndUndo({ reconnects: true }), [95, 165]);

@@ -1,4 +1,4 @@
-import { nanosBetween } from '../../../pipeline/capture/packet.ts';
+import { measuredNanos } from '../../../contract/time.ts';
 import type { Call } from '../../../pipeline/kafka/exchange.ts';
 import type { ApiTimes } from '../../model/requests/requests.ts';
 import type { ConnectionState } from '../connection-state.ts';
@@ -6,12 +6,12 @@ import type { ConnectionState } from '../connection-state.ts';
 /** Adds the durations of one request to the statistics of its API. */
 export function recordTimes({ last: requestEnd, response, waited }: Call, { transitTime }: ConnectionState, times: ApiTimes): void {
   if (response === null) return;
-  if (response.last !== null) times.transfer.record(nanosBetween(response.first, response.last));
+  if (response.last !== null) times.transfer.record(measuredNanos(response.first, response.last));
 
   if (requestEnd === null) return;
-  if (response.last !== null) times.latency.record(nanosBetween(requestEnd, response.last));
+  if (response.last !== null) times.latency.record(measuredNanos(requestEnd, response.last));
 
-  const untilResponseNanos = nanosBetween(requestEnd, response.first);
+  const untilResponseNanos = measuredNanos(requestEnd, response.first);
   const queuedNanos = waited?.nanos ?? 0;
   // A tap is a capture point. The network delay has a part between the taps, if there are several, and a part from there to the server.
   const betweenTapsMillis = transitTime?.betweenTapsMillis ?? 0;

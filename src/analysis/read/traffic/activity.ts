@@ -1,4 +1,5 @@
-import { nanosBetween, type PacketTime } from '../../../pipeline/capture/packet.ts';
+import { measuredNanos } from '../../../contract/time.ts';
+import type { PacketTime } from '../../../pipeline/capture/packet.ts';
 import { heldApis } from '../../../protocol/decode/allowed-wait.ts';
 import type { Decoded } from '../../../protocol/decode/decoded.ts';
 import { firstError } from '../../../protocol/decode/first-error.ts';
@@ -63,7 +64,7 @@ function latencyWithoutWaitNanos(exchange: ReadExchange): number {
 
   const wasQueuedBehindHeldRequest = waited && heldApis.has(waited.behind);
   const queuedNanos = wasQueuedBehindHeldRequest ? waited.nanos : 0;
-  const latencyNanos = nanosBetween(request.last, response.last) - queuedNanos;
+  const latencyNanos = measuredNanos(request.last, response.last) - queuedNanos;
   return heldApis.has(apiKey) ? latencyNanos - maxWaitNanos(exchange) : latencyNanos;
 }
 

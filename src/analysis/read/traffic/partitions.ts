@@ -1,4 +1,4 @@
-import { nanosBetween } from '../../../pipeline/capture/packet.ts';
+import { measuredNanos } from '../../../contract/time.ts';
 import type { DecodedExchange } from '../../../pipeline/kafka/decoded-exchange.ts';
 import type { PartitionOutline, TopicOutline } from '../../../protocol/decode/outline.ts';
 import { type Batches, batchesAt } from '../../../protocol/decode/records/batch-headers.ts';
@@ -55,9 +55,9 @@ export function lacksPartitions({ partitions, partitionCount }: TopicOutline): b
   return partitionCount > 0 && partitions[partitionCount - 1]?.records === NO_ENTRY;
 }
 
-/** From the request's last byte to the response's; NaN without either. */
+/** From the request's last byte to the response's; NaN if that is unknown. */
 export function latencyNanos({ exchange: { request, response } }: DecodedExchange): number {
-  return request?.last && response?.last ? nanosBetween(request.last, response.last) : Number.NaN;
+  return request?.last && response?.last ? measuredNanos(request.last, response.last) : Number.NaN;
 }
 
 /** A map by topic and partition, for matching the partitions of a request with those of its response, which may be in another order. */
