@@ -9,7 +9,7 @@ import { recordApis } from '../../protocol/schema/api-keys.ts';
 import { apiNameOf } from '../../protocol/schema/enums.ts';
 import { shortList } from '../../wording/exchanges/words.ts';
 import { clockTime } from '../time.ts';
-import type { Verdict } from './steady-traffic.ts';
+import type { SteadyComparison } from './steady-traffic.ts';
 import { type ExchangeView, INDENT, textLines } from './view.ts';
 
 /** A delay this long is mentioned, although it is too short for the exchange to be shown. */
@@ -47,7 +47,7 @@ export class RoutineRun {
     return millisBetween(this.#firstAt, this.#latestAt) ?? 0;
   }
 
-  add(decoded: DecodedExchange, { transfer, blocked }: Verdict): void {
+  add(decoded: DecodedExchange, { transfer, blocked }: SteadyComparison): void {
     const { number, exchange } = decoded;
     const totals = this.#totalsByApi.getOrInsertComputed(exchange.apiKey, () => ({ exchanges: 0, records: 0 }));
     totals.exchanges++;

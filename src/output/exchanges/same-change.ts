@@ -16,7 +16,7 @@ import { type ExchangeView, INDENT, textLines } from './view.ts';
 // by one sees it once per topic. This file detects such equal differences, so that only the first has a heading and a table.
 
 /** A resource whose differences were printed under a heading. */
-export interface Original {
+export interface ReferencedResource {
   readonly number: number;
   readonly resource: string;
   readonly server: string;
@@ -31,14 +31,14 @@ export interface Original {
 /** The resources of an exchange that have the differences of an earlier one. */
 export interface SameDifferences {
   readonly resources: readonly string[];
-  readonly original: Original;
+  readonly original: ReferencedResource;
 }
 
 /** The differences that later exchanges can refer to, by their signature. */
 export class ShownDifferences {
   /** A change is an event, so only the last heading counts. That two servers differ holds for the whole list. */
-  readonly #changes = new Map<string, Original>();
-  readonly #disagreements = new Map<string, Original>();
+  readonly #changes = new Map<string, ReferencedResource>();
+  readonly #disagreements = new Map<string, ReferencedResource>();
   readonly #limit: MemoryLimit;
   readonly #view: ExchangeView;
 
@@ -117,14 +117,14 @@ interface Occurrence {
 
 /** The exchanges that show the differences of one earlier resource. Each with a change has a line, unless they are many. */
 export class SameChangeRun {
-  readonly original: Original;
+  readonly original: ReferencedResource;
   readonly #view: ExchangeView;
   readonly #first: Occurrence[] = [];
   readonly #clients = new ClientList();
   #count = 0;
   #lastNumber = 0;
 
-  constructor(original: Original, view: ExchangeView) {
+  constructor(original: ReferencedResource, view: ExchangeView) {
     this.original = original;
     this.#view = view;
   }

@@ -9,13 +9,17 @@ import type { ExchangeRef, FetchEvent } from './fetch-progress.ts';
 import { fieldChangeLines } from './field-changes.ts';
 import { MANY_RESOURCES } from './name-lists.ts';
 import { descriptionLines } from './result-lines.ts';
-import { continualApis, type Stop, type Verdict } from './steady-traffic.ts';
+import { continualApis, type SteadyComparison, type Stop } from './steady-traffic.ts';
 import { type ExchangeView, INDENT, labelledLines, textLines } from './view.ts';
 
 const LABEL_COLUMNS = 'response  '.length;
 
 /** The request and the response of an exchange that is not routine, and how it differs from the earlier ones. */
-export function steadyLines(decoded: DecodedExchange, { transfer, changes, pause, fetchEvents }: Verdict, view: ExchangeView): string[] {
+export function steadyLines(
+  decoded: DecodedExchange,
+  { transfer, changes, pause, fetchEvents }: SteadyComparison,
+  view: ExchangeView,
+): string[] {
   const { exchange, response, start } = decoded;
   const labelled = (label: string, text: string) =>
     labelledLines(' '.repeat(INDENT) + label.padEnd(LABEL_COLUMNS), text, view.theme.code, view);

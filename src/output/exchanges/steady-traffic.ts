@@ -49,7 +49,7 @@ const SERIES_BYTES = 1500;
 const NO_EVENTS: readonly FetchEvent[] = [];
 
 /** How an exchange of steady traffic compares with the earlier ones of its API on its connection. */
-export interface Verdict {
+export interface SteadyComparison {
   readonly isRoutine: boolean;
   /** Whether it differs from the earlier ones in one of the following three ways. */
   readonly hasNews: boolean;
@@ -122,7 +122,7 @@ export class SteadyTraffic {
   }
 
   /** Must get each exchange once, in order. Null for other APIs, and for an exchange that is incomplete or malformed. */
-  add(decoded: DecodedExchange, hasRecordFault: boolean): Verdict | null {
+  add(decoded: DecodedExchange, hasRecordFault: boolean): SteadyComparison | null {
     const { number, exchange, status, request, response } = decoded;
     this.#noteRequest(exchange);
     if (!steadyApis.has(exchange.apiKey)) return null;
