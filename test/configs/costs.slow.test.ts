@@ -12,6 +12,11 @@ test.serial('a purge reports the records that it deleted', async (t) => {
   t.regex(cut?.text ?? '', /\. 50 records were deleted: .* from 0 to 50\./);
 });
 
+test.serial('the advice after a purge is about the shorter retention that it left', async (t) => {
+  const [cut] = await findingsIn(recording('purge'));
+  t.regex(cut?.advice ?? '', /^The retention is still shorter than before the cut\. .* back to 2592000000/);
+});
+
 test.serial('a topic that a producer created again is one problem, with the configs that it lost', async (t) => {
   const findings = await findingsIn(recording('auto-created-again'));
   const [replaced] = findings;
@@ -24,6 +29,7 @@ test.serial('a topic that a producer created again is one problem, with the conf
     ],
   );
   t.regex(replaced?.text ?? '', /cleanup\.policy went from compact/);
+  t.notRegex(replaced?.text ?? '', /does not show who/);
   t.deepEqual(commandsIn(replaced), ['--topic profiles --add-config cleanup.policy=compact,max.message.bytes=20000000']);
 });
 
@@ -37,6 +43,13 @@ test.serial('timeline names the configs in which the brokers differ', async (t) 
 
   t.regex(screen, /log\.retention\.hours=168 on broker 1; log\.retention\.hours=72 on broker 2\./);
   t.notRegex(screen, /No known change/);
+});
+
+test.serial('timeline names the broker of each value that the deletion of a default left', async (t) => {
+  const screen = await printed(['timeline', '-f', 'table', recording('default-deleted')]);
+
+  t.regex(screen, /topic orders .* → 604800000 .* on broker 1 only/);
+  t.regex(screen, /topic orders .* → 259200000 .* on broker 2 only/);
 });
 
 test.serial('with --redact, the configs in which the brokers differ have no values', async (t) => {

@@ -57,3 +57,14 @@ test('topics on which servers differ alike share a table, whose times cover all 
   t.regex(stdout, /and 4 more +retention\.ms +broker 2 +2000 .* 22:13:22 +22:15:02$/m);
   t.regex(stdout, /log\.retention\.ms=1000 on broker 1; log\.retention\.ms=2000 on broker 2/);
 });
+
+test('a difference that no default of the brokers explains gets its possible causes', async (t) => {
+  const overriding = (id: number) => {
+    const script = [metadata(0, NODES), describeConfigs(id, 'topic:orders', [{ key: 'retention.ms', value: `${id}000`, source: 1 }])];
+    const again = describeConfigs(100 + id, 'topic:orders', [{ key: 'retention.ms', value: `${id}000`, source: 1 }]);
+    return { ...connectionOnPort('console', id, [...script, again]), server: `10.0.0.${id}:9092` };
+  };
+
+  const { stdout } = await runCli(['timeline', '-f', 'table', scratchFile(t, 'a.pcap', captureOf(overriding(1), overriding(2)))]);
+  t.regex(stdout, /No known change explains .* stopped receiving metadata .* changed and changed back/);
+});
