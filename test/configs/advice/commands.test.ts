@@ -1,5 +1,5 @@
 import test from 'ava';
-import { hour, OWN, oncall, ops, read, retention, STATIC, set, topics, week } from '../../analysis/rules/configs/config-lab.ts';
+import { DEFAULT, hour, OWN, oncall, ops, read, retention, STATIC, set, topics, week } from '../../analysis/rules/configs/config-lab.ts';
 import { findingsIn } from '../../analysis/rules/scene.ts';
 import { captureOf, deleteTopics, metadata, replaceAll, type ScriptedConnection, type ScriptedExchange } from '../../helpers/lab.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
@@ -42,6 +42,14 @@ test('many cut topics get a command each, with their own old values', async (t) 
     commandsIn(cut),
     oldValues.map((value, index) => `--topic t${index + 1} --add-config ${KEY}=${value}`),
   );
+});
+
+test('the commands for several topics that had inherited their retention only restore it', async (t) => {
+  const reads = topics(2).map((name) => read(1, { [KEY]: week }, DEFAULT, name));
+  const [cut] = await cutsIn(ops(...reads, set(5, KEY, '1000', 'topic:t1'), set(5.1, KEY, '1000', 'topic:t2')));
+
+  t.deepEqual(commandsIn(cut), [`--topic t1 --add-config ${KEY}=${week}`, `--topic t2 --add-config ${KEY}=${week}`]);
+  t.regex(cut?.advice ?? '', /later remove the new overrides with --delete-config/);
 });
 
 test('each topic whose cut a later response contradicts gets a command that reads it again', async (t) => {

@@ -186,14 +186,9 @@ function whoDidIt({ topic, deletion, creation, shownByApi, first, last }: Replac
     shownByApi === undefined
       ? message`the id of ${say.topic(topic)} changed, so it is a new topic with the same name`
       : message`a ${say.api(shownByApi)} response ${say.duration(elapsed(first, last))} later shows that the topic existed again`,
-    message`the capture does not show who ${unseenAction(deleter, creator)}`,
+    !deleter && message`the capture does not show who deleted it`,
+    !creator && message`the capture does not show a CreateTopics request for the new topic`,
   ];
-}
-
-function unseenAction(deleter: RequestInfo | undefined, creator: RequestInfo | undefined) {
-  if (deleter) return 'created it again';
-  if (creator) return 'deleted it';
-  return 'deleted and created it';
 }
 
 /** Names the creator only if it differs from the deleter. */

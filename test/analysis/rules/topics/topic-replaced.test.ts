@@ -18,14 +18,14 @@ const used = at(1, listedOld(0), write(1));
 
 // biome-ignore format: a table
 const cases: Record<string, [connections: ScriptedConnection[], codes: string[], text?: RegExp]> = {
-  'a new id': [[used, at(1, listedNew(9))], ['problem topic-replaced'], /does not show who deleted and created it/],
+  'a new id': [[used, at(1, listedNew(9))], ['problem topic-replaced'], /does not show who deleted it.* CreateTopics request/],
   'a new id of a topic that nobody uses': [[at(1, listedOld(0), listedNew(9))], ['notice topic-replaced']],
   'a broker that lags behind': [[used, at(1, listedNew(9), listedNew(11)), at(2, listedOld(10))], ['problem topic-replaced']],
   'two ids that alternate for long': [[used, at(1, listedNew(9), listedOld(30), listedNew(60))], []],
   'both requests and the new id': [[used, ops(deleteTopic(3), createTopic(5)), at(1, listedNew(9))], ['problem topic-replaced'], /created it again 2 s later/],
   'only the creation': [[used, ops(createTopic(5)), at(1, listedNew(9))], ['problem topic-replaced'], /"ops" created .* who deleted it/],
   'a client that asks while somebody else replaces the topic': [[used, at(1, asked(6), listedNew(9))], ['problem topic-replaced']],
-  'a client that asks after a deletion': [[used, ops(deleteTopic(3)), at(1, asked(6), listedNew(7))], ['problem topic-replaced', 'notice topic-by-asking'], /who created it again.* Probably a broker auto-created it/],
+  'a client that asks after a deletion': [[used, ops(deleteTopic(3)), at(1, asked(6), listedNew(7))], ['problem topic-replaced', 'notice topic-by-asking'], /not show a CreateTopics request.* Probably a broker auto-created it/],
   'writes to the deleted topic': [[used, at(1, ...range(8).map((n) => write(2 + n, UNKNOWN_TOPIC)), listedNew(11))], ['problem topic-replaced', 'notice records-refused'], /had been deleted, and was created again later/],
   'a config whose old value is unknown': [[used, ops(deleteTopic(3), createTopic(5, { 'min.insync.replicas': '2' }))], ['problem topic-replaced'], /min.insync.replicas was set to 2/],
 };
