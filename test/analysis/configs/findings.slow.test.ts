@@ -105,6 +105,19 @@ for (const [key, value, severity] of [
   });
 }
 
+test('an AlterConfigs whose reset makes writes fail is a problem', async (t) => {
+  const limit = (at: number, value: string, source: number) =>
+    describeConfigs(at, 'topic:orders', [{ key: 'max.message.bytes', value, source }]);
+  const write = (at: number, errorCode: number) => produce(at, { 'orders-0': { records: [batch(20)], errorCode } });
+  const MESSAGE_TOO_LARGE = 10;
+  const verdicts = await verdictsOf([
+    ops(limit(0, '1000000', 1), replace(2, {}), limit(3, '100', 4)),
+    other(write(1, 0), ...[4, 5, 6].map((at) => write(at, MESSAGE_TOO_LARGE))),
+  ]);
+
+  t.true(verdicts.includes('problem configs-reset'), verdicts.join());
+});
+
 for (const [title, key, writeTimes, severity] of [
   ['one write', 'segment.ms', [2], 'possible problem'],
   ['each of two writes', 'segment.ms', [2, 200], 'problem'],
