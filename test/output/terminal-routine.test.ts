@@ -216,7 +216,7 @@ for (const [title, connections, args, lines] of silences) {
 const twoHosts = [captureOf({ script: readsAt(0, 1, 2), closedBy: null }), captureOf(member)];
 
 for (const [kind, bytes] of [
-  ['a joined file', Buffer.concat(twoHosts)],
+  ['a concatenated file', Buffer.concat(twoHosts)],
   ['an archive', tarArchive(twoHosts.map((capture, index) => ({ name: `${index}.pcap`, bytes: capture })))],
 ] as const)
   test.serial(`routine: fetches have not stopped if their part of ${kind} ends before another one`, async (t) => {

@@ -123,7 +123,7 @@ function needsRow(difference: ConfigDifference): boolean {
   if (difference.isWritten || !hasNewValue(difference)) return false;
   if (difference.kind === 'change') return true;
 
-  // A change may first be seen at another server, unless each broker has the value for itself. In a joined file, this may be the older value.
+  // A change may first be seen at another server, unless each broker has the value for itself. In a concatenated file, this may be the older value.
   const isOlder = nanosBetween(difference.seen.answeredAt, difference.since.askedAt) > 0;
   return difference.kind === 'other-server' && !mayDifferByBroker(difference) && !isOlder;
 }
