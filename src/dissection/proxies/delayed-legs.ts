@@ -1,6 +1,6 @@
 import type { WaitingConnection } from '../../pipeline/tcp/stream-sink.ts';
 import type { WaitingConnections } from '../../pipeline/tcp/waiting-connections.ts';
-import { currentRouteOf, type Leg, type LegExchange, type Transport } from './leg.ts';
+import type { Leg, LegExchange, Transport } from './leg.ts';
 import { mayForward, type Route, routeOf } from './route.ts';
 
 /**
@@ -16,14 +16,14 @@ export class DelayedLegs {
 
   /** A connection that may hold back the original of a request. */
   frontOf(transport: Transport, requestBytes: number): WaitingConnection | null {
-    const route = currentRouteOf(transport);
+    const route = transport.route;
     const mayHaveOriginal = (other: WaitingConnection) => mayForward(waitingRouteOf(other), route) && other.holdsFrame(requestBytes);
     return this.#waiting().findOther(transport.connection.stream, mayHaveOriginal);
   }
 
   /** A connection that may hold back the copy of an exchange. */
   backOf(transport: Transport, requestBytes: number | null): WaitingConnection | null {
-    const route = currentRouteOf(transport);
+    const route = transport.route;
     const { stream } = transport.connection;
     return this.#waiting().findOther(stream, (other) => {
       if (other.natTwinStream === stream) return true;

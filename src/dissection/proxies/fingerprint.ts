@@ -1,9 +1,16 @@
 import { isLoopback } from '../../contract/address.ts';
 import type { PacketPosition } from '../../pipeline/capture/packet.ts';
+import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { FrameDigest } from '../../pipeline/kafka/frame-digest.ts';
 import type { ComparedRequest, LegRequest } from '../../pipeline/kafka/leg-sink.ts';
-import { currentRouteOf, type Leg, LegExchange, type Transport } from './leg.ts';
+import { proxyApis } from './apis.ts';
+import { type Leg, LegExchange, type Transport } from './leg.ts';
 import type { Route } from './route.ts';
+
+export interface PostponedSink {
+  /** Announces a request that was postponed, and has turned out not to be a copy. */
+  request(connection: KafkaConnection, request: LegRequest): void;
+}
 
 /** All that is kept of a pending request until its connection becomes a leg. Every connection needs some, so it must be cheap. */
 export class Fingerprint implements ComparedRequest {
@@ -24,7 +31,7 @@ export class Fingerprint implements ComparedRequest {
     this.apiKey = request.apiKey;
     this.digest = digest;
     this.offset = offset;
-    this.route = currentRouteOf(transport);
+    this.route = transport.route;
     this.isPostponed = !transport.connection.fromStart && hasUncertainAddresses(this.route, request.ordinal);
   }
 
@@ -40,6 +47,14 @@ export class Fingerprint implements ComparedRequest {
     const exchange = new LegExchange(leg, request, leg.transport.seqAt('client', offset), facts, this.isPostponed);
     request.compared = exchange;
     return exchange;
+  }
+
+  /** Stops comparing the request, which has found no counterpart. */
+  forget(sink: PostponedSink): void {
+    const { transport, request } = this;
+    request.compared = null;
+    if (!proxyApis.has(request.apiKey)) transport.misses++;
+    if (this.isPostponed) sink.request(transport.connection, request);
   }
 
   /** Whether the other request may have the same bytes. A lone response matches every request of its API. */

@@ -13,7 +13,7 @@ const PLAUSIBLE: readonly ResponseMatch[] = [ResponseMatch.yes, ResponseMatch.un
 
 /** The requests that the response with this id, at this stream offset, may answer. */
 export function candidatesFor(conversation: Conversation, correlationId: number, offset: number): readonly PendingRequest[] {
-  return requestsWithId(conversation, correlationId).filter((request) => !conversation.followsResponse(request, offset));
+  return requestsWithId(conversation, correlationId).filter((request) => !conversation.gaps.wasSentAfterResponse(request, offset));
 }
 
 /** Brokers respond in order, so overtaken requests are listed last, or left out. */
@@ -23,13 +23,13 @@ function requestsWithId(conversation: Conversation, correlationId: number): read
   const next = all.findIndex((request) => !conversation.pending.isOvertaken(request));
   if (next < 0) return all.slice(0, MAX_CANDIDATES);
   if (!conversation.repeatedIds.areAmbiguous) return upToFirstDue(conversation, all.slice(Math.max(next, all.length - MAX_CANDIDATES)));
-  const overtaken = all.slice(Math.max(0, next - MAX_CANDIDATES), next).filter((request) => !conversation.mayBeLost(request));
+  const overtaken = all.slice(Math.max(0, next - MAX_CANDIDATES), next).filter((request) => !conversation.gaps.mayLackResponseTo(request));
   return [...all.slice(next, next + MAX_CANDIDATES), ...overtaken];
 }
 
 /** A request whose response can't be lost is answered before the later ones. */
 function upToFirstDue(conversation: Conversation, requests: readonly PendingRequest[]): readonly PendingRequest[] {
-  const due = requests.findIndex((request) => !conversation.mayBeLost(request));
+  const due = requests.findIndex((request) => !conversation.gaps.mayLackResponseTo(request));
   return due < 0 ? requests : requests.slice(0, due + 1);
 }
 
@@ -63,12 +63,12 @@ export function needsContentToPair(conversation: Conversation, candidates: reado
 }
 
 function isAffectedByLoss(conversation: Conversation, candidates: readonly PendingRequest[]): boolean {
-  return conversation.requestsLost || candidates.some((request) => conversation.mayBeLost(request));
+  return conversation.gaps.requestsLost || candidates.some((request) => conversation.gaps.mayLackResponseTo(request));
 }
 
 /** Whether both the request's response and a later request with its id may be lost. A response with that id may then answer either. */
 function mayBeLostWithItsRepeat(conversation: Conversation, request: PendingRequest): boolean {
-  return conversation.repeatedIds.mayBeRepeatedInGap(request) && conversation.mayBeLost(request);
+  return conversation.repeatedIds.mayBeRepeatedInGap(request) && conversation.gaps.mayLackResponseTo(request);
 }
 
 /** The SASL token that a frame answers: the oldest pending one, unless its reply may be lost and the frame has a pending request's id. */
@@ -77,5 +77,5 @@ export function answeredToken(conversation: Conversation, bytes: Uint8Array, sta
   if (size < 4) return pending.token;
   const { next } = pending;
   if (next?.isToken !== true) return null;
-  return conversation.mayBeLost(next) && pending.hasId(int32(bytes, start + 4)) ? null : next;
+  return conversation.gaps.mayLackResponseTo(next) && pending.hasId(int32(bytes, start + 4)) ? null : next;
 }

@@ -3,10 +3,10 @@ import type { Diagnostic } from '../../diagnostics.ts';
 import { MAX_KNOWN_BROKERS, MAX_UNREAD_CONNECTIONS, SEEK_BYTES } from '../../limits.ts';
 import { type PacketPosition, packetDiagnosticFields } from '../capture/packet.ts';
 import type { GapCause } from '../tcp/stream-sink.ts';
-import type { KafkaOptions } from './conversation.ts';
 import { unreadReasonOf } from './conversation-side.ts';
 import type { KafkaConnection } from './exchange.ts';
 import type { ForeignProtocol } from './foreign-protocol.ts';
+import type { KafkaOptions } from './kafka-options.ts';
 
 /** The default of a producer's `batch.size`. Fewer bytes may well be the end of one request, and its response. */
 const SIZEABLE_BYTES = 16 << 10;

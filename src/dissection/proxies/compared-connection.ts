@@ -1,0 +1,236 @@
+import type { Call, Closing, Exchange, KafkaConnection, Reason } from '../../pipeline/kafka/exchange.ts';
+import { FrameDigest } from '../../pipeline/kafka/frame-digest.ts';
+import type { LegRequest, LegSink, LegTransport } from '../../pipeline/kafka/leg-sink.ts';
+import type { NatTwin } from '../../pipeline/tcp/stream-sink.ts';
+import { findCopies, findOriginals, hasCandidate } from './candidates.ts';
+import type { DelayedLegs } from './delayed-legs.ts';
+import { Fingerprint, type PostponedSink } from './fingerprint.ts';
+import { COMPARED_REQUESTS, Leg, LegExchange, type Transport, twinStreamOf } from './leg.ts';
+import type { LegQueues, QueueSink } from './leg-queues.ts';
+import type { LikelyBrokers } from './likely-brokers.ts';
+import type { RecentRequests } from './recent-requests.ts';
+import { type Route, routeOf } from './route.ts';
+
+/** If a capture begins between the two copies of a request, the second is taken to be among this many first packets. */
+const FIRST_PACKETS = 16;
+
+/** Receives all that leaves the join stage. */
+export interface JoinedSink extends QueueSink, PostponedSink {
+  /** See {@link LegSink.endedUncompared}. */
+  endedUncompared(connection: KafkaConnection, request: LegRequest, hasResponse: boolean, reason: Reason | null): void;
+}
+
+/** The parts of the join stage, which all connections share. */
+export interface JoinContext {
+  readonly sink: JoinedSink;
+  readonly recent: RecentRequests;
+  readonly delayed: DelayedLegs;
+  readonly queues: LegQueues;
+  readonly brokers: LikelyBrokers;
+  /** The sequence number of the TCP segment that is being read; null if there is none. */
+  segmentSeq: number | null;
+}
+
+type Compared = Fingerprint | LegExchange;
+
+/**
+ * One connection in the join stage. It chooses the requests that are compared, and takes each through the states that `join-stage.ts`
+ * draws, until it is queued or forgotten. Every connection has one, so all that only a proxy or NAT needs is in its {@link Leg}.
+ */
+export class ComparedConnection implements LegSink, Transport {
+  leg: Leg | null = null;
+  misses = 0;
+  #route: Route | null = null;
+  readonly #transport: LegTransport;
+  readonly #context: JoinContext;
+
+  constructor(transport: LegTransport, context: JoinContext) {
+    this.#transport = transport;
+    this.#context = context;
+  }
+
+  digestFor(ordinal: number, apiKey: number, frameBytes: number): FrameDigest | null {
+    // A proxy may still have to forward the pending requests. The leg decides how many more are compared.
+    if (ordinal === COMPARED_REQUESTS && this.#context.recent.fingerprintsOf(this).length > 0) this.ensureLeg(this);
+
+    if (this.leg !== null) return this.leg.digestFor(ordinal, apiKey, frameBytes);
+    if (ordinal >= COMPARED_REQUESTS) return null;
+    return FrameDigest.ofRequest(apiKey, frameBytes, this.connection.beforeNat !== undefined);
+  }
+
+  began(request: LegRequest, digest: FrameDigest, offset: number): void {
+    const fingerprint = new Fingerprint(this, request, digest, offset);
+    if (this.needsLeg(fingerprint)) {
+      this.addToLeg(fingerprint.toExchange(this.ensureLeg(this)));
+      return;
+    }
+
+    request.compared = fingerprint;
+    this.#context.recent.add(fingerprint);
+  }
+
+  /** Whether a fingerprint is not enough: the request may have a counterpart now, or may get one after it has ended. */
+  private needsLeg(fingerprint: Fingerprint): boolean {
+    const { recent, delayed } = this.#context;
+    const { request } = fingerprint;
+    if (this.leg !== null || twinStreamOf(this) !== null) return true;
+    // A Produce with acks=0 ends before a proxy has forwarded it.
+    if (request.expectsNoResponse) return true;
+    if (delayed.frontOf(this, request.bytes) !== null) return true;
+
+    const matches = (other: Fingerprint | Leg) => (other instanceof Leg ? hasCandidate(other, fingerprint) : fingerprint.matches(other));
+    return recent.frontsOf(fingerprint).some(matches) || recent.backsOf(fingerprint, request.first).some(matches);
+  }
+
+  /** Makes this or another connection a leg, unless it is one. Its fingerprints become pending exchanges. */
+  private ensureLeg(transport: Transport): Leg {
+    if (transport.leg !== null) return transport.leg;
+
+    const { recent } = this.#context;
+    const leg = new Leg(transport);
+    transport.leg = leg;
+    for (const fingerprint of recent.fingerprintsOf(transport)) {
+      recent.remove(fingerprint);
+      leg.open.push(fingerprint.toExchange(leg));
+    }
+    if (leg.open.length > 0) recent.add(leg);
+    return leg;
+  }
+
+  /**
+   * Adds a new exchange to its leg, finds its candidates, and postpones it if it may be a copy. It looks both for originals and for copies,
+   * because TCP reassembly may deliver either of the two first.
+   */
+  private addToLeg(exchange: LegExchange): void {
+    const { recent, delayed } = this.#context;
+    const { leg } = exchange;
+    const previous = leg.open.at(-1);
+    leg.open.push(exchange);
+
+    for (const front of this.possibleFrontsOf(exchange)) findOriginals(exchange, front);
+    const otherBacks = recent.backsOf(leg, exchange.request === null ? null : exchange.first);
+    for (const back of leg.backs.concat(otherBacks)) findCopies(exchange, back);
+    recent.add(leg);
+
+    if (exchange.originals.length > 0 || delayed.updateFront(exchange) || leg.mayBeBack(previous)) {
+      exchange.isPostponed = true;
+      leg.noteSign();
+    }
+  }
+
+  /** The legs that may have the original of an exchange, the linked one first. A connection with a matching fingerprint becomes a leg. */
+  private possibleFrontsOf(copy: LegExchange): Set<Leg> {
+    const { front, natOriginal } = copy.leg;
+    const fronts = new Set(front === null ? [] : [front]);
+    // NAT translates one connection into one other, so no third can have the original.
+    if (natOriginal !== undefined && front !== null && !front.isClosed && front.open.length > 0) return fronts;
+
+    for (const other of this.#context.recent.frontsOf(copy.leg)) {
+      if (other instanceof Leg || other.matches(copy)) fronts.add(this.ensureLeg(other.transport));
+    }
+    return fronts;
+  }
+
+  mayHaveCounterpart(compared: Compared): boolean {
+    const mayGetTwin = this.mayGetTwinWithNextSegment(compared);
+    if (mayGetTwin) this.#context.queues.pause(this.ensureLeg(this));
+
+    this.findDelayedBack(compared);
+    return mayGetTwin || this.leg?.mayHaveCounterpart === true;
+  }
+
+  /**
+   * If the capture lacks a connection's first request before NAT, that side first appears with the copy of the response, which is the next
+   * segment. The exchange is held back until that segment has been read, and no longer, which keeps the order of the output.
+   */
+  private mayGetTwinWithNextSegment({ request, first }: Compared): boolean {
+    const { segmentSeq, recent } = this.#context;
+    if (request?.ordinal !== 0 || this.connection.fromStart || segmentSeq === null) return false;
+    return first.number <= FIRST_PACKETS || recent.hasUnlinkedTwin;
+  }
+
+  /** Makes the connection a leg if TCP reassembly has found its twin meanwhile, or holds back what may be the request's copy. */
+  private findDelayedBack(compared: Compared): void {
+    const { delayed } = this.#context;
+    const bytes = compared.request?.bytes ?? null;
+    if (this.leg === null && this.natTwin === null && delayed.backOf(this, bytes) === null) return;
+
+    delayed.updateBack(this.ensureLeg(this), bytes);
+  }
+
+  forgetIfAlone(compared: Compared, hasResponse: boolean): void {
+    // If there is a response, `mayHaveCounterpart` made this search at its header.
+    if (!hasResponse) this.findDelayedBack(compared);
+    if (compared instanceof LegExchange || this.leg !== null) return;
+
+    const { brokers, recent, sink } = this.#context;
+    if (hasResponse) brokers.answeredWithoutCopy(compared.apiKey, compared.route);
+    recent.remove(compared);
+    compared.forget(sink);
+  }
+
+  ended(exchange: LegExchange, call: Call, frames: Exchange | null, digest: FrameDigest | null): void {
+    const { queues } = this.#context;
+    const { response, responseState, reason } = call;
+    const ending = { at: queues.now, response, digest, responseState, whyMissing: response === null ? reason : null };
+    exchange.state = { name: 'queued', ending, outcome: { call, exchange: frames } };
+    queues.add(exchange);
+  }
+
+  /** A lone response is always compared, since the other leg may have its request. */
+  loneResponse(lone: Exchange): void {
+    const { queues, delayed } = this.#context;
+    const { apiKey, first, response, responseState } = lone;
+    if (response === null) return;
+
+    const bytes = 4 + response.size;
+    const digest = FrameDigest.ofResponse(apiKey, bytes);
+    digest.add(0, response.bytes, 0, response.bytes.length);
+    const ending = { at: queues.now, response: { bytes, first }, digest, responseState, whyMissing: null };
+    const exchange = new LegExchange(this.ensureLeg(this), lone, response.seq, null, true);
+    exchange.state = { name: 'queued', ending, outcome: { call: null, exchange: lone } };
+
+    this.addToLeg(exchange);
+    delayed.updateBack(exchange.leg, null);
+    queues.add(exchange);
+  }
+
+  lateExchange(exchange: LegExchange, frames: Exchange): void {
+    this.#context.queues.addFrames(exchange, frames);
+  }
+
+  endedUncompared(request: LegRequest, hasResponse: boolean, reason: Reason | null): void {
+    this.#context.sink.endedUncompared(this.connection, request, hasResponse, reason);
+  }
+
+  closed(closing: Closing): void {
+    if (this.leg === null) this.#context.sink.closed(this.connection, closing);
+    else this.#context.queues.close(this.leg, closing);
+  }
+
+  get route(): Route {
+    // The server can change once: a redirected connection shows its real one only with the first response.
+    if (this.#route?.server !== this.connection.server) this.#route = routeOf(this.connection, this.#transport.localSide);
+    return this.#route;
+  }
+
+  get connection(): KafkaConnection {
+    return this.#transport.connection;
+  }
+
+  get isWaiting(): boolean {
+    return this.#transport.isWaiting;
+  }
+
+  get lacksBytes(): boolean {
+    return this.#transport.lacksBytes;
+  }
+
+  get natTwin(): NatTwin | null {
+    return this.#transport.natTwin;
+  }
+
+  seqAt(side: 'client' | 'server', streamOffset: number): number | null {
+    return this.#transport.seqAt(side, streamOffset);
+  }
+}
