@@ -26,5 +26,5 @@ const adminWriteApis = apiKeysOf(
   'UnregisterBroker',
 );
 
-/** A single one of these requests can be the cause of an incident, so it is never presumed to be a copy. */
+/** A single one of these requests can be the cause of an incident, so it is left out as a copy only on firm evidence. */
 export const criticalApis: ReadonlySet<number> = new Set([DESCRIBE_CONFIGS, ...configWriteApis, ...adminWriteApis]);

@@ -1,10 +1,12 @@
 // Connects an exchange with its candidates: the exchanges of other legs that may be its original or its copy, as far as the requests show.
+// There may be several: if two clients send the same request through a proxy at once, each of the two copies has both as its possible
+// originals. `joiner.ts` chooses among them once the responses are known.
 
 import type { Fingerprint } from './fingerprint.ts';
 import type { Leg, LegExchange } from './leg.ts';
-import { haveSameSeq, mayRepeat } from './matching.ts';
+import { haveSameSeq, mayBeCopyOf } from './matching.ts';
 
-/** Of a leg with very many open exchanges, only this many of the oldest and of the newest are searched. */
+/** Of a leg with very many exchanges, only this many of the oldest and of the newest are searched. */
 const SEARCHED_AT_EACH_END = 128;
 /** The most possible originals of one exchange. Only identical requests give it several. */
 const MAX_ORIGINALS = 32;
@@ -15,14 +17,16 @@ export function hasCandidate(leg: Leg, fingerprint: Fingerprint): boolean {
   return searchedOf(leg).some((exchange) => fingerprint.matches(exchange));
 }
 
+/** Adds the matching exchanges of `front` to the candidates of a new exchange. */
 export function findOriginals(copy: LegExchange, front: Leg): void {
   const searched = searchedOf(front);
-  if (searched.length < front.open.length) copy.leg.notePartialSearch();
+  if (searched.length < front.exchanges.length) copy.leg.notePartialSearch();
   for (const original of searched) connectIfMatching(copy, original);
 }
 
+/** The same for an original that TCP reassembly has delivered after its copy. A copy that was emitted can't be marked any more. */
 export function findCopies(original: LegExchange, back: Leg): void {
-  for (const copy of searchedOf(back)) if (copy.isPostponed && copy.state.name !== 'passed') connectIfMatching(copy, original);
+  for (const copy of searchedOf(back)) if (copy.isPostponed && copy.state.name !== 'emitted') connectIfMatching(copy, original);
 }
 
 /**
@@ -31,21 +35,21 @@ export function findCopies(original: LegExchange, back: Leg): void {
  */
 export function findOriginalsAgain(copy: LegExchange): void {
   const { front, isPartlySearched } = copy.leg;
-  if (!isPartlySearched || front === null || front.open.length === 0) return;
+  if (!isPartlySearched || front === null || front.exchanges.length === 0) return;
 
-  copy.originals = copy.originals.filter((original) => mayRepeat(copy, original));
-  for (const original of front.open.slice(0, SEARCHED_AT_EACH_END)) {
+  copy.originals = copy.originals.filter((original) => mayBeCopyOf(copy, original));
+  for (const original of front.exchanges.slice(0, SEARCHED_AT_EACH_END)) {
     if (!copy.originals.includes(original)) connectIfMatching(copy, original);
   }
 }
 
-function searchedOf({ open }: Leg): readonly LegExchange[] {
-  if (open.length <= 2 * SEARCHED_AT_EACH_END) return open;
-  return [...open.slice(0, SEARCHED_AT_EACH_END), ...open.slice(-SEARCHED_AT_EACH_END)];
+function searchedOf({ exchanges }: Leg): readonly LegExchange[] {
+  if (exchanges.length <= 2 * SEARCHED_AT_EACH_END) return exchanges;
+  return [...exchanges.slice(0, SEARCHED_AT_EACH_END), ...exchanges.slice(-SEARCHED_AT_EACH_END)];
 }
 
 function connectIfMatching(copy: LegExchange, original: LegExchange): void {
-  if (!mayRepeat(copy, original)) return;
+  if (!mayBeCopyOf(copy, original)) return;
 
   const isLinked = copy.leg.front === original.leg;
   const maxOriginals = isLinked ? 2 * SEARCHED_AT_EACH_END : MAX_ORIGINALS;
@@ -55,12 +59,13 @@ function connectIfMatching(copy: LegExchange, original: LegExchange): void {
   }
 
   copy.originals = [...copy.originals, original];
-  original.copies = [...original.copies.filter(({ state }) => state.name !== 'passed'), copy];
-  copy.leg.noteSign();
-  original.leg.noteSign();
+  original.copies = [...original.copies.filter(({ state }) => state.name !== 'emitted'), copy];
+  copy.leg.noteHint();
+  original.leg.noteHint();
   original.leg.possibleBack = copy.leg.transport;
 
   // Equal bytes at the same sequence number confirm a twin, whatever becomes of the responses.
-  const isConfirmed = copy.leg.connection.beforeNat !== undefined || (haveSameSeq(copy, original) && copy.request?.digest.isComplete);
+  const hasSameBytesAtSameSeq = haveSameSeq(copy, original) && copy.request?.digest.isComplete;
+  const isConfirmed = copy.leg.connection.beforeNat !== undefined || hasSameBytesAtSameSeq;
   if (isConfirmed && copy.leg.isTwinOf(original.leg)) copy.leg.link(original.leg);
 }

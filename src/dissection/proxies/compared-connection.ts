@@ -39,7 +39,7 @@ type Compared = Fingerprint | LegExchange;
  */
 export class ComparedConnection implements LegSink, Transport {
   leg: Leg | null = null;
-  misses = 0;
+  unmatchedRequests = 0;
   #route: Route | null = null;
   readonly #transport: LegTransport;
   readonly #context: JoinContext;
@@ -91,9 +91,9 @@ export class ComparedConnection implements LegSink, Transport {
     transport.leg = leg;
     for (const fingerprint of recent.fingerprintsOf(transport)) {
       recent.remove(fingerprint);
-      leg.open.push(fingerprint.toExchange(leg));
+      leg.exchanges.push(fingerprint.toExchange(leg));
     }
-    if (leg.open.length > 0) recent.add(leg);
+    if (leg.exchanges.length > 0) recent.add(leg);
     return leg;
   }
 
@@ -104,8 +104,8 @@ export class ComparedConnection implements LegSink, Transport {
   private addToLeg(exchange: LegExchange): void {
     const { recent, delayed } = this.#context;
     const { leg } = exchange;
-    const previous = leg.open.at(-1);
-    leg.open.push(exchange);
+    const previous = leg.exchanges.at(-1);
+    leg.exchanges.push(exchange);
 
     for (const front of this.possibleFrontsOf(exchange)) findOriginals(exchange, front);
     const otherBacks = recent.backsOf(leg, exchange.request === null ? null : exchange.first);
@@ -114,7 +114,7 @@ export class ComparedConnection implements LegSink, Transport {
 
     if (exchange.originals.length > 0 || delayed.updateFront(exchange) || leg.mayBeBack(previous)) {
       exchange.isPostponed = true;
-      leg.noteSign();
+      leg.noteHint();
     }
   }
 
@@ -123,7 +123,7 @@ export class ComparedConnection implements LegSink, Transport {
     const { front, natOriginal } = copy.leg;
     const fronts = new Set(front === null ? [] : [front]);
     // NAT translates one connection into one other, so no third can have the original.
-    if (natOriginal !== undefined && front !== null && !front.isClosed && front.open.length > 0) return fronts;
+    if (natOriginal !== undefined && front !== null && !front.isClosed && front.exchanges.length > 0) return fronts;
 
     for (const other of this.#context.recent.frontsOf(copy.leg)) {
       if (other instanceof Leg || other.matches(copy)) fronts.add(this.ensureLeg(other.transport));
@@ -173,7 +173,7 @@ export class ComparedConnection implements LegSink, Transport {
     const { queues } = this.#context;
     const { response, responseState, reason } = call;
     const ending = { at: queues.now, response, digest, responseState, whyMissing: response === null ? reason : null };
-    exchange.state = { name: 'queued', ending, outcome: { call, exchange: frames } };
+    exchange.state = { name: 'queued', ending, output: { call, exchange: frames } };
     queues.add(exchange);
   }
 
@@ -188,7 +188,7 @@ export class ComparedConnection implements LegSink, Transport {
     digest.add(0, response.bytes, 0, response.bytes.length);
     const ending = { at: queues.now, response: { bytes, first }, digest, responseState, whyMissing: null };
     const exchange = new LegExchange(this.ensureLeg(this), lone, response.seq, null, true);
-    exchange.state = { name: 'queued', ending, outcome: { call: null, exchange: lone } };
+    exchange.state = { name: 'queued', ending, output: { call: null, exchange: lone } };
 
     this.addToLeg(exchange);
     delayed.updateBack(exchange.leg, null);

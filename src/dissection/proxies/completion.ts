@@ -1,37 +1,39 @@
-// Completes an exchange with the request or the response that the capture has only in its copy.
+// Completes an exchange with the request or the response that the capture has only in its copy. If the packet with the response to the
+// client is lost, but the capture has the broker's response to the proxy, the user gets one complete exchange on the client's connection.
 
 import type { Call, Exchange, Frame, KafkaConnection, Original } from '../../pipeline/kafka/exchange.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
 
-/** What the sinks get. A lone response has no call, and an API that nobody wants has no exchange. */
-export interface Outcome {
+/** What the sinks get for one exchange of a leg. A lone response has no call, and an API that nobody wants has no exchange. */
+export interface LegOutput {
   readonly call: Call | null;
   readonly exchange: Exchange | null;
 }
 
 /** Whether the capture lacks bytes of the request, or of a response that the client may have got. */
-export function isIncomplete(outcome: Outcome): boolean {
-  return lacksWholeRequest(outcome) || isResponseLost(outcome);
+export function isIncomplete(output: LegOutput): boolean {
+  return lacksWholeRequest(output) || isResponseLost(output);
 }
 
-function lacksWholeRequest({ call, exchange }: Outcome): boolean {
+function lacksWholeRequest({ call, exchange }: LegOutput): boolean {
   return call === null || (exchange !== null && exchange.request?.damage !== null);
 }
 
 /** If the capture shows that the client got no response, or only a part, the copy's must not take its place. */
-function isResponseLost({ call }: Outcome): boolean {
+function isResponseLost({ call }: LegOutput): boolean {
   if (call === null || call.reason === null) return false;
   return call.responseState === 'answered' || call.responseState === 'not-captured' || call.responseState === 'in-flight';
 }
 
-export function hasWholeResponse({ call }: Outcome): boolean {
+export function hasWholeResponse({ call }: LegOutput): boolean {
   return call === null || call.reason === null;
 }
 
 /** The exchange on the original's connection, with the more complete request and response of the two. */
-export function completed(original: Outcome, copy: Outcome): Outcome {
+export function completed(original: LegOutput, copy: LegOutput): LegOutput {
   const takesRequest = lacksWholeRequest(original) && !lacksWholeRequest(copy);
   const takesResponse = isResponseLost(original) && hasWholeResponse(copy);
+  // The call and the exchange must agree, so neither is completed if the copy's frames are still to come.
   const lacksFrames = original.exchange !== null && copy.exchange === null;
   if ((!takesRequest && !takesResponse) || lacksFrames) return original;
 
@@ -39,15 +41,16 @@ export function completed(original: Outcome, copy: Outcome): Outcome {
   return { call: completedCall(original, copy, takesResponse), exchange };
 }
 
-function completedCall(original: Outcome, copy: Outcome, takesResponse: boolean): Call | null {
+function completedCall(original: LegOutput, copy: LegOutput, takesResponse: boolean): Call | null {
   if (original.call !== null) return takesResponse ? withResponseOf(original.call, copy) : original.call;
   if (copy.call === null || original.exchange === null) return null;
 
+  // The original is a lone response, so its call is made from the copy's.
   const { connection, correlationId } = original.exchange;
   return withResponseOf({ ...copy.call, connection, correlationId }, original);
 }
 
-function withResponseOf(call: Call, answered: Outcome): Call {
+function withResponseOf(call: Call, answered: LegOutput): Call {
   const frame = answered.exchange?.response;
   const response = frame ? { bytes: 4 + frame.size, first: frame.first, last: frame.last } : (answered.call?.response ?? null);
   return { ...call, response, responseState: 'answered', wrongResponseId: undefined, reason: null };
@@ -56,28 +59,28 @@ function withResponseOf(call: Call, answered: Outcome): Call {
 function completedExchange(borrowedOriginal: Exchange, borrowedCopy: Exchange, takesRequest: boolean, takesResponse: boolean): Exchange {
   const original = owned(borrowedOriginal);
   const copy = owned(borrowedCopy);
-  const asked = takesRequest ? copy : original;
+  const withRequest = takesRequest ? copy : original;
   const { response, responseState, queue, wrongResponseId, reason } = takesResponse ? copy : original;
 
   return {
-    ...asked,
+    ...withRequest,
     connection: original.connection,
     correlationId: original.correlationId,
     response,
     responseState,
     queue,
     wrongResponseId,
-    reason: response === null ? reason : (response.damage ?? asked.request?.damage ?? null),
+    reason: response === null ? reason : (response.damage ?? withRequest.request?.damage ?? null),
     parts: [...partsOf(original), ...partsOf(copy)],
   };
 }
 
-export function markedAsCopy({ call, exchange }: Outcome, duplicateOf: Original): Outcome {
+export function markedAsCopy({ call, exchange }: LegOutput, duplicateOf: Original): LegOutput {
   return { call: call && { ...call, duplicateOf }, exchange: exchange && { ...exchange, duplicateOf } };
 }
 
 /** A copy of which the capture has no original, as if it had been captured on that connection. */
-export function movedTo(connection: KafkaConnection, { call, exchange }: Outcome): Outcome {
+export function movedTo(connection: KafkaConnection, { call, exchange }: LegOutput): LegOutput {
   return { call: call && { ...call, connection }, exchange: exchange && { ...exchange, connection, parts: partsOf(exchange) } };
 }
 

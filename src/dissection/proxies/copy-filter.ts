@@ -12,12 +12,12 @@ type Options = Pick<DissectOptions, 'filter' | 'observer' | 'showsCopies'>;
 export class CopyFilter {
   readonly #options: Options;
   readonly #skipsCopies: boolean;
-  /** The original of the last call on each connection, if that was a copy. Events without a request are treated like that call. */
+  /** The original of the last call on each connection, if that was a copy. A gap or a token has no original, and is treated like that call. */
   readonly #lastOriginals = new WeakMap<KafkaConnection, Original>();
-  #copies = 0;
+  #copyCount = 0;
   /** The copies whose original is in the capture too. */
-  #doubled = 0;
-  #first: PacketPosition | null = null;
+  #doubledCount = 0;
+  #firstCopyAt: PacketPosition | null = null;
   /** Why the first copy is in the capture, for the diagnostic. */
   #reason = '';
 
@@ -26,7 +26,7 @@ export class CopyFilter {
     this.#skipsCopies = !(options.showsCopies ?? options.observer?.wantsDuplicates);
   }
 
-  /** Whether something on a connection must not be passed on, because its original is. */
+  /** Whether to leave out something on a connection, because its original is passed on instead. `original` is undefined if it has none. */
   leavesOut(connection: KafkaConnection, original: ConnectionName | undefined): boolean {
     if (original === undefined || !this.#skipsCopies) return false;
     return this.#options.filter?.admitsConnection?.({ ...connection, ...original }) ?? true;
@@ -37,14 +37,15 @@ export class CopyFilter {
     const { observer } = this.#options;
     if (observer === undefined) return null;
 
-    const isNew = (connection: KafkaConnection) => !this.leavesOut(connection, connection.beforeNat ?? this.#lastOriginals.get(connection));
+    const isObserved = (connection: KafkaConnection) =>
+      !this.leavesOut(connection, connection.beforeNat ?? this.#lastOriginals.get(connection));
     return {
       request: (connection, head, first) => observer.request(connection, head, first),
       call: (call) => observer.call(call),
-      gap: (connection) => isNew(connection) && observer.gap(connection),
-      token: (connection, ...token) => isNew(connection) && observer.token(connection, ...token),
-      tlsExpected: (connection, at) => isNew(connection) && observer.tlsExpected?.(connection, at),
-      notKafka: (connection, ...found) => isNew(connection) && observer.notKafka(connection, ...found),
+      gap: (connection) => isObserved(connection) && observer.gap(connection),
+      token: (connection, ...token) => isObserved(connection) && observer.token(connection, ...token),
+      tlsExpected: (connection, at) => isObserved(connection) && observer.tlsExpected?.(connection, at),
+      notKafka: (connection, ...found) => isObserved(connection) && observer.notKafka(connection, ...found),
     };
   }
 
@@ -72,33 +73,37 @@ export class CopyFilter {
     if (duplicateOf === undefined) return true;
 
     const isLeftOut = this.leavesOut(connection, duplicateOf);
+    // With an observer, `passCall` has counted the copies that are left out, except lone responses, which have no call.
     const wasCountedAsCall = this.#options.observer !== undefined && request !== null;
     if (!this.#skipsCopies || (isLeftOut && !wasCountedAsCall)) this.#count(connection, duplicateOf, first);
     return !isLeftOut;
   }
 
   #count(connection: KafkaConnection, original: Original, first: PacketPosition): void {
-    this.#copies++;
-    if (original.isLost || this.#doubled++ > 0) return;
+    this.#copyCount++;
+    if (original.isLost) return;
 
-    this.#first = copyPosition(first);
+    this.#doubledCount++;
+    if (this.#doubledCount > 1) return;
+
+    this.#firstCopyAt = copyPosition(first);
     this.#reason = reasonText(connection, original);
   }
 
   /** The number of exchanges that were left out as copies. */
   get skipped(): number {
-    return this.#skipsCopies ? this.#copies : 0;
+    return this.#skipsCopies ? this.#copyCount : 0;
   }
 
   /** Reports how many exchanges are in the capture twice. */
   report(diagnostics: DiagnosticSink): void {
-    if (this.#first === null) return;
+    if (this.#firstCopyAt === null) return;
 
-    const exchanges = this.#doubled === 1 ? '1 exchange is' : `${this.#doubled} exchanges are`;
+    const exchanges = this.#doubledCount === 1 ? '1 exchange is' : `${this.#doubledCount} exchanges are`;
     diagnostics.report({
       code: 'exchanges-translated',
       message: `${exchanges} there twice, ${this.#reason}; ${this.#skipsCopies ? 'each counts once' : 'the copies are included'}`,
-      ...packetDiagnosticFields(this.#first),
+      ...packetDiagnosticFields(this.#firstCopyAt),
     });
   }
 }

@@ -4,8 +4,11 @@ import type { Leg, LegExchange, Transport } from './leg.ts';
 import { mayForward, type Route, routeOf } from './route.ts';
 
 /**
- * Finds the other leg of an exchange while TCP reassembly holds it back, as it does after a loss and at the start of a capture. Legs that
- * are linked know each other without this. `requestBytes` is null for a lone response.
+ * Finds the other leg of an exchange while TCP reassembly holds it back, as it does after a loss and at the start of a capture.
+ *
+ * Say the capture lacks a packet of the client. Its next request, of 87 bytes, is then held for seconds, while the proxy's copy arrives at
+ * once and seems to have no original. So the held segments of other connections are searched for a frame of 87 bytes, and if one has it,
+ * the copy waits too. Legs that are linked know each other without this. `requestBytes` is null for a lone response.
  */
 export class DelayedLegs {
   readonly #waiting: () => WaitingConnections;
@@ -48,11 +51,12 @@ export class DelayedLegs {
     if (leg.backs.length > 0) return;
 
     leg.delayedBack = leg.possibleBack?.isWaiting ? leg.possibleBack : this.backOf(leg.transport, requestBytes);
-    if (leg.delayedBack !== null) leg.noteSign();
+    if (leg.delayedBack !== null) leg.noteHint();
   }
 }
 
 function waitingRouteOf(connection: WaitingConnection): Route {
+  // The TCP stage only keeps this value for us, and doesn't know its type.
   connection.route ??= routeOf(connection, connection.localSide);
   return connection.route as Route;
 }

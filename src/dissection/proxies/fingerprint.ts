@@ -12,7 +12,7 @@ export interface PostponedSink {
   request(connection: KafkaConnection, request: LegRequest): void;
 }
 
-/** All that is kept of a pending request until its connection becomes a leg. Every connection needs some, so it must be cheap. */
+/** All that is kept of a pending request until its connection becomes a leg. The first requests of every connection get one. */
 export class Fingerprint implements ComparedRequest {
   readonly transport: Transport;
   readonly request: LegRequest;
@@ -21,6 +21,7 @@ export class Fingerprint implements ComparedRequest {
   /** The stream offset of the request's first byte. */
   readonly offset: number;
   readonly route: Route;
+  /** See {@link hasUncertainAddresses}. */
   readonly isPostponed: boolean;
   /** Its place in `RecentRequests`; -1 if it has none. */
   slot = -1;
@@ -39,7 +40,7 @@ export class Fingerprint implements ComparedRequest {
     return this.request.first;
   }
 
-  /** Puts a pending exchange in its place. */
+  /** Returns a pending exchange for the request, which takes the fingerprint's place in `request.compared`. */
   toExchange(leg: Leg): LegExchange {
     const { request, digest, offset } = this;
     const { ordinal, apiVersion, bytes, clientId, expectsNoResponse } = request;
@@ -53,7 +54,7 @@ export class Fingerprint implements ComparedRequest {
   forget(sink: PostponedSink): void {
     const { transport, request } = this;
     request.compared = null;
-    if (!proxyApis.has(request.apiKey)) transport.misses++;
+    if (!proxyApis.has(request.apiKey)) transport.unmatchedRequests++;
     if (this.isPostponed) sink.request(transport.connection, request);
   }
 
@@ -72,5 +73,6 @@ export class Fingerprint implements ComparedRequest {
  * for, and the second packet of a connection may be the first that the capture has before NAT.
  */
 function hasUncertainAddresses({ client, server, endsOnLoopback }: Route, ordinal: number): boolean {
-  return ordinal === 0 || (endsOnLoopback && isLoopback(server) && !isLoopback(client));
+  const mayBeRedirected = endsOnLoopback && isLoopback(server) && !isLoopback(client);
+  return ordinal === 0 || mayBeRedirected;
 }

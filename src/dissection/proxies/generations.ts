@@ -1,6 +1,9 @@
 import { MAX_COMPARED_RESPONSES } from '../../limits.ts';
 
-/** Two maps that hold the latest additions, up to {@link MAX_COMPARED_RESPONSES}. The older is dropped when the newer one is full. */
+/**
+ * Two maps that hold the latest additions, up to {@link MAX_COMPARED_RESPONSES}. The older is dropped when the newer one is full, which is
+ * faster than deleting the oldest entry at each addition.
+ */
 export class Generations<Key, Value> {
   newer = new Map<Key, Value>();
   older = new Map<Key, Value>();

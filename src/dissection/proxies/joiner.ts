@@ -2,14 +2,19 @@ import { isLater } from '../../pipeline/capture/packet.ts';
 import type { Original } from '../../pipeline/kafka/exchange.ts';
 import type { Schemas } from '../../protocol/schema/schemas.ts';
 import { addressApis, criticalApis, proxyApis } from './apis.ts';
-import { completed, hasWholeResponse, type Outcome } from './completion.ts';
+import { completed, hasWholeResponse, type LegOutput } from './completion.ts';
 import type { LegExchange } from './leg.ts';
 import { LikelyBrokers } from './likely-brokers.ts';
-import { areOne, compareResponses, mayRepeat } from './matching.ts';
+import { areSameExchange, compareResponses, mayBeCopyOf } from './matching.ts';
 import { RewrittenResponses } from './rewritten-responses.ts';
 import { hasUnprovenOriginal, isOriginalHeldBack, pendingOriginalsOf } from './waiting.ts';
 
-/** Decides whether an exchange that leaves its queue is a copy, and records what that shows about its legs. */
+/**
+ * Decides whether an exchange that leaves its queue is a copy, and records what that shows about its legs.
+ *
+ * Equal bytes don't prove a copy. A client on broker 1's host may send the same request to broker 2 that broker 1 has just received, and
+ * get the same response. Showing an exchange twice is the smaller harm than hiding a real one, so in doubt, both are shown.
+ */
 export class Joiner {
   readonly brokers = new LikelyBrokers();
   readonly #rewritten: RewrittenResponses;
@@ -18,82 +23,88 @@ export class Joiner {
     this.#rewritten = new RewrittenResponses(schemas);
   }
 
-  /** The original of an exchange, among those that have ended; null if there is none yet. */
+  /** The original of an exchange, among those that have ended; null if there is none yet. `mayWait`: the caller can ask again later. */
   originalOf(copy: LegExchange, mayWait: boolean): LegExchange | null {
     let best: LegExchange | null = null;
     for (const original of copy.originals) {
-      if (original.state.name === 'pending' || !mayRepeat(copy, original)) continue;
-      if (!areOne(copy, original, this.#rewritten)) continue;
+      if (original.state.name === 'pending' || !mayBeCopyOf(copy, original)) continue;
+      if (!areSameExchange(copy, original, this.#rewritten)) continue;
       if (best === null || isLikelier(copy, original, best)) best = original;
     }
 
     // Of identical requests, one without a response must not take the copy of one whose response is still to come.
-    const mayBeOfAnother = best?.response === null && copy.response !== null && pendingOriginalsOf(copy).length > 0;
-    return mayWait && mayBeOfAnother ? null : best;
+    const mayGetBetterOriginal = best?.response === null && copy.response !== null && pendingOriginalsOf(copy).length > 0;
+    return mayWait && mayGetBetterOriginal ? null : best;
   }
 
   /** An exchange that is incomplete on one leg proves nothing, but the next one of its leg may prove that the legs belong together. */
   linkByLaterExchange(copy: LegExchange): void {
     const next = copy.leg.queue[1];
-    if (next === undefined || !next.isWhole || !hasUnprovenOriginal(copy)) return;
+    if (next === undefined || !next.isFullyCompared || !hasUnprovenOriginal(copy)) return;
 
     const original = this.originalOf(next, false);
-    if (original === null || this.#isAtBroker(next, original)) return;
+    if (original === null || this.#isOriginalAtLikelyBroker(next, original)) return;
     if (compareResponses(next, original, this.#rewritten) === 'equal') copy.leg.link(original.leg);
   }
 
-  /** Marks the copy and completes the original, unless the match may be chance, or only the copy has a critical response. */
-  join(copy: LegExchange, outcome: Outcome, original: LegExchange): void {
+  /**
+   * Links the legs, completes the original, and marks the copy. None of that happens if the match may be chance. The copy also stays
+   * unmarked if only it has the response to one of the {@link criticalApis}.
+   */
+  join(copy: LegExchange, output: LegOutput, original: LegExchange): void {
     const back = copy.leg;
     const front = original.leg;
     const isRewritten = compareResponses(copy, original, this.#rewritten) === 'rewritten';
     const duplicateOf = back.originalOn(front);
 
     original.joinedLegs = [...original.joinedLegs, back];
-    if (duplicateOf.cause === 'proxy' && !this.#countForwarded(copy, original)) return;
+    if (duplicateOf.cause === 'proxy' && !this.#acceptAsForwarded(copy, original)) return;
 
     back.isRenumbered = copy.correlationId !== original.correlationId;
+    // A response that is equal only apart from what a proxy rewrites is too little proof for a link.
     if (isRewritten) back.isRewritten = true;
     else back.link(front);
 
+    // The copy's response has the brokers' addresses, not those that the proxy gave the client, so it must not stand in for the original's.
     const { state } = original;
     const mayBeRewritten = back.isRewritten && addressApis.has(copy.apiKey);
-    if (state.name === 'queued' && !mayBeRewritten) state.outcome = completed(state.outcome, outcome);
+    if (state.name === 'queued' && !mayBeRewritten) state.output = completed(state.output, output);
 
     // The client got no response, and only the copy shows what the broker did.
-    if (!showsWholeResponse(original) && hasWholeResponse(outcome) && criticalApis.has(copy.apiKey)) return;
+    if (!showsWholeResponse(original) && hasWholeResponse(output) && criticalApis.has(copy.apiKey)) return;
     copy.duplicateOf = duplicateOf;
   }
 
-  /** The supposed proxy has answered other requests itself, so the match may be chance. */
-  #isAtBroker(copy: LegExchange, original: LegExchange): boolean {
+  /** The supposed proxy has answered other requests itself, as a broker does, so the match may be chance. */
+  #isOriginalAtLikelyBroker(copy: LegExchange, original: LegExchange): boolean {
     return !copy.leg.isConclusive && this.brokers.has(original.leg.route.listener, copy.transport.lacksBytes);
   }
 
-  /** Returns false if the match may be chance. */
-  #countForwarded(copy: LegExchange, original: LegExchange): boolean {
-    const isAtBroker = this.#isAtBroker(copy, original);
-    copy.leg.matches++;
+  /** Counts a match as evidence of a proxy, and records where that forwards to. Returns false if the match may still be chance. */
+  #acceptAsForwarded(copy: LegExchange, original: LegExchange): boolean {
+    const mayBeChance = this.#isOriginalAtLikelyBroker(copy, original);
+    copy.leg.matchedRequests++;
     this.brokers.forwarded(original.apiKey, original.leg.route);
-    if (isAtBroker) return false;
+    if (mayBeChance) return false;
 
     original.leg.connection.forwardedTo = copy.leg.connection.server;
     return true;
   }
 
-  /** Decides for an exchange whose wait has ended without an original. */
-  withoutOriginal(exchange: LegExchange): void {
+  /** The wait of an exchange has ended without an original. It may still be presumed to be a copy. If not, it counts against its leg's link. */
+  concludeWithoutOriginal(exchange: LegExchange): void {
     const { leg, apiKey, request } = exchange;
     if (exchange.isPostponed) exchange.duplicateOf = presumedOriginalOf(exchange) ?? lostOriginalOf(exchange);
     if (exchange.duplicateOf !== undefined || request === null) return;
     // A limit has ended the wait before the responses could be compared, which says nothing against the legs.
     if (pendingOriginalsOf(exchange).length > 0) return;
 
-    if (exchange.originals.some((original) => this.#hasOtherResponse(exchange, original))) leg.isInDoubt = true;
+    if (exchange.originals.some((original) => this.#hasOtherResponse(exchange, original))) leg.isLinkInDoubt = true;
     if (proxyApis.has(apiKey)) return;
 
-    if (leg.front?.transport.lacksBytes === false) leg.isInDoubt = true;
-    leg.missed(isContradicted(exchange));
+    // If the capture has all bytes of the front leg, it would have had the original.
+    if (leg.front?.transport.lacksBytes === false) leg.isLinkInDoubt = true;
+    leg.countUnmatched(isContradicted(exchange));
   }
 
   #hasOtherResponse(copy: LegExchange, original: LegExchange): boolean {
@@ -102,7 +113,7 @@ export class Joiner {
 }
 
 function showsWholeResponse({ state }: LegExchange): boolean {
-  return state.name === 'queued' ? hasWholeResponse(state.outcome) : state.name === 'passed' && state.hadWholeResponse;
+  return state.name === 'queued' ? hasWholeResponse(state.output) : state.name === 'emitted' && state.hadWholeResponse;
 }
 
 /** Prefers an exchange whose response could be compared, then the linked leg, then the one that began first. */
@@ -124,10 +135,12 @@ function presumedOriginalOf(copy: LegExchange): Original | undefined {
   // A possible original that is still without a copy has been rejected for this exchange, so presume nothing.
   if (copy.originals.some(({ joinedLegs }) => joinedLegs.length === 0)) return undefined;
 
-  const twin = leg.transport.natTwin;
   if (front !== null && isOriginalHeldBack(copy, front) && !isCritical) return natOriginal;
-  const isOnFront = twin !== null && seq !== null ? twin.hasDelivered(seq) : !front?.transport.lacksBytes;
-  return isOnFront ? natOriginal : undefined;
+
+  // NAT forwards every byte, so the exchange is a copy if the capture has the same bytes before NAT.
+  const twin = leg.transport.natTwin;
+  const isCapturedBeforeNat = twin !== null && seq !== null ? twin.hasDelivered(seq) : !front?.transport.lacksBytes;
+  return isCapturedBeforeNat ? natOriginal : undefined;
 }
 
 /** NAT sends nothing by itself, so an exchange that the capture has only after NAT was lost before it. */
@@ -137,7 +150,7 @@ function lostOriginalOf(copy: LegExchange): Original | undefined {
   return { ...natOriginal, isLost: true };
 }
 
-/** Whether it had the request of another exchange, but both are whole and they are not one. */
+/** Whether it had the request of another exchange, but both were compared in full and are not the same. */
 function isContradicted(copy: LegExchange): boolean {
-  return copy.isWhole && copy.originals.some((original) => original.isWhole && !original.hasProxyCopy);
+  return copy.isFullyCompared && copy.originals.some((original) => original.isFullyCompared && !original.hasProxyCopy);
 }

@@ -2,7 +2,7 @@ import { MAX_HELD_COPY_BYTES } from '../../limits.ts';
 import { assignPosition, isLater, nanosBetween, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Call, Closing, Exchange, ExchangeSink } from '../../pipeline/kafka/exchange.ts';
 import { findOriginalsAgain } from './candidates.ts';
-import { hasWholeResponse, isIncomplete, markedAsCopy, movedTo, type Outcome, owned } from './completion.ts';
+import { hasWholeResponse, isIncomplete, type LegOutput, markedAsCopy, movedTo, owned } from './completion.ts';
 import type { Joiner } from './joiner.ts';
 import { type Leg, type LegExchange, NONE, type Queued } from './leg.ts';
 import { isRejectedByBroker } from './matching.ts';
@@ -13,7 +13,7 @@ import { awaitsCompletion, awaitsOriginal, expectsCopy, isUndecided } from './wa
 const EXCHANGE_BYTES = 2048;
 /** How often, in capture time, the waits are checked. */
 const CHECK_NANOS = 1e8;
-/** What a packet without a time counts, so that waits end in such a capture too. */
+/** The time advances by this for each packet without a timestamp, so that waits end in such a capture too. */
 const UNTIMED_PACKET_NANOS = 1e6;
 
 export interface QueueSink extends Required<ExchangeSink> {
@@ -21,7 +21,12 @@ export interface QueueSink extends Required<ExchangeSink> {
   call(call: Call, isPostponed: boolean): void;
 }
 
-/** Takes the exchanges that have ended from `queued` to `passed`, in the order of each leg, and forgets them once no copy can come. */
+/**
+ * Takes the exchanges that have ended from `queued` to `emitted`, and forgets them once no copy can come.
+ *
+ * Each leg has a queue, because later stages rely on the order of a connection: a login precedes the requests of its principal. If
+ * exchange 5 waits for its original, exchange 6 waits behind it, even if its own original is known.
+ */
 export class LegQueues {
   /** Capture time in nanoseconds, which doesn't go back if the packets do. It was advanced last at `#checkedAt`. */
   now = 0;
@@ -29,12 +34,12 @@ export class LegQueues {
   readonly #sink: QueueSink;
   readonly #joiner: Joiner;
   readonly #recent: RecentRequests;
-  /** The legs with queued or passed exchanges. */
+  /** The legs with queued or emitted exchanges. */
   readonly #legs = new Set<Leg>();
   #keptBytes = 0;
   /** The limit doesn't count this exchange, so that a response of any size can wait for its original. */
   #largest: LegExchange | null = null;
-  /** Nothing is passed on from this leg until {@link resume}. */
+  /** Nothing is emitted from this leg until {@link resume}. */
   #paused: Leg | null = null;
 
   constructor(sink: QueueSink, joiner: Joiner, recent: RecentRequests) {
@@ -50,11 +55,13 @@ export class LegQueues {
     if (exchange.originals.length > 0) exchange.originals = exchange.originals.filter((each) => !isRejectedByBroker(exchange, each));
 
     leg.queue.push(exchange);
+    // The copies go first, so that they can still complete this exchange.
     for (const back of waitingBacksOf(exchange)) this.#release(back);
     this.#release(leg);
 
+    // Most exchanges were emitted by now. Only one that waits needs a copy of its bytes.
     const { state } = exchange;
-    if (state.name === 'queued') this.#keepFrames(exchange, state, state.outcome.exchange);
+    if (state.name === 'queued') this.#keepFrames(exchange, state, state.output.exchange);
     if (this.#keptBytes - (this.#largest?.keptBytes ?? 0) > MAX_HELD_COPY_BYTES) this.flush();
   }
 
@@ -62,9 +69,10 @@ export class LegQueues {
   addFrames(exchange: LegExchange, frames: Exchange): void {
     const { state } = exchange;
     if (state.name === 'queued') this.#keepFrames(exchange, state, frames);
-    else this.#emitAs(exchange, { call: null, exchange: frames });
+    else this.#emitMarked(exchange, { call: null, exchange: frames });
   }
 
+  /** The sink hears of the close only after the leg's queued exchanges. */
   close(leg: Leg, closing: Closing): void {
     leg.isClosed = true;
     for (const back of leg.backs) this.#release(back);
@@ -93,7 +101,7 @@ export class LegQueues {
     this.now += Number.isNaN(nanos) ? UNTIMED_PACKET_NANOS : Math.max(0, nanos);
     for (const leg of this.#legs) {
       this.#release(leg);
-      this.#forgetPassed(leg, (exchange) => !expectsCopy(exchange, this.now));
+      this.#forgetEmitted(leg, (exchange) => !expectsCopy(exchange, this.now));
     }
   }
 
@@ -103,20 +111,20 @@ export class LegQueues {
     for (const leg of this.#legs) if (leg.front !== null) this.#release(leg, false);
     for (const leg of this.#legs) {
       this.#release(leg, false);
-      this.#forgetPassed(leg, () => true);
+      this.#forgetEmitted(leg, () => true);
     }
   }
 
-  /** Passes on the exchanges of a leg's queue up to the first that waits, and then the originals that have waited for them. */
+  /** Emits the exchanges of a leg's queue up to the first that waits, and then the originals that have waited for them. */
   #release(leg: Leg, mayWait = true): void {
     if (leg === this.#paused) return;
 
     let fronts: readonly Leg[] = NONE;
     for (let [head] = leg.queue; head?.state.name === 'queued'; [head] = leg.queue) {
-      if (!this.#decide(head, head.state.outcome, mayWait)) break;
+      if (!this.#tryToDecide(head, head.state.output, mayWait)) break;
 
       for (const { leg: front } of head.originals) if (!fronts.includes(front)) fronts = [...fronts, front];
-      this.#pass(head, head.state);
+      this.#emitHead(head, head.state);
     }
 
     if (leg.queue.length === 0 && leg.closing !== null) {
@@ -127,55 +135,55 @@ export class LegQueues {
     for (const front of fronts) this.#release(front);
   }
 
-  /** Decides whether the head of a queue is a copy. Returns false if it must wait instead. */
-  #decide(exchange: LegExchange, outcome: Outcome, mayWait: boolean): boolean {
-    if (mayWait && isIncomplete(outcome) && awaitsCompletion(exchange, this.now)) return false;
+  /** Decides whether the head of a queue is a copy, and if so, joins it to its original. Returns false if it must wait instead. */
+  #tryToDecide(exchange: LegExchange, output: LegOutput, mayWait: boolean): boolean {
+    if (mayWait && isIncomplete(output) && awaitsCompletion(exchange, this.now)) return false;
 
     if (exchange.isPostponed) {
       this.#joiner.linkByLaterExchange(exchange);
       findOriginalsAgain(exchange);
       const original = this.#joiner.originalOf(exchange, mayWait);
       if (original !== null) {
-        this.#joiner.join(exchange, outcome, original);
-        if (original.state.name === 'passed' && !expectsCopy(original, this.now)) this.#forget(original);
+        this.#joiner.join(exchange, output, original);
+        if (original.state.name === 'emitted' && !expectsCopy(original, this.now)) this.#forget(original);
         return true;
       }
       if (mayWait && awaitsOriginal(exchange, this.now)) return false;
     }
 
-    this.#joiner.withoutOriginal(exchange);
+    this.#joiner.concludeWithoutOriginal(exchange);
     return true;
   }
 
-  #pass(exchange: LegExchange, { ending, outcome }: Queued): void {
+  #emitHead(exchange: LegExchange, { ending, output }: Queued): void {
     exchange.leg.queue.shift();
-    exchange.state = { name: 'passed', ending, hadWholeResponse: hasWholeResponse(outcome) };
+    exchange.state = { name: 'emitted', ending, hadWholeResponse: hasWholeResponse(output) };
     exchange.originals = NONE;
 
-    this.#emitAs(exchange, outcome);
+    this.#emitMarked(exchange, output);
 
-    if (expectsCopy(exchange, this.now)) this.#keep(exchange, null);
+    if (expectsCopy(exchange, this.now)) this.#countMemory(exchange, null);
     else this.#forget(exchange);
   }
 
-  /** If the capture lacks the original, emits the copy a second time, unmarked, on the original's connection. */
-  #emitAs({ leg, duplicateOf, isPostponed }: LegExchange, outcome: Outcome): void {
-    this.#emit(duplicateOf === undefined ? outcome : markedAsCopy(outcome, duplicateOf), isPostponed);
-    if (duplicateOf?.isLost && leg.front !== null) this.#emit(movedTo(leg.front.connection, outcome), true);
+  /** Emits an exchange, marked if it is a copy. If the capture lacks its original, it is also emitted unmarked, in the original's place. */
+  #emitMarked({ leg, duplicateOf, isPostponed }: LegExchange, output: LegOutput): void {
+    this.#emit(duplicateOf === undefined ? output : markedAsCopy(output, duplicateOf), isPostponed);
+    if (duplicateOf?.isLost && leg.front !== null) this.#emit(movedTo(leg.front.connection, output), true);
   }
 
-  #emit({ call, exchange }: Outcome, isPostponed: boolean): void {
+  #emit({ call, exchange }: LegOutput, isPostponed: boolean): void {
     if (call !== null) this.#sink.call(call, isPostponed);
     if (exchange !== null) this.#sink.exchange(exchange);
   }
 
   #keepFrames(exchange: LegExchange, state: Queued, frames: Exchange | null): void {
-    state.outcome = { call: state.outcome.call, exchange: frames && owned(frames) };
-    this.#keep(exchange, frames);
+    state.output = { call: state.output.call, exchange: frames && owned(frames) };
+    this.#countMemory(exchange, frames);
   }
 
   /** Counts the memory of an exchange that stays. */
-  #keep(exchange: LegExchange, frames: Exchange | null): void {
+  #countMemory(exchange: LegExchange, frames: Exchange | null): void {
     const frameBytes = (frames?.request?.bytes.length ?? 0) + (frames?.response?.bytes.length ?? 0);
     const digestBytes = (exchange.request?.digest.keptBytes ?? 0) + (exchange.ending?.digest?.keptBytes ?? 0);
     const bytes = EXCHANGE_BYTES + frameBytes + digestBytes;
@@ -186,6 +194,7 @@ export class LegQueues {
     this.#legs.add(exchange.leg);
   }
 
+  /** Frees an exchange that no copy will look for. If it was answered without one, that suggests that its server is a broker. */
   #forget(exchange: LegExchange): void {
     const { leg, apiKey, request, response, duplicateOf, copies } = exchange;
     const isAnswered = request !== null && response !== null && duplicateOf === undefined;
@@ -196,17 +205,17 @@ export class LegQueues {
     exchange.keptBytes = 0;
     exchange.copies = NONE;
     leg.remove(exchange);
-    if (leg.open.length > 0) return;
+    if (leg.exchanges.length > 0) return;
 
     this.#legs.delete(leg);
     this.#recent.remove(leg);
   }
 
-  #forgetPassed(leg: Leg, isOver: (exchange: LegExchange) => boolean): void {
-    const passed = leg.open.filter(({ state }) => state.name === 'passed');
-    const over = passed.filter(isOver);
+  #forgetEmitted(leg: Leg, isOver: (exchange: LegExchange) => boolean): void {
+    const emitted = leg.exchanges.filter(({ state }) => state.name === 'emitted');
+    const over = emitted.filter(isOver);
     for (const exchange of over) this.#forget(exchange);
-    if (leg.queue.length === 0 && over.length === passed.length) this.#legs.delete(leg);
+    if (leg.queue.length === 0 && over.length === emitted.length) this.#legs.delete(leg);
   }
 }
 

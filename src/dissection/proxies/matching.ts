@@ -1,4 +1,11 @@
-// Says whether the exchanges of two legs are one. Nothing here changes state, or depends on which APIs are decoded.
+// Says whether the exchanges of two legs are the same. Nothing here changes state, or depends on which APIs are decoded.
+//
+// The requests and responses must be equal, apart from what a Kafka proxy rewrites. But a healthy client sends equal requests all the time,
+// so the two must also lie where a copy would:
+//
+// - NAT rewrites only the addresses, so the copy has the same correlation id and TCP sequence number as its original.
+// - A proxy opens a connection of its own. Its exchange lies within the client's: if that has the packets 10 and 13, the copy's are
+//   between those two.
 
 import { isLater, nanosBetween } from '../../pipeline/capture/packet.ts';
 import { isClosed, wasLeftWaiting } from '../../pipeline/kafka/exchange.ts';
@@ -10,14 +17,16 @@ import type { RewrittenResponses } from './rewritten-responses.ts';
 import { changesLocalAddress, MAX_FORWARDING_NANOS, mayForward } from './route.ts';
 
 /** Whether the requests, addresses and times allow that `copy` repeats `original`, as far as they are known. */
-export function mayRepeat(copy: LegExchange, original: LegExchange): boolean {
+export function mayBeCopyOf(copy: LegExchange, original: LegExchange): boolean {
   const back = copy.leg;
   const front = original.leg;
   if (copy.apiKey !== original.apiKey || back === front || requestsDiffer(copy, original)) return false;
-  if (back.isTwinOf(front) && isAtSamePlace(copy, original)) return !original.joinedLegs.includes(back);
+
+  // An original has at most one copy on each twin, and at most one from a proxy.
+  if (back.isTwinOf(front) && isAtSamePlaceInStream(copy, original)) return !original.joinedLegs.includes(back);
   if (back.natOriginal !== undefined || original.hasProxyCopy || !back.mayForwardFor(front)) return false;
 
-  return mayForward(front.route, back.route) && hasProxyIds(copy, original) && liesWithin(copy, original);
+  return mayForward(front.route, back.route) && haveIdsOfProxy(copy, original) && isNestedInTime(copy, original);
 }
 
 function requestsDiffer({ request: one }: LegExchange, { request: other }: LegExchange): boolean {
@@ -32,10 +41,11 @@ export function haveSameSeq(copy: LegExchange, original: LegExchange): boolean {
   return copy.seq !== null && copy.seq === original.seq;
 }
 
-/** Behind NAT. Sequence numbers are of no use with TLS, or if a firewall rewrites them. Stream offsets or times decide then. */
-function isAtSamePlace(copy: LegExchange, original: LegExchange): boolean {
+/** For two twins. Sequence numbers are of no use with TLS, or if a firewall rewrites them. Stream offsets or times decide then. */
+function isAtSamePlaceInStream(copy: LegExchange, original: LegExchange): boolean {
   if (isRenumbered(copy, original)) return false;
 
+  // The sequence number of a lone response can't be compared with that of a request.
   const isSameSide = (copy.request === null) === (original.request === null);
   const keepsSeq = copy.seq !== null && copy.leg.transport.natTwin !== null;
   if (isSameSide && keepsSeq) return haveSameSeq(copy, original);
@@ -43,6 +53,7 @@ function isAtSamePlace(copy: LegExchange, original: LegExchange): boolean {
   return !followsResponse(copy, original) && !followsResponse(original, copy);
 }
 
+/** Whether the first exchange began only after the second was answered, and so too late to be the same. */
 function followsResponse({ request, first }: LegExchange, { response }: LegExchange): boolean {
   if (response === null) return false;
   return request === null ? nanosBetween(response.first, first) > MAX_FORWARDING_NANOS : isLater(first, response.first);
@@ -53,19 +64,19 @@ function isRenumbered(copy: LegExchange, original: LegExchange): boolean {
 }
 
 /** A Kafka proxy such as Kroxylicious assigns its own correlation ids. That is accepted only where the addresses point to a proxy. */
-function hasProxyIds(copy: LegExchange, original: LegExchange): boolean {
+function haveIdsOfProxy(copy: LegExchange, original: LegExchange): boolean {
   const back = copy.leg;
   const front = original.leg;
   if (isRenumbered(copy, original)) {
     return !changesLocalAddress(back.route, front.route) && front.connection.server !== back.connection.server;
   }
 
-  // A TCP proxy opens a new connection for each client.
+  // A TCP proxy opens a new connection for each client, so the back leg can't be the older one.
   return back.front === front || !front.connection.fromStart || back.connection.stream > front.connection.stream;
 }
 
 /** A proxy forwards a request after it has received it, and can't pass on a response that it has not received. */
-function liesWithin(copy: LegExchange, original: LegExchange): boolean {
+function isNestedInTime(copy: LegExchange, original: LegExchange): boolean {
   if (original.request !== null && !isLater(copy.first, original.first)) return false;
   // No response ends a Produce with acks=0, so only this limit keeps a much later request from passing for its copy.
   if (original.request?.expectsNoResponse) return !(nanosBetween(original.first, copy.first) > MAX_FORWARDING_NANOS);
@@ -85,10 +96,10 @@ export function isRejectedByBroker(copy: LegExchange, original: LegExchange): bo
 }
 
 /** `unknown`: a response is missing. `rewritten`: they differ, but only as a Kafka proxy may change them. */
-export type Likeness = 'equal' | 'unknown' | 'rewritten' | 'different';
+export type ResponseComparison = 'equal' | 'unknown' | 'rewritten' | 'different';
 
 /** Compares the responses of two exchanges that have ended, as far as both were captured. */
-export function compareResponses(copy: LegExchange, original: LegExchange, rewritten: RewrittenResponses): Likeness {
+export function compareResponses(copy: LegExchange, original: LegExchange, rewritten: RewrittenResponses): ResponseComparison {
   if (copy.response === null || original.response === null) return 'unknown';
 
   const one = copy.ending?.digest;
@@ -106,33 +117,41 @@ export function compareResponses(copy: LegExchange, original: LegExchange, rewri
   return hasOtherAddresses ? 'rewritten' : 'different';
 }
 
-/** Whether two exchanges that have ended are one, given that {@link mayRepeat} holds. */
-export function areOne(copy: LegExchange, original: LegExchange, rewritten: RewrittenResponses): boolean {
+/**
+ * Whether two exchanges that have ended are the same, given that {@link mayBeCopyOf} holds. The less of them could be compared, the more
+ * must be known about their legs.
+ */
+export function areSameExchange(copy: LegExchange, original: LegExchange, rewritten: RewrittenResponses): boolean {
   const responses = compareResponses(copy, original, rewritten);
   if (responses === 'different') return false;
 
   const isLinked = copy.leg.trustedFront === original.leg;
-  const isNat = copy.leg.isTwinOf(original.leg) && isAtSamePlace(copy, original);
-  if (copy.request === null || original.request === null) {
+  const isNat = copy.leg.isTwinOf(original.leg) && isAtSamePlaceInStream(copy, original);
+  const hasLoneResponse = copy.request === null || original.request === null;
+  if (hasLoneResponse) {
     if (responses === 'equal') return isLinked || isNat;
     // Neither the requests nor the responses can be compared. If a Kafka proxy has changed the correlation id too, only the times remain.
     return isLinked && (!isRenumbered(copy, original) || isOnlyOriginal(copy, original, rewritten));
   }
 
   if (isLinked || isNat) return true;
+  // Without a link, only a correlation id of its own shows that a Kafka proxy is there to rewrite anything.
   if (responses === 'rewritten') return isRenumbered(copy, original);
-  return (copy.isWhole && original.isWhole) || lackTheSame(copy, original);
+  return (copy.isFullyCompared && original.isFullyCompared) || areIncompleteAlike(copy, original);
 }
 
 /** Whether a Kafka proxy's legs have no other exchange at that time that could be the original. */
 function isOnlyOriginal(copy: LegExchange, original: LegExchange, rewritten: RewrittenResponses): boolean {
-  const isPossible = (other: LegExchange) => mayRepeat(copy, other) && compareResponses(copy, other, rewritten) !== 'different';
+  const isPossible = (other: LegExchange) => mayBeCopyOf(copy, other) && compareResponses(copy, other, rewritten) !== 'different';
   return copy.leg.isRenumbered && copy.originals.every((other) => other === original || !isPossible(other));
 }
 
-/** The snapshot length, a capture filter or a close can affect both legs alike. A lost packet affects one, and may hide a difference. */
-function lackTheSame(copy: LegExchange, original: LegExchange): boolean {
+/**
+ * Whether two incomplete exchanges lack the same part. The snapshot length, a capture filter or a close affects both legs alike, so no
+ * exchange would ever be whole enough to link them. A lost packet affects one, and may hide a difference.
+ */
+function areIncompleteAlike(copy: LegExchange, original: LegExchange): boolean {
   if (criticalApis.has(copy.apiKey) || copy.ending === null || original.ending === null) return false;
   if (copy.response === null && original.response === null) return copy.ending.whyMissing !== 'gap' && original.ending.whyMissing !== 'gap';
-  return copy.response !== null && original.response !== null && !copy.isWhole && !original.isWhole;
+  return copy.response !== null && original.response !== null && !copy.isFullyCompared && !original.isFullyCompared;
 }

@@ -5,20 +5,24 @@ import { mayForward, type Route } from './route.ts';
 
 /** This many requests are searched. Few are enough, since a proxy forwards a request within milliseconds. */
 const SLOTS = 256;
-/** One addition passes over at most this many legs that must stay. */
+/** A leg that is still looking for its other leg isn't displaced. One addition skips at most this many, which bounds its work. */
 const MAX_SPARED_LEGS = 16;
 
 /** A leg has one entry, for all its requests. */
 type Entry = Fingerprint | Leg;
 
-/** The latest compared requests of all connections, among which a new one finds its other leg by the addresses. */
+/**
+ * The latest compared requests of all connections, among which a new one finds its other leg by the addresses. A request from 10.0.0.5 may
+ * be the copy of a recent one that went to 10.0.0.5, since that host may be a proxy (`route.ts`). The caller then compares their bytes.
+ */
 export class RecentRequests {
   /** A ring buffer. Addition N has the slot N % SLOTS. */
   readonly #entries: (Entry | null)[] = new Array(SLOTS).fill(null);
   #additions = 0;
   readonly #onDisplaced: (fingerprint: Fingerprint) => void;
 
-  // The number of the last addition of each kind. They spare nearly all searches in a capture without a proxy or NAT.
+  // The number of the last addition of each kind. If it is too old, the buffer has no such entry, and isn't searched. In a capture without
+  // a proxy or NAT, that spares nearly all searches.
   readonly #lastByReceiver = new Map<number, number>();
   #lastToLoopback = -SLOTS;
   #lastInbound = -SLOTS;
@@ -31,7 +35,7 @@ export class RecentRequests {
     this.#onDisplaced = onDisplaced;
   }
 
-  /** Adds an entry, or makes it the newest. A leg needs one only while it has open exchanges. */
+  /** Adds an entry, or makes it the newest. A leg needs one only while it has exchanges. */
   add(entry: Entry): void {
     this.remove(entry);
 
@@ -71,6 +75,7 @@ export class RecentRequests {
     return fronts;
   }
 
+  /** A quick test of whether {@link mayForward} can hold for any entry. */
   #mayHaveProxyFront({ sender, proxiedFor, endsOnLoopback, isOutbound }: Route): boolean {
     if (proxiedFor !== undefined || this.#isRecent(this.#lastByReceiver.get(sender) ?? -SLOTS)) return true;
     return !endsOnLoopback && (this.#isRecent(this.#lastToLoopback) || (isOutbound && this.#isRecent(this.#lastInbound)));
@@ -83,11 +88,12 @@ export class RecentRequests {
    */
   backsOf(front: Entry, first: PacketPosition | null): readonly Leg[] {
     if (!this.#isRecent(this.#lastLeg)) return NONE;
-    if (first !== null && !isLater(this.#latest, first) && !this.hasUnlinkedTwin) return NONE;
+    const mayBeDeliveredLate = first === null || isLater(this.#latest, first);
+    if (!mayBeDeliveredLate && !this.hasUnlinkedTwin) return NONE;
 
     const { transport, route } = front;
     const mayHaveCopy = (back: Leg) =>
-      twinStreamOf(back.transport) === transport.connection.stream || (back.hasSign && mayForward(route, back.route));
+      twinStreamOf(back.transport) === transport.connection.stream || (back.hasHint && mayForward(route, back.route));
     return this.#entries.filter((back): back is Leg => back instanceof Leg && back !== front && back.front !== front && mayHaveCopy(back));
   }
 
@@ -124,7 +130,7 @@ export class RecentRequests {
 
     this.#lastLeg = addition;
     if (entry.front === null && twinStreamOf(entry.transport) !== null) this.#lastUnlinkedTwin = addition;
-    const first = entry.open.at(-1)?.first;
+    const first = entry.exchanges.at(-1)?.first;
     if (first !== undefined && !isLater(this.#latest, first)) this.#latest = first;
   }
 }

@@ -5,7 +5,10 @@ import type { Schemas } from '../../protocol/schema/schemas.ts';
 
 const ADDRESS_FIELDS: ReadonlySet<string> = new Set(['host', 'port']);
 
-/** Recognises a response into which a Kafka proxy has put its own addresses. */
+/**
+ * Recognises a response into which a Kafka proxy has put its own addresses, such as `proxy:19092` in place of `broker-1:9092` in Metadata.
+ * That changes the size and shifts all later bytes, so the two responses are decoded and compared field by field.
+ */
 export class RewrittenResponses {
   readonly #schemas: Schemas;
   readonly #decoders = [new FrameDecoder(), new FrameDecoder()] as const;

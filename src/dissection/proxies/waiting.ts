@@ -8,7 +8,7 @@ import { WAIT_NANOS_UNSEEN } from '../../limits.ts';
 import { isLater } from '../../pipeline/capture/packet.ts';
 import { proxyApis } from './apis.ts';
 import type { Leg, LegExchange } from './leg.ts';
-import { mayRepeat } from './matching.ts';
+import { mayBeCopyOf } from './matching.ts';
 import { MAX_FORWARDING_NANOS } from './route.ts';
 
 /** Longer than TCP reassembly waits for missing bytes. */
@@ -20,15 +20,15 @@ function nanosWaited({ ending }: LegExchange, now: number): number {
 
 /** The possible originals of an exchange that have not ended. */
 export function pendingOriginalsOf(copy: LegExchange): LegExchange[] {
-  return copy.originals.filter((original) => original.state.name === 'pending' && mayRepeat(copy, original));
+  return copy.originals.filter((original) => original.state.name === 'pending' && mayBeCopyOf(copy, original));
 }
 
 /** Whether it matches an exchange of a leg that is not known to be its front, but one of the two is incomplete. */
 export function hasUnprovenOriginal(copy: LegExchange): boolean {
   if (copy.leg.trustedFront !== null) return false;
 
-  const isUnproven = (original: LegExchange) => original.state.name !== 'pending' && !(original.isWhole && copy.isWhole);
-  return copy.originals.some((original) => isUnproven(original) && mayRepeat(copy, original));
+  const isUnproven = (original: LegExchange) => original.state.name !== 'pending' && !(original.isFullyCompared && copy.isFullyCompared);
+  return copy.originals.some((original) => isUnproven(original) && mayBeCopyOf(copy, original));
 }
 
 /** Whether an exchange without an original must stay in its queue, because it may still get one. */
@@ -48,6 +48,7 @@ export function awaitsOriginal(copy: LegExchange, now: number): boolean {
   return leg.front === null ? awaitsTwin(copy, waited) : awaitsFront(copy, leg.front, waited);
 }
 
+/** {@link awaitsOriginal} for a leg that is linked. */
 function awaitsFront(copy: LegExchange, front: Leg, waited: number): boolean {
   if (isOriginalHeldBack(copy, front)) return true;
   if (front.isClosed || isOvertaken(copy, front)) return false;
@@ -61,12 +62,15 @@ export function isOriginalHeldBack(copy: LegExchange, front: Leg): boolean {
   return front.transport.isWaiting && !isOvertaken(copy, front);
 }
 
-/** Servers respond in order, so the original would have ended before a later request. */
+/** Whether the front leg has answered a request that began after the copy. Servers respond in order, so the original would have ended. */
 function isOvertaken(copy: LegExchange, { lastAnswered }: Leg): boolean {
   return lastAnswered !== null && isLater(lastAnswered, copy.first);
 }
 
-/** If the twin lacks the request, only a later exchange can confirm that it is this connection before NAT. */
+/**
+ * {@link awaitsOriginal} for a leg that isn't linked. If its twin lacks the request, only a later exchange can confirm that the twin is this
+ * connection before NAT.
+ */
 function awaitsTwin({ leg, seq }: LegExchange, waited: number): boolean {
   const twin = leg.transport.natTwin;
   if (twin === null || leg.isRuledOut || (seq !== null && twin.hasDelivered(seq))) return false;
@@ -95,11 +99,12 @@ export function expectsCopy(original: LegExchange, now: number): boolean {
   return leg.backs.some((back) => mayStillCopy(back, original) && mayStillSearch(back));
 }
 
+/** An original has at most one copy on each twin, and at most one from a proxy. */
 function mayStillCopy(back: Leg, original: LegExchange): boolean {
   return back.isTwinOf(original.leg) ? !original.joinedLegs.includes(back) : !original.hasProxyCopy;
 }
 
 /** Whether an exchange may still be joined to `original` as its copy. */
 export function isUndecided(copy: LegExchange, original: LegExchange): boolean {
-  return copy.originals.includes(original) && mayRepeat(copy, original);
+  return copy.originals.includes(original) && mayBeCopyOf(copy, original);
 }

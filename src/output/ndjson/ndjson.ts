@@ -32,6 +32,7 @@ export class NdjsonPrinter implements DiagnosticSink {
     this.#showSecrets = options.showSecrets;
   }
 
+  /** The two bodies are written straight from their tapes, without building objects for `JSON.stringify`. */
   exchange(exchange: DecodedExchange): void {
     const out = this.#out;
     openObject(out, recordHead(exchange, this.#captures));
@@ -45,6 +46,7 @@ export class NdjsonPrinter implements DiagnosticSink {
     out.ascii('}\n');
   }
 
+  /** A single message that was given to `decode`. */
   frame(frame: PastedFrame, context: MessageContext): void {
     openObject(this.#out, frameHead(frame));
     this.#out.ascii(',"body":');
@@ -61,6 +63,7 @@ export class NdjsonPrinter implements DiagnosticSink {
     this.#line(summary);
   }
 
+  /** The request inside an Envelope, which a broker forwards to the controller (KIP-590), and its response. */
   #forwarded(forwarded: Forwarded, context: MessageContext | null): void {
     const out = this.#out;
     out.ascii(',"forwarded":');
@@ -72,6 +75,7 @@ export class NdjsonPrinter implements DiagnosticSink {
     out.ascii('}');
   }
 
+  /** `leftOut` has the tape entries that the filter has removed, which are the configs that it doesn't select. */
   #body(decoded: Decoded | null, leftOut: ReadonlySet<number> | null, context: MessageContext | null): void {
     if (decoded === null) this.#out.ascii('null');
     else this.#bodies.write(decoded, secretEntries(decoded, this.#showSecrets), leftOut, context);

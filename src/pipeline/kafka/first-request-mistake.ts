@@ -56,7 +56,7 @@ function isClearlyRequest(frame: Buffer, reader: BodyReader): boolean {
 
   const evidence = reader.bodyEvidence(frame, 0, Math.min(frame.length, SIZE_PREFIX_BYTES + size));
   if (evidence === 'decodes') return apiKey === API_VERSIONS;
-  return evidence === 'names-subject';
+  return evidence === 'names-resource';
 }
 
 function hasKnownVersion(frame: Buffer): boolean {

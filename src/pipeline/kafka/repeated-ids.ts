@@ -1,6 +1,10 @@
 import type { PendingRequest } from './pending.ts';
 
-/** Whether a client repeats its correlation ids. A broker answers in order, so that works until the capture lacks a request or a response. */
+/**
+ * Records how a client repeats its correlation ids. Most clients count them up, but the protocol doesn't require that: a broker responds
+ * in order, so a client works even if it sends id 0 every time. Pairing by order works too, until the capture lacks a request or a
+ * response. `uncertain-pairing.ts` then needs these facts.
+ */
 export class RepeatedIds {
   /** A request had the id of a pending one. That one may only seem pending, because its response was lost. */
   werePendingTogether = false;
@@ -8,7 +12,7 @@ export class RepeatedIds {
   areAmbiguous = false;
   /** Two requests had different ids. */
   haveChanged = false;
-  /** The last two requests had the same id, or the connection's first request is the only one so far. */
+  /** The client may use one id for everything: its last two requests had the same, or it has sent only one since it connected. */
   #mayBeConstant = false;
   #lastId: number | null = null;
   #lastOrdinal = -1;
@@ -36,7 +40,7 @@ export class RepeatedIds {
     this.#lastBeforeGap = this.#lastOrdinal;
   }
 
-  /** Whether a later request with the same id may be lost. */
+  /** Whether a gap after this request may hide another one with the same id. */
   mayBeRepeatedInGap({ ordinal }: PendingRequest): boolean {
     return this.#mayBeConstant && ordinal <= this.#lastBeforeGap;
   }

@@ -1,11 +1,23 @@
-import { int16, int32 } from '../../base/wire/bytes.ts';
+// Decides whether a frame is a Kafka request, when nothing else says that the connection is Kafka. A request has no magic number, and
+// most binary protocols have many zero bytes. Any size followed by ten zeros is a valid header: Produce (API key 0) in version 0, with
+// correlation id 0 and an empty client id.
+
+import { int32 } from '../../base/wire/bytes.ts';
 import { API_VERSIONS, PRODUCE } from '../../protocol/schema/api-keys.ts';
-import { FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead, isPossibleHead } from './request-head.ts';
+import {
+  apiKeyAt,
+  clientIdLengthAt,
+  FIXED_HEAD_BYTES,
+  hasTextClientId,
+  isLikelyHead,
+  isPossibleHead,
+  RESPONSE_HEAD_BYTES,
+} from './request-head.ts';
 
 /** What the values in the body of an apparent request show. */
 export type BodyEvidence =
   /** It names a topic, partition, group or resource, and the values before that are plausible. */
-  | 'names-subject'
+  | 'names-resource'
   /** It decodes to the last byte of the frame. */
   | 'decodes'
   /** The bytes end before the frame does, and their values are plausible. */
@@ -27,19 +39,19 @@ export const USUAL_REQUEST_BYTES = 1 << 20;
  * Whether a frame is a Kafka request, judged by its `available` bytes alone. `isCut` means that the capture lacks the next bytes, so that
  * no more evidence can come.
  *
- * A possible header is not enough. Most binary protocols have many zero bytes, and zeros read as Produce version 0 with an empty client
- * id. So the request needs a client id that is text or null, or a body that fits its schema.
+ * A possible header is not enough. The request needs a client id that is text or null, or a body that fits its schema. A Produce needs
+ * more than other APIs, since its key is 0.
  */
 export function isConvincingRequest(bytes: Uint8Array, start: number, available: number, isCut: boolean, reader: BodyReader): boolean {
   const size = int32(bytes, start);
-  const apiKey = int16(bytes, start + 4);
+  const apiKey = apiKeyAt(bytes, start);
   const isUsualSize = size <= USUAL_REQUEST_BYTES;
   const acceptsPartialEvidence = isCut && isUsualSize;
   if (available < Math.min(FIXED_HEAD_BYTES, 4 + size)) return acceptsPartialEvidence;
   if (!isPossibleHead(bytes, start, available, size)) return false;
 
   const isLikely = isLikelyHead(bytes, start, available, size);
-  const idLength = 4 + size < FIXED_HEAD_BYTES ? 0 : int16(bytes, start + 12);
+  const idLength = 4 + size < FIXED_HEAD_BYTES ? 0 : clientIdLengthAt(bytes, start);
   const hasTextId = idLength > 0 && hasTextClientId(bytes, start, available);
   if (hasTextId && (isLikely || apiKey !== PRODUCE)) return available >= FIXED_HEAD_BYTES + idLength || acceptsPartialEvidence;
 
@@ -49,7 +61,7 @@ export function isConvincingRequest(bytes: Uint8Array, start: number, available:
   if (hasNullId && isUsualSize && isPlausibleApi) return true;
 
   switch (reader.bodyEvidence(bytes, start, start + available)) {
-    case 'names-subject':
+    case 'names-resource':
       return true;
     case 'decodes':
       return apiKey !== PRODUCE;
@@ -75,9 +87,9 @@ const MAX_COUNT = 10_000;
  *   count and a partition index follow.
  */
 export function mayBeResponse(bytes: Uint8Array, start: number, available: number): boolean {
-  const topics = int32(bytes, start + 8);
+  const topics = int32(bytes, start + RESPONSE_HEAD_BYTES);
   if (topics === 0) return true;
-  const body = FIXED_HEAD_BYTES + int16(bytes, start + 12);
+  const body = FIXED_HEAD_BYTES + clientIdLengthAt(bytes, start);
   if (!isCount(topics) || body <= FIXED_HEAD_BYTES || available < body + RESPONSE_TEST_BYTES) return false;
   const partitions = int32(bytes, start + body);
   return partitions > 0 && isCount(partitions) && isCount(int32(bytes, start + body + 4));

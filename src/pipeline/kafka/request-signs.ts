@@ -1,24 +1,42 @@
-import { int16, int32 } from '../../base/wire/bytes.ts';
+// Without the TCP handshake, nothing says which end of a connection is the broker: it may listen on any port. So both directions are
+// searched for requests, and the one that has them is the client's.
+//
+// Bytes that look like a request don't prove that. A response can: one to a Produce, with correlation id 7 and the topic `orders`, reads as
+// a request of API 0, version 7, with the client id `orders`. And real requests occur as data, in a record or in a capture file that is
+// being copied. Such bytes are called an "apparent request" here, until more signs confirm them.
+
+import { int32 } from '../../base/wire/bytes.ts';
 import { MAX_FRAME_BYTES } from '../../limits.ts';
 import { PRODUCE } from '../../protocol/schema/api-keys.ts';
 import type { FrameValidator } from './frame-finder.ts';
 import { EVIDENCE_BYTES, isConvincingRequest, mayBeResponse, RESPONSE_TEST_BYTES } from './request-evidence.ts';
-import { expectsNoResponse, FIXED_HEAD_BYTES, hasTextClientId, isLikelyHead, nextNamedHead, RESPONSE_HEAD_BYTES } from './request-head.ts';
+import {
+  apiKeyAt,
+  clientIdLengthAt,
+  expectsNoResponse,
+  FIXED_HEAD_BYTES,
+  hasTextClientId,
+  isLikelyHead,
+  nextHeadWithClientId,
+  RESPONSE_HEAD_BYTES,
+  requestIdAt,
+  responseIdAt,
+} from './request-head.ts';
 import type { SeekBuffer } from './seek-buffer.ts';
 
 /** A shorter chain fits into one IP packet, so it may be part of a capture file that is being copied. */
 const CONCLUSIVE_CHAIN_BYTES = 64 << 10;
 /** Beyond this, the newest chain is replaced. The older ones enclose it, so it is the most likely to be the content of a record. */
 const MAX_CHAINS = 16;
-/** Beyond this, the oldest is forgotten. */
-const MAX_DOUBTFUL_IDS = 512;
+/** Beyond this many, the oldest of the ids that await a response is forgotten. */
+const MAX_UNCONFIRMED_IDS = 512;
 
 /** Apparent requests with a client id, each of which begins where the one before it ends. Offsets are stream offsets. */
 interface Chain {
   readonly start: number;
   end: number;
   requests: number;
-  /** Its first request is whole or names a subject, or a second one follows. A topic in a response may pass for less than that. */
+  /** Its first request is whole or names a resource, or a second one follows. With less, its client id may be a topic's name in a response. */
   isCredible: boolean;
   readonly clientId: Uint8Array;
   readonly expectsResponse: boolean;
@@ -46,8 +64,8 @@ export class RequestSigns {
   /** A request was followed by other bytes, as it is inside a record or a capture file. More evidence is needed from then on. */
   #hasEmbeddedRequests = false;
   /** The correlation ids of apparent requests that begin a segment, but prove nothing without a response. */
-  readonly #doubtfulIds: number[] = [];
-  /** One of those doesn't resemble a response. */
+  readonly #unconfirmedIds: number[] = [];
+  /** One of those requests doesn't resemble a response. */
   #hasLikelyRequest = false;
 
   constructor(buffer: SeekBuffer, validator: FrameValidator) {
@@ -62,10 +80,10 @@ export class RequestSigns {
 
   /** There is an apparent request that a response would confirm. */
   get awaitsResponse(): boolean {
-    return this.isInRequest || this.#doubtfulIds.length > 0;
+    return this.isInRequest || this.#unconfirmedIds.length > 0;
   }
 
-  /** There is an apparent request, and no reason to doubt it. That is enough if the connection has no more to offer. */
+  /** There is an apparent request, and no reason to doubt it. That is enough if the connection ends without a proof. */
   get isLikely(): boolean {
     return !this.#hasEmbeddedRequests && (this.#hasLikelyRequest || this.#chains.some(({ isCredible }) => isCredible));
   }
@@ -76,7 +94,8 @@ export class RequestSigns {
     const until = buffer.end - FIXED_HEAD_BYTES + 1;
     let at = Math.max(buffer.start, buffer.offsetOf(this.#examined));
     while (at < until && !this.isProven) {
-      at = nextNamedHead(buffer.bytes, at, Math.min(until, buffer.nextMark(at)));
+      // Inside a segment, only a request with a client id counts. At the start of one, any does.
+      at = nextHeadWithClientId(buffer.bytes, at, Math.min(until, buffer.nextSegmentBoundary(at)));
       if (at === until || !this.#examineAt(at, isFinal)) break;
       at++;
     }
@@ -90,7 +109,10 @@ export class RequestSigns {
     if (chain !== undefined && !this.#hasEmbeddedRequests) this.#proveBy(chain);
   }
 
-  /** The other side never sent data. Forgets the chains that a broker would have answered, unless one ends exactly with the stream. */
+  /**
+   * The other side never sent data, as when a capture file is copied. Forgets the chains that a broker would have answered. One that ends
+   * exactly with the stream stays, since its response may just not have come yet.
+   */
   dismissUnanswered(): void {
     this.#chains = this.#chains.filter(({ end, expectsResponse }) => !expectsResponse || end === this.#buffer.streamEnd);
   }
@@ -103,13 +125,14 @@ export class RequestSigns {
   /** Looks for a response to an apparent request in a segment of the other direction. */
   examineReply(bytes: Uint8Array, start: number, end: number): void {
     if (end - start < RESPONSE_HEAD_BYTES) return;
-    if (hasResponseSize(bytes, start) && this.#doubtfulIds.includes(int32(bytes, start + 4))) this.isProven = true;
+    if (hasResponseSize(bytes, start) && this.#unconfirmedIds.includes(responseIdAt(bytes, start))) this.isProven = true;
     for (const chain of this.#chains) {
       if (!chain.isCredible) continue;
       // A small correlation id occurs in any binary data, so inside a segment it only confirms what is already likely.
-      const last = chain.requests > 1 && !this.#hasEmbeddedRequests ? end - RESPONSE_HEAD_BYTES : start;
-      for (let at = start; at <= last && !this.isProven; at++) {
-        const id = int32(bytes, at + 4);
+      const searchesInside = chain.requests > 1 && !this.#hasEmbeddedRequests;
+      const lastOffset = searchesInside ? end - RESPONSE_HEAD_BYTES : start;
+      for (let at = start; at <= lastOffset && !this.isProven; at++) {
+        const id = responseIdAt(bytes, at);
         if ((id === chain.firstId || id === chain.lastId) && hasResponseSize(bytes, at)) this.#proveBy(chain);
       }
     }
@@ -121,47 +144,56 @@ export class RequestSigns {
     const size = int32(bytes, at);
     const available = Math.min(end - at, 4 + size);
     if (size > MAX_FRAME_BYTES || !isLikelyHead(bytes, at, available, size)) return true;
-    const idLength = size < FIXED_HEAD_BYTES - 4 ? 0 : int16(bytes, at + 12);
-    const isNamed = idLength > 0 && hasTextClientId(bytes, at, available);
-    if (!isFinal && available < 4 + size && this.#needsMoreBytes(at, available, isNamed)) return false;
-    if (isNamed) this.#examineNamed(at, available);
-    if (!this.isProven && this.#buffer.isMark(at)) this.#examineDoubtful(at, available);
+
+    const idLength = size < FIXED_HEAD_BYTES - 4 ? 0 : clientIdLengthAt(bytes, at);
+    const hasClientId = idLength > 0 && hasTextClientId(bytes, at, available);
+    const isIncomplete = available < 4 + size;
+    if (isIncomplete && !isFinal && this.#needsMoreBytes(at, available, hasClientId)) return false;
+
+    if (hasClientId) this.#examineWithClientId(at, available);
+    if (!this.isProven && this.#buffer.isSegmentBoundary(at)) this.#examineSegmentStart(at, available);
     return true;
   }
 
   /** For an incomplete request. Without a client id, only its body can prove it, so a small one is awaited while that is plausible. */
-  #needsMoreBytes(at: number, available: number, isNamed: boolean): boolean {
+  #needsMoreBytes(at: number, available: number, hasClientId: boolean): boolean {
     const { bytes } = this.#buffer;
-    if (isNamed) return available < FIXED_HEAD_BYTES + int16(bytes, at + 12) + RESPONSE_TEST_BYTES;
-    if (!this.#buffer.isMark(at) || int32(bytes, at) > EVIDENCE_BYTES) return false;
+    if (hasClientId) return available < FIXED_HEAD_BYTES + clientIdLengthAt(bytes, at) + RESPONSE_TEST_BYTES;
+    if (!this.#buffer.isSegmentBoundary(at) || int32(bytes, at) > EVIDENCE_BYTES) return false;
     return this.#validator.bodyEvidence(bytes, at, at + available) !== 'none';
   }
 
-  #examineNamed(at: number, available: number): void {
+  /** An apparent request with a client id is the proof if it begins a segment. Elsewhere, it continues or begins a chain. */
+  #examineWithClientId(at: number, available: number): void {
     const buffer = this.#buffer;
     const { bytes } = buffer;
     const end = at + 4 + int32(bytes, at);
     const isContinued = this.#continueChain(at, end);
-    if (isContinued && !buffer.isMark(at)) return;
-    const fillsSegments = buffer.isMark(at) && buffer.isMark(end);
+    const beginsSegment = buffer.isSegmentBoundary(at);
+    if (isContinued && !beginsSegment) return;
+
+    const fillsSegments = beginsSegment && buffer.isSegmentBoundary(end);
     if (!this.#hasRequestBody(at, available, fillsSegments)) return;
-    if (fillsSegments || (buffer.isMark(at) && !this.#hasEmbeddedRequests && this.#mayBeginRequest(end))) this.isProven = true;
+
+    if (fillsSegments || (beginsSegment && !this.#hasEmbeddedRequests && this.#mayBeginRequest(end))) this.isProven = true;
     else if (!isContinued) this.#beginChain(at, end);
   }
 
-  /** The usual request fills its segments and doesn't resemble a response, so it need not be decoded. */
+  /** Whether the body supports the header. The usual request fills its segments and doesn't resemble a response, so it isn't decoded. */
   #hasRequestBody(at: number, available: number, fillsSegments: boolean): boolean {
     const { bytes } = this.#buffer;
     if (!mayBeResponse(bytes, at, available)) return fillsSegments || this.#validator.fitsSchema(bytes, at, at + available) !== false;
-    // A client's first request is small, and has correlation id 0. It is seldom a Produce, which is what the first responses look like.
-    const mayBeFirst = int32(bytes, at) <= EVIDENCE_BYTES && int32(bytes, at + 8) === 0 && int16(bytes, at + 4) !== PRODUCE;
-    return mayBeFirst ? this.#validator.fitsSchema(bytes, at, at + available) === true : this.#namesSubject(at, available);
+
+    // What resembles a response must name a resource, unless it may be a client's first request, such as ApiVersions. That is small and has
+    // correlation id 0. It is seldom a Produce, whereas every response with a correlation id below 65,536 reads as one.
+    const mayBeFirst = int32(bytes, at) <= EVIDENCE_BYTES && requestIdAt(bytes, at) === 0 && apiKeyAt(bytes, at) !== PRODUCE;
+    return mayBeFirst ? this.#validator.fitsSchema(bytes, at, at + available) === true : this.#namesResource(at, available);
   }
 
-  #namesSubject(at: number, available: number): boolean {
+  #namesResource(at: number, available: number): boolean {
     const { bytes } = this.#buffer;
     const end = at + Math.min(available, EVIDENCE_BYTES);
-    return this.#validator.fitsSchema(bytes, at, end) === true && this.#validator.bodyEvidence(bytes, at, end) === 'names-subject';
+    return this.#validator.fitsSchema(bytes, at, end) === true && this.#validator.bodyEvidence(bytes, at, end) === 'names-resource';
   }
 
   #mayBeginRequest(at: number): boolean {
@@ -169,34 +201,41 @@ export class RequestSigns {
     return end - at < FIXED_HEAD_BYTES || isLikelyHead(bytes, at, end - at, int32(bytes, at));
   }
 
-  #examineDoubtful(at: number, available: number): void {
+  /** An apparent request that begins a segment, and that no client id has proven. Its body must prove it, or else a response. */
+  #examineSegmentStart(at: number, available: number): void {
     const { bytes } = this.#buffer;
     const end = at + 4 + int32(bytes, at);
-    const fillsSegments = this.#buffer.isMark(end);
+    const fillsSegments = this.#buffer.isSegmentBoundary(end);
     const mayBePipelined = end <= this.#buffer.end && !this.#hasEmbeddedRequests && this.#mayBeginRequest(end);
     if ((fillsSegments || mayBePipelined) && this.#validator.isRequest(bytes, at, end)) this.isProven = true;
+
     if (!this.#hasRequestBody(at, available, fillsSegments)) return;
     if (!isConvincingRequest(bytes, at, available, true, this.#validator)) return;
-    if (this.#doubtfulIds.push(int32(bytes, at + 8)) > MAX_DOUBTFUL_IDS) this.#doubtfulIds.shift();
+
+    this.#unconfirmedIds.push(requestIdAt(bytes, at));
+    if (this.#unconfirmedIds.length > MAX_UNCONFIRMED_IDS) this.#unconfirmedIds.shift();
     if (mayBeResponse(bytes, at, available)) return;
-    const namesSubject = this.#namesSubject(at, available);
-    if (namesSubject || int16(bytes, at + 12) !== 0) this.#hasLikelyRequest = true;
-    if (namesSubject && mayBePipelined) this.isProven = true;
+
+    // Any run of zeros reads as an empty client id, so that one adds nothing.
+    const namesResource = this.#namesResource(at, available);
+    if (namesResource || clientIdLengthAt(bytes, at) !== 0) this.#hasLikelyRequest = true;
+    if (namesResource && mayBePipelined) this.isProven = true;
   }
 
   #beginChain(at: number, end: number): void {
     const buffer = this.#buffer;
     const { bytes } = buffer;
-    const idEnd = at + FIXED_HEAD_BYTES + int16(bytes, at + 12);
+    const idEnd = at + FIXED_HEAD_BYTES + clientIdLengthAt(bytes, at);
     if (idEnd > buffer.end) return;
-    const id = int32(bytes, at + 8);
+
+    const id = requestIdAt(bytes, at);
     const clientId = bytes.slice(at + FIXED_HEAD_BYTES, idEnd);
     if (this.#chains.length === MAX_CHAINS) this.#chains.pop();
     this.#chains.push({
       start: buffer.streamOffsetOf(at),
       end: buffer.streamOffsetOf(end),
       requests: 1,
-      isCredible: end <= buffer.end || this.#namesSubject(at, buffer.end - at),
+      isCredible: end <= buffer.end || this.#namesResource(at, buffer.end - at),
       clientId,
       expectsResponse: !expectsNoResponse(bytes, at, buffer.end - at),
       firstId: id,
@@ -211,14 +250,16 @@ export class RequestSigns {
     this.#endBrokenChains(start);
     const chain = this.#chains.find((each) => each.end === start);
     if (chain === undefined) return false;
+
     chain.end = buffer.streamOffsetOf(end);
     chain.requests++;
     chain.isCredible = true;
-    chain.lastId = int32(buffer.bytes, at + 8);
+    chain.lastId = requestIdAt(buffer.bytes, at);
     if (start - chain.start >= CONCLUSIVE_CHAIN_BYTES) this.#proveBy(chain);
     return true;
   }
 
+  /** Drops the chains at whose end no further request was found. Their requests were therefore part of other data. */
   #endBrokenChains(examined: number): void {
     if (this.#chains.every(({ end }) => end >= examined)) return;
     this.#chains = this.#chains.filter(({ end }) => end >= examined);

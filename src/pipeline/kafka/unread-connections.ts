@@ -29,8 +29,9 @@ export interface UnreadConnection {
 }
 
 /**
- * Reports the connections in which no request was found. Most are of other protocols, and leave the result complete. One that leads to a
- * broker does not. Only other connections show which endpoints are brokers, so a report may wait for the end of the capture.
+ * Reports the connections in which no request was found. Most are of other protocols, and the user misses nothing. But 5 MB without a
+ * request, on a connection to an endpoint that serves Kafka requests on another, is Kafka traffic that we failed to read, and makes the
+ * result incomplete. That other connection may come later, so a report may wait for the end of the capture.
  */
 export class UnreadConnections {
   readonly #options: KafkaOptions;
@@ -89,6 +90,7 @@ export class UnreadConnections {
     const { stream, client, server } = connection;
     const broker = this.#brokerOf(unread);
     const diagnostic = diagnosticOf(unread, broker);
+    // The two ends were named in arbitrary order, and the broker belongs last.
     const name = broker === client ? `${server} → ${client}` : `${client} → ${server}`;
     if (diagnostic === null) this.reportForeign(connection, resembles ?? NO_REQUEST_FOUND, position, bytes);
     else this.#options.diagnostics.report({ ...diagnostic, ...packetDiagnosticFields(position), stream, connection: name, bytes });
@@ -97,11 +99,13 @@ export class UnreadConnections {
 
 /** Why a connection that may be Kafka was not read; null if it is taken for another protocol. */
 function diagnosticOf({ bytes, onlySender, loss, resembles }: UnreadConnection, broker: string | undefined): Diagnostic | null {
-  const mayBeOneResponse = onlySender !== null && onlySender === (broker ?? onlySender) && bytes <= SEEK_BYTES;
+  const onlyServerMayHaveSent = onlySender !== null && (broker === undefined || onlySender === broker);
+  const mayBeOneResponse = onlyServerMayHaveSent && bytes <= SEEK_BYTES;
   if (broker !== undefined && bytes > SIZEABLE_BYTES && !mayBeOneResponse) {
     const message = `no request was found in ${pluralizeRaw(bytes, 'byte')}, although the server is a Kafka broker`;
     return { code: 'connection-unreadable', message, unreadReason: unreadReasonOf(loss) };
   }
+
   if (resembles !== null) return null;
   if (loss !== null) {
     const message = `${pluralizeRaw(bytes, 'byte')} skipped: no request was found, so the protocol is unknown`;

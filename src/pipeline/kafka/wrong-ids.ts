@@ -26,13 +26,13 @@ export class WrongIds {
     this.#lastResponseSize = size;
   }
 
-  /** The request whose response was due when one came with the id of no pending request; null if there is another explanation. */
-  dueRequest(pending: PendingRequests, correlationId: number, size: number): PendingRequest | null {
+  /** The request whose response was expected when one came with the id of no pending request; null if there is another explanation. */
+  expectedRequest(pending: PendingRequests, correlationId: number, size: number): PendingRequest | null {
     if (this.hasUnknownRequests || this.#mayAnswerEarlierRequest(correlationId, size)) return null;
 
-    const due = this.#lastMarked?.isWaiting ? this.#lastMarked.after : pending.next;
-    if (due === null || due.isToken || pending.isOvertaken(due)) return null;
-    return due;
+    const expected = this.#lastMarked?.isWaiting ? this.#lastMarked.after : pending.next;
+    if (expected === null || expected.isToken || pending.isOvertaken(expected)) return null;
+    return expected;
   }
 
   /** Records that a whole response with this id came in place of the request's own. */

@@ -43,6 +43,9 @@ export interface DnsSink {
 /**
  * Finds the TCP segment in each packet and passes it to the sink, as one reused object whose bytes are borrowed. Packets without TCP are
  * skipped silently. Malformed packets, unsupported link types and datagrams that stay incomplete are reported.
+ *
+ * Each parser removes one header and returns the `Layer` that follows it: Ethernet → IPv4 → TCP for most packets, and Ethernet → IPv4 →
+ * UDP → VXLAN → Ethernet → IPv4 → TCP in an overlay network. The values up to `Layer.segment` are not headers but results, which end that.
  */
 export class PacketDecoder {
   /** Receives ICMP "packet too big" messages. Network analysis sets it before the first packet. */
@@ -79,6 +82,7 @@ export class PacketDecoder {
       this.#unsupported.count(packet);
       return false;
     }
+
     const segment = this.#segment;
     segment.load(packet);
     // A fast path for the usual headers, which the compiler can inline.
@@ -86,18 +90,28 @@ export class PacketDecoder {
     if (layer === Layer.ipv4) layer = ipv4(segment);
     if (layer === Layer.tcp) layer = tcp(segment);
     if (layer > Layer.segment) layer = this.#parseFrom(layer);
-    if (layer !== Layer.segment && layer !== Layer.fragment && packet.linkType === LINKTYPE_ETHERNET) layer = this.#parseAgain(layer);
-    if (layer === Layer.segment) {
-      this.#hasTcp = true;
-      this.order.segment(segment);
-      this.#sink.segment(segment);
-    } else if (layer === Layer.malformed) this.#reportMalformed(packet);
-    else if (layer === Layer.unsupported) this.#unsupported.count(packet, segment.problem);
-    else {
-      this.#others.count(segment);
-      if (layer === Layer.ignored) this.#readDnsOrIcmp(segment);
+    const hasNoTcp = layer !== Layer.segment && layer !== Layer.fragment;
+    if (hasNoTcp && packet.linkType === LINKTYPE_ETHERNET) layer = this.#parseAgainIfMislabelled(layer);
+
+    if (layer !== Layer.segment) {
+      this.#handleOtherPacket(packet, layer);
+      return layer === Layer.fragment;
     }
-    return layer === Layer.fragment;
+
+    this.#hasTcp = true;
+    this.order.segment(segment);
+    this.#sink.segment(segment);
+    return false;
+  }
+
+  /** Reports or counts a packet that yields no segment. `result` says why it doesn't. */
+  #handleOtherPacket(packet: Packet, result: Layer): void {
+    const segment = this.#segment;
+    if (result === Layer.malformed) this.#reportMalformed(packet);
+    else if (result === Layer.unsupported) this.#unsupported.count(packet, segment.problem);
+    else this.#others.count(segment);
+
+    if (result === Layer.ignored) this.#readDnsOrIcmp(segment);
   }
 
   /** Call after the last packet. Reports incomplete datagrams and the counts of skipped packets. */
@@ -108,7 +122,7 @@ export class PacketDecoder {
     if (!this.#hasTcp) this.#others.reportAll();
   }
 
-  /** Call after {@link end} if no connection turned out to be Kafka. Reports the traffic that may hide it. */
+  /** Call after {@link end} if no connection turned out to be Kafka. Reports the tunnels that we can't read, since they may hide it. */
   reportTunnels(): void {
     if (this.#hasTcp) this.#others.reportTunnels();
   }
@@ -131,7 +145,7 @@ export class PacketDecoder {
   }
 
   /** Parses a packet again if it only claims to be Ethernet. Otherwise returns `result`, the outcome of parsing it as Ethernet. */
-  #parseAgain(result: Layer): Layer {
+  #parseAgainIfMislabelled(result: Layer): Layer {
     const segment = this.#segment;
     const layer = this.#mislabelled.layerOf(segment);
     if (layer === Layer.ignored) return result;

@@ -25,10 +25,12 @@ export interface DeliveryOwner {
  * Within a direction, sequence numbers give the order. Between the two directions, acknowledgments do: a segment is delivered only after
  * all the data that it acknowledges. So a response never precedes its request, in whatever order the capture recorded them.
  *
- * A hole in the sequence numbers is reported as a gap when
+ * Say bytes 1000 to 1099 are not in the capture, and a segment at 1100 is held. That is a hole. If the network lost those bytes, they will be
+ * retransmitted, and it pays to wait. If only the capture missed them, they never come, and waiting holds up the output. The receiver's
+ * acknowledgment of 1200 tells the two apart. Giving up on a hole makes it a gap, which the sink is told of. That happens when
  *
- * - its bytes were acknowledged, no retransmission arrived, and a timeout has expired (`WAIT_…` in limits.ts, in packets of the connection
- *   and in capture time). The acknowledgment alone isn't enough, because captures often record it before the data. With a second interface
+ * - its bytes were acknowledged, no retransmission arrived, and a timeout has expired (`WAIT_PACKETS` packets of the connection and
+ *   `WAIT_NANOS` of capture time). The acknowledgment alone isn't enough, because captures often record it before the data. With a second interface
  *   or file, whose clock may differ, only the long timeout applies (`WAIT_NANOS_ALONE` or `WAIT_PACKETS_ALONE`);
  * - a buffer is full; or
  * - the connection or the capture ends.
@@ -121,11 +123,11 @@ export class Delivery {
     if (!this.isWaiting) return;
     this.#deliverHeld();
     for (;;) {
-      const isFirstDue = this.#hasWaitedEnough(0, now, arrival);
-      const isSecondDue = this.#hasWaitedEnough(1, now, arrival);
-      if (!isFirstDue && !isSecondDue) return;
-      if (isFirstDue && isSecondDue) this.#stopWaiting(this.#blockedDirection(), false);
-      else this.#stopWaiting(isFirstDue ? 0 : 1, false);
+      const hasFirstTimedOut = this.#hasWaitedEnough(0, now, arrival);
+      const hasSecondTimedOut = this.#hasWaitedEnough(1, now, arrival);
+      if (!hasFirstTimedOut && !hasSecondTimedOut) return;
+      if (hasFirstTimedOut && hasSecondTimedOut) this.#stopWaiting(this.#blockedDirection(), false);
+      else this.#stopWaiting(hasFirstTimedOut ? 0 : 1, false);
       this.#deliverHeld();
     }
   }
@@ -147,7 +149,7 @@ export class Delivery {
     this.#deliverHeld();
     this.drain();
     if (this.closed) return;
-    if (!this.isIgnored) this.#declareMissingTails(position);
+    if (!this.isIgnored) this.#declareMissingAtEnd(position);
     this.close(this.#lifetime.isReset ? 'reset' : cause);
   }
 
@@ -179,15 +181,16 @@ export class Delivery {
   /** Delivers the next buffered segment of a direction. Returns false if there is none, or it must still wait. */
   #deliverNextHeld(direction: Direction): boolean {
     const half = this.half(direction);
-    if (half.held.length === 0 || (!half.hasNextSeq && !this.#start(half))) return false;
+    if (half.held.length === 0 || (!half.hasNextSeq && !this.#tryToStart(half))) return false;
     this.#dropConsumed(direction);
     const segment = half.peekNext();
-    if (segment === null) return false;
-    if (!this.#isAckedDataDelivered(segment, direction)) return false;
+    if (segment === null || !this.#isAckedDataDelivered(segment, direction)) return false;
+
     this.#deliverSegment(segment, direction, segment.end);
     return true;
   }
 
+  /** Drops the held segments whose bytes others have supplied, and reports the damaged ones among them. */
   #dropConsumed(direction: Direction): void {
     const half = this.half(direction);
     for (let consumed = half.dropConsumed(); consumed !== null; consumed = half.dropConsumed()) {
@@ -197,29 +200,31 @@ export class Delivery {
   }
 
   /** Starts a direction that has no SYN, if its first sequence number can be determined by now. Returns whether it did. */
-  #start(half: HalfStream): boolean {
+  #tryToStart(half: HalfStream): boolean {
     const first = firstIntact(half);
     if (first === null) return false;
-    if (!this.#beginsAcknowledged(half)) {
-      if (!this.isInTimeOrder || (half.ackSeen && seqLt(half.acked, first.seq))) return false;
-    }
+
+    // An earlier segment may still be recorded, if the capture is out of order or the receiver hasn't acknowledged all before this one.
+    const mayGetEarlierBytes = !this.isInTimeOrder || (half.ackSeen && seqLt(half.acked, first.seq));
+    if (mayGetEarlierBytes && !this.#isStartBoundedByAck(half)) return false;
+
     this.#startAt(half, first.seq);
     return true;
   }
 
   /** If the capture has the handshake, a direction begins no later than at the other side's lowest acknowledgment number. */
-  #beginsAcknowledged(half: HalfStream): boolean {
+  #isStartBoundedByAck(half: HalfStream): boolean {
     return this.#lifetime.opener !== null && half.ackSeen;
   }
 
   #startAt(half: HalfStream, first: number): void {
-    half.startAt(this.#beginOf(half, first), false);
+    half.startAt(this.#firstSeqOf(half, first), false);
   }
 
   /** Where a direction begins: at `first`, or earlier if an acknowledgment or another segment shows that there were bytes before. */
-  #beginOf(half: HalfStream, first: number): number {
+  #firstSeqOf(half: HalfStream, first: number): number {
     let begin = first;
-    if (this.#beginsAcknowledged(half) && seqLt(half.lowestAck, begin)) begin = half.lowestAck;
+    if (this.#isStartBoundedByAck(half) && seqLt(half.lowestAck, begin)) begin = half.lowestAck;
     // A sequence number just one byte earlier is a keep-alive, not data.
     return half.seen && seqDiff(half.lowestSeen, begin) < -1 ? half.lowestSeen : begin;
   }
@@ -228,7 +233,7 @@ export class Delivery {
   #isAckedDataDelivered({ ack }: HeldSegment, direction: Direction): boolean {
     const other = this.half(opposite(direction));
     if (ack === null || other.isBeyondWindow(ack)) return true;
-    const next = other.hasNextSeq ? other.next : this.#beginOf(other, firstIntact(other)?.seq ?? ack);
+    const next = other.hasNextSeq ? other.next : this.#firstSeqOf(other, firstIntact(other)?.seq ?? ack);
     return seqLe(ack, next);
   }
 
@@ -241,15 +246,18 @@ export class Delivery {
     const captured = Math.min(segment.bytes.length, seqDiff(until, segment.seq));
     if (captured > from) this.#deliverPart(segment, direction, from, captured);
     if (this.closed) return;
-    if (half.next !== until && !this.#hasCopy(half)) {
+
+    // The snapshot length has cut the segment short. Its rest is a gap, as far as no other held segment has it.
+    if (half.next !== until && !this.#holdsNextByte(half)) {
       const ahead = half.firstIntactAhead;
       const cut = ahead !== null && seqLt(ahead.seq, until) ? ahead.seq : until;
       this.#declareGap(direction, cut, 'snaplen', segment.position);
     }
     if (half.next !== segment.end) return;
+
     half.discard(segment);
     if (segment.rst) this.flush('reset', segment.position);
-    else if (segment.fin) this.#finish(direction, segment.position);
+    else if (segment.fin) this.#deliverFin(direction, segment.position);
   }
 
   #deliverPart({ bytes, sum, position }: HeldSegment, direction: Direction, start: number, end: number): void {
@@ -259,7 +267,7 @@ export class Delivery {
     this.deliver(direction, bytes, start, end, position);
   }
 
-  #hasCopy(half: HalfStream): boolean {
+  #holdsNextByte(half: HalfStream): boolean {
     return half.peekNext()?.holds(half.next) === true;
   }
 
@@ -278,9 +286,10 @@ export class Delivery {
     return this.#lifetime.opener === null && precedesCapture(half, until) ? 'before-capture' : 'gap';
   }
 
-  #finish(direction: Direction, position: PacketPosition): void {
+  #deliverFin(direction: Direction, position: PacketPosition): void {
     const half = this.half(direction);
     if (half.ended) return;
+
     const isAcked = half.ackSeen && seqGe(half.acked, half.next);
     half.ended = true;
     half.advanceTo(seqAdd(half.next, 1));
@@ -290,34 +299,36 @@ export class Delivery {
 
   /** The direction whose wait should end first: the one that doesn't wait for the other direction, else the one that has waited longer. */
   #blockedDirection(): Direction {
-    const a = this.#first.held[0];
-    const b = this.#second.held[0];
-    if (a === undefined) return 1;
-    if (b === undefined) return 0;
-    const isAReady = this.#isAckedDataDelivered(a, 0);
-    const isBReady = this.#isAckedDataDelivered(b, 1);
-    if (isAReady !== isBReady) return isAReady ? 0 : 1;
-    return a.arrival <= b.arrival ? 0 : 1;
+    const first = this.#first.held[0];
+    const second = this.#second.held[0];
+    if (first === undefined) return 1;
+    if (second === undefined) return 0;
+
+    const firstWaitsForSecond = !this.#isAckedDataDelivered(first, 0);
+    const secondWaitsForFirst = !this.#isAckedDataDelivered(second, 1);
+    if (firstWaitsForSecond !== secondWaitsForFirst) return firstWaitsForSecond ? 1 : 0;
+    return first.arrival <= second.arrival ? 0 : 1;
   }
 
   #hasWaitedEnough(direction: Direction, now: PacketPosition, arrival: number): boolean {
     const half = this.half(direction);
     const head = half.held[0];
     if (head === undefined) return false;
-    let since: PacketPosition = head.position;
-    let sinceArrival = head.arrival;
-    if (half.hasNextSeq && half.peekNext() === null) {
+
+    const hasHole = half.hasNextSeq && half.peekNext() === null;
+    if (hasHole) {
       if (!half.isAcked && !head.damaged && this.#mayRetransmit(direction)) return false;
-      if (half.holeAcked !== null && half.holeAckedArrival > sinceArrival) {
-        since = half.holeAcked;
-        sinceArrival = half.holeAckedArrival;
-      }
-    } else if (this.#acknowledgesUnseen(head, direction)) return nanosBetween(since, now) >= WAIT_NANOS_UNSEEN;
-    return this.#isTimedOut(since, sinceArrival, now, arrival);
+      // Until the hole was acknowledged, a retransmission was expected, so the timeout runs from then.
+      if (half.holeAcked !== null && half.holeAckedArrival > head.arrival)
+        return this.#exceedsWaitLimits(half.holeAcked, half.holeAckedArrival, now, arrival);
+    } else if (this.#acknowledgesUnseen(head, direction)) {
+      return nanosBetween(head.position, now) >= WAIT_NANOS_UNSEEN;
+    }
+    return this.#exceedsWaitLimits(head.position, head.arrival, now, arrival);
   }
 
   /** Whether a wait has reached its limit, in packets of the connection and in capture time. */
-  #isTimedOut(since: PacketPosition, sinceArrival: number, now: PacketPosition, arrival: number): boolean {
+  #exceedsWaitLimits(since: PacketPosition, sinceArrival: number, now: PacketPosition, arrival: number): boolean {
     const packets = arrival - sinceArrival;
     const nanos = nanosBetween(since, now);
     if (packets >= WAIT_PACKETS_ALONE || nanos >= WAIT_NANOS_ALONE) return true;
@@ -339,9 +350,11 @@ export class Delivery {
   /** Declares a gap for the bytes that a direction waits for. `isForced`: even for those that may still be retransmitted. */
   #stopWaiting(direction: Direction, isForced: boolean): void {
     if (this.#stopWaitingForOwnBytes(direction, isForced)) return;
+
     // The direction lacks none of its own bytes, so it is waiting for acknowledged bytes of the other direction.
     const segment = this.half(direction).peekNext();
     if (segment === null) return;
+
     const otherDirection = opposite(direction);
     const other = this.half(otherDirection);
     if (other.held.length > 0 && this.#stopWaitingForOwnBytes(otherDirection, isForced)) return;
@@ -356,20 +369,23 @@ export class Delivery {
       this.#startAt(half, (firstIntact(half) ?? (half.held[0] as HeldSegment)).seq);
       return true;
     }
+
     this.#dropConsumed(direction);
     if (half.held.length === 0) return true;
     if (half.peekNext() !== null) return false;
+
     const damaged = half.peekNext(true);
-    if (damaged === null) this.#declareHoleGap(direction, isForced);
+    if (damaged === null) this.#giveUpOnHole(direction, isForced);
     else this.#deliverDamaged(damaged, direction);
     return true;
   }
 
-  #declareHoleGap(direction: Direction, isForced: boolean): void {
+  /** Declares a gap before the first held segment. If nothing proves that bytes are missing there, that segment is dropped instead. */
+  #giveUpOnHole(direction: Direction, isForced: boolean): void {
     const half = this.half(direction);
     const head = half.held[0] as HeldSegment;
-    const proven = this.#missingUntil(half, isForced || !this.#mayRetransmit(direction));
-    const until = this.#clampToPeerAck(direction, head.damaged && seqLt(head.seq, proven) ? head.seq : proven);
+    const provenUntil = this.#missingUntil(half, isForced || !this.#mayRetransmit(direction));
+    const until = this.#clampToPeerAck(direction, head.damaged && seqLt(head.seq, provenUntil) ? head.seq : provenUntil);
     if (until !== half.next) this.#declareGap(direction, until, this.#causeOfHole(half, until), head.position);
     else {
       half.discard(head);
@@ -416,13 +432,16 @@ export class Delivery {
     this.#declareMissing(direction, seqMin(ack, trusted), position);
   }
 
-  /** The highest acknowledgment, or the second highest if many lower ones followed it in a capture in chronological order. */
+  /**
+   * The highest acknowledgment, or the second highest if many lower ones followed it in a capture in chronological order. A receiver never
+   * takes one back, so the highest was then damaged or stray, and would invent a gap.
+   */
   #trustedAck(half: HalfStream): number {
     return this.isInTimeOrder && half.lowerAcks >= LOWER_ACKS_TO_DOUBT ? half.ackedBefore : half.acked;
   }
 
   /** The capture lacks bytes at the end of a direction if they were acknowledged, or if an unconfirmed reset lies beyond them. */
-  #declareMissingTails(position: PacketPosition): void {
+  #declareMissingAtEnd(position: PacketPosition): void {
     const reset = this.#lifetime.unconfirmedReset;
     if (reset !== null && reset.ack !== null) this.half(opposite(reset.direction)).sawAck(reset.ack, position, 0);
     for (const direction of [0, 1] as const) {

@@ -25,7 +25,7 @@ export interface UnconfirmedReset {
   readonly ack: number | null;
 }
 
-interface Candidate extends UnconfirmedReset {
+interface ResetUnderReview extends UnconfirmedReset {
   readonly end: ConnectionEnd;
   /** The receiver's highest acknowledgment before the current segment. */
   acked: number;
@@ -38,7 +38,8 @@ interface Candidate extends UnconfirmedReset {
  * How a connection was opened and how it ended. Only this class judges FINs and resets, also for connections whose bytes are ignored.
  * Exchanges, `trace`, findings and extracts all read {@link end}: the first FIN, or the first reset that the receiver did not ignore.
  *
- * A reset is judged by its sequence number:
+ * A reset in the capture need not end a connection: a firewall may send one that the receiver ignores. Closing at each would lose all
+ * later exchanges. So a reset is judged by its sequence number, as its receiver does:
  *
  * - Accepted, if that is its sender's next one, or the reset refuses a SYN. The connection is closed. This is final even if the network
  *   dropped the reset after the capture point: later bytes are reported as `tcp-dropped`.
@@ -61,10 +62,10 @@ export class Lifetime implements LifetimeFacts {
   #resetSeconds = 0;
   /** One bit for each direction that has sent a FIN. */
   #fins = 0;
-  #candidate: Candidate | null = null;
+  #underReview: ResetUnderReview | null = null;
 
   get end(): ConnectionEnd | null {
-    return this.#end ?? (this.#candidate?.isAssumedEnd ? this.#candidate.end : null);
+    return this.#end ?? (this.#underReview?.isAssumedEnd ? this.#underReview.end : null);
   }
 
   /** The connection was reset, perhaps after a FIN. */
@@ -74,12 +75,12 @@ export class Lifetime implements LifetimeFacts {
 
   /** The unconfirmed reset that counts as the end for now. */
   get unconfirmedReset(): UnconfirmedReset | null {
-    return this.#candidate?.isAssumedEnd ? this.#candidate : null;
+    return this.#underReview?.isAssumedEnd ? this.#underReview : null;
   }
 
   /** There is an unconfirmed reset, so the caller must pass every further segment to {@link review}. */
   get isUndecided(): boolean {
-    return this.#candidate !== null;
+    return this.#underReview !== null;
   }
 
   /** Whether a segment was on its way to the side that reset the connection, and so was never read. A side sends nothing after its reset. */
@@ -100,7 +101,9 @@ export class Lifetime implements LifetimeFacts {
   /** Judges a FIN. Call it before recording the FIN's numbers in the half streams. Returns false for an old or stray FIN. */
   fin(segment: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): boolean {
     const seq = seqAdd(segment.seq, segment.payloadLength);
-    if (isOld(seq, sender) || (sender.isKnown && seqDiff(seq, sender.sendNext) > MAX_WINDOW_BYTES)) return false;
+    const isStray = sender.isKnown && seqDiff(seq, sender.sendNext) > MAX_WINDOW_BYTES;
+    if (isStray || isOld(seq, sender)) return false;
+
     this.#fins |= 1 << direction;
     this.#end ??= endOf(segment, direction, receiver);
     return true;
@@ -108,16 +111,17 @@ export class Lifetime implements LifetimeFacts {
 
   /** Judges a reset. Call it before recording the reset's numbers in the half streams. */
   reset(segment: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): ResetVerdict {
-    const verdict = judgeReset(segment, sender, receiver, (this.#fins & (1 << direction)) !== 0);
+    const hasSentFin = (this.#fins & (1 << direction)) !== 0;
+    const verdict = judgeReset(segment, sender, receiver, hasSentFin);
     // A stray reset is no sign that the connection went on.
-    if (verdict !== 'ignored') this.#expireCandidate(segment.packet);
+    if (verdict !== 'ignored') this.#dismissResetIfOutlived(segment.packet);
     if (verdict === 'accepted') {
       this.#end = this.end ?? endByReset(segment, direction, sender, receiver);
       this.#resetBy = direction;
       this.#resetSeconds = segment.packet.seconds;
-      this.#candidate = null;
+      this.#underReview = null;
     } else if (verdict === 'unconfirmed' && !this.isReset) {
-      this.#candidate = {
+      this.#underReview = {
         direction,
         seq: seqAdd(segment.seq, segment.payloadLength),
         ack: (segment.flags & TcpFlag.ack) === 0 ? null : segment.ack,
@@ -132,27 +136,33 @@ export class Lifetime implements LifetimeFacts {
 
   /** Checks whether another segment contradicts the unconfirmed reset. Call it after recording that segment's numbers. */
   review({ packet }: Segment, direction: Direction, sender: HalfStream, receiver: HalfStream): void {
-    this.#expireCandidate(packet);
-    const reset = this.#candidate;
+    this.#dismissResetIfOutlived(packet);
+    const reset = this.#underReview;
     if (reset === null) return;
-    const half = direction === reset.direction ? sender : receiver;
+
+    const isFromResetSender = direction === reset.direction;
+    // This is the direction in which the reset travelled. If its bytes have gone beyond the reset, the connection has outlived it.
+    const half = isFromResetSender ? sender : receiver;
     const expected = half.ackSeen ? half.acked : half.highestSeen;
     if (half.isKnown && seqGt(expected, reset.seq)) {
-      this.#candidate = null;
+      this.#underReview = null;
       return;
     }
-    reset.isContradicted ||= direction === reset.direction || half.acked === reset.acked;
+
+    const repeatsAck = half.acked === reset.acked;
+    reset.isContradicted ||= isFromResetSender || repeatsAck;
     reset.acked = half.acked;
-    // A capture may record a reset before the last segments that preceded it.
+    // A capture may record a reset before the last segments that preceded it. If those end exactly at the reset, it is the end after all.
     reset.isAssumedEnd = !reset.isContradicted || reset.seq === expected || reset.seq === half.sendNext;
   }
 
-  #expireCandidate(now: PacketPosition): void {
-    if (this.#candidate !== null && nanosBetween(this.#candidate.end.at, now) > IN_FLIGHT_NANOS) this.#candidate = null;
+  #dismissResetIfOutlived(now: PacketPosition): void {
+    if (this.#underReview !== null && nanosBetween(this.#underReview.end.at, now) > IN_FLIGHT_NANOS) this.#underReview = null;
   }
 }
 
 function judgeReset({ seq, ack, flags }: Segment, sender: HalfStream, receiver: HalfStream, hasSentFin: boolean): ResetVerdict {
+  // If the reset is the first that the capture shows of its sender, only its acknowledgment number can be checked.
   if (!sender.isKnown) {
     const refusesSyn = receiver.synSeen && (flags & TcpFlag.ack) !== 0 && (ack === receiver.synNext || ack === receiver.highestSeen);
     return refusesSyn ? 'accepted' : 'unconfirmed';

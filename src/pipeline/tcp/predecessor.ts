@@ -23,7 +23,8 @@ export type PredecessorSegment = 'repeated' | 'late';
 
 /**
  * What is kept of an ended connection once its ports are reused. The network, or a second capture point, may still deliver its packets, and
- * those must not be taken for a third connection.
+ * those must not be taken for a third connection. Say the old connection ended at sequence number 5000, and its successor is at 900,000.
+ * A segment at 4900 is then the old one's, and doesn't mean that the ports were reused once more.
  */
 export class Predecessor {
   readonly stream: number;
@@ -44,7 +45,7 @@ export class Predecessor {
     return range !== null && seqGe(seqAdd(seq, 1), range.from) && seqLe(seq, range.until);
   }
 
-  /** What a segment is to the ended connection; null if it belongs to the successor, or to neither. */
+  /** What a segment is to the ended connection; null if it belongs to the successor, or to neither. Bytes of a gap are `late` only once. */
   recognise(segment: Segment, direction: Direction, successor: Connection): PredecessorSegment | null {
     const { seq, ack, flags, payloadLength, packet } = segment;
     const own = this.#ranges[direction];
@@ -59,8 +60,11 @@ export class Predecessor {
     if (isSyn || payloadLength === 0) return 'repeated';
 
     const end = seqAdd(seq, payloadLength);
-    const wasDelivered = seqGe(seq, own.deliveredFrom) && seqLe(end, own.until) && !own.gaps?.take(seq, end);
-    return wasDelivered ? 'repeated' : 'late';
+    const isInDeliveredRange = seqGe(seq, own.deliveredFrom) && seqLe(end, own.until);
+    if (!isInDeliveredRange) return 'late';
+
+    const bytesInGaps = own.gaps?.take(seq, end) ?? 0;
+    return bytesInGaps > 0 ? 'late' : 'repeated';
   }
 }
 

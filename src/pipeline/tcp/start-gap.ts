@@ -2,6 +2,10 @@
 // bytes. Those were either in flight when the capture began, or lost from it. TCP can't tell which, but the next stage can: if a request
 // lacks its response, these bytes held it.
 //
+// Say a request acknowledges the server's bytes up to 5000, and the server's first captured segment begins at 5200. The 200 bytes between
+// are the start gap. They reached the client after it had sent the request, so they may be its response. To find that out later, the
+// acknowledgment numbers of a direction's first segments are kept. They are called early acknowledgments.
+//
 // If the capture seems to have only one direction, that one is delivered without waiting for the other. Packets of the other that come
 // after all are then delivered too late. The same acknowledgments show which bytes they should have preceded.
 
@@ -16,7 +20,9 @@ const MAX_EARLY_ACKS = 8;
 /** Call it for each delivered segment of a connection without a handshake. `half` sent the segment. */
 export function noteEarlyAck({ seq, end, ack }: HeldSegment, half: HalfStream, other: HalfStream): void {
   if (ack === null || !mayPrecedeStart(ack, other)) return;
-  if (!other.hasNextSeq && end !== seq) other.ackedBeforeStart = ack;
+
+  const hasData = end !== seq;
+  if (hasData && !other.hasNextSeq) other.ackedBeforeStart = ack;
 
   const last = half.earlyAck;
   const count = last?.count ?? 0;
@@ -31,6 +37,7 @@ function earlyAckAt(seq: number, half: HalfStream): number | null {
   return ack;
 }
 
+/** Whether an acknowledgment number may lie before the first captured byte of the direction that it acknowledges. */
 function mayPrecedeStart(ack: number, half: HalfStream): boolean {
   return !half.hasNextSeq || (half.isNearBeginning && seqLt(ack, half.first));
 }
@@ -49,8 +56,8 @@ export function acknowledgedOffsetAt(seq: number, half: HalfStream, other: HalfS
 
 /** The bytes that `other` may have sent, before its first captured byte, in reply to the byte `seq` of `half`; null if there are none. */
 export function startGapAfter(seq: number, half: HalfStream, other: HalfStream): StartGap | null {
-  // After about 1 GiB of a stream, its first sequence numbers can no longer be compared with the current ones.
   const ack = earlyAckAt(seq, half);
+  // After about 1 GiB of a stream, its first sequence numbers can no longer be compared with the current ones.
   if (ack === null || !half.isNearBeginning || !other.isNearBeginning) return null;
 
   // If the first captured packet of `other` doesn't acknowledge that byte, whatever preceded that packet is no reply to it.

@@ -62,7 +62,7 @@ export interface SecretMatch {
 
 export type SearchResult = SecretMatch | 'not-found' | 'limit-reached';
 
-type Candidate = readonly [random: string, secrets: ConnectionSecrets];
+type KeyLogEntry = readonly [random: string, secrets: ConnectionSecrets];
 
 /** A test, and the secrets to which it is applied. */
 type EpochTest = readonly [epoch: Epoch, test: SecretTest];
@@ -78,7 +78,7 @@ export class SecretSearch {
   #nextPause = TRIALS_PER_PAUSE;
   #found = 0;
   /** Replaced rather than changed, since paused searches iterate over it. */
-  #candidates: readonly Candidate[] = [];
+  #candidates: readonly KeyLogEntry[] = [];
   #candidatesRevision = 0;
 
   constructor(secrets: SecretStore, maxTrials = MAX_TLS_KEY_TRIALS) {
@@ -94,7 +94,7 @@ export class SecretSearch {
   /** Yields whenever the caller should pause. */
   *find(request: SearchRequest): Generator<void, SearchResult> {
     const { random, senders, isFirst } = request;
-    const candidates: readonly Candidate[] = random === null ? this.#allCandidates() : [[random, this.#secrets.of(random) ?? {}]];
+    const candidates: readonly KeyLogEntry[] = random === null ? this.#allCandidates() : [[random, this.#secrets.of(random) ?? {}]];
     if (candidates.length === 0) return 'not-found';
     let budget = isFirst ? this.#basic : this.#extended;
     for (const test of this.#tests(request, candidates.length)) {
@@ -135,7 +135,7 @@ export class SecretSearch {
   }
 
   *#testAll(
-    candidates: readonly Candidate[],
+    candidates: readonly KeyLogEntry[],
     sender: TlsSender,
     [epoch, test]: EpochTest,
     budget: { trialsLeft: number },
@@ -157,7 +157,7 @@ export class SecretSearch {
     return 'not-found';
   }
 
-  #allCandidates(): readonly Candidate[] {
+  #allCandidates(): readonly KeyLogEntry[] {
     if (this.#candidatesRevision !== this.#secrets.revision) {
       this.#candidatesRevision = this.#secrets.revision;
       this.#candidates = this.#secrets.newestFirst().filter(([, each]) => each.CLIENT_TRAFFIC_SECRET_0 ?? each.SERVER_TRAFFIC_SECRET_0);

@@ -63,26 +63,26 @@ export function doubtfulFields(message: Decoded): number[] {
   const firstName = firstNameEntry(message);
   const doubtful: number[] = [];
 
-  const judge = (stretch: readonly number[], endsInPlace: boolean) => {
-    const isConfirmed = endsInPlace && stretch.every((entry) => isOrdinary(message, entry));
-    for (const entry of stretch) {
+  const judge = (entries: readonly number[], endsInPlace: boolean) => {
+    const isConfirmed = endsInPlace && entries.every((entry) => isOrdinary(message, entry));
+    for (const entry of entries) {
       const isTrusted = isConfirmed && !mayBeSecretValue(message, entry);
       if (!isTrusted && entry !== firstName && !isHarmless(message, entry)) doubtful.push(entry);
     }
   };
 
-  let stretch: number[] = [];
+  let sinceLastKey: number[] = [];
   for (const entry of valueEntries(message)) {
     if (isKeyField(entry) && isKnownKey(textAt(message, entry) ?? '')) {
-      judge(stretch, true);
-      stretch = [];
+      judge(sinceLastKey, true);
+      sinceLastKey = [];
     } else {
-      stretch.push(entry);
+      sinceLastKey.push(entry);
     }
   }
 
   // If a string is missing or added, keys and values change places, and the body may still seem to end properly.
-  judge(stretch, message.error === null && !stretch.some(isKeyField));
+  judge(sinceLastKey, message.error === null && !sinceLastKey.some(isKeyField));
   return doubtful;
 }
 

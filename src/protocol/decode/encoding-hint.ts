@@ -1,4 +1,6 @@
-// Decoding often stops long after an encoder's mistake. This file looks for the mistake itself.
+// Decoding often stops long after an encoder's mistake. If a client leaves out a boolean, each later field is read one byte too late, and
+// the error may be an impossible string length 40 bytes on. This file looks for the mistake itself: it decodes the frame again with each
+// schema that a common mistake would give (`mistaken-plans.ts`), and reports those that fit. Each such attempt is called a trial.
 
 import type { NonEmpty } from '../../base/collections.ts';
 import { SIZE_PREFIX_BYTES } from '../schema/headers.ts';
@@ -23,10 +25,10 @@ export type EncodingHint =
 /** A larger frame gets no hint about its layout, since each trial needs a second tape. */
 const MAX_SEARCHED_BYTES = 1 << 20;
 /** The trials of one frame end once they have read it this many times, plus SPARE_BYTES. Most fail within their first few fields. */
-const MAX_PASSES = 4;
+const MAX_READS = 4;
 const SPARE_BYTES = 32 << 10;
 /** A trial reads the rest of a frame only if this much of it has plausible values. */
-const PREVIEW_BYTES = 512;
+const FIRST_CHECKED_BYTES = 512;
 /** A size prefix and a correlation id. */
 const MIN_FRAME_BYTES = 8;
 
@@ -71,15 +73,15 @@ function fittingMistakes(message: Decoded): Set<LayoutMistake> {
 
   const decoder = new FrameDecoder();
   const isReached = reachedFields(message);
-  let bytesLeft = MAX_PASSES * length + SPARE_BYTES;
+  let bytesLeft = MAX_READS * length + SPARE_BYTES;
   let fittingKind: LayoutMistake['kind'] | null = null;
 
   for (const { mistake, plan } of mistakenPlans(message.plan)) {
     if (bytesLeft <= 0 || (fittingKind !== null && mistake.kind !== fittingKind)) break;
     if (mistake.kind === 'omitted' && !isReached[mistake.field.id]) continue;
 
-    const preview = decoder.decode(plan, bytes, origin, origin + Math.min(length, PREVIEW_BYTES));
-    if (firstImplausibleEntry(preview) !== NO_ENTRY) continue;
+    const beginning = decoder.decode(plan, bytes, origin, origin + Math.min(length, FIRST_CHECKED_BYTES));
+    if (firstImplausibleEntry(beginning) !== NO_ENTRY) continue;
 
     const trial = decoder.decode(plan, bytes, origin, origin + length);
     bytesLeft -= trial.error?.offset ?? length - trial.trailingBytes;

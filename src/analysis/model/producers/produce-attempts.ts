@@ -1,7 +1,7 @@
 import type { Batches } from '../../../protocol/decode/records/batch-headers.ts';
 import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { errorFacts } from '../../../protocol/schema/error-table.ts';
-import type { Outcome } from '../../../protocol/schema/produce-outcome.ts';
+import type { ProduceOutcome } from '../../../protocol/schema/produce-outcome.ts';
 import { secondsOf } from '../statistics/series.ts';
 import { ADD, type CountFactor, countVolume, type StoredPartitionLog, type StoredTraffic, SUBTRACT } from '../traffic/traffic-entries.ts';
 import type { Produced } from '../traffic/traffic-events.ts';
@@ -12,7 +12,7 @@ import { Splits } from './splits.ts';
 interface Attempt {
   readonly clientTraffic: StoredTraffic;
   readonly log: StoredPartitionLog;
-  readonly outcome: Outcome;
+  readonly outcome: ProduceOutcome;
   readonly batches: Batches;
   readonly time: number;
 }
@@ -30,7 +30,7 @@ export class ProduceAttempts {
   readonly #splits = new Splits();
 
   /** Returns whether a copy of this idempotent batch was accepted before. An accepted batch is remembered for later calls. */
-  trackDuplicate(topicSerial: number, event: Produced, outcome: Outcome): boolean {
+  trackDuplicate(topicSerial: number, event: Produced, outcome: ProduceOutcome): boolean {
     return this.#retries.trackDuplicate(topicSerial, event, outcome === 'accepted');
   }
 
@@ -39,7 +39,7 @@ export class ProduceAttempts {
     clientTraffic: StoredTraffic,
     log: StoredPartitionLog,
     event: Produced,
-    outcome: Outcome,
+    outcome: ProduceOutcome,
     topicSerial: number,
   ): boolean {
     const { request, batches } = event;
@@ -71,7 +71,7 @@ export class ProduceAttempts {
  * Whether a retry should replace this attempt in the counts. Without idempotence, an unconfirmed batch and its retry may both be in the
  * log.
  */
-function mayBeReplaced({ batches, errorCode }: Produced, outcome: Outcome): boolean {
+function mayBeReplaced({ batches, errorCode }: Produced, outcome: ProduceOutcome): boolean {
   if (outcome === 'unconfirmed') return batches.producerId >= 0;
   return outcome === 'refused' && errorFacts(PRODUCE, errorCode ?? 0).kind === 'retriable';
 }

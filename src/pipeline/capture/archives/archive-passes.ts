@@ -5,7 +5,7 @@ import type { Archive, ArchivedFile } from './archive-reader.ts';
 const MAX_IDLE_PASSES = 32;
 
 /** One sequential read of an archive from its start. */
-interface Pass {
+interface ArchivePass {
   readonly archive: Archive;
   /** The file at the current position; null after the last file, and after damage. */
   file: ArchivedFile | null;
@@ -20,8 +20,8 @@ interface Pass {
  */
 export class ArchivePasses {
   readonly #reopen: (warn: SourceWarning) => Promise<Archive>;
-  readonly #all = new Set<Pass>();
-  readonly #idle = new Set<Pass>();
+  readonly #all = new Set<ArchivePass>();
+  readonly #idle = new Set<ArchivePass>();
   #isClosed = false;
 
   constructor(reopen: (warn: SourceWarning) => Promise<Archive>) {
@@ -67,20 +67,20 @@ export class ArchivePasses {
     for (const pass of this.#all) await this.#end(pass);
   }
 
-  async #begin(): Promise<Pass> {
-    const pass: Pass = { archive: await this.#reopen((...warning) => pass.warn?.(...warning)), file: null, index: -1, warn: null };
+  async #begin(): Promise<ArchivePass> {
+    const pass: ArchivePass = { archive: await this.#reopen((...warning) => pass.warn?.(...warning)), file: null, index: -1, warn: null };
     this.#all.add(pass);
     return pass;
   }
 
-  async #keepIdle(pass: Pass): Promise<void> {
+  async #keepIdle(pass: ArchivePass): Promise<void> {
     pass.warn = null;
     this.#idle.add(pass);
     const [oldest] = this.#idle;
     if (oldest !== undefined && this.#idle.size > MAX_IDLE_PASSES) await this.#end(oldest);
   }
 
-  async #end(pass: Pass): Promise<void> {
+  async #end(pass: ArchivePass): Promise<void> {
     this.#all.delete(pass);
     this.#idle.delete(pass);
     await pass.archive.input.close();
@@ -88,7 +88,7 @@ export class ArchivePasses {
 }
 
 /** Moves to the next file. Damage between files is ignored here: it was reported when the archive was listed. */
-async function advance(pass: Pass): Promise<void> {
+async function advance(pass: ArchivePass): Promise<void> {
   pass.index++;
   pass.file = null;
   try {
