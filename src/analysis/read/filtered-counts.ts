@@ -1,10 +1,10 @@
 import { commits } from './consumers/commits.ts';
 import { fetchedVolumes } from './consumers/fetch.ts';
 import { shareDeliveries } from './consumers/share-groups/shares.ts';
+import type { CountHandlers } from './filter-counter.ts';
 import { produces } from './producers/produce.ts';
 import { errors } from './requests/errors.ts';
 import { requests } from './requests/requests.ts';
-import type { CountHandlers } from './second-pass.ts';
 
 // With a filter, these handlers see a matching exchange twice: first for the model, and then for a filter's `CountingStores`
 // (model/counts.ts).

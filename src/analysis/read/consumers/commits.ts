@@ -1,7 +1,7 @@
 import type { Commit } from '../../model/consumers/group-offset.ts';
 import { type Member, NO_GENERATION } from '../../model/groups/members.ts';
 import type { Committed } from '../../model/traffic/traffic-events.ts';
-import { isFirstPass } from '../first-pass.ts';
+import { countsForModel } from '../counts-for-model.ts';
 import type { Handler, ReadExchange } from '../handler.ts';
 import { ByPartition } from '../traffic/partitions.ts';
 
@@ -18,7 +18,7 @@ export const commits: Handler = {
     const { groupId, memberId } = requestBody;
     const generation = requestBody.generationIdOrMemberEpoch ?? NO_GENERATION;
     // Groups are stored only in the model, so the second reading must not record the request again.
-    if (memberId && isFirstPass(counts, model)) model.groups.recordRequest(request, groupId, memberId, generation);
+    if (memberId && countsForModel(counts, model)) model.groups.recordRequest(request, groupId, memberId, generation);
 
     const member = memberId ? model.groups.member(groupId, memberId, request.server) : undefined;
     const events = acceptedCommits(exchange, member ?? null);

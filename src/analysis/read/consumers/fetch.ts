@@ -1,4 +1,4 @@
-import { isFirstPass } from '../first-pass.ts';
+import { countsForModel } from '../counts-for-model.ts';
 import type { Handler } from '../handler.ts';
 import { readOffsetForLeaderEpoch } from '../replication/epoch-ends.ts';
 import { NO_WATERMARKS } from '../traffic/partitions.ts';
@@ -17,7 +17,7 @@ export const fetches: Handler = {
   ListOffsets: (exchange, model, counts = model) => readListOffsets(exchange, model, counts),
 
   OffsetForLeaderEpoch(exchange, model, counts = model) {
-    if (isFirstPass(counts, model)) readOffsetForLeaderEpoch(exchange, model);
+    if (countsForModel(counts, model)) readOffsetForLeaderEpoch(exchange, model);
   },
 
   DeleteRecords({ request, responseBody }, model, counts = model) {
@@ -27,7 +27,7 @@ export const fetches: Handler = {
   },
 };
 
-/** Like {@link fetches}, but without sessions and positions. It can also count for the user's filter, in a second pass. */
+/** Like {@link fetches}, but without sessions and positions. It can also count for the user's filter (`filter-counter.ts`). */
 export const fetchedVolumes: Handler = {
   ...fetches,
   Fetch(exchange, model, counts) {

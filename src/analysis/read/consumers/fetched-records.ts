@@ -1,7 +1,7 @@
 // An "outline" has the topics, partitions and offsets of a message, without its records.
 //
-// The first pass over an exchange builds the model. If the user gave a filter, a second pass counts the exchange again in separate stores.
-// So whatever changes the model itself is guarded by `isFirstPass`.
+// An exchange is read once for the model. If the user gave a filter, it is then read again, and counted in separate stores.
+// So whatever changes the model itself is guarded by `countsForModel`.
 
 import type { PartitionOutline } from '../../../protocol/decode/outline.ts';
 import { headersAt } from '../../../protocol/decode/records/batch-headers.ts';
@@ -12,7 +12,7 @@ import type { Model } from '../../model/model.ts';
 import { isSampled } from '../../model/topics/batch-names.ts';
 import type { StoredPartitionLog, StoredTraffic } from '../../model/traffic/traffic-entries.ts';
 import type { Fetched } from '../../model/traffic/traffic-events.ts';
-import { isFirstPass } from '../first-pass.ts';
+import { countsForModel } from '../counts-for-model.ts';
 import type { ReadExchange } from '../handler.ts';
 import { readDivergingEpoch } from '../replication/epoch-ends.ts';
 import { type FetchedPartition, reportProblem } from '../traffic/partitions.ts';
@@ -21,7 +21,7 @@ import { READ_COMMITTED } from './fetch-positions.ts';
 export interface CountedFetch {
   readonly exchange: ReadExchange<'Fetch'>;
   readonly model: Model;
-  /** Where sums go: the model in the first pass over an exchange, and the stores of the user's filter in the second. */
+  /** Where sums go: the model, or the stores of the user's filter when the exchange is read again for that. */
   readonly counts: CountingStores;
 }
 
@@ -38,7 +38,7 @@ export function recordFetchedPartition(
   const confirmedAt = event.position?.confirmedBefore(event.request) ?? null;
   const log = counts.traffic.recordFetch(clientTraffic, event, confirmedAt);
 
-  if (isFirstPass(counts, model)) {
+  if (countsForModel(counts, model)) {
     if (log !== null) readTruncationEvidence(context, outline, log, event);
     if (batches.count > 0) sampleForTopicNames(model, clientTraffic, event);
   }
@@ -101,7 +101,7 @@ function readMarkersAndAborts(
   for (const { offset } of markers) counts.traffic.recordMarker(event, offset);
   if (abortedRecords > 0) clientTraffic.recordsAborted = (clientTraffic.recordsAborted ?? 0) + abortedRecords;
 
-  if (!isFirstPass(counts, model)) return;
+  if (!countsForModel(counts, model)) return;
 
   const isReadCommitted = exchange.requestOutline?.isolationLevel === READ_COMMITTED;
   // Markers below this offset were written before the capture, perhaps days ago.

@@ -2,14 +2,14 @@ import type { Bodies } from '../../../protocol/decode/views.ts';
 import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, UNKNOWN_OFFSET } from '../../../protocol/schema/special-values.ts';
 import type { CountingStores } from '../../model/counts.ts';
 import type { Model } from '../../model/model.ts';
-import { isFirstPass } from '../first-pass.ts';
+import { countsForModel } from '../counts-for-model.ts';
 import type { ReadExchange } from '../handler.ts';
 import { ByPartition, CONSUMER_REPLICA_ID } from '../traffic/partitions.ts';
 import { READ_COMMITTED } from './fetch-positions.ts';
 
 /**
- * Reads the start and end offsets of logs that a consumer asked for. `counts` is the model in the first pass over an exchange, and the
- * stores of the user's filter in the second.
+ * Reads the start and end offsets of logs that a consumer asked for. `counts` is the model, or the stores of the user's filter when
+ * the exchange is read again for that.
  */
 export function readListOffsets(
   { request, requestBody, responseBody }: ReadExchange<'ListOffsets'>,
@@ -39,10 +39,10 @@ export function readListOffsets(
       };
       if (timestamp === EARLIEST_TIMESTAMP) {
         watermarks.logStartOffset = offset;
-        if (isFirstPass(counts, model)) model.fetchers.recordListedStart(request.client, partition, offset);
+        if (countsForModel(counts, model)) model.fetchers.recordListedStart(request.client, partition, offset);
       } else {
         watermarks[latestOffsetField] = offset;
-        if (isFirstPass(counts, model)) model.groupStarts.recordLogEnd({ request, topic, partition }, offset);
+        if (countsForModel(counts, model)) model.groupStarts.recordLogEnd({ request, topic, partition }, offset);
       }
       counts.traffic.recordWatermarks(watermarks);
     }

@@ -4,7 +4,7 @@ import type { Model } from '../../model/model.ts';
 import type { ProducerConnection } from '../../model/replication/offset-ranges.ts';
 import { isSampled } from '../../model/topics/batch-names.ts';
 import type { StoredTraffic } from '../../model/traffic/traffic-entries.ts';
-import { isFirstPass } from '../first-pass.ts';
+import { countsForModel } from '../counts-for-model.ts';
 import type { Handler, PartitionHandler, ReadExchange } from '../handler.ts';
 import { ByPartition, batchesOf, lacksPartitions, latencyNanos, type ProducedPartition, reportProblem } from '../traffic/partitions.ts';
 
@@ -35,7 +35,7 @@ export const producerBatches: Handler = {
 interface ProduceContext {
   readonly exchange: ReadExchange<'Produce'>;
   readonly model: Model;
-  /** Where sums go: the model in the first pass over an exchange, and the stores of the user's filter in the second. */
+  /** Where sums go: the model, or the stores of the user's filter when the exchange is read again for that. */
   readonly counts: CountingStores;
   readonly withVolumes: boolean;
   readonly acks: number;
@@ -59,7 +59,7 @@ export function readProduce(
 
   const { acks, transactionalId } = requestOutline;
   const findResult = responseOutline === null ? null : resultLookup(responseOutline);
-  const tracksLossesAndNames = withVolumes && isFirstPass(counts, model);
+  const tracksLossesAndNames = withVolumes && countsForModel(counts, model);
   const connection = tracksLossesAndNames ? model.losses.recordProduceRequest(connectionState.connection, request) : null;
   const context: ProduceContext = { exchange, model, counts, withVolumes, acks, transactionalId, tracksLossesAndNames, connection };
 

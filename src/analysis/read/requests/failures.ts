@@ -13,14 +13,14 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import type { CountingStores } from '../../model/counts.ts';
 import type { Model } from '../../model/model.ts';
 import type { ErrorDetails, StoredFailure } from '../../model/requests/stored-failure.ts';
-import { isFirstPass } from '../first-pass.ts';
+import { countsForModel } from '../counts-for-model.ts';
 import type { ReadExchange } from '../handler.ts';
 import { brokerMessageOf, errorDetailsOf } from './error-details.ts';
 import { type BatchesByPartition, resultKey } from './produced-batches.ts';
 
 const redirects = errorCodesOf('NOT_LEADER_OR_FOLLOWER', 'FENCED_LEADER_EPOCH', 'NOT_COORDINATOR');
 
-/** `counts` is the model in the first pass over an exchange, and the stores of the user's filter in the second. */
+/** `counts` is the model, or the stores of the user's filter when the exchange is read again for that. */
 export function readErrors(
   exchange: ReadExchange,
   response: Decoded,
@@ -39,7 +39,7 @@ export function readErrors(
   let isFirstFailure = true;
   for (const [code, resultsWithCode] of groupBy(failedResults, (result) => result.code)) {
     const isTopLevel = resultsWithCode[0].struct === bodyEntry(response);
-    if (redirects.has(code) && isFirstPass(counts, model)) model.servers.recordRedirect(request);
+    if (redirects.has(code) && countsForModel(counts, model)) model.servers.recordRedirect(request);
     if (code === UNSUPPORTED_VERSION && isTopLevel)
       counts.requests.unsupported.push({ request, apiVersion: decoded.exchange.apiVersion, outcome: 'error-35' });
 

@@ -11,10 +11,10 @@ import { RequestCounter } from './request-counter.ts';
 export type CountHandlers = { readonly [Name in keyof Scope['filteredCounts']]?: readonly Handler[] };
 
 /**
- * The first pass builds the model from all exchanges. Its sums can't be filtered afterwards, so with a filter, this pass counts each
+ * The model is built from all exchanges. Its sums can't be filtered afterwards, so with a filter, this class counts each matching
  * exchange again, in `scope.filteredCounts`.
  */
-export class SecondPass {
+export class FilterCounter {
   readonly #scope: Scope;
   // Each of these is null if it has nothing to count.
   readonly #offsetHooks: Hooks | null;
@@ -55,7 +55,7 @@ function requestCounterFor(scope: Scope, handlers: readonly Handler[] | undefine
 
 function countingHooks(handlers: readonly Handler[] | undefined, model: Model, counts: CountingStores): Hooks | null {
   // For counts that the filter doesn't affect, the scope uses the model's own stores.
-  const isCountedInFirstPass = counts === model;
-  if (handlers === undefined || isCountedInFirstPass) return null;
+  const isCountedInModel = counts === model;
+  if (handlers === undefined || isCountedInModel) return null;
   return new Hooks(handlers, model, counts);
 }
