@@ -12,7 +12,9 @@ type Options = Pick<DissectOptions, 'filter' | 'observer' | 'showsCopies'>;
 export class CopyFilter {
   readonly #options: Options;
   readonly #skipsCopies: boolean;
-  /** The original of the last call on each connection, if that was a copy. A gap or a token has no original, and is treated like that call. */
+  /**
+   * The original of the last call on each connection, if that was a copy. A gap or a token has no original, and is treated like that call.
+   */
   readonly #lastOriginals = new WeakMap<KafkaConnection, Original>();
   #copyCount = 0;
   /** The copies whose original is in the capture too. */

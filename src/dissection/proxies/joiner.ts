@@ -91,7 +91,9 @@ export class Joiner {
     return true;
   }
 
-  /** The wait of an exchange has ended without an original. It may still be presumed to be a copy. If not, it counts against its leg's link. */
+  /**
+   * The wait of an exchange has ended without an original. It may still be presumed to be a copy. If not, it counts against its leg's link.
+   */
   concludeWithoutOriginal(exchange: LegExchange): void {
     const { leg, apiKey, request } = exchange;
     if (exchange.isPostponed) exchange.duplicateOf = presumedOriginalOf(exchange) ?? lostOriginalOf(exchange);

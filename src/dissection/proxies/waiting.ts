@@ -68,8 +68,8 @@ function isOvertaken(copy: LegExchange, { lastAnswered }: Leg): boolean {
 }
 
 /**
- * {@link awaitsOriginal} for a leg that isn't linked. If its twin lacks the request, only a later exchange can confirm that the twin is this
- * connection before NAT.
+ * {@link awaitsOriginal} for a leg that isn't linked. If its twin lacks the request, only a later exchange can confirm that the twin is
+ * this connection before NAT.
  */
 function awaitsTwin({ leg, seq }: LegExchange, waited: number): boolean {
   const twin = leg.transport.natTwin;

@@ -16,7 +16,9 @@ export interface KafkaOptions {
   readonly wantsApiOn?: (connection: KafkaConnection, apiKey: number) => boolean;
   /** How to scan a frame whose records aren't needed; null, or absent, for a frame that is needed whole. */
   readonly scanSteps?: (request: PendingRequest, side: MessageSide, connection: KafkaConnection) => readonly ScanStep[] | null;
-  /** Whether to collect a frame whole although it could be scanned. It is still scanned if it is too large, or if bytes of it are missing. */
+  /**
+   * Whether to collect a frame whole although it could be scanned. It is still scanned if it is too large, or if bytes of it are missing.
+   */
   readonly keepsRecords?: ((apiKey: number, connection: KafkaConnection) => boolean) | undefined;
   /** Whether frames may be absent without a gap in TCP. That is so in an extract, the capture that `-w` writes, which omits SASL tokens. */
   readonly hasOmissions?: () => boolean;

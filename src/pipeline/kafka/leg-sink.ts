@@ -60,7 +60,9 @@ export interface LegSink {
   ended(request: ComparedRequest, call: Call, exchange: Exchange | null, response: FrameDigest | null): void;
   /** An exchange that had to wait for the end of the request's frame. */
   lateExchange(request: ComparedRequest, exchange: Exchange): void;
-  /** A request that isn't compared has ended, and goes straight to the other sinks. `reason` says why its response is missing or incomplete. */
+  /**
+   * A request that isn't compared has ended, and goes straight to the other sinks. `reason` says why its response is missing or incomplete.
+   */
   endedUncompared(request: LegRequest, hasResponse: boolean, reason: Reason | null): void;
   loneResponse(exchange: Exchange): void;
   closed(closing: Closing): void;

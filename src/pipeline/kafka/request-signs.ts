@@ -36,7 +36,9 @@ interface Chain {
   readonly start: number;
   end: number;
   requests: number;
-  /** Its first request is whole or names a resource, or a second one follows. With less, its client id may be a topic's name in a response. */
+  /**
+   * Its first request is whole or names a resource, or a second one follows. With less, its client id may be a topic's name in a response.
+   */
   isCredible: boolean;
   readonly clientId: Uint8Array;
   readonly expectsResponse: boolean;

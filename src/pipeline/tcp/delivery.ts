@@ -25,13 +25,13 @@ export interface DeliveryOwner {
  * Within a direction, sequence numbers give the order. Between the two directions, acknowledgments do: a segment is delivered only after
  * all the data that it acknowledges. So a response never precedes its request, in whatever order the capture recorded them.
  *
- * Say bytes 1000 to 1099 are not in the capture, and a segment at 1100 is held. That is a hole. If the network lost those bytes, they will be
- * retransmitted, and it pays to wait. If only the capture missed them, they never come, and waiting holds up the output. The receiver's
+ * Say bytes 1000 to 1099 are not in the capture, and a segment at 1100 is held. That is a hole. If the network lost those bytes, they will
+ * be retransmitted, and it pays to wait. If only the capture missed them, they never come, and waiting holds up the output. The receiver's
  * acknowledgment of 1200 tells the two apart. Giving up on a hole makes it a gap, which the sink is told of. That happens when
  *
  * - its bytes were acknowledged, no retransmission arrived, and a timeout has expired (`WAIT_PACKETS` packets of the connection and
- *   `WAIT_NANOS` of capture time). The acknowledgment alone isn't enough, because captures often record it before the data. With a second interface
- *   or file, whose clock may differ, only the long timeout applies (`WAIT_NANOS_ALONE` or `WAIT_PACKETS_ALONE`);
+ *   `WAIT_NANOS` of capture time). The acknowledgment alone isn't enough, because captures often record it before the data. With a second
+ *   interface or file, whose clock may differ, only the long timeout applies (`WAIT_NANOS_ALONE` or `WAIT_PACKETS_ALONE`);
  * - a buffer is full; or
  * - the connection or the capture ends.
  *
