@@ -7,7 +7,7 @@ import type { Diagnostic } from '../../src/diagnostics.ts';
 import { CaptureStore } from '../../src/dissection/sources/capture-store.ts';
 import { Sources } from '../../src/dissection/sources/sources.ts';
 import { summary } from '../../src/index.ts';
-import { MAX_PREVIEW_BYTES, MAX_QUEUED_SOURCE_BYTES, MAX_STRETCHES } from '../../src/limits.ts';
+import { MAX_PACKET_RANGES, MAX_QUEUED_SOURCE_BYTES, MAX_TIMESTAMP_SCAN_BYTES } from '../../src/limits.ts';
 import { drain } from '../helpers/capture-bytes.ts';
 import { readPackets } from '../helpers/dissect-packets.ts';
 import { type CapturedPacket, concat, pcapFile, tcpConversation } from '../helpers/packets.ts';
@@ -92,9 +92,9 @@ for (const [format, join] of Object.entries({
   pcap: appended,
   pcapng: (files: Files) => concat(...files.map((each) => mergedPcapng([each]))),
 }))
-  test(`a sample finds swapped parts in a ${format} file beyond MAX_PREVIEW_BYTES`, async (t) => {
+  test(`a sample finds swapped parts in a ${format} file beyond MAX_TIMESTAMP_SCAN_BYTES`, async (t) => {
     const { packets } = await read(
-      join([padded(first, MAX_PREVIEW_BYTES), padded(third, 1e6), padded(second, 1e6), shifted(traffic(40_001), 60)]),
+      join([padded(first, MAX_TIMESTAMP_SCAN_BYTES), padded(third, 1e6), padded(second, 1e6), shifted(traffic(40_001), 60)]),
     );
     const seconds = packets.map((packet) => packet.seconds);
     t.deepEqual(seconds, seconds.toSorted());
@@ -116,8 +116,8 @@ test('a source beyond MAX_QUEUED_SOURCE_BYTES is read in a second pass, and dama
   t.is(bytesRead, bytes.length);
 });
 
-test('a capture with more than MAX_STRETCHES is read in its own order', async (t) => {
-  const files = range(0, MAX_STRETCHES).map((index) => shifted(first.slice(0, 1), -index));
+test('a capture with more than MAX_PACKET_RANGES is read in its own order', async (t) => {
+  const files = range(0, MAX_PACKET_RANGES).map((index) => shifted(first.slice(0, 1), -index));
   t.deepEqual((await read(cat(files))).numbers, range(1, files.length));
   t.deepEqual((await read(cat(files.slice(1)))).numbers, range(1, files.length - 1).reverse());
 });

@@ -3,7 +3,7 @@
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
 import { dissect, summary, timeline } from '../../src/index.ts';
-import { MAX_PREVIEW_BYTES } from '../../src/limits.ts';
+import { MAX_TIMESTAMP_SCAN_BYTES } from '../../src/limits.ts';
 import { Random } from '../bench/random.ts';
 import { pcapFile } from '../helpers/packets.ts';
 import { opaquePackings, padded } from '../helpers/packings.ts';
@@ -37,7 +37,7 @@ for (const [index, { name, title, scenario }] of sweep(CASES.entries()))
   test.serial(`${name}: large compressed packings of ${title} give the same exchanges, config changes and findings`, async (t) => {
     const { packets, linkType } = await recordingOf(name);
     const { files: small, without = [] } = scenario(packets, new Random(SEED * CASES.length + index));
-    const files = small.with(0, padded(small[0] ?? [], MAX_PREVIEW_BYTES + 1e6));
+    const files = small.with(0, padded(small[0] ?? [], MAX_TIMESTAMP_SCAN_BYTES + 1e6));
     const separate = files.map((each) => pcapFile(each, { linkType }));
     const analyses = await analysesOf(separate);
     const exchanges = await exchangesOf(separate);

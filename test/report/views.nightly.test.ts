@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { MAX_PREVIEW_BYTES } from '../../src/limits.ts';
+import { MAX_TIMESTAMP_SCAN_BYTES } from '../../src/limits.ts';
 import type { Report } from '../../src/output/report/report.ts';
 import { DECRYPT_WITH_COMMAND, undecryptedRemedy } from '../../src/wording/tls.ts';
 import { RESTARTING_HOST, restartsBesideNamesake } from '../analysis/scope/namesakes.ts';
@@ -123,7 +123,10 @@ inBrowser(`captures in dropped archives are read${why}`, async (t) => {
 inBrowser(`a large dropped file whose parts were joined in the wrong order is sorted${why}`, async (t) => {
   const frames = tcpConversation({ messages: sampleMessages(9), handshake: false, close: false });
   const packets = frames.map((bytes, index) => ({ bytes, seconds: 1_700_000_000 + index, nanos: 0 }));
-  const filler = Array.from({ length: MAX_PREVIEW_BYTES >> 16 }, () => ({ ...packets.at(-1), bytes: new Uint8Array(1 << 16).fill(0xee) }));
+  const filler = Array.from({ length: MAX_TIMESTAMP_SCAN_BYTES >> 16 }, () => ({
+    ...packets.at(-1),
+    bytes: new Uint8Array(1 << 16).fill(0xee),
+  }));
   const joined = Buffer.concat([pcapFile([...packets.slice(9), ...filler]), pcapFile(packets.slice(0, 9))]);
 
   const { page } = await openPage(browser, emptyPath);

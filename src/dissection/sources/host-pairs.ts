@@ -1,10 +1,16 @@
+// Evidence that a clock was set back, for captures whose connections are too short to go on across the step. If two ranges both show a
+// client sending to a broker all the time from 150 s to 250 s, but share no segment, those can't be the same 100 seconds.
+
 import { epochMillis } from '../../pipeline/capture/packet.ts';
 import type { Segment } from '../../pipeline/net/segment.ts';
 import { HASH_FACTOR } from './shared-segments.ts';
 
 /** Only the first pairs are followed. A capture with many more also has connections that last. */
 const MAX_PAIRS = 16;
-/** Rotated files that were joined in the wrong order overlap too, but each part then lies in a pause of the other. */
+/**
+ * An overlap must be this many times as long as the longest pause. Rotated files that were concatenated in the wrong order overlap too, as
+ * files 1 and 3 do with file 2, but the overlap is then a pause in one of the ranges.
+ */
 const MIN_OVERLAP_IN_PAUSES = 3;
 
 /** Times are milliseconds since 1970. */

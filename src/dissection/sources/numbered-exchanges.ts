@@ -5,6 +5,9 @@ import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
 /**
  * Remembers the exchanges of a provisional pass. If a second pass follows, an exchange keeps the number that the first gave it, and the others
  * get the following ones. `show N` reads in the same way, and so finds the exchange that was printed with that number.
+ *
+ * Say the first pass over `cat 2.pcap 1.pcap` has printed the 4 exchanges of file 2 as #1 to #4. The second pass begins with the 5 exchanges
+ * of file 1, and prints them as #5 to #9. It then meets #1 to #4, and leaves them out.
  */
 export class NumberedExchanges {
   /** How many exchanges the first pass has printed. */
@@ -12,6 +15,7 @@ export class NumberedExchanges {
   /** Called once, when the second pass is about to print an exchange that belongs before one of those. */
   onOutOfOrder = () => {};
   readonly #onFull: () => void;
+  /** True in the first pass, until the order is checked. */
   #isRemembering = true;
   readonly #numbered = new ExchangeList();
   /** The config writes that were passed on without a number. */
@@ -35,7 +39,7 @@ export class NumberedExchanges {
     return ++this.#count;
   }
 
-  /** Whether to print the exchange with this number. */
+  /** Whether to print the exchange with this number. The first pass records it as printed, so ask only once. */
   admits(number: number): boolean {
     if (this.#isRemembering) {
       this.#isPrinted[number - 1] = true;
@@ -49,10 +53,12 @@ export class NumberedExchanges {
     }
 
     if (this.#unmetCount > 0) this.onOutOfOrder();
+    // One warning is enough.
     this.#unmetCount = 0;
     return true;
   }
 
+  /** Like {@link admits}, for a config write. */
   admitsWrite(exchange: Exchange): boolean {
     if (!this.#isRemembering) return this.#writes.take(exchange) === null;
 
@@ -73,12 +79,14 @@ export class NumberedExchanges {
     this.#writes.clear();
   }
 
+  /** No second pass follows. */
   confirm(): void {
     this.#isRemembering = false;
     this.#numbered.clear();
     this.forgetPrinted();
   }
 
+  /** The second pass follows. */
   abandon(): void {
     this.#isRemembering = false;
     this.#unmetCount = this.printedCount;
@@ -93,7 +101,7 @@ export class NumberedExchanges {
 
 /**
  * Identifies exchanges by what was on the wire, since another pass may use another host's copy of their packets. Keys are made only after a
- * sign of a join, so that an ordinary file costs no allocation for each exchange.
+ * sign of several sources, so that an ordinary file costs no allocation for each exchange.
  */
 class ExchangeList {
   readonly #clients: string[] = [];

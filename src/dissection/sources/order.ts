@@ -1,11 +1,11 @@
-// Decides which stretches of a capture (`survey.ts`) are one source. The time of a file may go back for several reasons:
+// Decides which packet ranges of a capture (`segment-scan.ts`) are one source. Say the time of a file goes back from 90 s to 30 s. There
+// are two explanations, which need opposite treatment:
 //
-// - Files were joined in the wrong order, or those of several hosts were joined. The stretches must then be merged by time. A file header
-//   shows that. Without one, it takes proof from TCP: segments that belong before earlier ones, or that the file has twice.
-// - The clock was set back. The file's order is then right. That is certain if a connection goes on across the step, and otherwise
-//   assumed unless a join is proved. Such a clock repeats a period, in which a segment may look misplaced although no files were joined.
-//
-// `set-backs.ts` corrects the times of such a clock.
+// - Files were concatenated in the wrong order, or come from several hosts. The ranges must then be merged by time. A file header at the
+//   step shows that. Without one, as after `mergecap -a`, it takes proof from TCP: segments that belong before earlier ones, or that the
+//   file has twice.
+// - The clock was set back. The stored order is then right, and merging would mix two different minutes. That is certain if a connection
+//   goes on across the step, and otherwise assumed unless concatenation is proved. `set-backs.ts` corrects the times.
 //
 // The interfaces of a pcapng file usually belong to one host, and a connection may use one for each direction. They are separate sources only
 // if they prove to have different clocks.
@@ -14,80 +14,101 @@ import { groupBy } from '../../base/collections.ts';
 import { nanosBetween, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import { MIN_MISPLACED_MILLIS } from '../../pipeline/net/packet-order.ts';
 import { PacketTimeSpan } from '../time/time-span.ts';
+import type { InterfaceRange, PacketRange, ScannedCapture } from './segment-scan.ts';
 import { betweenGroups, type Comparison } from './shared-segments.ts';
-import type { Stretch, SurveyedCapture, Track } from './survey.ts';
 
 /** One host stamps a packet at two of its interfaces within microseconds. */
 const MIN_INTERFACE_OFFSET_NANOS = 1e6;
 
+/** What is read in its stored order, as one `PacketRun`. */
+export type RunRanges = readonly InterfaceRange[];
+/** The runs of one source, which are merged by time. */
+export type SourceRuns = readonly RunRanges[];
+
 export interface CaptureOrder {
-  /** The stretches that are read one after the other. */
-  readonly sequences: readonly (readonly Stretch[])[];
-  /** The tracks of each run of each source, in the order in which they are stored. */
-  readonly sources: readonly (readonly (readonly Track[])[])[];
+  /** The ranges of each {@link Sequence}. */
+  readonly sequences: readonly (readonly PacketRange[])[];
+  /** In the order in which they are stored. */
+  readonly sources: readonly SourceRuns[];
   /** Merging the sources gives another order than the capture has. */
   readonly isMisordered: boolean;
 }
 
+/** Times that a clock has shown twice, because it was set back. */
 interface RepeatedPeriod {
   readonly first: PacketPosition;
   readonly last: PacketPosition;
 }
 
-/** Stretches that are read one after the other. */
+/** Ranges that are read one after the other. */
 interface Sequence {
-  readonly stretches: Stretch[];
+  readonly ranges: PacketRange[];
   readonly span: PacketTimeSpan;
 }
 
-/** `comparisons` are those between the capture's own tracks. */
-export function orderOf(capture: SurveyedCapture, comparisons: readonly Comparison<Track>[]): CaptureOrder {
-  if (capture.isTooFragmented) return { sequences: [], sources: [[capture.tracks]], isMisordered: false };
+/** `comparisons` are those between the capture's own ranges. */
+export function orderOf(capture: ScannedCapture, comparisons: readonly Comparison<InterfaceRange>[]): CaptureOrder {
+  if (capture.isTooFragmented) return { sequences: [], sources: [[capture.interfaceRanges]], isMisordered: false };
 
-  const repeats = betweenGroups(comparisons, ({ stretch }) => stretch).filter(({ isReliable }) => isReliable);
+  const repeats = betweenGroups(comparisons, ({ range }) => range).filter(({ isReliable }) => isReliable);
   const partsWithRepeats = new Set(repeats.filter(({ pair }) => pair[0].part === pair[1].part).map(({ pair }) => pair[0].part));
+  const { sequences, isMisordered } = sequencesOf(capture, partsWithRepeats);
 
-  const allStretches = new Set(capture.tracks.map(({ stretch }) => stretch));
-  const repeatedPeriods = periodsShownTwice(allStretches);
-
-  const sequences = new Map<Stretch, Sequence>();
-  let isMisordered = false;
-  for (const stretch of allStretches) {
-    const { span } = stretch;
-    const before = stretch.previous && sequences.get(stretch.previous);
-    const goesBack = before ? goesBackFrom(before.span, span) : false;
-    const mayBeMisplaced = capture.isUnsorted && !repeatedPeriods.some((period) => beginsWithin(span, period));
-    const isJoinProved = stretch.part !== stretch.previous?.part || mayBeMisplaced || partsWithRepeats.has(stretch.part);
-    const isSetBack = goesBack && (stretch.continuesPrevious || !isJoinProved);
-    // Merging would put packets without a time first. They stay behind the packet before them.
-    const hasNoTime = Number.isNaN(stretch.tracks.values().next().value?.start.seconds);
-    const isSameFile = stretch.part === stretch.previous?.part;
-    const follows = isSetBack || hasNoTime || (isSameFile && !goesBack);
-
-    const sequence = before && follows ? before : { stretches: [], span: new PacketTimeSpan() };
-    sequence.stretches.push(stretch);
-    sequence.span.include(span);
-    sequences.set(stretch, sequence);
-    isMisordered ||= goesBack && !follows;
-  }
-
-  const found = Array.from(new Set(sequences.values()), ({ stretches }) => stretches);
-  const byPart = groupBy(found, ([first]) => (first as Stretch).part);
+  const byPart = groupBy(sequences, ([first]) => (first as PacketRange).part);
   const sources = [...byPart]
     .sort(([one], [other]) => compareParts(one, other))
     .flatMap(([part, ofPart]) => {
-      const runs = ofPart.map((stretches) => stretches.flatMap(({ tracks }) => [...tracks.values()]));
+      const runs = ofPart.map((ranges) => ranges.flatMap(({ interfaceRanges }) => [...interfaceRanges.values()]));
       // One capture point records each segment once, so runs that share segments are different sources.
       return partsWithRepeats.has(part) ? runs.map((run) => [run]) : [runs];
     });
 
   const comparisonsOf = groupBy(comparisons, ({ pair }) => pair[0]);
-  return { sequences: found, sources: sources.flatMap((runs) => byClock(runs, comparisonsOf)), isMisordered };
+  return { sequences, sources: sources.flatMap((runs) => splitByClock(runs, comparisonsOf)), isMisordered };
+}
+
+/** Appends each range to the sequence of the range before it, or begins a new sequence with it. */
+function sequencesOf(capture: ScannedCapture, partsWithRepeats: ReadonlySet<PacketRange['part']>): Omit<CaptureOrder, 'sources'> {
+  const allRanges = new Set(capture.interfaceRanges.map(({ range }) => range));
+  const repeatedPeriods = periodsShownTwice(allRanges);
+  // In a repeated period, a segment may look misplaced although no files were concatenated.
+  const mayBeMisplaced = ({ span }: PacketRange) => capture.isUnsorted && !repeatedPeriods.some((period) => beginsWithin(span, period));
+
+  function staysBehindPrevious(range: PacketRange, goesBack: boolean): boolean {
+    // Merging would put packets without a time first.
+    if (beginsWithoutTime(range)) return true;
+
+    const hasFileHeader = range.part !== range.previous?.part;
+    if (!goesBack) return !hasFileHeader;
+
+    const isConcatenated = hasFileHeader || mayBeMisplaced(range) || partsWithRepeats.has(range.part);
+    return range.continuesPrevious || !isConcatenated;
+  }
+
+  const sequenceOf = new Map<PacketRange, Sequence>();
+  let isMisordered = false;
+  for (const range of allRanges) {
+    const before = range.previous && sequenceOf.get(range.previous);
+    const goesBack = before ? goesBackFrom(before.span, range.span) : false;
+    const follows = staysBehindPrevious(range, goesBack);
+
+    const sequence = before && follows ? before : { ranges: [], span: new PacketTimeSpan() };
+    sequence.ranges.push(range);
+    sequence.span.include(range.span);
+    sequenceOf.set(range, sequence);
+    isMisordered ||= goesBack && !follows;
+  }
+  return { sequences: Array.from(new Set(sequenceOf.values()), ({ ranges }) => ranges), isMisordered };
+}
+
+function beginsWithoutTime({ interfaceRanges }: PacketRange): boolean {
+  const [first] = interfaceRanges.values();
+  return Number.isNaN(first?.start.seconds);
 }
 
 /** For each step back across which a connection goes on, the period from the time after the step to the time before it. */
-function periodsShownTwice(stretches: ReadonlySet<Stretch>): RepeatedPeriod[] {
-  return [...stretches].flatMap(({ previous, continuesPrevious, span: { first } }) => {
+function periodsShownTwice(ranges: ReadonlySet<PacketRange>): RepeatedPeriod[] {
+  return [...ranges].flatMap(({ previous, continuesPrevious, span: { first } }) => {
     const last = previous && continuesPrevious ? previous.span.last : null;
     return first === null || last === null || nanosBetween(first, last) < 0 ? [] : { first, last };
   });
@@ -102,18 +123,19 @@ function goesBackFrom({ last }: PacketTimeSpan, { first }: PacketTimeSpan): bool
 }
 
 /** Splits the runs of a source by interface, if those have different clocks. `comparisonsOf` is by the first of each pair. */
-function byClock(runs: Track[][], comparisonsOf: ReadonlyMap<Track, Comparison<Track>[]>): Track[][][] {
+function splitByClock(runs: SourceRuns, comparisonsOf: ReadonlyMap<InterfaceRange, Comparison<InterfaceRange>[]>): SourceRuns[] {
   const own = new Set(runs.flat());
   const interfaceIds = [...new Set(own.values().map(({ interfaceId }) => interfaceId))].sort((one, other) => one - other);
   if (interfaceIds.length === 1) return [runs];
 
-  const comparisons = own.values().flatMap((track) => comparisonsOf.get(track) ?? []);
-  const betweenInterfaces = betweenGroups(comparisons, (track) => (own.has(track) ? { id: track.interfaceId } : undefined));
+  const comparisons = own.values().flatMap((range) => comparisonsOf.get(range) ?? []);
+  const betweenInterfaces = betweenGroups(comparisons, (range) => (own.has(range) ? { id: range.interfaceId } : undefined));
   if (!betweenInterfaces.some((comparison) => comparison.provesOffset(MIN_INTERFACE_OFFSET_NANOS))) return [runs];
 
   return interfaceIds.map((id) => runs.map((run) => run.filter(({ interfaceId }) => interfaceId === id)).filter((run) => run.length > 0));
 }
 
+/** Sorts values of `Packet.part` in their stored order. */
 function compareParts(one: readonly number[], other: readonly number[]): number {
   return one.map((number, level) => number - (other[level] ?? 0)).find((difference) => difference !== 0) ?? 0;
 }

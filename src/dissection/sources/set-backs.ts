@@ -2,7 +2,7 @@
 // follow its undo at 180 s. So the packets before the step are shifted by 100 s, as those of a host whose clock is ahead are. The same goes for
 // the rotated files before that one. The time that passed during the step itself is unknown, and counts as none.
 //
-// Captures that `mergecap -a` has joined also go back in time, and their times are right. So a shift needs one of two proofs, and the periods
+// Captures that `mergecap -a` has concatenated also go back in time, and their times are right. So a shift needs one of two proofs, and the periods
 // on either side of the step must not share a segment:
 //
 // - Connections go on across the step, and their later bytes have the earlier times.
@@ -14,44 +14,45 @@ import { MIN_MISPLACED_MILLIS } from '../../pipeline/net/packet-order.ts';
 import type { SetBack } from '../../pipeline/tcp/connection-facts.ts';
 import { PacketTimeSpan } from '../time/time-span.ts';
 import { HostPairs } from './host-pairs.ts';
+import type { InterfaceRange, PacketRange } from './segment-scan.ts';
 import { betweenGroups, type Comparison, MARGIN_NANOS } from './shared-segments.ts';
-import type { Stretch, Track } from './survey.ts';
 
 /** Senders whose later bytes have the earlier time. A single packet with a wrong time makes one such sender, so one is no proof. */
 const MIN_REVERSED_SENDERS = 2;
 /** A rotated file follows the one before it within this share of the longer one's length. A longer gap is a missing file. */
 const MAX_GAP_SHARE = 0.5;
 
-/** Stretches that are read one after the other. They all have times. */
-type Sequence = readonly Stretch[];
+/** Ranges that are read one after the other. They all have times. */
+type Sequence = readonly PacketRange[];
 
-/** Stretches in which the time doesn't go back. */
+/** Consecutive ranges of one capture point, between two steps back in time. */
 interface Period {
   readonly id: number;
-  readonly stretches: Stretch[];
+  readonly ranges: PacketRange[];
   readonly span: PacketTimeSpan;
   readonly hostPairs: HostPairs;
 }
 
 interface SetBacks {
   readonly setBacks: readonly SetBack[];
-  /** What is subtracted from the times of each stretch, if anything. */
-  readonly shifts: ReadonlyMap<Stretch, number>;
+  /** What is subtracted from the times of each range, if anything. */
+  readonly shifts: ReadonlyMap<PacketRange, number>;
 }
 
 /** `sequences` are those of all captures, as they were named or stored. */
-export function findSetBacks(sequences: readonly Sequence[], comparisons: readonly Comparison<Track>[]): SetBacks {
+export function findSetBacks(sequences: readonly Sequence[], comparisons: readonly Comparison<InterfaceRange>[]): SetBacks {
   const timed = sequences.map((each) => each.filter(({ span }) => span.first !== null)).filter(({ length }) => length > 0);
   const recordings = recordingsOf(timed).map(periodsOf);
 
-  const periodOf = new Map(recordings.flat().flatMap((period) => period.stretches.map((stretch) => [stretch, period] as const)));
+  const periodOf = new Map(recordings.flat().flatMap((period) => period.ranges.map((range) => [range, period] as const)));
   // Pairs of periods with at least one identical segment.
-  const sharing = betweenGroups(comparisons, ({ stretch }) => periodOf.get(stretch)).filter((each) => each.segments > each.differing);
+  const sharing = betweenGroups(comparisons, ({ range }) => periodOf.get(range)).filter((each) => each.segments > each.differing);
   const sharingKeys = new Set(sharing.map(({ pair }) => pairKey(...pair)));
 
   const setBacks: SetBack[] = [];
-  const shifts = new Map<Stretch, number>();
+  const shifts = new Map<PacketRange, number>();
   for (const periods of recordings) {
+    // The last period keeps its times. Each earlier one is shifted by all the steps that follow it.
     let shiftNanos = 0;
     for (let index = periods.length - 1; index > 0; index--) {
       const before = periods[index - 1] as Period;
@@ -61,31 +62,33 @@ export function findSetBacks(sequences: readonly Sequence[], comparisons: readon
         setBacks.push({ at: startOf(after), nanos });
         shiftNanos += nanos + MARGIN_NANOS;
       }
-      if (shiftNanos > 0) for (const stretch of before.stretches) shifts.set(stretch, shiftNanos);
+      if (shiftNanos > 0) for (const range of before.ranges) shifts.set(range, shiftNanos);
     }
   }
   return { setBacks: setBacks.sort(({ at: one }, { at: other }) => one.capture - other.capture || one.number - other.number), shifts };
 }
 
 function isProvenSetBack(before: Period, after: Period): boolean {
-  return reverses(before.stretches, after.stretches) || before.hostPairs.talkAtSameTimes(after.hostPairs);
+  return reverses(before.ranges, after.ranges) || before.hostPairs.talkAtSameTimes(after.hostPairs);
 }
 
 /** Whether connections go on from one sequence into the other, with earlier times. */
 function reverses(before: Sequence, after: Sequence): boolean {
-  return (after[0]?.reversedSenders.get(before.at(-1) as Stretch) ?? 0) >= MIN_REVERSED_SENDERS;
+  return (after[0]?.reversedSenders.get(before.at(-1) as PacketRange) ?? 0) >= MIN_REVERSED_SENDERS;
 }
 
-/** Chains the sequences that one capture point has written one after the other. */
-function recordingsOf(sequences: readonly Sequence[]): Stretch[][] {
+/** Chains the sequences that one capture point has written one after the other, such as rotated files. Returns the ranges of each chain. */
+function recordingsOf(sequences: readonly Sequence[]): PacketRange[][] {
   const nextOf = new Map<Sequence, Sequence>();
   // The two ends of each chain, by the other end.
   const lastByFirst = new Map(sequences.map((each) => [each, each]));
   const firstByLast = new Map(lastByFirst);
-  const link = (one: Sequence, next: Sequence | undefined) => {
+  const linkIfContinued = (one: Sequence, next: Sequence | undefined) => {
     const first = firstByLast.get(one);
     const last = next && lastByFirst.get(next);
-    if (first === undefined || next === undefined || last === undefined || first === next || !continues(one, next)) return;
+    // Only the end of one chain can be linked, and only to the beginning of another.
+    if (first === undefined || next === undefined || last === undefined || first === next) return;
+    if (!continues(one, next)) return;
 
     nextOf.set(one, next);
     firstByLast.delete(one);
@@ -95,54 +98,57 @@ function recordingsOf(sequences: readonly Sequence[]): Stretch[][] {
   };
 
   // The given order comes first. After a step back, two files may end at the same time, so the times alone can be ambiguous.
-  for (const [index, one] of sequences.entries()) link(one, sequences[index + 1]);
+  for (const [index, one] of sequences.entries()) linkIfContinued(one, sequences[index + 1]);
 
-  const firstOf = (sequence: Sequence) => sequence[0] as Stretch;
+  // Then each chain is tried with the one that begins soonest after its end.
+  const firstOf = (sequence: Sequence) => sequence[0] as PacketRange;
   const byStart = [...lastByFirst.keys()].sort((one, other) => nanosBetween(startOf(firstOf(other)), startOf(firstOf(one))));
-  for (const one of [...firstByLast.keys()])
-    link(one, byStart[countWhile(byStart, (other) => goesBack(one.at(-1) as Stretch, firstOf(other)))]);
+  for (const one of [...firstByLast.keys()]) {
+    const earlierCount = countWhile(byStart, (other) => goesBack(one.at(-1) as PacketRange, firstOf(other)));
+    linkIfContinued(one, byStart[earlierCount]);
+  }
 
   return Array.from(lastByFirst.keys(), (first) => {
-    const stretches: Stretch[] = [];
-    for (let each: Sequence | undefined = first; each !== undefined; each = nextOf.get(each)) stretches.push(...each);
-    return stretches;
+    const ranges: PacketRange[] = [];
+    for (let each: Sequence | undefined = first; each !== undefined; each = nextOf.get(each)) ranges.push(...each);
+    return ranges;
   });
 }
 
 function continues(one: Sequence, next: Sequence): boolean {
-  const last = one.at(-1) as Stretch;
-  const first = next[0] as Stretch;
+  const last = one.at(-1) as PacketRange;
+  const first = next[0] as PacketRange;
   if (goesBack(last, first)) return reverses(one, next);
 
-  const lengthOf = (stretch: Stretch) => nanosBetween(startOf(stretch), endOf(stretch));
+  const lengthOf = (range: PacketRange) => nanosBetween(startOf(range), endOf(range));
   return nanosBetween(endOf(last), startOf(first)) <= MAX_GAP_SHARE * Math.max(lengthOf(last), lengthOf(first));
 }
 
-function periodsOf(stretches: readonly Stretch[]): Period[] {
+function periodsOf(ranges: readonly PacketRange[]): Period[] {
   const periods: Period[] = [];
-  for (const stretch of stretches) {
+  for (const range of ranges) {
     let period = periods.at(-1);
-    if (period === undefined || goesBack(period, stretch)) {
-      period = { id: stretch.id, stretches: [], span: new PacketTimeSpan(), hostPairs: new HostPairs() };
+    if (period === undefined || goesBack(period, range)) {
+      period = { id: range.id, ranges: [], span: new PacketTimeSpan(), hostPairs: new HostPairs() };
       periods.push(period);
     }
 
-    period.stretches.push(stretch);
-    period.span.include(stretch.span);
-    period.hostPairs.include(stretch.hostPairs);
+    period.ranges.push(range);
+    period.span.include(range.span);
+    period.hostPairs.include(range.hostPairs);
   }
   return periods;
 }
 
-function goesBack(before: Stretch | Period, after: Stretch): boolean {
+function goesBack(before: PacketRange | Period, after: PacketRange): boolean {
   return nanosBetween(startOf(after), endOf(before)) >= MIN_MISPLACED_MILLIS * 1e6;
 }
 
-function startOf({ span }: Stretch | Period): PacketPosition {
+function startOf({ span }: PacketRange | Period): PacketPosition {
   return span.first as PacketPosition;
 }
 
-function endOf({ span }: Stretch | Period): PacketPosition {
+function endOf({ span }: PacketRange | Period): PacketPosition {
   return span.last as PacketPosition;
 }
 

@@ -1,4 +1,12 @@
 // Finds the TCP segments that were recorded twice, and compares their times.
+//
+// If hosts A and B both captured a segment, its two timestamps show how far B's clock is ahead:
+//
+//   from A to B:   time at B − time at A = offset + travel time
+//   from B to A:   time at B − time at A = offset − travel time
+//
+// So a segment in each direction brackets the offset, however long the two travelled (RFC 5905, section 8). With differences of 503 ms and
+// 499 ms, it is between 499 and 503 ms.
 
 import { MAX_CLOCK_SAMPLES } from '../../limits.ts';
 import { nanosBetween, type PacketTime } from '../../pipeline/capture/packet.ts';
@@ -24,11 +32,12 @@ interface Numbered {
 /** How much later the second of a pair recorded the segments that both have. The first has the lower id. */
 export class Comparison<Item extends Numbered> {
   readonly pair: readonly [Item, Item];
-  minNanos = Number.POSITIVE_INFINITY;
-  maxNanos = Number.NEGATIVE_INFINITY;
-  /** At some time the offset of the clocks was at most `lowNanos`, and at some time it was at least `highNanos`. */
-  lowNanos = Number.POSITIVE_INFINITY;
-  highNanos = Number.NEGATIVE_INFINITY;
+  /** The smallest and the largest "time at the second − time at the first". */
+  minDifferenceNanos = Number.POSITIVE_INFINITY;
+  maxDifferenceNanos = Number.NEGATIVE_INFINITY;
+  /** Over all brackets of the offset. They are infinite until a connection has a shared segment in each direction. */
+  lowestUpperBoundNanos = Number.POSITIVE_INFINITY;
+  highestLowerBoundNanos = Number.NEGATIVE_INFINITY;
   segments = 0;
   /** How many of the segments have other data in each. */
   differing = 0;
@@ -42,33 +51,45 @@ export class Comparison<Item extends Numbered> {
     return this.segments >= MIN_SHARED_SEGMENTS && this.differing <= MAX_DIFFERING_SHARE * this.segments;
   }
 
-  /** How far the second clock is ahead at least; negative if it is behind, and 0 if each had some segments first. */
+  /** How much the offset has changed at least. If this is above 0, no single offset fits all brackets: a clock drifts, or was set. */
+  get offsetChangeNanos(): number {
+    return this.highestLowerBoundNanos - this.lowestUpperBoundNanos;
+  }
+
+  /** By how much the second recorded every segment later; negative if it recorded all earlier, and 0 if each had some first. */
   get leadNanos(): number {
-    return Math.max(0, this.minNanos - MARGIN_NANOS) + Math.min(0, this.maxNanos + MARGIN_NANOS);
+    return Math.max(0, this.minDifferenceNanos - MARGIN_NANOS) + Math.min(0, this.maxDifferenceNanos + MARGIN_NANOS);
   }
 
   /** Whether one recorded both directions of a connection later by at least that much. No delay on the way can explain that. */
   provesOffset(nanos: number): boolean {
-    return this.isReliable && Number.isFinite(this.lowNanos) && Math.abs(this.leadNanos) >= nanos;
+    const hasBothDirections = Number.isFinite(this.lowestUpperBoundNanos);
+    return this.isReliable && hasBothDirections && Math.abs(this.leadNanos) >= nanos;
   }
 
   /** The comparison after the times of the pair were lowered, by that much more for the second. */
   shiftedBy(nanos: number): Comparison<Item> {
     const shifted = new Comparison(...this.pair);
     shifted.include(this, false);
-    shifted.minNanos -= nanos;
-    shifted.maxNanos -= nanos;
-    shifted.lowNanos -= nanos;
-    shifted.highNanos -= nanos;
+    shifted.minDifferenceNanos -= nanos;
+    shifted.maxDifferenceNanos -= nanos;
+    shifted.lowestUpperBoundNanos -= nanos;
+    shifted.highestLowerBoundNanos -= nanos;
     return shifted;
   }
 
   /** `isReversed`: the other comparison has its pair in the opposite order. */
   include(other: Comparison<Numbered>, isReversed: boolean): void {
-    this.minNanos = Math.min(this.minNanos, isReversed ? -other.maxNanos : other.minNanos);
-    this.maxNanos = Math.max(this.maxNanos, isReversed ? -other.minNanos : other.maxNanos);
-    this.lowNanos = Math.min(this.lowNanos, isReversed ? -other.highNanos : other.lowNanos);
-    this.highNanos = Math.max(this.highNanos, isReversed ? -other.lowNanos : other.highNanos);
+    this.minDifferenceNanos = Math.min(this.minDifferenceNanos, isReversed ? -other.maxDifferenceNanos : other.minDifferenceNanos);
+    this.maxDifferenceNanos = Math.max(this.maxDifferenceNanos, isReversed ? -other.minDifferenceNanos : other.maxDifferenceNanos);
+    this.lowestUpperBoundNanos = Math.min(
+      this.lowestUpperBoundNanos,
+      isReversed ? -other.highestLowerBoundNanos : other.lowestUpperBoundNanos,
+    );
+    this.highestLowerBoundNanos = Math.max(
+      this.highestLowerBoundNanos,
+      isReversed ? -other.lowestUpperBoundNanos : other.highestLowerBoundNanos,
+    );
     this.segments += other.segments;
     this.differing += other.differing;
   }
@@ -91,6 +112,7 @@ export function betweenGroups<Item extends Numbered, Group extends Numbered>(
   return [...sums.values()];
 }
 
+/** One recording of a segment. */
 interface Sighting<Item> extends PacketTime {
   readonly item: Item;
   readonly capturedBytes: number;
@@ -103,7 +125,10 @@ interface Sample<Item> {
   readonly sightings: Sighting<Item>[];
 }
 
-/** Compares the times of a sample of the segments. The sample depends only on sequence numbers, so it is the same everywhere. */
+/**
+ * Compares the times of a sample of the segments, since there is no memory for all. Both captures must contribute the same segments, so the
+ * sample depends only on their sequence numbers: it has those whose hash begins with at least `#minRank` zero bits.
+ */
 export class SharedSegments<Item extends Numbered> {
   readonly #comparisons = new Map<string, Comparison<Item>>();
   readonly #samples = new Map<string, Sample<Item>>();
@@ -125,7 +150,8 @@ export class SharedSegments<Item extends Numbered> {
 
     const details = this.#details;
     segment.readDetails(details);
-    // A retransmission has another timestamp or IP ID. Offloading may change the length on the way, and NAT the addresses.
+    // The TCP timestamp or the IP ID tells a segment from its retransmission. The key has no length, which offloading may change on the
+    // way, and no addresses, which NAT may change.
     const key = `${sourcePort} ${destinationPort} ${seq} ${ack} ${details.hasTimestamps ? details.tsValue : details.ipId}`;
     const { sightings } = this.#samples.getOrInsertComputed(key, () => ({ rank, sightings: [] }));
     if (sightings.some((earlier) => earlier.item === item)) return;
@@ -144,19 +170,18 @@ export class SharedSegments<Item extends Numbered> {
     const pair = `${first.item.id} ${second.item.id}`;
     const nanos = nanosBetween(first, second);
     const comparison = this.#comparisons.getOrInsertComputed(pair, () => new Comparison(first.item, second.item));
-    comparison.minNanos = Math.min(comparison.minNanos, nanos);
-    comparison.maxNanos = Math.max(comparison.maxNanos, nanos);
+    comparison.minDifferenceNanos = Math.min(comparison.minDifferenceNanos, nanos);
+    comparison.maxDifferenceNanos = Math.max(comparison.maxDifferenceNanos, nanos);
     comparison.segments++;
     if (first.capturedBytes === second.capturedBytes && first.payloadHash !== second.payloadHash) comparison.differing++;
 
-    const back = this.#latestNanos.get(`${pair} ${destinationPort} ${sourcePort}`);
+    const oppositeNanos = this.#latestNanos.get(`${pair} ${destinationPort} ${sourcePort}`);
     if (this.#latestNanos.size >= MAX_CLOCK_SAMPLES) this.#latestNanos.clear();
     this.#latestNanos.set(`${pair} ${sourcePort} ${destinationPort}`, nanos);
-    if (back === undefined) return;
+    if (oppositeNanos === undefined) return;
 
-    // However long the two segments travelled, the offset lies between their differences (RFC 5905, section 8).
-    comparison.lowNanos = Math.min(comparison.lowNanos, Math.max(nanos, back));
-    comparison.highNanos = Math.max(comparison.highNanos, Math.min(nanos, back));
+    comparison.lowestUpperBoundNanos = Math.min(comparison.lowestUpperBoundNanos, Math.max(nanos, oppositeNanos));
+    comparison.highestLowerBoundNanos = Math.max(comparison.highestLowerBoundNanos, Math.min(nanos, oppositeNanos));
   }
 
   #halveSample(): void {

@@ -1,5 +1,5 @@
 import type { ByteSource } from '../../base/platform/byte-source.ts';
-import { JoinedReader } from './joined-reader.ts';
+import { ConcatenatedReader } from './concatenated-reader.ts';
 import { emptyPacket, Step } from './packet.ts';
 import { SlidingWindow } from './sliding-window.ts';
 import { TerminalSource } from './terminal-source.ts';
@@ -46,7 +46,7 @@ export async function hasTerminalLineEnds(window: SlidingWindow): Promise<boolea
 async function goodPackets(source: ByteSource, length: number): Promise<number> {
   let count = 0;
   const sinks = { diagnostics: { report: () => void count-- } };
-  const reader = await JoinedReader.open(new SlidingWindow(source, length), emptyPacket(), sinks).catch(() => null);
+  const reader = await ConcatenatedReader.open(new SlidingWindow(source, length), emptyPacket(), sinks).catch(() => null);
   if (reader === null) return Number.NEGATIVE_INFINITY;
   for (let step = reader.next(); step !== Step.ended; step = reader.next()) {
     if (step === Step.packet) count++;

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { MAX_STRETCHES } from '../../../src/limits.ts';
+import { MAX_PACKET_RANGES } from '../../../src/limits.ts';
 import { dissectPackets, readPackets } from '../../helpers/dissect-packets.ts';
 import { type CapturedPacket, pcapFile } from '../../helpers/packets.ts';
 import { runCli } from '../../helpers/run-cli.ts';
@@ -63,7 +63,7 @@ test('a file with too many parts to be sorted loses no exchange inside its parts
   const file = scratchFile(
     t,
     'parts.pcap',
-    pcapFile([...Array.from({ length: 2 * MAX_STRETCHES + 1 }, (_, index) => filler(index)), ...unsorted]),
+    pcapFile([...Array.from({ length: 2 * MAX_PACKET_RANGES + 1 }, (_, index) => filler(index)), ...unsorted]),
   );
 
   const linesOf = async (path: string) => (await runCli(['--api', 'all', '--status', 'complete', '-f', 'line', path])).stdout.split('\n');

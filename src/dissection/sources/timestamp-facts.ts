@@ -1,11 +1,12 @@
-// What the timestamps alone can tell: whether captures may have more than one source. This runs for every packet of a large file.
+// What timestamps and file headers alone can tell: whether captures may have more than one source. They prove nothing, so a false sign
+// costs only a segment scan. This runs for every packet of a large file.
 
 import { nanosBetween, type Packet, type PacketTime } from '../../pipeline/capture/packet.ts';
 import { MIN_MISPLACED_MILLIS, MIN_STEP_MILLIS } from '../../pipeline/net/packet-order.ts';
 
 /**
  * A rotated file begins right after the one before it. Another host's clock may be off by just the length of a file, so the gap must also be
- * small against that length. A longer one only costs a survey.
+ * small against that length: at most 0.3 s after a file of 30 s, and 1 s after one of 100 s or more.
  */
 const MAX_ROTATION_GAP = { nanos: 1e9, share: 0.01 };
 
@@ -32,6 +33,7 @@ export class TimeSteps {
     return goesBack;
   }
 
+  /** dumpcap writes the packets of each interface in batches, so a step from one interface to another may be longer. */
   #isLongStep(seconds: number, nanos: number, interfaceId: number): boolean {
     const millis = (this.#seconds - seconds) * 1000 + (this.#nanos - nanos) / 1e6;
     return millis >= (interfaceId === this.#interfaceId ? MIN_MISPLACED_MILLIS : MIN_STEP_MILLIS);
@@ -39,12 +41,12 @@ export class TimeSteps {
 }
 
 /** Follows the packets of one capture, or of several that are merged. */
-export class Signs {
+export class TimestampFacts {
   /** The time goes back, or there is a second interface, or a file that is no rotation of the one before it. */
   isIrregular = false;
   /** There are packets of several files or interfaces. */
   hasSeveralParts = false;
-  /** Which packets of the capture a preview has seen. A `sample` includes the last one. */
+  /** Which packets of the capture a timestamp scan has seen. A `sample` includes the last one. */
   coverage: 'beginning' | 'sample' | 'all' = 'beginning';
   /** The time of the first packet; null before it. */
   first: PacketTime | null = null;
@@ -54,8 +56,8 @@ export class Signs {
   #interfaceId = 0;
   readonly #steps = new TimeSteps();
 
-  /** `includesRotated`: rotated files are worth a survey too. */
-  needSurvey(includesRotated: boolean): boolean {
+  /** `includesRotated`: rotated files are worth one too. */
+  needSegmentScan(includesRotated: boolean): boolean {
     return this.isIrregular || (includesRotated && this.hasSeveralParts);
   }
 
@@ -87,12 +89,13 @@ export class Signs {
   }
 }
 
-/** Whether each capture begins where another one ends, as far as their previews show. */
-export function areRotated(previews: readonly Signs[]): boolean {
-  const started = previews.flatMap((signs) => (signs.first === null ? [] : { signs, first: signs.first }));
+/** Whether each capture begins where another one ends, as far as the scanned timestamps show. */
+export function areRotated(captures: readonly TimestampFacts[]): boolean {
+  const started = captures.flatMap((facts) => (facts.first === null ? [] : { facts, first: facts.first }));
   const sorted = started.sort((one, other) => nanosBetween(other.first, one.first));
   return sorted.every(({ first }, index) => {
-    const before = sorted[index - 1]?.signs;
-    return before === undefined || before.coverage === 'beginning' || before.isRotatedTo(first);
+    const before = sorted[index - 1]?.facts;
+    const isEndKnown = before !== undefined && before.coverage !== 'beginning';
+    return !isEndKnown || before.isRotatedTo(first);
   });
 }

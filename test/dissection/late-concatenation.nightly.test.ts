@@ -7,7 +7,7 @@ import test, { type ExecutionContext } from 'ava';
 import { ignoreDiagnostics } from '../../src/diagnostics.ts';
 import { Provisional } from '../../src/dissection/sources/provisional.ts';
 import { diff, summary } from '../../src/index.ts';
-import { MAX_PREVIEW_BYTES, MAX_PROVISIONAL_DIAGNOSTICS, MAX_PROVISIONAL_EXCHANGES } from '../../src/limits.ts';
+import { MAX_PROVISIONAL_DIAGNOSTICS, MAX_PROVISIONAL_EXCHANGES, MAX_TIMESTAMP_SCAN_BYTES } from '../../src/limits.ts';
 import type { Exchange } from '../../src/pipeline/kafka/exchange.ts';
 import { readPackets } from '../helpers/dissect-packets.ts';
 import { type CapturedPacket, concat, pcapFile, tcpConversation } from '../helpers/packets.ts';
@@ -20,7 +20,7 @@ import { shifted } from '../live/twins.ts';
 /** A handshake, nine exchanges and the close, with a packet each second. */
 const packets = tcpConversation({ messages: sampleMessages(9) }).map((bytes, index) => ({ bytes, seconds: 1.7e9 + index, nanos: 0 }));
 const requestOf = (correlationId: number) => 1 + 2 * correlationId;
-const large = (part: readonly CapturedPacket[]) => padded(part, MAX_PREVIEW_BYTES + 1e6);
+const large = (part: readonly CapturedPacket[]) => padded(part, MAX_TIMESTAMP_SCAN_BYTES + 1e6);
 const wrappedAt = (index: number): Files => [large(packets.slice(index)), packets.slice(0, index)];
 const cat = (files: Files) => concat(...files.map((each) => pcapFile(each)));
 const gzipped = (t: ExecutionContext, files: Files) => scratchFile(t, 'ring.pcap.gz', gzipSync(cat(files), { level: 1 }));

@@ -17,7 +17,7 @@ const TRIED_BYTES = 160 << 10;
 const MAX_TRIES = 16;
 
 /** Whether a compressed file has a further member that begins with a capture's header. The search ends after `maxBytes`. */
-export async function hasJoinedMember(input: Input, maxBytes: number, isStopped: () => boolean): Promise<boolean> {
+export async function hasConcatenatedMember(input: Input, maxBytes: number, isStopped: () => boolean): Promise<boolean> {
   const window = new SlidingWindow(await input.open(), READ_BYTES);
   try {
     await window.require(SNIFF_BYTES);

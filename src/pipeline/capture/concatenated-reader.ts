@@ -19,7 +19,7 @@ export interface CaptureSinks {
  * Reads a file that holds one capture, or several concatenated ones of either format, as `cat`, `zcat` and `unzip -p` produce. Packet
  * numbers continue from one capture to the next.
  */
-export class JoinedReader implements CaptureReader {
+export class ConcatenatedReader implements CaptureReader {
   readonly packet: Packet;
   readonly #window: SlidingWindow;
   readonly #sinks: CaptureSinks;
@@ -36,8 +36,8 @@ export class JoinedReader implements CaptureReader {
    * The window must be positioned at the first file header. `packet` is overwritten for each record, and numbering continues from its
    * current number. Rejects with a {@link SourceError} if the header can't be read.
    */
-  static async open(window: SlidingWindow, packet: Packet, sinks: CaptureSinks): Promise<JoinedReader> {
-    return new JoinedReader(window, sinks, await readerOf(window, packet, sinks));
+  static async open(window: SlidingWindow, packet: Packet, sinks: CaptureSinks): Promise<ConcatenatedReader> {
+    return new ConcatenatedReader(window, sinks, await readerOf(window, packet, sinks));
   }
 
   next(): Step {

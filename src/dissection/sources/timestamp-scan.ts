@@ -1,0 +1,115 @@
+// The timestamp scan looks at a capture before it is dissected, to see whether it needs a segment scan. It must cost an ordinary file next
+// to nothing, so it reads only record headers: all of a small capture, and a sample of a large one. Of a file of 1 GiB, that is the first
+// packets, one packet in every 32 MiB, and the last packets. A large compressed file allows no such jumps, so only its beginning is seen.
+
+import { ignoreDiagnostics } from '../../diagnostics.ts';
+import { CaptureError } from '../../errors.ts';
+import {
+  MAX_KEPT_ARCHIVE_BYTES,
+  MAX_SEARCHED_RECORD_BYTES,
+  MAX_TIMESTAMP_SCAN_BYTES,
+  MERGED_READ_BYTES,
+  READ_BYTES,
+} from '../../limits.ts';
+import type { Input } from '../../pipeline/capture/input.ts';
+import { ArchiveFound, openCapture } from '../../pipeline/capture/open-capture.ts';
+import { Step } from '../../pipeline/capture/packet.ts';
+import type { CaptureReader } from '../../pipeline/capture/record-reader.ts';
+import { TimestampFacts } from './timestamp-facts.ts';
+
+/** A misplaced part is found if it is longer than the distance between two samples. Rotated files are rarely smaller than this. */
+const MAX_SAMPLE_DISTANCE_BYTES = 32 << 20;
+const MIN_SAMPLE_DISTANCE_BYTES = 1 << 19;
+const USUAL_SAMPLES = 16;
+/** Captures rarely shrink by more when they are compressed. */
+const MAX_USUAL_RATIO = 16;
+/** The last sample has all packets of this many bytes at the end, so that a ring that has wrapped around is found whatever the size of its files. */
+const LAST_SAMPLE_BYTES = MAX_SEARCHED_RECORD_BYTES;
+
+interface ScanOptions {
+  readonly inputCount: number;
+  /** Read all packets, however large the capture is, or those up to the first sign. */
+  readonly isThorough: boolean;
+  readonly isStopped: () => boolean;
+}
+
+/** Looks at an input that can be opened again. */
+export async function scanTimestamps(input: Input, { inputCount, isThorough, isStopped }: ScanOptions): Promise<TimestampFacts> {
+  const facts = new TimestampFacts();
+  const maxBytes = MAX_TIMESTAMP_SCAN_BYTES / inputCount;
+  const fileBytes = input.bytes ?? 0;
+  const mayBeTooLarge = !isThorough && fileBytes * MAX_USUAL_RATIO > maxBytes;
+  let reader: CaptureReader;
+  try {
+    reader = await openCapture(input, {
+      capture: 0,
+      diagnostics: ignoreDiagnostics,
+      // With small reads, little is wasted on a file that turns out to be too large.
+      readBytes: mayBeTooLarge ? MERGED_READ_BYTES : READ_BYTES,
+      maxKeptBytes: MAX_KEPT_ARCHIVE_BYTES / inputCount,
+      maxKeptCaptureBytes: maxBytes,
+      // Opening a compressed archive decompresses all of it.
+      refusesArchives: !isThorough && fileBytes > maxBytes,
+    });
+  } catch (error) {
+    if (!(error instanceof CaptureError)) throw error;
+
+    // Any other error means that the file is no capture, and so has no packets that are yet to be seen.
+    if (error instanceof ArchiveFound) facts.hasSeveralParts = true;
+    else facts.coverage = 'all';
+    return facts;
+  }
+
+  try {
+    const isSmall = () => reader.packet.number === 0 || expectedBytes(reader) <= maxBytes;
+    const goesOn = () => !isStopped() && (isSmall() || (isThorough && !facts.isIrregular));
+    if (await readWhile(reader, facts, goesOn)) {
+      facts.coverage = 'all';
+      return facts;
+    }
+
+    const { hasOtherTap, part } = reader.packet;
+    const isInArchive = part.length > 1;
+    if (hasOtherTap || isInArchive) facts.hasSeveralParts = true;
+    await readSamples(reader, facts, isStopped);
+    return facts;
+  } finally {
+    await reader.close();
+  }
+}
+
+/** Reads packets to the end, which gives true, or until `goesOn` refuses more bytes. */
+async function readWhile(reader: CaptureReader, facts: TimestampFacts, goesOn: () => boolean): Promise<boolean> {
+  while (readBuffered(reader, facts) === Step.starved) {
+    if (!goesOn()) return false;
+    await reader.fill();
+  }
+  return true;
+}
+
+function readBuffered(reader: CaptureReader, facts: TimestampFacts): Step {
+  let step = reader.next();
+  for (; step === Step.packet; step = reader.next()) facts.add(reader.packet);
+  return step;
+}
+
+/** The size after decompression, at the ratio so far. An archive reports its progress too late for that. */
+function expectedBytes({ packet, bytesRead, inputBytesRead, inputBytes = inputBytesRead }: CaptureReader): number {
+  return packet.part.length > 1 ? bytesRead : bytesRead * Math.max(1, inputBytes / inputBytesRead);
+}
+
+async function readSamples(reader: CaptureReader, facts: TimestampFacts, isStopped: () => boolean): Promise<void> {
+  const { skipTo, inputBytes } = reader;
+  if (skipTo === undefined || inputBytes === undefined) return;
+
+  const lastOffset = inputBytes - LAST_SAMPLE_BYTES;
+  const distance = Math.min(MAX_SAMPLE_DISTANCE_BYTES, Math.max(MIN_SAMPLE_DISTANCE_BYTES, inputBytes / USUAL_SAMPLES));
+  const count = Math.ceil(lastOffset / distance);
+  for (let sample = 1; sample <= count && !facts.isIrregular && !isStopped(); sample++) {
+    const isFound = await skipTo(Math.floor((sample * lastOffset) / count));
+    // The file may go on in another format, or in another year. Only a segment scan can tell.
+    if (!isFound) facts.isIrregular = true;
+    else if (reader.next() === Step.packet) facts.add(reader.packet);
+  }
+  if (await readWhile(reader, facts, () => !facts.isIrregular && !isStopped())) facts.coverage = 'sample';
+}
