@@ -37,15 +37,15 @@ const CACHED_ENDPOINTS = 1024;
  */
 export function parseEndpoints(option: string, asked: string): EndpointTest {
   const tests = asked.split(',').map((part) => endpointTest(option, part.trim()));
+  const matches = (text: string) => {
+    const endpoint = readEndpoint(text);
+    return endpoint !== null && tests.some((test) => test(endpoint));
+  };
+
   const known = new Map<string, boolean>();
   return (text) => {
-    const answer = known.get(text);
-    if (answer !== undefined) return answer;
-    const endpoint = readEndpoint(text);
-    const matches = endpoint !== null && tests.some((test) => test(endpoint));
-    if (known.size === CACHED_ENDPOINTS) known.clear();
-    known.set(text, matches);
-    return matches;
+    if (known.size > CACHED_ENDPOINTS) known.clear();
+    return known.getOrInsertComputed(text, matches);
   };
 }
 
@@ -54,10 +54,12 @@ function endpointTest(option: string, asked: string): (endpoint: Endpoint) => bo
     const wanted = portOf(option, asked.replace(':', ''));
     return ({ port }) => port === wanted;
   }
+
   const text = withoutLogSyntax(option, asked);
   const [, host = text, port] = BRACKETED.exec(text) ?? WITH_PORT.exec(text) ?? JAVA_IPV6_WITH_PORT.exec(text) ?? [];
   const isInside = networkTest(option, asked, host);
   if (port === undefined) return ({ address }) => isInside(address);
+
   const wanted = portOf(option, port);
   return (endpoint) => endpoint.port === wanted && isInside(endpoint.address);
 }
@@ -72,6 +74,7 @@ function networkTest(option: string, asked: string, host: string): (address: Add
   const address = parseAddress(text);
   if (address === null || rest.length > 0) throw notAnAddress(option, asked);
   if (bits === undefined) return (other) => other.toString() === address.toString();
+
   const length = Number(bits);
   const longest = address.kind() === 'ipv4' ? 32 : 128;
   if (!/^\d+$/.test(bits) || length > longest) {

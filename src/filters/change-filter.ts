@@ -4,7 +4,8 @@ import { Filter } from './filter.ts';
 
 /**
  * Applies a filter to the rows of config changes. The resource and config options select what is compared. The others select only rows,
- * since the old value of a write may come from any client, server or time.
+ * since the old value of a write may come from any client, server or time. With `--client-id script`, the row of that script's write still
+ * takes its old value from a response to a monitoring tool.
  */
 export class ChangeFilter {
   /** For the dissection. */

@@ -1,3 +1,4 @@
+import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Decoded } from '../protocol/decode/decoded.ts';
 import { mentionsOf } from '../protocol/decode/mentions.ts';
 import type { MessageContext } from '../protocol/decode/message-context.ts';
@@ -25,18 +26,29 @@ export function* namedResources(message: Decoded, context: MessageContext | null
     yield* resourceEntries(message);
     return;
   }
-  let log = NO_ENTRY;
+
+  let metadataLog = NO_ENTRY;
   for (const { resource, role, struct: index } of mentionsOf(message).names) {
     const { typeName, name, isId } = resource;
     // The resource name of an ACL may be a prefix or a wildcard.
     if (role === 'resourceName') continue;
     if (typeName === 'GROUP') yield { index, type: GROUP, name };
     if (typeName !== 'TOPIC') continue;
+
     const topic = isId ? { name: context?.topics.get(name) ?? name, id: name } : { name };
     yield { index, type: TOPIC, ...topic };
-    if (topic.name === METADATA_TOPIC) log = index;
+    if (topic.name === METADATA_TOPIC) metadataLog = index;
   }
-  if (log === NO_ENTRY || context === null) return;
-  for (const { type, name, key, isOfCreation } of loggedConfigs(message, context))
-    if (key !== null || !isOfCreation) yield { index: log, type, name };
+  if (metadataLog === NO_ENTRY || context === null) return;
+
+  // A fetch of KRaft's metadata log also names the resources whose configs its records change, and the topics that they delete.
+  for (const { type, name, key, isOfCreation } of loggedConfigs(message, context)) {
+    const isTopicCreation = key === null && isOfCreation;
+    if (!isTopicCreation) yield { index: metadataLog, type, name };
+  }
+}
+
+/** The messages of an exchange that are searched for resources and configs. They include those inside an Envelope. */
+export function messagesOf({ request, response, forwarded }: DecodedExchange): Decoded[] {
+  return [request, response, forwarded?.request ?? null, forwarded?.response ?? null].filter((message) => message !== null);
 }

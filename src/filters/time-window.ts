@@ -29,13 +29,17 @@ export class TimeWindow implements RequestedTimeRange {
     if (this.#isNonEmpty === false) throw emptySpan();
   }
 
-  /** Whether a packet lies in the window. Throws a {@link FilterError} if the capture's start shows that the window is empty. */
+  /**
+   * Whether a packet lies in the window, which one without a time never does. Records its time for {@link seen}. Throws a
+   * {@link FilterError} if the capture's start shows that the window is empty.
+   */
   has(at: PacketTime, start: PacketPosition | null): boolean {
     this.#start = start;
     if (at.seconds > this.#latestSeconds) this.#latestSeconds = at.seconds;
-    if (this.#isNonEmpty === null) this.#check(start);
-    if (this.#begin !== null && !(nanosSince(this.#begin, at, start) >= 0)) return false;
-    return this.#end === null || this.nanosAfterEnd(at, start) < 0;
+    if (this.#isNonEmpty === null) this.#throwIfEmpty(start);
+
+    const hasBegun = this.#begin === null || nanosSince(this.#begin, at, start) >= 0;
+    return hasBegun && this.nanosAfterEnd(at, start) < 0;
   }
 
   /**
@@ -71,7 +75,7 @@ export class TimeWindow implements RequestedTimeRange {
     return this.#end === null ? Number.NEGATIVE_INFINITY : nanosSince(this.#end, at, start);
   }
 
-  #check(start: PacketPosition | null): void {
+  #throwIfEmpty(start: PacketPosition | null): void {
     if (start === null || this.#begin === null || this.#end === null) return;
     if (nanosSince(this.#begin, start, start) <= nanosSince(this.#end, start, start)) throw emptySpan();
   }

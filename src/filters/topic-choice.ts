@@ -3,8 +3,8 @@ import { unjudgedExchanges } from '../protocol/decode/unnamed-topics.ts';
 import { TOPIC } from '../protocol/schema/enums.ts';
 import type { ResourceTest } from './resource-pattern.ts';
 
-/** A topic id: 16 bytes in base64url. */
-const ID = /^[\w-]{21}[AQgw]$/;
+/** Kafka's text form of a topic id: 16 bytes in URL-safe base64, without padding (`Uuid.toString`). */
+export const TOPIC_ID = /^[\w-]{21}[AQgw]$/;
 const TOPIC_TYPE = /^(topic|2):/i;
 const ANY_TYPE = /^[^/]*:/;
 /** The most unresolved topic ids that are kept. The diagnostic lists a few of them. */
@@ -12,28 +12,31 @@ const REMEMBERED_IDS = 1000;
 
 /** A name can have the length of an id, but an id almost always has a capital letter. */
 export function looksLikeTopicId(text: string): boolean {
-  return ID.test(text) && text !== text.toLowerCase();
+  return TOPIC_ID.test(text) && text !== text.toLowerCase();
 }
 
 /**
- * Matches topics against `--resource` and `--topic`, by name or by id. It also counts the exchanges that could not be matched because the
- * name of a topic id was unknown.
+ * Matches topics against `--resource` and `--topic`, by name or by id. From version 13 on, a Fetch names its topics only by id (KIP-516), so
+ * `--topic orders` can't match it unless the capture shows which id that is. Such exchanges are counted, so that the user can be told.
  */
 export class TopicChoice implements TopicFilter {
   readonly #test: ResourceTest;
   /** Ids, names and patterns. */
   readonly #asked: readonly string[];
+  /** A topic was given by a name or a pattern. */
   readonly needsNames: boolean;
   /** A topic may have been given by its id. */
   readonly hasIds: boolean;
-  readonly #unjudgedIds = new Set<string>();
-  #unjudged = 0;
-  #lastUnjudged: object | null = null;
+  /** The ids without a name, and how many exchanges with such an id were rejected. */
+  readonly #unresolvedIds = new Set<string>();
+  #rejectedCount = 0;
+  #latestRejected: object | null = null;
 
   constructor(parts: readonly string[], test: ResourceTest) {
     this.#test = test;
-    this.#asked = parts.filter((part) => TOPIC_TYPE.test(part) || !ANY_TYPE.test(part)).map((part) => part.replace(TOPIC_TYPE, ''));
-    this.hasIds = this.#asked.some((part) => ID.test(part));
+    const mayBeTopic = (part: string) => TOPIC_TYPE.test(part) || !ANY_TYPE.test(part);
+    this.#asked = parts.filter(mayBeTopic).map((part) => part.replace(TOPIC_TYPE, ''));
+    this.hasIds = this.#asked.some((part) => TOPIC_ID.test(part));
     this.needsNames = !this.#asked.includes('*') && this.#asked.some((part) => !looksLikeTopicId(part));
   }
 
@@ -44,7 +47,7 @@ export class TopicChoice implements TopicFilter {
   }
 
   mayBeId(topic: string): boolean {
-    return ID.test(topic);
+    return TOPIC_ID.test(topic);
   }
 
   /** Whether the filter needs the name of the topic with this id to decide. */
@@ -55,15 +58,19 @@ export class TopicChoice implements TopicFilter {
   /** Records that an exchange was rejected, and has a topic id whose name is unknown. */
   noteUnresolvedId(exchange: object, id: string): void {
     if (!this.needsNameOf(id)) return;
-    if (exchange !== this.#lastUnjudged) this.#unjudged++;
-    this.#lastUnjudged = exchange;
-    if (this.#unjudgedIds.size < REMEMBERED_IDS) this.#unjudgedIds.add(id);
+
+    // An exchange with several such ids counts once.
+    if (exchange !== this.#latestRejected) this.#rejectedCount++;
+    this.#latestRejected = exchange;
+    if (this.#unresolvedIds.size < REMEMBERED_IDS) this.#unresolvedIds.add(id);
   }
 
   unnamedIdsDiagnostic(nameOf: (id: string) => string | null) {
-    const ids = [...this.#unjudgedIds];
+    const ids = [...this.#unresolvedIds];
     if (ids.length === 0) return null;
+
+    // A name may have become known after its exchanges were rejected.
     const matching = ids.filter((id) => this.has(nameOf(id), id));
-    return unjudgedExchanges(this.#unjudged, ids, matching);
+    return unjudgedExchanges(this.#rejectedCount, ids, matching);
   }
 }

@@ -1,4 +1,4 @@
-import { STATUSES } from '../../filters/filter.ts';
+import { STATUSES } from '../../filters/statuses.ts';
 import { apiNames } from '../../protocol/schema/api-keys.ts';
 import { resourceTypes } from '../../protocol/schema/enums.ts';
 import { errorNames } from '../../protocol/schema/error-codes.ts';
@@ -14,7 +14,7 @@ type NamedOption = Option & { readonly name: string };
 const UNKNOWN = 0;
 
 /** A completion candidate and its description. */
-interface Candidate {
+interface CompletedWord {
   readonly text: string;
   readonly about?: string | undefined;
 }
@@ -34,7 +34,7 @@ export function completions(words: readonly string[]): string {
     .join('');
 }
 
-function candidates(command: Command, before: readonly string[], current: string): Candidate[] {
+function candidates(command: Command, before: readonly string[], current: string): CompletedWord[] {
   const [, inline, value = ''] = /^(--[a-z-]+=)(.*)$/s.exec(current) ?? [];
   if (inline !== undefined) return valuesOf(optionNamed(command, inline.slice(0, -1)), value).map((text) => ({ text: inline + text }));
   const last = before.at(-1) ?? '';
@@ -49,13 +49,13 @@ function candidates(command: Command, before: readonly string[], current: string
 }
 
 /** The commands or operands that may follow the `last` word. */
-function wordsAfter(command: Command, last: string): Candidate[] {
+function wordsAfter(command: Command, last: string): CompletedWord[] {
   if (command === DEFAULT_COMMAND) return NAMED_COMMANDS.map(({ name, describe }) => ({ text: name, about: describe }));
   return last === command.name ? operandsOf(command).map((text) => ({ text })) : [];
 }
 
 /** Line feeds and tabs separate the candidates, so names with control characters are left out. */
-function filesBeginningWith(prefix: string): Candidate[] {
+function filesBeginningWith(prefix: string): CompletedWord[] {
   const names = pathsIn('.') ?? [];
   return names.filter((name) => name.startsWith(prefix) && !/\p{Cc}/u.test(name)).map((text) => ({ text }));
 }
@@ -96,7 +96,7 @@ function listCompletions(current: string, values: readonly string[]): string[] {
 }
 
 /** zsh expects the description after a colon, and fish after a tab. */
-function formatted({ text, about }: Candidate, shell: Shell): string {
+function formatted({ text, about }: CompletedWord, shell: Shell): string {
   const word = shell === 'zsh' ? text.replaceAll(':', '\\:') : text;
   return about === undefined || shell === 'bash' ? word : `${word}${shell === 'zsh' ? ':' : '\t'}${about}`;
 }
