@@ -48,7 +48,7 @@ export async function printClosingHints(list: ListFacts, parsed: PrintArguments,
   const stepOf = ({ purpose, words }: Hint) => ({ purpose, command: suggestedCommand(words, inputs, redactor !== null) });
 
   if (streams.terminal === null && parsed.format !== 'table') {
-    // With the default API, the numbers of the list are those that `show` expects.
+    // Few hints are worth a line on stderr. That of `show` is if the list has other APIs than the default, which `show` must be given too.
     const hints = [keyHint(list, parsed, run), apiWords(parsed.api).length > 0 ? showHint(list, parsed, run) : null];
     for (const { purpose, command } of hints.filter((hint) => hint !== null).map(stepOf)) run.note([`${purpose}: ${unwrapped(command)}`]);
     return;
@@ -84,7 +84,7 @@ function keyHint({ listedResources }: ListFacts, { key }: PrintArguments, run: R
 function timelineHint({ example, showsAllWrites, hasChanges }: ListFacts, _: PrintArguments, run: Run): Hint | null {
   if (example === null || hasChanges === null) return null;
 
-  const hasUnlistedWrites = !showsAllWrites && [...writeApis].some((api) => run.totals?.apis.has(api));
+  const hasUnlistedWrites = !showsAllWrites && writeApis.values().some((api) => run.totals?.apis.has(api));
   if (hasUnlistedWrites)
     return { remark: 'The capture has requests that write configs.', purpose: 'Who changed what', words: ['timeline'] };
   return hasChanges && !run.inputs.isInterface ? { purpose: 'History of the changes', words: ['timeline'] } : null;

@@ -13,8 +13,9 @@ import { errorCodeNamed } from '../../protocol/schema/error-names.ts';
  * diagnostic.
  */
 export function explainCode(name: string, width: number | null, theme: Theme): string | null {
-  const pages = [...explanations(name.toLowerCase())].map(([title, docs]) => codePage(title, docs, width, theme));
-  return pages.length === 0 ? (quotaPage(name, width, theme) ?? configPage(name, width, theme)) : pages.join('\n');
+  const pages = Array.from(explanations(name.toLowerCase()), ([title, docs]) => codePage(title, docs, width, theme));
+  if (pages.length > 0) return pages.join('\n');
+  return quotaPage(name, width, theme) ?? configPage(name, width, theme);
 }
 
 function* explanations(name: string): Generator<[title: string, docs: CodeDocs]> {
@@ -26,7 +27,9 @@ function* explanations(name: string): Generator<[title: string, docs: CodeDocs]>
       { ...rule.docs, more: { 'Findings that can explain it': causes ? [causes] : [] } },
     ];
   }
+
   if (isDiagnostic(name)) yield [`${name}: a diagnostic (${diagnosticCodes[name].severity})`, diagnosticDocs[name]];
+
   const code = /^error:-?\d+$/.test(name) ? Number(name.slice('error:'.length)) : errorCodeNamed(name);
   if (code !== null && errorNames.has(code)) yield [errorTitle(code), errorDocs(code)];
 }

@@ -54,10 +54,13 @@ export function filterHints(filter: Filter, span: IsoTimeSpan, run: Run): string
 /** Says how to find a record if the capture has records, and `--key` is neither a config in the capture nor close to one of Kafka's. */
 function recordKeyHints(filter: Filter, run: Run): string[] {
   const key = filter.unmatchedKey;
-  if (key === undefined || ![...recordApis].some((api) => run.totals?.apis.has(api)) || resemblesConfig(key)) return [];
+  const hasRecords = recordApis.values().some((api) => run.totals?.apis.has(api));
+  if (key === undefined || !hasRecords || resemblesConfig(key)) return [];
+
+  const needsNoQuotes = /^\w[\w.:@-]*$/.test(key);
   return [
     '--key selects configs, not records. To find a record by its key:',
-    `kafka-dissect --rows record --show-records CAPTURE | grep ${/^\w[\w.:@-]*$/.test(key) ? key : 'KEY'}`,
+    `kafka-dissect --rows record --show-records CAPTURE | grep ${needsNoQuotes ? key : 'KEY'}`,
   ];
 }
 
@@ -93,8 +96,10 @@ function kafkaKeys(): string[] {
 
 /** Names may contain spaces, so a list that lost its commas in PowerShell can't be told from one name. */
 function spaceHints({ clientId, principal, group, resource, topic, key }: Filter['options']): string[] {
+  const hasSpaceBetweenWords = (value: string) => /[^ ,] +[^ ,]/.test(value);
+  const isRegex = (value: string) => /\/[a-z]*$/.test(value);
   return filterWords({ clientId, principal, group, resource, topic, key })
-    .filter(([, value = '']) => /[^ ,] +[^ ,]/.test(value) && !/\/[a-z]*$/.test(value))
+    .filter(([, value = '']) => hasSpaceBetweenWords(value) && !isRegex(value))
     .map(([option]) => `The value of ${option} was read as one name with spaces. In PowerShell, a list needs quotes: "a,b".`);
 }
 

@@ -20,12 +20,13 @@ export function noMatchLines(scope: Scope, run: Run, columns = noteColumns(run))
   const { filter, model } = scope;
   const { record } = model.capture;
   if (filter === null || !record?.packets || !scope.matchesNothing) return [];
+
   const isNameMissing = filter.misses.some(({ hasMatched }) => !hasMatched);
   const hints = isNameMissing ? missingNameHints(filter, model, scope.missingGroupHints()) : [];
   return [...nothingMatches(filter, record, run, []), ...hintLines(hints, run, columns)];
 }
 
-/** `asked` is the filter as the user gave it. */
+/** The same lines, for a caller that knows that nothing matched. `asked` is the filter as the user gave it. */
 export function nothingMatches(
   filter: Filter,
   record: SummaryRecord,
@@ -44,8 +45,8 @@ export function nothingMatches(
 
 /** Why the capture may lack the group or the topic that a filter names. */
 export function missingNameHints({ options }: Filter, model: Model, groupHints: readonly Message[]): Message[] {
-  const names = (kind: 'group' | 'topic') => options[kind] !== undefined || new RegExp(`(^|,)${kind}:`, 'i').test(options.resource ?? '');
-  const hints = [...(names('group') ? groupHints : []), ...(names('topic') ? missingTopicHints(model) : [])];
+  const asksFor = (kind: 'group' | 'topic') => options[kind] !== undefined || new RegExp(`(^|,)${kind}:`, 'i').test(options.resource ?? '');
+  const hints = [...(asksFor('group') ? groupHints : []), ...(asksFor('topic') ? missingTopicHints(model) : [])];
   return hints.map((hint) => fillPlaceholders(hint, { topic: options.topic, group: options.group }));
 }
 

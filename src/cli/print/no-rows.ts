@@ -55,17 +55,22 @@ const NETWORK_TYPES: readonly RowType[] = ['notKafka', 'tls', 'path', 'openConne
 export function noRowsText(type: RowType, scope: Scope): string | null {
   const meaning = MEANINGS[type];
   if (meaning === null) return null;
+
   const doubt = doubtAbout(type, scope);
   if (doubt !== null) return `Can't tell if there are such rows: ${doubt}. Rows of type ${type} are ${meaning}.`;
+
   const { filter, model } = scope;
-  const isPart = !NETWORK_TYPES.includes(type) && model.capture.record?.unread.some(hidesTraffic) === true;
-  return `No rows of type ${type}${filter === null ? '' : ' match'}${inReadPart(isPart)}. They are ${meaning}.`;
+  const hasUnreadPart = !NETWORK_TYPES.includes(type) && model.capture.record?.unread.some(hidesTraffic) === true;
+  return `No rows of type ${type}${filter === null ? '' : ' match'}${inReadPart(hasUnreadPart)}. They are ${meaning}.`;
 }
 
+/** Why the capture can't show whether there are rows of a type; null if it can. */
 function doubtAbout(type: RowType, { model, filteredCounts }: Scope): string | null {
   if (model.capture.record?.frames.requests === 0 && !NETWORK_TYPES.includes(type)) return 'no Kafka request could be read';
+
   const { oldBrokerMaximums } = filteredCounts.requests.requests;
   if (type !== 'belowKafka4' || oldBrokerMaximums.size === 0) return null;
+
   const versions = Array.from(oldBrokerMaximums, ([apiKey, version]) => `${apiNameOf(apiKey)} v${version}`);
   return `clients sent ${versions.join(', ')}, but their broker offers nothing newer`;
 }

@@ -19,7 +19,8 @@ export interface ReadingSample extends Pick<SummaryRecord, 'packets' | 'firstTim
  * Estimates how far reading is behind a live capture, from a sample every second or so.
  *
  * The age of the latest packet alone doesn't tell: the network may be quiet, and a pipe may carry an old file or come from a host with
- * another clock. So only packets that were just read count, and only by how much their age exceeds the smallest age seen.
+ * another clock. So only packets that were just read count, and only by how much their age exceeds the smallest age seen. If
+ * packets were once 60 s old when they were read, and are now at least 68 s old, reading is 8 s behind.
  */
 export class ReadingDelay {
   /** A lower bound of the delay, or null if reading keeps up. */
@@ -50,6 +51,7 @@ export class ReadingDelay {
     const { now, packets, firstTime, lastTime, hasWaited } = sample;
     if (firstTime === null || lastTime === null || packets === previous.packets) return 0;
 
+    // `lastTime` is the highest time so far, so it stands still if new packets have earlier ones.
     const wasClockSetBack = lastTime === previous.lastTime;
     if (wasClockSetBack) {
       this.#clockOffsetMillis = Number.POSITIVE_INFINITY;

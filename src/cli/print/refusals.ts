@@ -10,6 +10,7 @@ const NAMED_SERVERS = 3;
 /** `10.0.0.1:9092 refused 18 connections.` Null if no server that may be a broker refused any. */
 export function refusalsText({ totals, redactor }: Run): string | null {
   if (totals === undefined) return null;
+
   const mayBeBroker = brokerTest(totals);
   const refusals = [...totals.refusals].filter(([server]) => mayBeBroker(server)).sort(([, one], [, other]) => other - one);
   if (refusals.length === 0) return null;

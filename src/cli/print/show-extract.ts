@@ -15,8 +15,8 @@ export async function extractExchange(wanted: WantedExchange, parsed: PrintArgum
     namesTopics: selector.contentFilter !== null,
     // The wanted exchange may be the copy that a proxy forwarded.
     showsCopies: true,
-    // The exchange has the number that the main command printed.
-    onLateJoin: wanted.isUnique ? 'continue' : undefined,
+    // With `continue`, exchanges are numbered as the main command has printed them, even if the captures are read again.
+    ifAbandoned: wanted.isUnique ? 'continue' : undefined,
     beforeWriting() {
       if (selector.isEmpty && run.outcome.exitCode !== ExitCode.unreadable) throw notFoundError(run, selector.notFoundMessage);
     },

@@ -131,6 +131,11 @@ export function noteText(lines: readonly string[]): string {
   return lines.length === 0 ? '' : `${NOTE_PREFIX}${lines.map(safeText).join('\n')}\n`;
 }
 
+/** Indents the lines after the first, which give its details. */
+export function withIndentedDetails(lines: readonly string[]): string[] {
+  return lines.map((line, at) => (at === 0 ? line : `  ${line}`));
+}
+
 function position(diagnostic: Diagnostic, captures: readonly string[]): string {
   const parts: string[] = [];
   if (diagnostic.capture !== undefined) parts.push(captureName(captures, diagnostic.capture));
