@@ -32,13 +32,16 @@ export class PipeSource implements ByteSource {
     });
   }
 
+  /** Whether bytes arrive in time, and before the pipe ends or fails. {@link read} still returns them. */
+  async hasBytesWithin(millis: number): Promise<boolean> {
+    const timer = setTimeout(() => this.#wake(), millis);
+    await this.#waitForBytes();
+    clearTimeout(timer);
+    return this.#unread.length > 0;
+  }
+
   async read(target: Uint8Array, start: number, end: number): Promise<number> {
-    if (this.#unread.length === 0 && !this.#isClosed) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-        this.#socket.resume();
-      });
-    }
+    await this.#waitForBytes();
     if (this.#unread.length === 0 && this.#error !== null)
       throw new SourceError('capture-unreadable', `reading stopped: ${this.#error.message}`, causedBy(this.#error));
 
@@ -51,5 +54,14 @@ export class PipeSource implements ByteSource {
 
   async close(): Promise<void> {
     this.#socket.destroy();
+  }
+
+  async #waitForBytes(): Promise<void> {
+    if (this.#unread.length > 0 || this.#isClosed) return;
+
+    await new Promise<void>((resolve) => {
+      this.#wake = resolve;
+      this.#socket.resume();
+    });
   }
 }

@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import { type ByteSource, causedBy, SourceError } from './byte-source.ts';
 import { yieldToEventLoop } from './node.ts';
 
-/** Reads a Node stream: a pipe, a socket, or a stream from a library caller. Closing the source destroys the stream. */
+/** Reads a Node stream, from a library caller or a capture program. It may have no descriptor for a `PipeSource`. Closing destroys it. */
 export class StreamSource implements ByteSource {
   inputBytesRead = 0;
   readonly inputBytes = undefined;
