@@ -29,7 +29,7 @@ const CASES: [order: number[], lastWantedPart: number][] = [
 for (const [order, lastWantedPart] of CASES) {
   test(`--until the end of part ${lastWantedPart} gives all its exchanges from a file with the parts ${order.join(', ')}`, async (t) => {
     const all = parts();
-    const path = scratchFile(t, 'joined.pcap', pcapFile(order.flatMap((part) => all[part] ?? [])));
+    const path = scratchFile(t, 'concatenated.pcap', pcapFile(order.flatMap((part) => all[part] ?? [])));
     const { stdout, stderr } = await runCli(['--until', endOfPart(lastWantedPart), '--status', 'complete', '-f', 'line', path]);
 
     t.is(stdout.split('\n').length - 1, (lastWantedPart + 1) * EXCHANGES_PER_PART);
@@ -46,5 +46,5 @@ test('--until gives the same exchanges from a pipe as from a file, if the later 
   t.is(piped.stdout.split('\n').length - 1, EXCHANGES_PER_PART);
   // A pipe that doesn't end at once is numbered in its stored order.
   const unnumbered = (lines: string) => lines.replaceAll(/^ *\d+ (\S+) s\d+/gm, '$1');
-  t.is(unnumbered(piped.stdout), unnumbered((await runCli([...words, scratchFile(t, 'joined.pcap', input)])).stdout));
+  t.is(unnumbered(piped.stdout), unnumbered((await runCli([...words, scratchFile(t, 'concatenated.pcap', input)])).stdout));
 });

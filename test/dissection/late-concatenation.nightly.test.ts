@@ -1,4 +1,4 @@
-// A join that is found only while a large file is dissected.
+// Concatenated files that are found only while a large file is dissected.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -44,7 +44,7 @@ test.serial('older exchanges follow those that were printed, and show finds each
     exchanges.map(({ number }) => number),
     IN_ORDER,
   );
-  t.regex(stderr, /joined files were found late, after the first 4 exchanges/);
+  t.regex(stderr, /concatenated files were found late, after the first 4 exchanges/);
 
   for (const number of [2, 7]) t.deepEqual((await list('show', `${number}`, '-f', 'ndjson', path)).ids, [ids[number - 1]]);
   t.deepEqual((await list('--count', '6', path)).ids, ids.slice(0, 6));
@@ -80,7 +80,7 @@ test.serial('an ordinary large file that lacks packets gives the same events as 
 });
 
 for (const [format, compress] of Object.entries({ gzip: gzipSync, zstd: zstdCompressSync }))
-  test.serial(`files that were joined after ${format} are printed in time order`, async (t) => {
+  test.serial(`files that were concatenated after ${format} are printed in time order`, async (t) => {
     const members = wrappedAt(requestOf(6)).map((file) => compress(pcapFile(file)));
     const { ids, stderr } = await list(scratchFile(t, 'ring', Buffer.concat(members)));
     t.deepEqual(ids, IN_ORDER);
@@ -122,7 +122,7 @@ test.serial('-w writes the packets in time order, also with a count', async (t) 
   t.deepEqual((await list(extract)).ids, [1, 2]);
 });
 
-test.serial('diff reads only the joined side again', async (t) => {
+test.serial('diff reads only the concatenated side again', async (t) => {
   let passes = 0;
   const rows = await diff([pcapFile(packets), gzipped(t, wrappedAt(requestOf(6)))], { onSummary: () => passes++ });
   t.deepEqual(rows, []);

@@ -18,7 +18,7 @@ const [first = [], second = [], third = []] = rotatedAt(cutAndUndo(), [92, 172])
 const ring = () => concat(large(third), pcapFile(first), pcapFile(second));
 const piped = (...words: string[]) => spawnCli([...words, '-'], { input: ring() });
 
-test('-w writes each exchange of a joined pipe, in order', async (t) => {
+test('-w writes each exchange of a concatenated pipe, in order', async (t) => {
   const path = join(scratchFolder(t), 'extract.pcapng');
   await piped('-w', path);
   const { exchanges } = await readAll(path);
@@ -28,7 +28,7 @@ test('-w writes each exchange of a joined pipe, in order', async (t) => {
   );
 });
 
-test('show has the packets of an exchange in a joined pipe', async (t) => {
+test('show has the packets of an exchange in a concatenated pipe', async (t) => {
   const { stdout } = await piped('show', '1', '-f', 'ndjson');
   t.like(JSON.parse(stdout.split('\n')[0] ?? ''), { correlationId: 18, status: 'complete' });
   t.regex(stdout, /frame\.number in \{1, \d+\}/);
@@ -54,7 +54,7 @@ test('the report of a pipe has the pages and exchanges of its file', async (t) =
   t.deepEqual(contents(), ofFile);
 });
 
-test('the terminal view of a joined pipe ends on the last value, and its ranges rise', async (t) => {
+test('the terminal view of a concatenated pipe ends on the last value, and its ranges rise', async (t) => {
   const { stdout } = await piped('-f', 'table', '--depth', '0');
   const values = Array.from(stdout.matchAll(/→ (\d+) \(/g), ([, value]) => value);
   t.true(values.includes(SHORT));
@@ -64,7 +64,7 @@ test('the terminal view of a joined pipe ends on the last value, and its ranges 
   t.true(ranges.length > 0 && ranges.every((length) => length > 0));
 });
 
-test('an offset in --since loses nothing of a joined pipe', async (t) => {
+test('an offset in --since loses nothing of a concatenated pipe', async (t) => {
   const { stdout } = await piped('--since', '+45s', '--status', 'complete');
   t.is(stdout.trim().split('\n').length, POLLS - 5);
 });

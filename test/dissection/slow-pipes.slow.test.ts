@@ -75,7 +75,7 @@ const ALL_COMPLETE = Array.from({ length: POLLS }, (_, poll) => `${poll + 1} com
 
 /** Each file ends between a request and its response. */
 const [first = [], second = [], third = []] = rotatedAt(cutAndUndo(), [92, 172]);
-const JOINED: Record<string, Uint8Array> = {
+const PACKINGS: Record<string, Uint8Array> = {
   'a wrapped ring': cat(third, first, second),
   'swapped files without their headers': pcapFile([...first, ...third, ...second]),
   'a tar of a ring': tarArchive([third, first, second].map((file, index) => ({ name: `${index}.pcap`, bytes: pcapFile(file) }))),
@@ -83,7 +83,7 @@ const JOINED: Record<string, Uint8Array> = {
   'two hosts, the second an hour behind': cat(cutAndUndo(), shifted(cutAndUndo(), -3600)),
 };
 
-for (const [title, bytes] of Object.entries(JOINED)) {
+for (const [title, bytes] of Object.entries(PACKINGS)) {
   test.serial(`a pipe that takes a minute has each exchange once: ${title}`, async (t) => {
     const { all, early } = await listed(inPieces(bytes), 60);
     t.deepEqual(statusesOf(all), ALL_COMPLETE);

@@ -41,7 +41,7 @@ const setBack = (packets: readonly CapturedPacket[]) => shifted(packets, -3600);
 const inTurns = range(1, 12).flatMap((number) => [number, number + 12]);
 
 const ORDERS: readonly (readonly [title: string, bytes: Uint8Array, numbers: number[], taps: number])[] = [
-  ...[cat, appended].flatMap((join) => {
+  ...[cat, appended].flatMap((combine) => {
     const cases: [string, Files, number[], number][] = [
       ['a wrapped ring', [third, first, second], [...range(5, 12), ...range(1, 4)], 1],
       ['two swapped files', [first, third, second], [...range(1, 4), ...range(9, 12), ...range(5, 8)], 1],
@@ -55,7 +55,7 @@ const ORDERS: readonly (readonly [title: string, bytes: Uint8Array, numbers: num
         1,
       ],
     ];
-    return cases.map(([title, files, numbers, taps]) => [`${title}, ${join.name}`, join(files), numbers, taps] as const);
+    return cases.map(([title, files, numbers, taps]) => [`${title}, ${combine.name}`, combine(files), numbers, taps] as const);
   }),
   ['a wrapped ring, compressed', gzipSync(cat([third, first, second])), [...range(5, 12), ...range(1, 4)], 1],
   ['unrelated files, with their headers', cat([traffic(), traffic(40_001)]), inTurns, 2],
@@ -88,13 +88,13 @@ for (const [title, files, shiftMillis] of INTERFACES)
     t.is(new Set(packets.map(({ tap }) => tap)).size, shiftMillis > 0 ? 2 : 1);
   });
 
-for (const [format, join] of Object.entries({
+for (const [format, combine] of Object.entries({
   pcap: appended,
   pcapng: (files: Files) => concat(...files.map((each) => mergedPcapng([each]))),
 }))
   test(`a sample finds swapped parts in a ${format} file beyond MAX_TIMESTAMP_SCAN_BYTES`, async (t) => {
     const { packets } = await read(
-      join([padded(first, MAX_TIMESTAMP_SCAN_BYTES), padded(third, 1e6), padded(second, 1e6), shifted(traffic(40_001), 60)]),
+      combine([padded(first, MAX_TIMESTAMP_SCAN_BYTES), padded(third, 1e6), padded(second, 1e6), shifted(traffic(40_001), 60)]),
     );
     const seconds = packets.map((packet) => packet.seconds);
     t.deepEqual(seconds, seconds.toSorted());

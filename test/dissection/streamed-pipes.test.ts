@@ -35,7 +35,7 @@ test('the command prints while a pipe of old packets is still arriving', async (
   t.deepEqual(await once(child, 'close'), [0, null]);
 });
 
-linuxTest('a signal ends a joined pipe, and the exchange at its seam is printed once and whole', async (t) => {
+linuxTest('a signal ends a concatenated pipe, and the exchange at its seam is printed once and whole', async (t) => {
   const [early = [], late = []] = rotatedAt(cutAndUndo(), [92]);
   const { child, nextExchanges } = startReading();
   t.teardown(() => child.kill('SIGKILL'));

@@ -43,12 +43,12 @@ export function mergedPcapng(files: Files, linkType = 1): Buffer {
   return Buffer.concat([writer.section(), ...files.map(() => writer.interface(linkType)), ...blocks]);
 }
 
-/** The packings of files that are too large for a preview, and whose join can't be found before they are dissected. */
+/** The packings of files that are too large for the timestamp scan, and whose parts can't be found before they are dissected. */
 export function opaquePackings(files: Files, linkType = 1) {
-  const joined = Buffer.concat(files.map((packets) => pcapFile(packets, { linkType })));
+  const concatenated = Buffer.concat(files.map((packets) => pcapFile(packets, { linkType })));
   return {
-    'cat | gzip': gzipSync(joined, { level: 1 }),
-    'cat | zstd': zstdCompressSync(joined),
+    'cat | gzip': gzipSync(concatenated, { level: 1 }),
+    'cat | zstd': zstdCompressSync(concatenated),
     'mergecap -a | gzip': gzipSync(pcapFile(files.flat(), { linkType }), { level: 1 }),
   };
 }
@@ -63,7 +63,7 @@ export function packings(t: ExecutionContext, files: Files, linkType = 1) {
   mkdirSync(folder);
   for (const { name, bytes } of members) writeFileSync(join(folder, name), bytes);
 
-  const joined = Buffer.concat(members.map(({ bytes }) => bytes));
+  const concatenated = Buffer.concat(members.map(({ bytes }) => bytes));
   const file = (name: string, bytes: Uint8Array) => {
     const path = scratchFile(t, name, bytes);
     return () => [path];
@@ -74,10 +74,10 @@ export function packings(t: ExecutionContext, files: Files, linkType = 1) {
       'separate files': () => members.map(({ name }) => join(folder, name)),
       'tar.gz': file('all.tar.gz', gzipSync(tarArchive(members), { level: 1 })),
       zip: file('all.zip', zipArchive(members)),
-      cat: file('cat.pcap', joined),
+      cat: file('cat.pcap', concatenated),
       'mergecap -a': file('appended.pcap', pcapFile(files.flat(), { linkType })),
       'mergecap -I none': file('merged.pcapng', mergedPcapng(files, linkType)),
-      'cat in a pipe': () => [Readable.from([joined])],
+      'cat in a pipe': () => [Readable.from([concatenated])],
       'tar in a pipe': () => [Readable.from([tarArchive(members)])],
     },
   };

@@ -1,4 +1,4 @@
-// Joined files that are too large to be checked before they are read give the same answer as the separate files.
+// Concatenated files that are too large to be checked before they are read give the same answer as the separate files.
 
 import { gzipSync } from 'node:zlib';
 import test from 'ava';

@@ -120,7 +120,7 @@ inBrowser(`captures in dropped archives are read${why}`, async (t) => {
   }
 });
 
-inBrowser(`a large dropped file whose parts were joined in the wrong order is sorted${why}`, async (t) => {
+inBrowser(`a large dropped file whose parts were concatenated in the wrong order is sorted${why}`, async (t) => {
   const frames = tcpConversation({ messages: sampleMessages(9), handshake: false, close: false });
   const packets = frames.map((bytes, index) => ({ bytes, seconds: 1_700_000_000 + index, nanos: 0 }));
   const filler = Array.from({ length: MAX_TIMESTAMP_SCAN_BYTES >> 16 }, () => ({

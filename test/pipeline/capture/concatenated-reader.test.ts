@@ -22,15 +22,15 @@ const captures = {
 for (const [first, one] of Object.entries(captures)) {
   for (const [second, other] of Object.entries(captures)) {
     test(`reads ${first} and ${second} put together by cat`, async (t) => {
-      const [alone, next, joined] = [await readBytes(one), await readBytes(other), await readBytes(concat(one, other))];
-      t.deepEqual(joined.diagnostics, []);
+      const [alone, next, concatenated] = [await readBytes(one), await readBytes(other), await readBytes(concat(one, other))];
+      t.deepEqual(concatenated.diagnostics, []);
       const numbered = next.packets.map((packet) => ({
         ...packet,
         number: packet.number + alone.packets.length,
         fileOffset: packet.fileOffset + one.length,
       }));
-      t.deepEqual(joined.packets, [...alone.packets, ...numbered]);
-      t.deepEqual(await readBytes(concat(one, other), [1, 5, 3], 64), joined);
+      t.deepEqual(concatenated.packets, [...alone.packets, ...numbered]);
+      t.deepEqual(await readBytes(concat(one, other), [1, 5, 3], 64), concatenated);
     });
   }
 }
