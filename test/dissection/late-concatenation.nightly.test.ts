@@ -44,7 +44,7 @@ test.serial('older exchanges follow those that were printed, and show finds each
     exchanges.map(({ number }) => number),
     IN_ORDER,
   );
-  t.regex(stderr, /concatenated files were found late, after the first 4 exchanges/);
+  t.regex(stderr, /the order of the packets had to be corrected after 4 exchanges/);
 
   for (const number of [2, 7]) t.deepEqual((await list('show', `${number}`, '-f', 'ndjson', path)).ids, [ids[number - 1]]);
   t.deepEqual((await list('--count', '6', path)).ids, ids.slice(0, 6));
@@ -92,6 +92,14 @@ test.serial('a clock that was set back in a large file reorders nothing', async 
   const { ids, stderr } = await list(gzipped(t, [large(packets.slice(0, at)), shifted(packets.slice(at), -3600)]));
   t.deepEqual(ids, IN_ORDER);
   t.notRegex(stderr, /capture-unsorted/);
+});
+
+test.serial('the note before a second list blames no stored order that was right', async (t) => {
+  const secondHost = gzipped(t, [large(packets), shifted(packets, 600)]);
+  const { stdout, stderr } = await runCli(['-f', 'table', secondHost]);
+  t.is(stdout.match(/^#1 /gm)?.length, 2);
+  t.regex(stderr, /the list above may be incomplete or out of order, so all exchanges are listed again/);
+  t.notRegex(stderr, /not stored in order/);
 });
 
 test.serial('an offset in --since counts from the oldest packet', async (t) => {

@@ -100,6 +100,21 @@ test('a pipe that brings its secrets after MAX_TLS_WAITING_BYTES is read again',
     t.like((await readAll(Readable.from([bytes]))).exchanges, [{ status: 'complete' }, { status: 'complete' }]);
 });
 
+test('the warning about older exchanges names late secrets as its cause', async (t) => {
+  const capture = longCapture((each) => {
+    replay(each.link().open(), long.sent).close();
+    const plaintext = each.link(2).open();
+    plaintext.send(0, describeConfigsRequest(7, 'orders'));
+    plaintext.send(1, describeConfigsResponse(7, 'orders'));
+    each.secrets(long.keyLog);
+  });
+
+  const messages: string[] = [];
+  const exchanges = dissect(Readable.from([capture]), { onDiagnostic: ({ message }) => messages.push(message) });
+  t.deepEqual(await Array.fromAsync(exchanges, ({ correlationId }) => correlationId), [7, 1, 2]);
+  t.regex(messages.at(-1) ?? '', /^TLS secrets came late, after 1 exchange; .* from a file instead of a pipe$/);
+});
+
 test('secrets that a live capture brings after MAX_TLS_WAITING_BYTES are reported as too late', async (t) => {
   const { count, diagnostics } = await readLive(secretsAtEnd);
   t.is(count, 0);
