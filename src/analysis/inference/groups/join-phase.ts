@@ -53,6 +53,14 @@ export function joinPhaseOf(model: Model, participants: NonEmpty<Participant>): 
   return { isClassic, generation, joiners, first, joinPhaseEnd: joinedAt, lastPacket: last };
 }
 
+/**
+ * Whether a classic rebalance got past its join phase. Only then has its leader been sent the list of all members, and only then does a
+ * common SyncGroup follow.
+ */
+export function reachedSyncPhase({ isClassic, generation }: Pick<JoinPhase, 'isClassic' | 'generation'>): boolean {
+  return isClassic && generation !== null;
+}
+
 function isInClassicGroup({ request, leaderId }: Participant): boolean {
   // A classic member of a consumer group also sends JoinGroup, but gets an empty leader id (KIP-848).
   return rebalanceApis.has(request.apiKey) && leaderId !== '';

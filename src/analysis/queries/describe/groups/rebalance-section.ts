@@ -2,6 +2,7 @@ import { elapsed } from '../../../../request/instants.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { literal } from '../../../../wording/message.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
+import { reachedSyncPhase } from '../../../inference/groups/join-phase.ts';
 import { type Rebalance, rebalancesOf } from '../../../inference/groups/rebalances.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import * as say from '../../../names/say.ts';
@@ -51,7 +52,6 @@ export function rebalanceSection(facts: ScopeFacts, group: Group): Section {
  * In milliseconds. It is exact only for a finished rebalance of the classic protocol. The newer protocols have no common SyncGroup, so a
  * member may get its partitions in a later heartbeat of the same epoch (KIP-848).
  */
-function durationOf({ first, last, isClassic, generation }: Rebalance): Quantity {
-  const isExact = isClassic && generation !== null;
-  return { value: elapsed(first, last), bound: isExact ? undefined : 'lower' };
+function durationOf(rebalance: Rebalance): Quantity {
+  return { value: elapsed(rebalance.first, rebalance.last), bound: reachedSyncPhase(rebalance) ? undefined : 'lower' };
 }
