@@ -1,4 +1,5 @@
 import { groupBy } from '../../../base/collections.ts';
+import { KAFKA_COMMANDS } from '../../../protocol/schema/kafka-commands.ts';
 import { elapsed } from '../../../request/instants.ts';
 import { message } from '../../../wording/message.ts';
 import { offsetsByGroup } from '../../entities/consumers/offsets.ts';
@@ -16,6 +17,9 @@ import { memberName } from '../../wording/groups/member-name.ts';
 
 /** A mismatch must last this long. A member that rejects its assignment rejoins at once, and the others follow at their next heartbeat. */
 const LASTING_MILLIS = 10_000;
+
+/** A rolling deployment replaces the next member within this time, which causes a rebalance. This is a heuristic. */
+const DEPLOYMENT_STEP_MILLIS = 120_000;
 
 /** Partitions of a topic that a member got without subscribing to it. */
 interface WrongAssignment {
@@ -59,6 +63,7 @@ function mismatchIn(model: Model, membership: Membership, rebalance: Rebalance):
   const unassigned = unassignedTopics(model, rebalance);
   if (wrongAssignments.length === 0 && unassigned.length === 0) return null;
 
+  const mayBeDeployment = millisInEffect < DEPLOYMENT_STEP_MILLIS && haveCommonTopic(model, rebalance);
   return {
     title: message`the assignment of ${say.group(group)} does not match its members' subscriptions`,
     text: [
@@ -78,9 +83,26 @@ function mismatchIn(model: Model, membership: Membership, rebalance: Rebalance):
     proof: rebalance.leader?.sync?.sentAt ?? null,
     ...groupFields(membership),
     evidence: { view: 'trace', resource: group, page: group },
-    harm: { kind: 'blocked', clients: wrongAssignments.length, millis: millisInEffect },
+    ...(mayBeDeployment
+      ? {
+          doubt: message`the subscriptions overlap, so a deployment that changes them may be in progress`,
+          actionInDoubt: message`once all members run the same version, check with ${KAFKA_COMMANDS.describeGroup} that each partition has a consumer`,
+        }
+      : { harm: { kind: 'blocked', clients: wrongAssignments.length, millis: millisInEffect } }),
     subjects: [group],
   };
+}
+
+/** Whether the known subscriptions all share a topic, as those of two versions of one application do. */
+function haveCommonTopic(model: Model, { participants }: Rebalance): boolean {
+  const [first = [], ...others] = distinctSubscriptions(model, participants);
+  return others.length > 0 && others.reduce((common, topics) => common.intersection(new Set(topics)), new Set(first)).size > 0;
+}
+
+/** Members mostly share one `topics` array, so each array is resolved only once. */
+function distinctSubscriptions(model: Model, participants: readonly Participant[]): (readonly Topic[])[] {
+  const onePerSubscription = Array.from(groupBy(participants, ({ topics }) => topics).values(), ([first]) => first);
+  return onePerSubscription.map((participant) => subscribedTopics(model, participant)).filter((topics) => topics !== null);
 }
 
 function wrongAssignmentOf(model: Model, { group }: Rebalance, participant: Participant): WrongAssignment | null {
@@ -106,13 +128,9 @@ function wrongAssignmentOf(model: Model, { group }: Rebalance, participant: Part
 function unassignedTopics(model: Model, { leader, participants }: Rebalance): Topic[] {
   if (!leader?.topics || participants.some(({ assignment }) => assignment === undefined)) return [];
 
-  const topicsOf = (participant: Participant) => subscribedTopics(model, participant) ?? [];
-  const leaderTopics = new Set(topicsOf(leader));
+  const leaderTopics = new Set(subscribedTopics(model, leader));
   const assignedTopics = new Set(participants.flatMap((each) => assignedPartitions(model, each).map(({ topic }) => topic)));
-
-  // Members mostly share one `topics` array, so resolve each array only once.
-  const onePerSubscription = [...groupBy(participants, ({ topics }) => topics).values()].map(([first]) => first);
-  const groupTopics = new Set(onePerSubscription.flatMap(topicsOf));
+  const groupTopics = new Set(distinctSubscriptions(model, participants).flat());
 
   const existingTopics = [...groupTopics].filter(({ partitionCount }) => partitionCount !== null && partitionCount !== 0);
   return existingTopics.filter((topic) => !leaderTopics.has(topic) && !assignedTopics.has(topic));

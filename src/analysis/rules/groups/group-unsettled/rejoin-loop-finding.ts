@@ -39,7 +39,10 @@ export function findingOfLoops(membership: Membership, loops: NonEmpty<RejoinLoo
     ...span,
     course: [loop],
     ...groupFields(membership, evidenceStart),
-    harm: loops.every(isHarmless) ? null : { kind: 'blocked', clients: loops.length, millis, effect },
+    harm: loops.every((each) => isHarmless(each) || mayBeJob(each)) ? null : { kind: 'blocked', clients: loops.length, millis, effect },
+    doubt: loops.some(mayBeJob)
+      ? message`the capture lacks the log ends, so each run may have read all available records, as a job does`
+      : null,
     subjects: [group, ...clients],
   };
 }
@@ -92,4 +95,10 @@ function causeAndAdvice(kind: LoopKind, clients: readonly Client[]): Pick<Findin
 /** The consumer is a new process each time, and commits all available records before it ends. */
 function isHarmless({ commitsAllRecords, rejoins }: RejoinLoop): boolean {
   return commitsAllRecords === true && !rejoins.some(({ isSameProcess }) => isSameProcess);
+}
+
+/** The consumer is a new process each time, advances its offsets and leaves. Only the leaders would show whether records remained. */
+function mayBeJob({ commitsAllRecords, rejoins }: RejoinLoop): boolean {
+  const isOrderlyRun = ({ isSameProcess, oldMember }: Rejoin) => !isSameProcess && oldMember.end?.how === 'left';
+  return commitsAllRecords === null && rejoins.every(isOrderlyRun) && (rejoins.at(-1) as Rejoin).oldMember.advancedAt !== null;
 }

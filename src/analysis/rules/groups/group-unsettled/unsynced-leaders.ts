@@ -93,6 +93,7 @@ function findingOf(model: Model, membership: Membership, departures: NonEmpty<De
   const nextAssignment = rebalances
     .flatMap(({ participants }) => participants)
     .find(({ sync, assignment }) => sync !== undefined && assignment !== undefined && isAfter(sync.answeredAt, last.at))?.sync;
+  const mayBeSingleStop = departures.length === 1 && nextAssignment !== undefined;
   const ending = last.hasLeft ? 'left the group' : 'closed its connection';
   const action = joinSentences(
     message`read the application's log for an exception at that time`,
@@ -123,7 +124,8 @@ function findingOf(model: Model, membership: Membership, departures: NonEmpty<De
     ...senderFields(last.join),
     ...groupFields(membership, first.join.sentAt),
     course: [{ first: first.at, last: last.at, count: departures.length, successes: nextAssignment ? spanOf([nextAssignment]) : null }],
-    harm: { kind: 'failed', count: departures.length },
+    harm: mayBeSingleStop ? null : { kind: 'failed', count: departures.length },
+    doubt: mayBeSingleStop ? message`it happened once, as when an instance is stopped during a deployment` : null,
     subjects: [group, ...clients],
   };
 }
