@@ -22,7 +22,7 @@ export const clockOffset: Rule = {
     title: 'Clock offset between captures',
     what:
       'Two captures hold the same packets, and their clocks differ by at least 100 ms after allowing for the travel time. ' +
-      'They are then analysed on one clock, also if they were archived or joined, but each time is printed as its file has it. ' +
+      'They are then analysed on one clock, also if they were archived or concatenated, but each time is printed as its file has it. ' +
       'The clocks of live captures are not corrected. ' +
       'Also reported if a clock was set back, if the offset changes, or if captures overlap in time and their clocks could not be compared.',
     routineWhen: 'The offset was corrected, or NTP keeps the clocks of the hosts in step.',
@@ -63,7 +63,7 @@ function describeOffset({ aheadCapture, behindCapture, isCorrected, millis, erro
   const aheadNumber = aheadCapture + 1;
   const behindNumber = behindCapture + 1;
 
-  // An archive or a joined file counts as one capture, so two different clocks can have the same index.
+  // An archive or a concatenated file counts as one capture, so two different clocks can have the same index.
   if (aheadCapture === behindCapture) {
     return {
       title: message`the clocks of two capture points in capture ${aheadNumber} are ${offset} apart`,

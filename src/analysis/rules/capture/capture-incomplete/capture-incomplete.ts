@@ -68,7 +68,7 @@ function unsortedFiles({ unread }: SummaryRecord): Defect | null {
     title: message`the capture's packets are not in time order: sort it with reordercap`,
     impact: message`findings may be missing or false, above all those about gaps and the network`,
     action: "Run reordercap IN.pcap OUT.pcap, or give the capture's parts as separate files.",
-    probableCause: message`several files were joined in the wrong order, as mergecap -a or cat can do`,
+    probableCause: message`several files were concatenated in the wrong order, as mergecap -a or cat can do`,
     count: unsorted.count,
   };
 }
