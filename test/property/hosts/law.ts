@@ -9,13 +9,17 @@
 // 3. The part advises skipping a record only if the whole does.
 // 4. A group is in a bad state in the part only if it is in one in the whole.
 //
+// exceptions.ts lists the parts that look exactly like a real fault.
+//
 // To look at a part that failed: tcpdump -r RECORDING -w part.pcap 'host ADDRESS or not tcp'
 
 import { existsSync } from 'node:fs';
+import type { ExecutionContext } from 'ava';
 import { rootCauseOf } from '../../../src/analysis/findings/link.ts';
 import type { ProgressState } from '../../../src/contract/traffic-rows.ts';
 import { Recording, type Reported } from '../cuts/recording.ts';
 import { isConfirmedBy, isSameFault } from './counterparts.ts';
+import { exceptionsOf } from './exceptions.ts';
 
 /** Some recordings have thousands of clients that all do the same. */
 const MAX_HOSTS = 12;
@@ -30,7 +34,14 @@ export interface Violation {
   readonly text: string;
 }
 
-/** Checks the law for each of the busiest hosts of a recording. */
+/** Asserts the law for a recording. An exception that no longer applies fails too. */
+export async function checkLaw(t: ExecutionContext, path: string): Promise<void> {
+  const violations = await violationsIn(path);
+  const claims = new Set(violations.map(({ host, claim }) => `${host}: ${claim}`));
+  t.deepEqual(claims, new Set(exceptionsOf(path)), violations.map(({ text }) => text).join('\n'));
+}
+
+/** The violations in the parts of a recording's busiest hosts. */
 export async function violationsIn(path: string): Promise<Violation[]> {
   const keyLogs = ['.keys', '.keylog'].map((extension) => path.replace(/\.pcap.*$/, extension)).filter(existsSync);
   const recording = await Recording.open(path, keyLogs);
@@ -49,16 +60,16 @@ export async function violationsIn(path: string): Promise<Violation[]> {
   return violations;
 }
 
-export function* addedClaims(part: View, whole: View): Generator<readonly [claim: string, text: string]> {
+function* addedClaims(part: View, whole: View): Generator<readonly [claim: string, text: string]> {
   for (const finding of part.findings) {
     const { code, title, probableCause, advice } = finding.row;
     const counterparts = whole.findings.filter((other) => isSameFault(finding, other));
+    const hasNewCause = isAlarm(finding) && probableCause !== null && !counterparts.some((other) => isConfirmedBy(finding, other));
 
     if (isProblem(finding) && !counterparts.some(belongsToProblem)) yield [`problem ${code}`, title];
-    if (isProblem(finding) && isBesideItsCause(counterparts, part)) yield [`second problem ${code}`, title];
-    if (isAlarm(finding) && probableCause !== null && !counterparts.some((other) => isConfirmedBy(finding, other))) {
-      yield [`probable cause of ${code}`, probableCause];
-    }
+    else if (isProblem(finding) && isBesideItsCause(counterparts, part)) yield [`second problem ${code}`, title];
+    else if (hasNewCause) yield [`probable cause of ${code}`, probableCause];
+
     if (advisesSkipping(finding) && !whole.findings.some(advisesSkipping)) yield [`skip in ${code}`, advice ?? ''];
   }
 

@@ -5,7 +5,7 @@
 import { groupBy, unique } from '../../../base/collections.ts';
 import { isLoopback } from '../../../contract/address.ts';
 import type { Server } from '../../../request/server.ts';
-import { type Broker, brokerAt, brokerCount, sharedAddressesOf } from '../../entities/brokers/brokers.ts';
+import { type Broker, brokerAt, brokerCount, clusterSize, sharedAddressesOf } from '../../entities/brokers/brokers.ts';
 import { tcpConnections } from '../../entities/connections/connections.ts';
 import { committedOffsetsOf } from '../../entities/consumers/offsets.ts';
 import { logsOf, trafficOf } from '../../entities/topics/topics.ts';
@@ -19,31 +19,35 @@ export interface Coverage {
    * - `unknown`: brokers may be missing, as when no Metadata response lists them.
    */
   readonly brokers: 'all' | 'some' | 'unknown';
-  /** The capture has one client host, and nothing suggests that it lacks a broker. So it was probably taken on that host. */
-  readonly isAtClient: boolean;
+  /**
+   * Whether the capture has all requests of its one client host, as if it was taken there. It is `maybe` if that host used one broker's
+   * host, and nothing shows whether there are other brokers or at which end the capture was taken.
+   */
+  readonly atClient: 'yes' | 'maybe' | 'no';
   /** The captured brokers, if others are missing, or if there is only one and the cluster's size is unknown. Otherwise empty. */
   readonly partOfCluster: readonly Broker[];
 }
 
-const ALL_BROKERS: Coverage = { brokers: 'all', isAtClient: false, partOfCluster: [] };
-const UNKNOWN: Coverage = { brokers: 'unknown', isAtClient: false, partOfCluster: [] };
+const ALL_BROKERS: Coverage = { brokers: 'all', atClient: 'no', partOfCluster: [] };
+const AT_CLIENT: Coverage = { ...ALL_BROKERS, atClient: 'yes' };
+const UNKNOWN: Coverage = { brokers: 'unknown', atClient: 'no', partOfCluster: [] };
 
 export const coverageOf = memoized((model): Coverage => {
   const localBroker = capturedBroker(model) ?? capturedBrokerWithoutMetadata(model);
   if (localBroker !== null) return { ...UNKNOWN, brokers: 'some', partOfCluster: [localBroker] };
   if (onlyClientHost(model) !== null) return coverageOfOneClientHost(model);
 
-  const clusterSize = brokerCount(model);
+  const size = clusterSize(model);
   const captured = brokersWithClients(model);
-  if (clusterSize > 0 && captured.length >= clusterSize) return ALL_BROKERS;
+  if (size !== null && captured.length >= size) return ALL_BROKERS;
   // An address that several brokers advertise doesn't show which of them responded.
   if (sharedAddressesOf(model).length > 0) return UNKNOWN;
 
   // A broker that only refuses connections, or has only encrypted ones, was captured too.
   const contacted = unique(tcpConnections(model), ({ broker }) => broker).filter(({ nodeId }) => nodeId !== null);
   const partOfCluster = [...new Set([...captured, ...contacted])].filter(({ isController }) => !isController);
-  if (clusterSize === 0) return partOfCluster.length === 1 ? { ...UNKNOWN, partOfCluster } : UNKNOWN;
-  return partOfCluster.length < clusterSize ? { ...UNKNOWN, brokers: 'some', partOfCluster } : UNKNOWN;
+  if (partOfCluster.length < brokerCount(model)) return { ...UNKNOWN, brokers: 'some', partOfCluster };
+  return size === null && partOfCluster.length === 1 ? { ...UNKNOWN, partOfCluster } : UNKNOWN;
 });
 
 /** Whether the capture would show a client's requests to any broker. */
@@ -58,7 +62,7 @@ export function lacksBrokers(model: Model): boolean {
 
 /** Whether the capture would show the requests of every client to every broker. */
 export function showsAllWrites(model: Model): boolean {
-  return showsAllBrokers(model) && !coverageOf(model).isAtClient;
+  return showsAllBrokers(model) && coverageOf(model).atClient === 'no';
 }
 
 /** Requests to one broker host look the same at that host as at the client's, so other brokers may then be missing. */
@@ -69,17 +73,22 @@ function coverageOfOneClientHost(model: Model): Coverage {
 
   const brokerHosts = unique(model.servers.paths(), ({ server }) => server.host);
   const brokers = unique(model.servers.paths(), ({ server }) => brokerAt(model, server));
-  if (brokerHosts.length > 1) return { ...ALL_BROKERS, isAtClient: true };
-  if (brokerCount(model) > 0) return brokers.length >= brokerCount(model) ? { ...ALL_BROKERS, isAtClient: true } : UNKNOWN;
+  if (brokerHosts.length > 1) return AT_CLIENT;
+
+  const size = clusterSize(model);
+  if (size !== null) return brokers.length >= size ? AT_CLIENT : UNKNOWN;
+  // A redirect has named a leader on another host.
+  if (brokerCount(model) > 0) return UNKNOWN;
 
   // `tcpdump -i any` records the direction of each packet.
-  const isAtBroker = model.servers.paths().some(({ server }) => model.servers.of(server).isOnCapturingHost);
-  return { ...UNKNOWN, isAtClient: !isAtBroker };
+  const servers = model.servers.paths().map(({ server }) => model.servers.of(server));
+  if (servers.some(({ isOnCapturingHost }) => isOnCapturingHost)) return UNKNOWN;
+  return { ...UNKNOWN, atClient: servers.some(({ isOnCapturingHost }) => isOnCapturingHost === false) ? 'yes' : 'maybe' };
 }
 
-/** Whether the capture would look the same if it was taken at the one broker that it shows, with a filter for the client's host. */
-export function mayBeAtBroker(model: Model): boolean {
-  return !showsAllBrokers(model) && model.servers.paths().every(({ server }) => model.servers.of(server).isOnCapturingHost !== false);
+/** Whether the capture is known to have all requests of a captured client. Only then does a missing request prove that none was sent. */
+export function showsAllRequests(model: Model): boolean {
+  return showsAllBrokers(model) || coverageOf(model).atClient === 'yes';
 }
 
 /** The brokers that got requests of applications. A capture at one broker also has that broker's own requests to the others. */

@@ -1,7 +1,7 @@
 import { groupBy } from '../../../../base/collections.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { PRODUCE, recordApis } from '../../../../protocol/schema/api-keys.ts';
-import { elapsed, isBefore } from '../../../../request/instants.ts';
+import { elapsed, isAfter, isBefore } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
 import type { Server } from '../../../../request/server.ts';
 import { EARLY_MILLIS } from '../../../../request/timings.ts';
@@ -14,6 +14,9 @@ import type { Closure } from './closures.ts';
 import { endedWithRedirects } from './redirects.ts';
 import { lastSilenceByStop } from './stop-silences.ts';
 import { BROKER_SHUTDOWN_MILLIS, STOP_MILLIS } from './stop-timings.ts';
+
+/** A client requests metadata within this time after a broker has closed its connection. */
+const LOOKUP_MILLIS = 1000;
 
 /** What a broker did just before a listener closed its connections. */
 export interface FinalActivity {
@@ -65,10 +68,14 @@ function isHandover(isrExit: PacketPosition, lastProduce: PacketPosition | null)
   return !keptTakingWrites;
 }
 
-/** When the broker left ISRs shortly before it stopped, without rejoining them. */
+/**
+ * When the broker was seen to have left ISRs shortly before it stopped, without rejoining them. A client may learn that only from the
+ * Metadata that it requests after the close. A leader that has crashed can't be out so soon, since its session has to expire first.
+ */
 function isrExitsBefore(model: Model, server: Server, stopAt: PacketPosition): PacketPosition[] {
-  const shutdownPeriodBeforeStop = interval(stopAt, stopAt, { millisBefore: BROKER_SHUTDOWN_MILLIS });
-  return outOfSyncPeriodsWithin(model, server, shutdownPeriodBeforeStop)
+  const aroundStop = interval(stopAt, stopAt, { millisBefore: BROKER_SHUTDOWN_MILLIS, millisAfter: LOOKUP_MILLIS });
+  return outOfSyncPeriodsWithin(model, server, aroundStop)
     .filter((period) => period.nodeId === brokerAt(model, server).nodeId && !hadRejoinedBefore(period, stopAt))
+    .filter(({ nodeId, state, inSyncState }) => !isAfter(state.since, stopAt) || inSyncState?.leader === nodeId)
     .map(({ state }) => state.since);
 }

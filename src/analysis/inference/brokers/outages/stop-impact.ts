@@ -1,10 +1,11 @@
 import { groupBy, sumOf } from '../../../../base/collections.ts';
 import { FETCH, PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, isKnownBefore } from '../../../../request/instants.ts';
-import { EARLY_MILLIS } from '../../../../request/timings.ts';
-import { brokerCount, isController, mayBeOneCluster } from '../../../entities/brokers/brokers.ts';
+import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../../request/timings.ts';
+import { clusterSize, isController, mayBeOneCluster } from '../../../entities/brokers/brokers.ts';
 import { lossesOf } from '../../../entities/replication/losses.ts';
 import { type Model, memoized } from '../../../model/model.ts';
+import { showsAllRequests } from '../../capture/capture-point.ts';
 import { brokerOf, type Outage, stoppedAt } from './outage.ts';
 import { ISR_REMOVAL_MILLIS } from './outage-delays.ts';
 import { waitsByCause } from './outage-waits.ts';
@@ -52,7 +53,7 @@ export function isSeenAgain(model: Model, outage: Outage): boolean {
 export function mayHaveFailedOver(model: Model, outage: Outage, failedAttemptCount: number): boolean {
   if (isController(model, outage)) return true;
   // Clients failed to connect, and there was no other broker to take over.
-  if (failedAttemptCount > 0 && brokerCount(model) === 1) return false;
+  if (failedAttemptCount > 0 && clusterSize(model) === 1) return false;
   if (outage.kind === 'shutdown') return true;
 
   const areClosesCaptured = outage.stops.length > 0;
@@ -69,6 +70,19 @@ function closesSuggestFailover(model: Model, outage: Outage, failedAttemptCount:
   // A broker that was idle when it stopped may have had no partitions left to hand over.
   const wasIdle = !outage.stops.some(({ wasBusy }) => wasBusy);
   return (wasIdle && otherBrokerKeptServing(model, outage)) || mayHaveMissedHandover(model, outage);
+}
+
+/**
+ * Whether clients may have gone on at brokers that the capture lacks. Nothing shows a crash, and the failed connection attempts ended within
+ * the time that clients take to find a new leader.
+ */
+export function mayHaveFailedOverUnseen(model: Model, { stops, first, observedServer }: Outage): boolean {
+  // An address with several TLS server names leads to the other brokers too.
+  const showsOtherBrokers = showsAllRequests(model) || observedServer.isShared;
+  if (showsOtherBrokers || clusterSize(model) === 1 || stops.some(({ isAbrupt }) => isAbrupt)) return false;
+
+  const attempts = stops.flatMap(({ failedAttempts }) => failedAttempts);
+  return attempts.length > 0 && attempts.every((attempt) => elapsed(first, attempt.first) < RECOVERY_MILLIS);
 }
 
 /** The servers that transferred records. */

@@ -4,7 +4,7 @@ import { lengthOf, type Period } from '../../../../base/period.ts';
 import type { CommittedOffset } from '../../../entities/consumers/offsets.ts';
 import { POLL_INTERVAL_MILLIS } from '../../../model/groups/members.ts';
 import type { Model } from '../../../model/model.ts';
-import { mayBeAtBroker } from '../../capture/capture-point.ts';
+import { showsAllRequests } from '../../capture/capture-point.ts';
 import { isGone, membersAt } from '../../groups/presence.ts';
 import { fixedDelay, movedAt, STALL_FACTOR, workedOnBacklog } from '../commit-rhythm.ts';
 import { pollSecondsOf } from '../consumers.ts';
@@ -153,7 +153,7 @@ function doubtOf(model: Model, stall: Omit<Stall, 'doubt'>, hadBacklog: boolean)
   if (!rulesOutSlowCommit(model, stall, hadBacklog)) return stall.downtime === null ? 'too-short' : 'restarted';
 
   // Without a log end, the only sign of waiting records is that the consumer doesn't fetch.
-  return consumed.log === undefined && mayBeAtBroker(model) ? 'other-leader' : null;
+  return consumed.log === undefined && !showsAllRequests(model) ? 'other-leader' : null;
 }
 
 /** Null if the consumer is still there, or never committed. */

@@ -78,7 +78,7 @@ export function pastWaits(model: Model, consumed: CommittedOffset): Wait[] {
 
 /** The waits that no commit had ended by `end`. */
 export function unresolvedWaits(model: Model, { member, partitions, offsets, advancedOffsets }: Consumer, end: number): Wait[] {
-  const showsOwnFetches = member !== null && coverageOf(model).isAtClient && !hasUnreadTraffic(model);
+  const showsOwnFetches = member !== null && coverageOf(model).atClient !== 'no' && !hasUnreadTraffic(model);
   const activity = {
     member,
     lastRequestAt: member

@@ -86,6 +86,6 @@ function unknownAddressSentence(facts: ScopeFacts, brokers: Message, unidentifie
 
 /** A capture on the clients' host has all their requests. */
 function isCertainlyAtClient({ model }: ScopeFacts): boolean {
-  const { brokers, isAtClient } = coverageOf(model);
-  return isAtClient && brokers === 'all';
+  const { brokers, atClient } = coverageOf(model);
+  return atClient === 'yes' && brokers === 'all';
 }

@@ -8,7 +8,7 @@ import type { Outage } from '../../../inference/brokers/outages/outage.ts';
 import { outageConnections } from '../../../inference/brokers/outages/outage-connections.ts';
 import { outages } from '../../../inference/brokers/outages/outages.ts';
 import { longestWaitDuring, rollingRestarts } from '../../../inference/brokers/outages/rolling-restarts.ts';
-import { isSeenAgain, mayHaveFailedOver, recordsLostIn } from '../../../inference/brokers/outages/stop-impact.ts';
+import { isSeenAgain, mayHaveFailedOver, mayHaveFailedOverUnseen, recordsLostIn } from '../../../inference/brokers/outages/stop-impact.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { describeOutage, type OutageDescription } from '../../../wording/brokers/outage-finding.ts';
@@ -67,7 +67,11 @@ function findingOf(model: Model, outage: Outage): Finding {
   };
 }
 
-function impactOf(model: Model, outage: Outage, { delayHarm, clientCount, millis }: OutageDescription): Pick<Finding, 'impact' | 'harm'> {
+function impactOf(
+  model: Model,
+  outage: Outage,
+  { delayHarm, clientCount, millis }: OutageDescription,
+): Pick<Finding, 'impact' | 'harm' | 'doubt'> {
   const lostRecords = recordsLostIn(model, outage);
   const lossSentence =
     lostRecords > 0 ? message`the cluster lost ${say.pluralize(lostRecords, 'record')} that this broker had acknowledged` : null;
@@ -78,7 +82,11 @@ function impactOf(model: Model, outage: Outage, { delayHarm, clientCount, millis
   if (mayBeHarmless) return { impact: joinSentences(lossSentence), harm: null };
 
   const attemptSentence = failedAttempts.length > 0 ? message`${say.connections(failedAttempts, 'connection attempt')} failed` : null;
-  return { impact: joinSentences(attemptSentence, lossSentence), harm: { kind: 'blocked', clients: clientCount, millis } };
+  const impact = joinSentences(attemptSentence, lossSentence);
+  if (mayHaveFailedOverUnseen(model, outage)) {
+    return { impact, doubt: message`the capture does not show whether the clients went on at other brokers` };
+  }
+  return { impact, harm: { kind: 'blocked', clients: clientCount, millis } };
 }
 
 /** Leaves out the connection attempts that kept failing after the broker was back, which the stop doesn't explain. */

@@ -3,11 +3,15 @@
 // doesn't reach the brokers. A "lookup" is a failed DNS query for an advertised name.
 
 import { groupBy, groupByFields } from '../../../../base/collections.ts';
+import { FIND_COORDINATOR } from '../../../../protocol/schema/api-keys.ts';
 import { RESTART_BROKERS } from '../../../../protocol/schema/error-table.ts';
+import { failuresByClient } from '../../../entities/failures.ts';
 import type { Rule } from '../../../findings/rule.ts';
 import { endedLookupFailures, failedLookups, lookupOf } from '../../../inference/connections/failed-lookups.ts';
+import type { Bootstrap } from '../../../model/connections/bootstraps.ts';
+import type { Model } from '../../../model/model.ts';
 import { isExplainedByRestart } from './restart-lookups.ts';
-import { isStuckAtBootstrap } from './stuck-bootstraps.ts';
+import { attemptsToReach, isStuckAtBootstrap } from './stuck-bootstraps.ts';
 import { findingOfUnreached } from './unreached-brokers.ts';
 import { findingOfUnresolved } from './unresolved-names.ts';
 
@@ -42,9 +46,17 @@ export const advertisedUnreachable: Rule = {
 
     // Clients that did not reach the brokers for any other reason.
     const withoutFailedLookup = bootstrapsByLookup.get(null) ?? [];
-    const stuckBootstraps = withoutFailedLookup.filter((each) => isStuckAtBootstrap(model, each));
+    const stuckBootstraps = withoutFailedLookup.filter((each) => isStuckAtBootstrap(model, each) && !waitsForCoordinator(model, each));
     for (const bootstraps of groupByFields(stuckBootstraps, ({ request, advertised }) => [request.server, advertised])) {
       yield findingOfUnreached(model, bootstraps);
     }
   },
 };
+
+/** Whether FindCoordinator keeps failing for a client, so that it has had no reason to try an advertised address. */
+function waitsForCoordinator(model: Model, bootstrap: Bootstrap): boolean {
+  const { client } = bootstrap.request;
+  const failures = failuresByClient(model).get(client) ?? [];
+  const hasNoCoordinator = failures.some(({ request, recoveredAt }) => request.apiKey === FIND_COORDINATOR && recoveredAt === null);
+  return hasNoCoordinator && attemptsToReach(model, bootstrap, [client.host]).length === 0;
+}

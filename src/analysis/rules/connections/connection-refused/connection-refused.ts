@@ -1,6 +1,7 @@
 import type { NonEmpty } from '../../../../base/collections.ts';
-import { isKnownBefore, spanOf } from '../../../../request/instants.ts';
+import { elapsed, isKnownBefore, spanOf } from '../../../../request/instants.ts';
 import type { Server } from '../../../../request/server.ts';
+import { RECOVERY_MILLIS } from '../../../../request/timings.ts';
 import { message } from '../../../../wording/message.ts';
 import { isExpectedToBeKafka } from '../../../entities/brokers/kafka-servers.ts';
 import { serverAt } from '../../../entities/brokers/servers.ts';
@@ -8,7 +9,7 @@ import { type CapturedConnection, tcpConnections } from '../../../entities/conne
 import type { Finding, PartialFinding, Rule } from '../../../findings/rule.ts';
 import { outageConnections } from '../../../inference/brokers/outages/outage-connections.ts';
 import { proxyFailures } from '../../../inference/connections/proxy-failures.ts';
-import type { Model } from '../../../model/model.ts';
+import { type Model, memoized } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
 import { findingOfOldAddress } from '../../../wording/connections/old-address.ts';
 import { type ConnectionWords, perServer } from '../../../wording/connections/per-server.ts';
@@ -76,11 +77,33 @@ function findingOfRefused(model: Model, words: ConnectionWords, group: NonEmpty<
   if (outage !== undefined) return { title, impact, cause: message`the broker was down at the time`, harm: null, explainedBy: [outage] };
 
   const wereRefusalsTemporary = isKnownBefore(spanOf(group).last, successesAt(model, server).lastAccepted);
-  if (!wereRefusalsTemporary) return { title, impact, ...describeLastingRefusals(model, words, group) };
+  if (wereRefusalsTemporary) {
+    const fields = describeTemporaryRefusals(model, words, group);
+    return { title, impact, ...fields, followUp: fields.action };
+  }
 
-  const fields = describeTemporaryRefusals(model, words, group);
-  return { title, impact, ...fields, followUp: fields.action };
+  const lasting = { title, impact, ...describeLastingRefusals(model, words, group) };
+  if (lasting.harm === null || !areBriefRetriesOfBrokers(model, group)) return lasting;
+  return {
+    ...lasting,
+    harm: null,
+    probableCause: null,
+    doubt: message`only hosts of other brokers were refused, and only for seconds, as while a broker starts`,
+  };
 }
+
+/** A broker retries until the other one is up. A capture on its host doesn't show whether any application was affected. */
+function areBriefRetriesOfBrokers(model: Model, group: NonEmpty<CapturedConnection>): boolean {
+  const { first, last } = spanOf(group);
+  const isFromOtherBroker = ({ host, server }: CapturedConnection) => host !== server.host && hostsOfBrokers(model).has(host);
+  return elapsed(first, last) < RECOVERY_MILLIS && group.every(isFromOtherBroker);
+}
+
+/** Without loopback addresses, which brokers share with applications. */
+const hostsOfBrokers = memoized((model) => {
+  const toBrokers = tcpConnections(model).filter(({ server, broker }) => !server.isLoopback && broker.nodeId !== null);
+  return new Set(toBrokers.map(({ server }) => server.host));
+});
 
 function describeTemporaryRefusals(model: Model, words: ConnectionWords, group: NonEmpty<CapturedConnection>): Partial<Finding> {
   const hadServedBefore = isKnownBefore(successesAt(model, group[0].server).firstServed, spanOf(group).first);

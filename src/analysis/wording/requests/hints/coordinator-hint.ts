@@ -2,7 +2,7 @@ import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { configKey } from '../../../../protocol/schema/config-keys.ts';
 import { BROKER } from '../../../../protocol/schema/enums.ts';
 import { message } from '../../../../wording/message.ts';
-import { type Broker, brokerAt, brokerCount } from '../../../entities/brokers/brokers.ts';
+import { type Broker, brokerAt, brokerCount, clusterSize } from '../../../entities/brokers/brokers.ts';
 import type { Failure } from '../../../entities/failures.ts';
 import type { Model } from '../../../model/model.ts';
 import * as say from '../../../names/say.ts';
@@ -66,7 +66,7 @@ function lacksBrokersForTopic(
   const atEndOfCapture = undefined;
   const configuredFactor = brokerConfigs && model.configs.valueAt(brokerConfigs, factorKey, atEndOfCapture, server);
   const replicationFactor = Number(configuredFactor?.value ?? configKey(BROKER, factorKey)?.default);
-  return brokerCount(model) > 0 && brokerCount(model) < replicationFactor;
+  return clusterSize(model) !== null && brokerCount(model) < replicationFactor;
 }
 
 /** Whether any broker of the same cluster responded to one of these APIs without an error. */
