@@ -9,6 +9,8 @@ const EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
   'test/data/findings/controller-is-gone.pcap.gz': ['10.78.0.19: problem connection-refused'],
   // The broker lost its leaderships in an election, and was killed seconds later.
   'test/data/findings/killed-after-an-election.pcap.gz': ['127.0.10.2: probable cause of broker-stopped'],
+  // A cut of the retention was undone through another broker before the next read. That looks like a broker that has yet to apply it.
+  'test/data/outcomes/purge-twice.pcap.gz': ['127.17.0.3: problem change-without-effect'],
   // The part has nothing but refused connections, as with a wrong address in bootstrap.servers.
   'test/data/routine/broker-is-starting.pcap.gz': ['10.94.0.13: problem connection-refused'],
 };
