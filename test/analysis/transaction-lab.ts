@@ -67,6 +67,24 @@ export function describeProducers(at: number, currentTxnStartOffset: number, pro
   return { api: 61, version: 0, at, request, response: { throttleTimeMs: 0, topics } };
 }
 
+/** A ListTransactions exchange that lists the producer if `isListed` is set. */
+export function listTransactions(at: number, isListed: boolean): ScriptedExchange {
+  const transactionStates = isListed ? [{ transactionalId: 'pay', producerId: 7, transactionState: 'Ongoing' }] : [];
+  const response = { throttleTimeMs: 0, errorCode: 0, unknownStateFilters: [], transactionStates };
+  return { api: 66, version: 0, at, request: { stateFilters: [], producerIdFilters: [7] }, response };
+}
+
+/** A DescribeTransactions exchange that fails with TRANSACTIONAL_ID_NOT_FOUND. */
+export function describeUnknownTransaction(at: number): ScriptedExchange {
+  const producer = { transactionalId: 'pay', producerId: 0, producerEpoch: 0, transactionTimeoutMs: 0 };
+  const state = { ...producer, transactionState: '', transactionStartTimeMs: 0, topics: [] };
+  return changed(
+    describeTransactions(at, []),
+    {},
+    { transactionStates: [{ ...state, errorCode: errorCodeOf('TRANSACTIONAL_ID_NOT_FOUND') }] },
+  );
+}
+
 /** A DescribeTransactions exchange, in which the coordinator's transaction has these partitions of "orders". */
 export function describeTransactions(at: number, partitions: readonly number[], transactionTimeoutMs = 900_000): ScriptedExchange {
   const producer = { errorCode: 0, transactionalId: 'pay', producerId: 7, producerEpoch: 0, transactionTimeoutMs };

@@ -9,6 +9,7 @@ export const UNSUPPORTED_VERSION = 35;
 export const INVALID_REQUEST = 42;
 export const KAFKA_STORAGE_ERROR = 56;
 export const UNSTABLE_OFFSET_COMMIT = 88;
+export const TRANSACTIONAL_ID_NOT_FOUND = 105;
 
 // In the order of their codes, from -1.
 const names: readonly string[] = [

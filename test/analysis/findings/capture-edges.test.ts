@@ -62,7 +62,7 @@ const rivals = (at: number) => [
 test('rivals for a transactional.id explain the errors from before the first rival was seen', async (t) => {
   t.deepEqual(await outline(...rivals(4)), ['problem clients-fenced', 'request-refused < clients-fenced']);
   t.regex(await textOf('clients-fenced', ...rivals(4)), /refused 2 requests/);
-  t.regex(await textOf('clients-fenced', ...rivals(600)), /refused 1 request /);
+  t.regex(await textOf('clients-fenced', ...rivals(600)), /^Client "a" took over /);
 });
 
 test('a broker that verifies the transaction of a fenced producer is called a broker, and its error is a symptom', async (t) => {

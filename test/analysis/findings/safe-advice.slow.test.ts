@@ -89,10 +89,11 @@ for (const { code, docs } of [brokerStopped, leaderChanged])
   });
 
 test('of two producers with one id, the one to keep is the last that took it', async (t) => {
-  const fenced = connectionOnPort('a', 0, endTxn(3, 'pay', errorCodeOf('PRODUCER_FENCED')));
+  const refusals = [3, 20].map((at) => endTxn(at, 'pay', errorCodeOf('PRODUCER_FENCED')));
+  const fenced = connectionOnPort('a', 0, refusals);
   const rival = connectionOnPort('b', 1, initProducerId(2, 'pay'));
   t.regex(await adviceIn([fenced, rival]), /keep client "b"/);
-  t.regex(await adviceIn([fenced, rival, connectionOnPort('a', 2, initProducerId(9, 'pay'))]), /keep client "a"/);
+  t.regex(await adviceIn([fenced, rival, connectionOnPort('a', 2, initProducerId(29, 'pay'))]), /keep client "a"/);
 });
 
 test('a member that got UNRELEASED_INSTANCE_ID must be started again', async (t) => {

@@ -1,4 +1,4 @@
-import { groupBy, sumOf } from '../../../base/collections.ts';
+import { groupBy, sumOf, unique } from '../../../base/collections.ts';
 import type { TimestampType } from '../../../contract/traffic-rows.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -6,7 +6,7 @@ import type { Transaction } from '../../model/producers/transactions/transaction
 import type { TransactionalWriter } from '../../model/producers/transactions/transactional-writer.ts';
 import type { FetchPosition } from '../consumers/positions.ts';
 import { type Group, groupAt } from '../groups/groups.ts';
-import { type InPartition, inPartition, logsOf, type Topic, topicAt } from '../topics/topics.ts';
+import { type InPartition, inPartition, logsOf, type Partition, type Topic, topicAt } from '../topics/topics.ts';
 
 /** A transactional producer in one partition. */
 export type PartitionWriter = InPartition<TransactionalWriter>;
@@ -18,6 +18,11 @@ export const writersOf = memoized((model): PartitionWriter[] =>
 /** The topics to which a transaction wrote. */
 export function topicsWrittenBy(model: Model, { writes }: Transaction): Topic[] {
   return Array.from(writes.keys(), ({ nameOrId, server }) => topicAt(model, nameOrId, server));
+}
+
+/** The partitions to which a transaction wrote. One that had several leaders meanwhile is listed once. */
+export function partitionsWrittenBy(model: Model, { writes }: Transaction): Partition[] {
+  return unique([...writes.keys()], ({ nameOrId, server, index }) => topicAt(model, nameOrId, server).partition(index));
 }
 
 /** The group whose offsets a transaction commits. */

@@ -1,18 +1,22 @@
 // A client that takes over a transactional.id or a group.instance.id fences the one that had it. That is routine if a new instance replaces
 // an old one, and a conflict if both are meant to run.
 
-import { groupByFields, isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
+import { groupBy, groupByFields, isNonEmpty, type NonEmpty } from '../../../base/collections.ts';
+import { PRODUCE } from '../../../protocol/schema/api-keys.ts';
 import { memberFencingErrors, producerFencingErrors } from '../../../protocol/schema/error-codes.ts';
-import { elapsed, isBefore } from '../../../request/instants.ts';
+import { elapsed, isBefore, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { RECOVERY_MILLIS, REPETITION_MILLIS } from '../../../request/timings.ts';
 import { hasOneServiceKey } from '../../../wording/service-name.ts';
 import { clusterIdOf, mayBeOneCluster } from '../../entities/brokers/brokers.ts';
-import { type Failure, failuresByClient } from '../../entities/failures.ts';
+import { type Failure, failuresByClient, failuresOf } from '../../entities/failures.ts';
 import { fencingsOf } from '../../entities/groups/groups.ts';
 import { type Model, memoized } from '../../model/model.ts';
+import { abortedErrors } from '../../model/producers/transactions/transaction-ends.ts';
+import { isCapturedAtServer, showsAllWrites } from '../capture/capture-point.ts';
 import { millisCapturedBefore } from '../capture/captured-spans.ts';
 import { mayBeResumedCommit } from '../producers/resumed-commits.ts';
+import { timeoutsBehind } from '../producers/timeouts.ts';
 
 /** With this error the coordinator refuses the newcomer, and the first client keeps the id (KIP-848). */
 export const UNRELEASED_INSTANCE_ID = 111;
@@ -37,9 +41,16 @@ export interface Replacement {
   readonly usedMillis: number;
 }
 
+/** Clients that took one id from each other, or kept trying to use it. */
+export interface Conflict {
+  readonly fencings: NonEmpty<Fencing>;
+}
+
+export type Takeover = Replacement | Conflict;
+
 /** The fencings of each id that another client caused: either all are replacements, or they are a conflict. */
 export const takeoversOf = memoized((model) => {
-  const conflicts: NonEmpty<Fencing>[] = [];
+  const conflicts: Conflict[] = [];
   const replacements: Replacement[] = [];
   for (const fencingsOfId of fencingsPerId(model)) {
     const fencings = causedByRivals(model, fencingsOfId);
@@ -47,7 +58,7 @@ export const takeoversOf = memoized((model) => {
 
     const ofId = fencings.flatMap((fencing, index) => replacementOf(model, fencing, fencings[index + 1]) ?? []);
     if (ofId.length === fencings.length) replacements.push(...ofId);
-    else conflicts.push(fencings);
+    else conflicts.push({ fencings });
   }
   return { conflicts, replacements };
 });
@@ -69,7 +80,7 @@ function causedByRivals(model: Model, fencings: Fencing[]): Fencing[] {
   return mayConflictPredateCapture ? fencings : fencingsWithRival;
 }
 
-/** Null if the old instance kept trying, if the id soon changed hands again, or if nothing suggests a replacement. */
+/** Null if the old instance kept trying, or if the id soon changed hands again. */
 function replacementOf(model: Model, fencing: Fencing, next: Fencing | undefined): Replacement | null {
   const { group, id, request, rival, lastRival, errorCode, last } = fencing;
   if (rival === null || rival !== lastRival || errorCode === UNRELEASED_INSTANCE_ID) return null;
@@ -82,7 +93,7 @@ function replacementOf(model: Model, fencing: Fencing, next: Fencing | undefined
   const usedMillis = elapsed(last, next?.takenAt ?? lastUse.at);
   const hasLasted = usedMillis >= RETURN_MILLIS;
   const isSameService = hasOneServiceKey([request.client, rival.client]);
-  return hasLasted || isSameService ? { fencing, rival, isSameService, hasLasted, usedMillis } : null;
+  return { fencing, rival, isSameService, hasLasted, usedMillis };
 }
 
 /** The errors of any API that the fenced client got for its id after the takeover. */
@@ -96,14 +107,60 @@ export function refusalsOf(model: Model, { group, id, request, takenAt }: Fencin
   return failures.filter((failure) => isForId(failure) && !isBefore(failure.last, takenAt ?? request.sentAt));
 }
 
+export const failuresByTransactionalId = memoized((model) => groupBy(failuresOf(model), ({ details }) => details.transactionalId));
+
+/**
+ * The errors such as INVALID_TXN_STATE that these fencings of one id explain. A producer gets them in place of a fencing error if its
+ * request arrives while the coordinator is aborting its transaction for the rival.
+ */
+function stateErrorsOf(model: Model, fencings: NonEmpty<Fencing>, marginMillis: number): Failure[] {
+  const [{ group, id, request }] = fencings;
+  if (group !== null) return [];
+
+  const { first, last } = spanOf(fencings.flatMap((each) => [each.request.answeredAt, each.last]));
+  return (failuresByTransactionalId(model).get(id) ?? [])
+    .filter(({ code }) => abortedErrors.has(code) && !producerFencingErrors.has(code))
+    .filter((failure) => mayBeOneCluster(model, failure.request.server, request.server))
+    .filter((failure) => elapsed(failure.first, first) <= marginMillis && elapsed(last, failure.last) <= marginMillis);
+}
+
+const takeoversByStateError = memoized((model) => {
+  const { conflicts, replacements } = takeoversOf(model);
+  // In a conflict, the turns before the first fencing error and after the last one may have ended with such an error too.
+  return new Map<Failure, Takeover>([
+    ...conflicts.flatMap((each) => stateErrorsOf(model, each.fencings, RETURN_MILLIS).map((failure) => [failure, each] as const)),
+    ...replacements.flatMap((each) => stateErrorsOf(model, [each.fencing], RECOVERY_MILLIS).map((failure) => [failure, each] as const)),
+  ]);
+});
+
+/** The takeover that explains an error about the state of a transaction, if any. */
+export function takeoverBehind(model: Model, failure: Failure): Takeover | undefined {
+  return takeoversByStateError(model).get(failure);
+}
+
 const replacementsByRefusal = memoized((model) => {
   const pairs = takeoversOf(model).replacements.flatMap((replacement) =>
-    refusalsOf(model, replacement.fencing)
+    [...refusalsOf(model, replacement.fencing), ...stateErrorsOf(model, [replacement.fencing], RECOVERY_MILLIS)]
       .filter(({ first, last }) => elapsed(first, last) <= RECOVERY_MILLIS && elapsed(replacement.fencing.last, last) <= RECOVERY_MILLIS)
       .map((failure) => [failure, replacement] as const),
   );
   return new Map(pairs);
 });
+
+const clientsWithRivals = memoized((model) => new Set(fencingsOf(model).flatMap(({ request, rival }) => (rival ? request.client : []))));
+
+/** Whether a client was fenced and gave up at once, in a capture that would not show a new instance taking its id. */
+export function mayBeReplacedUnseen(model: Model, failure: Failure): boolean {
+  const { code, request, first, last, recoveredAt } = failure;
+  const isFenced = producerFencingErrors.has(code) || (memberFencingErrors.has(code) && code !== UNRELEASED_INSTANCE_ID);
+  const hasGivenUp = recoveredAt === null && elapsed(first, last) <= RECOVERY_MILLIS;
+  if (!isFenced || !hasGivenUp) return false;
+  if (clientsWithRivals(model).has(request.client) || timeoutsBehind(model, failure)) return false;
+
+  // A new instance takes the id at the coordinator, which need not be the leader that refuses a Produce.
+  const isAtCoordinator = request.apiKey !== PRODUCE && isCapturedAtServer(model, request.server);
+  return !isAtCoordinator && !showsAllWrites(model);
+}
 
 /** The replacement during which an old instance got this error, if any. */
 export function replacementBehind(model: Model, failure: Failure): Replacement | undefined {

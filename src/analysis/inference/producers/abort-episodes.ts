@@ -11,14 +11,18 @@ import { inPartition, type Partition, type Topic } from '../../entities/topics/t
 import { type Model, memoized } from '../../model/model.ts';
 import { type AbortRun, lengthMillis } from '../../model/producers/abort-runs.ts';
 import type { Transaction } from '../../model/producers/transactions/transaction.ts';
+import { hasUnreadTraffic } from '../capture/blind-spots.ts';
+import { showsAllBrokers } from '../capture/capture-point.ts';
 import type { RereadLoop } from '../consumers/stalls/loop-criteria.ts';
 import { rereadLoops } from '../consumers/stalls/stuck-waits.ts';
 import { routineFailures } from '../requests/routine-failures.ts';
 import { type Timeouts, timeoutsOf } from './timeouts.ts';
 
 const MIN_ABORTS = 10;
-/** A shorter run after which the producer commits again may be the retries of one record: Spring Kafka makes 10 attempts by default. */
-const MIN_PAST_RUN_MILLIS = 30_000;
+/** Spring Kafka's default. It then skips the record, and commits. */
+const ATTEMPTS_PER_RECORD = 10;
+/** Such attempts follow each other at once, so a longer run is something else. */
+const MAX_RETRYING_MILLIS = 30_000;
 /** Errors and timeouts explain a run if they are at least this share of its aborts. A capture may lack those at other brokers. */
 const MIN_EXPLAINED_SHARE = 1 / 3;
 
@@ -26,6 +30,13 @@ const MIN_EXPLAINED_SHARE = 1 / 3;
 export interface AbortEpisode extends Span {
   /** Of all sources that show the episode, the run of the one that shows most. */
   readonly run: AbortRun;
+  /**
+   * Why the aborts may do no harm.
+   *
+   * - `may-be-empty`: the capture doesn't show whether the transactions had records.
+   * - `may-be-retries`: they may be the attempts at one record, and the capture ends before the next commit.
+   */
+  readonly doubt: 'may-be-empty' | 'may-be-retries' | null;
   /** Null unless the run counts the markers of one partition. */
   readonly partition: Partition | null;
   /** Null if the capture has only the markers, and no request of the producer. */
@@ -44,16 +55,37 @@ export function abortEpisodesOf(model: Model): AbortEpisode[] {
     clusterIdOf(model, request.server),
     producerId,
   ]);
-  return runsByProducer.flatMap((runs) => distinctRuns(runs.filter(isLasting)).map((run) => episodeOf(model, run, runs)));
+  const wouldShowRecords = showsAllBrokers(model) && !hasUnreadTraffic(model);
+  const mayDoHarm = (run: AbortRun) => isLasting(run) && (areRecordsSeen(run) || !wouldShowRecords);
+  return runsByProducer.flatMap((runs) => distinctRuns(runs.filter(mayDoHarm)).map((run) => episodeOf(model, run, runs)));
 }
 
 function isLasting(run: AbortRun): boolean {
-  return run.aborts >= MIN_ABORTS && (run.nextCommitAt === null || lengthMillis(run) >= MIN_PAST_RUN_MILLIS);
+  return run.aborts >= MIN_ABORTS && (run.nextCommitAt === null || !mayBeRetries(run));
 }
 
-/** Of one producer's runs that overlap, keeps that of EndTxn, which has all transactions, or else the one with the most aborts. */
+function mayBeRetries(run: AbortRun): boolean {
+  const retriedRecords = 1 + run.commitsAtEnd - run.commitsAtStart;
+  return run.aborts <= ATTEMPTS_PER_RECORD * retriedRecords && lengthMillis(run) < MAX_RETRYING_MILLIS;
+}
+
+/** A marker is written only to the partitions of a transaction. */
+function areRecordsSeen({ outcomes: { source } }: AbortRun): boolean {
+  return source.api !== 'EndTxn' || source.areRecordsSeen;
+}
+
+function doubtAbout(run: AbortRun): AbortEpisode['doubt'] {
+  if (!areRecordsSeen(run)) return 'may-be-empty';
+  return mayBeRetries(run) ? 'may-be-retries' : null;
+}
+
+/** Of one producer's runs that overlap, keeps one that leaves no doubt. That of EndTxn has all transactions, so it is preferred next. */
 function distinctRuns(runs: readonly AbortRun[]): AbortRun[] {
-  const rank = ({ outcomes }: AbortRun) => (outcomes.source.api === 'EndTxn' ? 0 : 1);
+  const rank = (run: AbortRun) => {
+    if (!areRecordsSeen(run)) return 3;
+    if (mayBeRetries(run)) return 2;
+    return run.outcomes.source.api === 'EndTxn' ? 0 : 1;
+  };
   const distinct: AbortRun[] = [];
   for (const run of runs.toSorted((one, other) => rank(one) - rank(other) || other.aborts - one.aborts)) {
     if (!distinct.some((each) => overlap(spanOfRun(each), spanOfRun(run)))) distinct.push(run);
@@ -84,6 +116,7 @@ function episodeOf(model: Model, run: AbortRun, producerRuns: readonly AbortRun[
   return {
     ...span,
     run,
+    doubt: doubtAbout(run),
     partition: partitionOf(model, run),
     producer,
     topics: [...new Set([...markedTopics, ...writtenTopics])],

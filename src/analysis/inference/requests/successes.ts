@@ -1,7 +1,7 @@
 // What counts as the same attempt succeeding after a fault. findings/course.ts decides whether that ends the fault.
 
 import { groupBy, type NonEmpty } from '../../../base/collections.ts';
-import { isAfter, type Span, spanOf } from '../../../request/instants.ts';
+import { isAfter, laterRequest, type Span, spanOf } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { type CapturedConnection, connectionsOf, tcpConnections } from '../../entities/connections/connections.ts';
 import { type Model, memoized } from '../../model/model.ts';
@@ -20,6 +20,13 @@ export function intermittentSuccesses(model: Model, { client, apiKey }: Attempt,
     if (latest === null || isAfter(served.last, latest.last)) latest = { first: served.first, last: served.last };
   }
   return latest && { ...latest, timeToFailMillis };
+}
+
+/** The same after the latest of some requests that a server answered wrongly. Only that server's responses count. */
+export function successesAfterWrongResponses(model: Model, requests: readonly RequestInfo[]) {
+  const latest = requests.reduce<RequestInfo | null>(laterRequest, null);
+  const served = latest && model.profiles.of(latest.client)?.served?.get(latest.server)?.get(latest.apiKey);
+  return served?.first ? { first: served.first, last: served.last, timeToFailMillis: 0 } : null;
 }
 
 type Route = Pick<CapturedConnection, 'host' | 'server'>;

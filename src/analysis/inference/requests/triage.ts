@@ -9,6 +9,7 @@ import { THROTTLED } from '../../model/requests/errors.ts';
 import type { Outage } from '../brokers/outages/outage.ts';
 import { mayHost, outageAt } from '../brokers/outages/outages.ts';
 import { isForAwaitedInternalTopic } from '../groups/streams.ts';
+import { type Takeover, takeoverBehind } from '../groups/takeovers.ts';
 import { type Timeouts, timeoutsBehind } from '../producers/timeouts.ts';
 import { causingChanges } from './blame.ts';
 import { verdictOf } from './error-verdicts.ts';
@@ -34,7 +35,7 @@ export interface ReportableError {
   readonly failure: Failure;
   readonly family: 'throttle' | 'acl' | 'login' | 'records' | 'request';
   readonly isHarmful: boolean;
-  readonly cause: SuspectChange | Outage | Timeouts | undefined;
+  readonly cause: SuspectChange | Outage | Timeouts | Takeover | undefined;
 }
 
 /** The failures that are worth a finding, sorted by time. */
@@ -51,7 +52,7 @@ export const reportedErrors = memoized((model): ReportableError[] =>
       failure,
       family: familyOf(failure),
       isHarmful: verdict === 'harmful',
-      cause: causingChange ?? timeoutsBehind(model, failure) ?? outageBehindFailure(model, failure),
+      cause: causingChange ?? timeoutsBehind(model, failure) ?? takeoverBehind(model, failure) ?? outageBehindFailure(model, failure),
     };
   }),
 );

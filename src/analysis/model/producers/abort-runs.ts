@@ -16,16 +16,19 @@ const ABORTS_PER_COMMIT = 4;
 const ENDING_COMMITS = 5;
 /** Shorter runs are forgotten. */
 const MIN_RUN_MILLIS = 10_000;
+/** A transaction that has only offsets leaves a marker there too. */
+const OFFSETS_TOPIC = '__consumer_offsets';
 
 /**
  * Where the ends of a producer's transactions are seen. One transaction may show in several sources, so each is counted by itself.
  *
- * - `EndTxn`: the producer's requests to its coordinator.
+ * - `EndTxn`: the producer's requests to its coordinator. With `areRecordsSeen`, an abort counts only if the capture shows that its
+ *   transaction had records. Without it, one also counts if it may have had some.
  * - `WriteTxnMarkers`: the markers that the coordinator sends to the leader of one partition.
  * - `Fetch`: the markers that one consumer reads from one partition.
  */
 export type OutcomeSource =
-  | { readonly api: 'EndTxn'; readonly transactionalId: string }
+  | { readonly api: 'EndTxn'; readonly transactionalId: string; readonly areRecordsSeen: boolean }
   | { readonly api: 'WriteTxnMarkers'; readonly event: PartitionEvent }
   | { readonly api: 'Fetch'; readonly event: PartitionEvent; readonly isReadCommitted: boolean };
 
@@ -61,16 +64,23 @@ export interface AbortRun {
   balance: number;
 }
 
-/** Finds the periods in which nearly all transactions of a producer were aborted. */
+/** Finds the periods in which nearly all transactions of a producer were aborted. Aborting one without records withholds nothing. */
 export class AbortRuns extends PerClusterStore {
   readonly runs = this.list<AbortRun>('runs of aborted transactions', MAX_ABORT_RUNS);
   readonly #outcomes = this.perCluster<string, Outcomes>('producers that aborted transactions', MAX_ABORT_RUNS);
   readonly #groupIds = this.perCluster<string, string>('groups of transactional producers', MAX_PRODUCERS, (id) => id.length);
 
-  /** Records an accepted EndTxn. */
-  recordEndTxn(request: RequestInfo, { transactionalId, producerId }: TransactionalProducer, isAbort: boolean): void {
-    const outcomes = this.#outcomesOf(request, `id ${transactionalId}`, { api: 'EndTxn', transactionalId }, isAbort);
-    if (outcomes !== undefined) this.#record(outcomes, request, producerId, isAbort);
+  /** Records an accepted EndTxn. `hadRecords` is null if the capture doesn't show whether the transaction had any. */
+  recordEndTxn(request: RequestInfo, producer: TransactionalProducer, isAbort: boolean, hadRecords: boolean | null): void {
+    const { transactionalId, producerId } = producer;
+    for (const areRecordsSeen of [true, false]) {
+      const countsAsAbort = hadRecords ?? !areRecordsSeen;
+      if (isAbort && !countsAsAbort) continue;
+
+      const source = { api: 'EndTxn', transactionalId, areRecordsSeen } as const;
+      const outcomes = this.#outcomesOf(request, `id ${areRecordsSeen} ${transactionalId}`, source, isAbort);
+      if (outcomes !== undefined) this.#record(outcomes, request, producerId, isAbort);
+    }
   }
 
   /** The group whose offsets a producer last added to a transaction. */
@@ -86,6 +96,8 @@ export class AbortRuns extends PerClusterStore {
   /** Records a marker that the leader of a partition accepted. */
   recordWrittenMarker(event: PartitionEvent, producerId: number, isAbort: boolean): void {
     const { request, topic, partition } = event;
+    if (topic === OFFSETS_TOPIC) return;
+
     const outcomes = this.#outcomesOf(request, `written ${producerId} ${partition} ${topic}`, { api: 'WriteTxnMarkers', event }, isAbort);
     if (outcomes !== undefined) this.#record(outcomes, request, producerId, isAbort);
   }
@@ -95,7 +107,7 @@ export class AbortRuns extends PerClusterStore {
     const { producerId, offset } = marker;
     // Brokers list aborted transactions for read_committed, so only other consumers need the marker's own type.
     const isAbort = isReadCommitted ? marker.abortedFrom !== null : marker.isAbort;
-    if (isAbort === null) return;
+    if (isAbort === null || topic === OFFSETS_TOPIC) return;
 
     const key = `fetched ${producerId} ${request.client.serial} ${partition} ${topic}`;
     const outcomes = this.#outcomesOf(request, key, { api: 'Fetch', event: { request, topic, partition }, isReadCommitted }, isAbort);

@@ -21,7 +21,7 @@ export const exclusiveIds: Handler = {
   AddPartitionsToTxn(exchange, model) {
     const { requestBody } = exchange;
     const id = requestBody?.v3AndBelowTransactionalId;
-    if (id) recordUse(exchange, model, { id, group: null, instance: requestBody.v3AndBelowProducerEpoch ?? null });
+    if (id) recordUse(exchange, model, { id, group: null, producerEpoch: requestBody.v3AndBelowProducerEpoch ?? null });
   },
   AddOffsetsToTxn: readTransactionalId,
   TxnOffsetCommit: readTransactionalId,
@@ -35,14 +35,14 @@ export const exclusiveIds: Handler = {
   ConsumerGroupHeartbeat(exchange, model) {
     const { requestBody } = exchange;
     const id = requestBody?.instanceId;
-    if (id) recordUse(exchange, model, { id, group: requestBody.groupId, instance: requestBody.memberId || null });
+    if (id) recordUse(exchange, model, { id, group: requestBody.groupId, memberId: requestBody.memberId || null });
   },
 };
 
 function readTransactionalId(exchange: ReadExchange<TransactionApi>, model: Model): void {
   const { requestBody } = exchange;
   const id = requestBody?.transactionalId;
-  if (id) recordUse(exchange, model, { id, group: null, instance: requestBody.producerEpoch });
+  if (id) recordUse(exchange, model, { id, group: null, producerEpoch: requestBody.producerEpoch });
 }
 
 function readProduce(exchange: ReadExchange<'Produce'>, model: Model): void {
@@ -53,7 +53,7 @@ function readProduce(exchange: ReadExchange<'Produce'>, model: Model): void {
 
   const partition = requestOutline.topics[0]?.partitions[0];
   const epoch = partition ? batchesOf(decoded, 'request', partition).producerEpoch : NO_EPOCH;
-  recordUse(exchange, model, { id, group: null, instance: epoch === NO_EPOCH ? null : epoch });
+  recordUse(exchange, model, { id, group: null, producerEpoch: epoch === NO_EPOCH ? null : epoch });
 }
 
 /**
@@ -69,7 +69,7 @@ function readInitProducerId(exchange: ReadExchange<'InitProducerId'>, model: Mod
   const isNewProducer = ownEpoch === NO_EPOCH;
   // Until a new producer gets its epoch, all epochs are those of earlier producers.
   const newEpoch = responseBody.errorCode === 0 ? responseBody.producerEpoch : Number.POSITIVE_INFINITY;
-  const use = { id, group: null, instance: isNewProducer ? newEpoch : ownEpoch, isNewProducer };
+  const use = { id, group: null, producerEpoch: isNewProducer ? newEpoch : ownEpoch, isNewProducer };
   if (responseBody.errorCode === CONCURRENT_TRANSACTIONS) model.exclusiveIds.recordHolder(request, use);
   else recordUse(exchange, model, use);
 }
@@ -105,14 +105,14 @@ function readEndTxn(exchange: ReadExchange<'EndTxn'>, model: Model): void {
 function readInstanceId(exchange: ReadExchange<ClassicGroupApi>, model: Model): void {
   const { requestBody } = exchange;
   const id = requestBody?.groupInstanceId;
-  if (id) recordUse(exchange, model, { id, group: requestBody.groupId, instance: requestBody.memberId || null });
+  if (id) recordUse(exchange, model, { id, group: requestBody.groupId, memberId: requestBody.memberId || null });
 }
 
 /** A new instance learns its member id from the response. */
 function readJoin(exchange: ReadExchange<'JoinGroup'>, model: Model): void {
   const { requestBody, responseBody } = exchange;
   const id = requestBody?.groupInstanceId;
-  if (id) recordUse(exchange, model, { id, group: requestBody.groupId, instance: requestBody.memberId || responseBody?.memberId || null });
+  if (id) recordUse(exchange, model, { id, group: requestBody.groupId, memberId: requestBody.memberId || responseBody?.memberId || null });
 }
 
 /** Records the sender of a request as the holder of an id, or as fenced, depending on the response. */

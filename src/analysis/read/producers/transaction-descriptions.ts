@@ -1,6 +1,8 @@
+import { TRANSACTIONAL_ID_NOT_FOUND } from '../../../protocol/schema/error-codes.ts';
+import type { Bodies } from '../../../protocol/schema/generated/bodies.ts';
 import type { Handler } from '../handler.ts';
 
-/** The responses that admin clients get about transactions. */
+/** The responses that admin clients get about transactions. Their arrays are valid only during a call, so they are copied. */
 export const transactionDescriptions: Handler = {
   DescribeProducers({ request, responseBody }, { transactionDescriptions: descriptions }) {
     for (const { name: topic, partitions } of responseBody?.topics ?? []) {
@@ -11,22 +13,35 @@ export const transactionDescriptions: Handler = {
     }
   },
 
-  ListTransactions({ request, responseBody }, { transactionDescriptions: descriptions }) {
-    for (const { producerId, transactionalId } of responseBody?.transactionStates ?? [])
+  ListTransactions({ request, requestBody, responseBody }, { transactionDescriptions: descriptions }) {
+    if (responseBody?.errorCode !== 0) return;
+
+    const listedIds = new Set<number>();
+    for (const { producerId, transactionalId } of responseBody.transactionStates) {
       descriptions.transactionalIds.set(request.server, producerId, transactionalId);
+      listedIds.add(producerId);
+    }
+
+    if (requestBody !== null && filtersOnlyProducerIds(requestBody))
+      descriptions.recordListing({ request, askedIds: [...requestBody.producerIdFilters], listedIds });
   },
 
   DescribeTransactions({ request, responseBody }, { transactionDescriptions: descriptions }) {
     for (const { errorCode, producerId, transactionalId, transactionTimeoutMs, topics } of responseBody?.transactionStates ?? []) {
+      if (errorCode === TRANSACTIONAL_ID_NOT_FOUND)
+        descriptions.recordDescription(transactionalId, { request, timeoutMillis: null, topics: [] });
       if (errorCode !== 0) continue;
 
       descriptions.transactionalIds.set(request.server, producerId, transactionalId);
-      descriptions.latest.set(request.server, transactionalId, {
+      descriptions.recordDescription(transactionalId, {
         request,
         timeoutMillis: transactionTimeoutMs,
-        // The response is valid only during this call.
         topics: topics.map(({ topic, partitions }) => ({ topic, partitions: [...partitions] })),
       });
     }
   },
 };
+
+function filtersOnlyProducerIds({ stateFilters, durationFilter = -1, transactionalIdPattern }: Bodies['ListTransactionsRequest']): boolean {
+  return stateFilters.length === 0 && durationFilter < 0 && !transactionalIdPattern;
+}

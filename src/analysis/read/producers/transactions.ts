@@ -32,14 +32,16 @@ export const transactions: Handler = {
     if (transactionalId) {
       const producerId = requestBody.v3AndBelowProducerId ?? -1;
       const producerEpoch = requestBody.v3AndBelowProducerEpoch ?? -1;
+      const producer = { transactionalId, producerId, producerEpoch };
       const errorCode = recordCoordinatorResponse(exchange, model, transactionalId);
-      recordResult(model, request, { transactionalId, producerId, producerEpoch }, errorCode);
+      if (errorCode === 0) model.transactions.recordAddedPartitions(request, producer, 'producer');
+      else if (errorCode !== null) model.transactions.recordRefusal(request, producer, errorCode);
     }
 
     // From version 4 only brokers send this request, on behalf of producers.
     if (requestBody.transactions === undefined || errorCodeOf(exchange) !== 0) return;
     for (const transaction of requestBody.transactions) {
-      if (!transaction.verifyOnly) model.transactions.beginOrContinue(request, transaction, 'broker');
+      if (!transaction.verifyOnly) model.transactions.recordAddedPartitions(request, transaction, 'broker');
     }
   },
 
@@ -87,7 +89,7 @@ function recordCoordinatorResponse<Name extends Api>(exchange: ReadExchange<Name
   return errorCode;
 }
 
-/** Records the result of a request that adds partitions or offsets to a transaction. */
+/** Records the result of a request that adds offsets to a transaction. */
 function recordResult(model: Model, request: RequestInfo, producer: TransactionalProducer, errorCode: number | null): void {
   if (errorCode === 0) model.transactions.beginOrContinue(request, producer);
   else if (errorCode !== null) model.transactions.recordRefusal(request, producer, errorCode);

@@ -3,6 +3,7 @@ import type { RequestInfo } from '../../../request/request-info.ts';
 import { type Message, message } from '../../../wording/message.ts';
 import { recurrences } from '../../findings/repetitions.ts';
 import { aboutServers, type Finding, findingFromRequests, type Rule } from '../../findings/rule.ts';
+import { successesAfterWrongResponses } from '../../inference/requests/successes.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
 import { joinSentences } from '../../wording/sentences.ts';
@@ -37,10 +38,7 @@ function reorderedResponses(model: Model): Finding[] {
         message`the response with correlation id ${first.correlationId} came after the response to a later request`,
       ],
       about: aboutServers(model, [server]),
-      course: recurrences(
-        requests.map(({ sentAt }) => sentAt),
-        null,
-      ),
+      ...courseFields(model, requests),
       harm: { kind: 'failed', count: requests.length },
     });
   });
@@ -62,10 +60,7 @@ function skippedResponses(model: Model): Finding[] {
         affectedSentence(requests),
       ],
       about: aboutServers(model, [server]),
-      course: recurrences(
-        requests.map(({ sentAt }) => sentAt),
-        null,
-      ),
+      ...courseFields(model, requests),
       harm: { kind: 'failed', count: requests.length },
     });
   });
@@ -89,13 +84,18 @@ function wrongIds(model: Model): Finding[] {
       ),
       action: message`correct ${server}, or any proxy in front of it: a response must have the correlation id of its request. The request may still have taken effect`,
       about: aboutServers(model, [first.server]),
-      course: recurrences(
-        requests.map(({ sentAt }) => sentAt),
-        null,
-      ),
+      ...courseFields(model, requests),
       harm: { kind: 'failed', count: requests.length },
     });
   });
+}
+
+function courseFields(model: Model, requests: readonly RequestInfo[]) {
+  const times = requests.map(({ sentAt }) => sentAt);
+  return {
+    course: recurrences(times, successesAfterWrongResponses(model, requests)),
+    followUp: message`check that the server, or a proxy in front of it, was corrected: the fault may return under other load`,
+  };
 }
 
 function affectedSentence(requests: readonly RequestInfo[]): Message {

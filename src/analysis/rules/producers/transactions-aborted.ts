@@ -6,24 +6,37 @@ import { serviceKey } from '../../../wording/service-name.ts';
 import { clusterIdOf } from '../../entities/brokers/brokers.ts';
 import type { Successes } from '../../findings/course.ts';
 import { evidenceOfRequests } from '../../findings/evidence.ts';
-import { type Finding, type Rule, senderFields } from '../../findings/rule.ts';
+import { type DoubtFields, type Finding, type Rule, senderFields } from '../../findings/rule.ts';
 import { type AbortEpisode, abortEpisodesOf } from '../../inference/producers/abort-episodes.ts';
 import { type AbortRun, lengthMillis } from '../../model/producers/abort-runs.ts';
 import * as say from '../../names/say.ts';
+
+const DOUBTS: Readonly<Record<NonNullable<AbortEpisode['doubt']>, DoubtFields>> = {
+  'may-be-empty': {
+    doubt: message`the capture does not show whether these transactions had records, and aborting an empty one does no harm`,
+    actionInDoubt: message`to find out, capture on the producer's host, or look in its log for an error that precedes each abort`,
+  },
+  'may-be-retries': {
+    doubt: message`these may be the retries of a record that the application then skips`,
+    actionInDoubt: message`to find out, look in the producer's log for the error that precedes each abort, and check whether it commits again`,
+  },
+};
 
 export const transactionsAborted: Rule = {
   code: 'transactions-aborted',
   docs: {
     title: 'Nearly all transactions aborted',
     what:
-      'At least 10 transactions of one transactional.id were aborted over 10 s or more, and at most one in five committed meanwhile. ' +
-      'Consumers with isolation.level=read_committed get none of the aborted records, so they seem to stall. Other consumers get them all.',
+      'At least 10 transactions with records were aborted for one transactional.id over 10 s or more, and at most one in five committed meanwhile. ' +
+      'Consumers with isolation.level=read_committed get none of the aborted records, so they seem to stall. Other consumers get them all. ' +
+      'It is only a possible problem if the capture lacks the brokers that would show the records.',
     causes: [
       'The application fails after it has sent its records, for example because its database refuses the commit.',
       'The producer cannot send a record, or a broker refuses it.',
       'The producer crashes before it commits, its transactions time out, or another instance takes over its transactional.id.',
     ],
-    routineWhen: 'A test or a dry run aborts its transactions on purpose.',
+    routineWhen:
+      'A test or a dry run aborts its transactions on purpose, or an application retries one record up to 10 times and then skips it.',
     action:
       "Look in the producer's log for the error that precedes each abort, and fix that. " +
       'Then check that the application writes the aborted records again.',
@@ -50,7 +63,7 @@ export const transactionsAborted: Rule = {
 };
 
 function findingOf(episode: AbortEpisode): Finding {
-  const { run, producer, topics, group, readers, explainedBy, first, last } = episode;
+  const { run, doubt, producer, topics, group, readers, explainedBy, first, last } = episode;
   const total = run.aborts + run.commitsAtEnd - run.commitsAtStart;
   const clients = producer ? [producer.client] : [];
   const groups = group ? [group] : [];
@@ -72,7 +85,8 @@ function findingOf(episode: AbortEpisode): Finding {
     ...sender,
     evidence: evidenceOfRequests([run.request, run.lastRequest]),
     course: [{ first, last, count: run.aborts, pauses: run.pauses, successes: commitsAfter(run) }],
-    harm: { kind: 'blocked', clients: 1 + readers.length, millis: lengthMillis(run) },
+    harm: doubt === null ? { kind: 'blocked', clients: 1 + readers.length, millis: lengthMillis(run) } : null,
+    ...(doubt && DOUBTS[doubt]),
     subjects: [...readers, ...groups],
     explainedBy,
   };

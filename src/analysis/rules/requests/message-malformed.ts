@@ -1,9 +1,10 @@
 import { groupByFields, type NonEmpty, unique } from '../../../base/collections.ts';
-import { isAfter } from '../../../request/instants.ts';
+import { isAfter, laterRequest } from '../../../request/instants.ts';
 import type { RequestInfo } from '../../../request/request-info.ts';
 import { literal, type Message, message } from '../../../wording/message.ts';
 import { recurrences } from '../../findings/repetitions.ts';
 import { aboutServers, type Finding, findingFromRequests, type PartialNotice, type Rule } from '../../findings/rule.ts';
+import { intermittentSuccesses, successesAfterWrongResponses } from '../../inference/requests/successes.ts';
 import type { MalformedMessage } from '../../model/connections/connections.ts';
 import type { Model } from '../../model/model.ts';
 import * as say from '../../names/say.ts';
@@ -59,9 +60,13 @@ function findingOf(model: Model, group: NonEmpty<MalformedMessage>): Finding {
   const messages = message`${group.length === 1 ? 'a' : say.number(group.length)} malformed ${version} ${say.plural(group.length, side)}`;
   const where = message`${group.length === 1 ? 'the' : 'the first'} ${side} ${literal(fault)}`;
   const describe = side === 'response' ? responseFields : requestFields;
+  // Only messages with a certain content may be malformed, so well-formed ones must go on for a while.
+  const successes =
+    side === 'response' ? successesAfterWrongResponses(model, requests) : intermittentSuccesses(model, requests.reduce(laterRequest));
 
   return findingFromRequests(requests, {
     ...describe(model, requests, messages, where),
+    followUp: message`check that the sender was corrected: only ${side}s with a certain content may have been malformed`,
     about: aboutServers(model, servers),
     variant: `${side} ${request.apiKey} ${apiVersion}`,
     subjects: side === 'request' ? clients : [],
@@ -73,7 +78,7 @@ function findingOf(model: Model, group: NonEmpty<MalformedMessage>): Finding {
     },
     course: recurrences(
       requests.map(({ sentAt }) => sentAt),
-      null,
+      successes,
     ),
     harm: { kind: 'failed', count: group.length },
   });

@@ -4,11 +4,10 @@
 import type { FindingRow } from '../../../../src/contract/rows.ts';
 import { isTrouble } from '../../../../src/wording/progress.ts';
 import { levelOf } from '../../../../src/wording/verdict.ts';
-import { type Attempt, type Cut, isSameFault, LEAD_SECONDS, type Subject, secondsOf } from './subject.ts';
+import { type Attempt, type Cut, isSameFault, LEAD_SECONDS, MIN_SPAN_SECONDS, type Subject, secondsOf, spanSeconds } from './subject.ts';
 
-/** A fault has a pace once it has this count, over this time. */
+/** A fault has a pace once it has this count. */
 const MIN_SIGNS = 5;
-const MIN_SPAN_SECONDS = 10;
 /** A sign is on time after this multiple of a pause that the fault has had twice, and at most after a minute. */
 const JITTER = 1.25;
 const MAX_QUIET_SECONDS = 60;
@@ -17,7 +16,6 @@ const RECOVERY_SECONDS = 45;
 const SILENCE_SECONDS = 600;
 const PROGRESS_CODES = ['consumer-stopped', 'consumer-stuck', 'lag-growing'];
 
-const spanSeconds = ({ firstTime, lastTime }: FindingRow) => secondsOf(lastTime) - secondsOf(firstTime);
 const meanPause = (row: FindingRow) => (row.count > 1 ? spanSeconds(row) / (row.count - 1) : 0);
 const longestFirst = (cuts: readonly Cut[]) =>
   cuts.map(({ quietSeconds }) => quietSeconds + LEAD_SECONDS).sort((one, other) => other - one);
@@ -98,6 +96,14 @@ export const laws: Readonly<Record<string, (subject: Subject) => AsyncIterable<s
       const successes = retries.filter(({ isAnswered }) => isAnswered).map(({ seconds }) => seconds);
       const workedSeconds = (successes.at(-1) ?? 0) - (successes[0] ?? 0);
       if (workedSeconds > Math.max(RECOVERY_SECONDS, 2 * pause)) yield `${nameOf(row)} has not ended after ${workedSeconds} s of successes`;
+    }
+  },
+
+  async *'a problem does not become a notice by recovering'(subject) {
+    for (const notice of subject.lastingNotices) {
+      const whileItLasted = await subject.findingsUntil(secondsOf(notice.lastTime) - LEAD_SECONDS);
+      const problem = whileItLasted.find((each) => each.severity === 'problem' && isSameFault(each, notice));
+      if (problem) yield `${nameOf(notice)} was a problem until ${notice.lastTime}: ${problem.title}`;
     }
   },
 

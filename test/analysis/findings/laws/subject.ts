@@ -12,11 +12,15 @@ import { analysed } from '../../rules/scene.ts';
 export const LEAD_SECONDS = 0.2;
 /** How many of a problem's last signs get a copy. */
 const MAX_CUTS = 5;
+/** A fault has a pace, or is a state, once it has lasted this long. */
+export const MIN_SPAN_SECONDS = 10;
 
 export const secondsOf = (time: string | null) => Date.parse(time ?? '') / 1000;
 const timeOf = ({ seconds, nanos }: Packet) => seconds + nanos / 1e9;
+export const spanSeconds = ({ firstTime, lastTime }: FindingRow) => secondsOf(lastTime) - secondsOf(firstTime);
 
 const isProblem = ({ severity }: FindingRow) => severity === 'problem';
+const isLastingNotice = (row: FindingRow) => !isProblem(row) && row.causedBy === null && spanSeconds(row) >= MIN_SPAN_SECONDS;
 
 /** Whether two copies of a capture report the same fault. */
 export const isSameFault = (one: FindingRow, other: FindingRow) =>
@@ -36,6 +40,7 @@ export interface Attempt {
   /** The API, the server and the names in the request. */
   readonly target: string;
   readonly apiName: string | null;
+  /** The names of its error codes, and `malformed` if a message violates its schema. */
   readonly errors: readonly string[];
   readonly isAnswered: boolean;
   readonly packets: readonly (number | null)[];
@@ -47,7 +52,7 @@ export type Subject = Awaited<ReturnType<typeof subjectOf>>;
 export async function subjectOf(capture: string | Uint8Array) {
   const findings = await analysed(capture).catch(emptyIfUnreadable);
   const rows = findings.map(({ row }) => row);
-  const packets = rows.some(isProblem) ? await readPackets(capture) : [];
+  const packets = rows.some((row) => isProblem(row) || isLastingNotice(row)) ? await readPackets(capture) : [];
   const [first] = packets;
   const canBeCut = packets.every((packet) => packet.linkType === first?.linkType && Number.isFinite(packet.seconds));
 
@@ -85,6 +90,7 @@ export async function subjectOf(capture: string | Uint8Array) {
   return {
     findings,
     problems: rows.filter(isProblem),
+    lastingNotices: rows.filter(isLastingNotice),
     end: packets.map(timeOf).reduce((one, other) => Math.max(one, other), 0),
     findingsUntil,
     cutsOf: (problem: FindingRow) => cuts.getOrInsertComputed(problem, cut),
@@ -104,16 +110,18 @@ async function groupsIn(capture: string | Uint8Array): Promise<GroupRow[]> {
 }
 
 async function attemptsIn(capture: string | Uint8Array): Promise<Attempt[]> {
+  const malformed = await Array.fromAsync(dissect(capture, { apis: 'all', filter: { status: 'malformed' } }), (each) => each.requestFrame?.packet);
   const attempts: Attempt[] = [];
   for await (const exchange of dissect(capture, { apis: 'all' })) {
     const { apiName, server, request, response, requestFrame, responseFrame } = exchange;
+    const errorNames = stringsIn(response, /errorName$/i).filter((name) => name !== 'NONE');
     attempts.push({
       seconds: secondsOf(exchange.time),
       clientId: exchange.clientId,
       host: exchange.client.replace(/^\[|\]?:\d+$/g, ''),
       target: JSON.stringify([apiName, server, stringsIn(request, /^(groupId|transactionalId|topic|topicIdName|name)$/)]),
       apiName,
-      errors: stringsIn(response, /errorName$/i).filter((name) => name !== 'NONE'),
+      errors: malformed.includes(requestFrame?.packet) ? ['malformed'] : errorNames,
       isAnswered: exchange.status === 'complete',
       packets: [requestFrame, responseFrame].flatMap((frame) => (frame ? [frame.packet, frame.lastPacket] : [])),
     });

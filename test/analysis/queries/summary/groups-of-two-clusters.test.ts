@@ -66,7 +66,7 @@ test('a static member of another cluster is not taken for the rival of a fenced 
   const rival = connectionOnPort('rival', 1, asStatic(join(2, 1, 'b'), 'pod'));
   const namesake = atSecondServer(connectionOnPort('namesake', 2, asStatic(heartbeat(3, 'c'), 'pod')));
   const findings = await findingsIn([fenced, rival, namesake, ...clusters('cluster-b', 0)]);
-  t.regex(findings.find(({ code }) => code === 'clients-fenced')?.text ?? '', /^Clients "fenced" and "rival" /);
+  t.regex(findings.find(({ code }) => code === 'clients-fenced')?.text ?? '', /^Client "rival" took over .* client "fenced" /);
 });
 
 test('the same epoch of a group in two clusters is two rebalances', async (t) => {

@@ -15,7 +15,7 @@ export const scenes: readonly Scene[] = [
     code: 'clients-fenced',
     about: 'two producers with one transactional.id',
     trigger: [
-      connectionOnPort('a', 0, endTxn(3, 'pay', errorCodeOf('PRODUCER_FENCED'))),
+      connectionOnPort('a', 0, endTxn(3, 'pay', errorCodeOf('PRODUCER_FENCED')), initProducerId(5, 'pay')),
       connectionOnPort('b', 1, initProducerId(2, 'pay')),
     ],
     expected: /^problem: Clients "a" and "b".* transactional.id "pay".* fenced client "a" on 10.0.0.9,.* 1 request with PRODUCER_FENCED/,
@@ -59,7 +59,7 @@ export const scenes: readonly Scene[] = [
     code: 'clients-fenced',
     about: 'two static members with one id in one group',
     trigger: [
-      connectionOnPort('a', 0, asStatic(heartbeat(3, 'old', errorCodeOf('FENCED_INSTANCE_ID')))),
+      connectionOnPort('a', 0, asStatic(heartbeat(3, 'old', errorCodeOf('FENCED_INSTANCE_ID'))), asStatic(join(5, 2, 'again'))),
       connectionOnPort('b', 1, asStatic(join(2, 1))),
     ],
     expected: /the same group.instance.id "pod-0" in group "billing"/,

@@ -17,14 +17,24 @@ const fencedCommit = (at: number, producerEpoch: number) =>
   changed(commit(at, producerEpoch, errorCodeOf('PRODUCER_FENCED')), { committed: false });
 const startsAndCommits = (at: number, epoch: number) => [init(at, epoch), ...range(3).map((n) => commit(at + 30 * (n + 1), epoch))];
 
-function refusedWrite(at: number, producerEpoch: number): ScriptedExchange {
+const commitInWrongState = (at: number, producerEpoch: number) => commit(at, producerEpoch, errorCodeOf('INVALID_TXN_STATE'));
+
+function refusedWrite(at: number, producerEpoch: number, errorName = 'INVALID_PRODUCER_EPOCH'): ScriptedExchange {
   const records = [batch(1, { attributes: TRANSACTIONAL, producerId: 7, producerEpoch })];
-  return changed(produce(at, { 'orders-0': { records, errorCode: errorCodeOf('INVALID_PRODUCER_EPOCH') } }), { transactionalId: 'pay' });
+  return changed(produce(at, { 'orders-0': { records, errorCode: errorCodeOf(errorName) } }), { transactionalId: 'pay' });
 }
 
 const beats = (memberId: string, ...times: number[]) => times.map((at) => asStatic(heartbeat(at, memberId)));
 const fencedBeat = (at: number, memberId: string) => asStatic(heartbeat(at, memberId, errorCodeOf('FENCED_INSTANCE_ID')));
 const newMember = connection(1, asStatic(join(10, 1, 'new')), beats('new', 40, 70, 100));
+
+/** Three instances take the id in turn. */
+const takeTurns = [
+  connection(0, init(1, 0), fencedCommit(11, 0)),
+  connection(1, init(10, 1)),
+  connection(2, init(20, 2), fencedCommit(31, 2)),
+  connection(3, init(30, 3)),
+];
 
 const REPLACED = 'notice clients-fenced';
 
@@ -60,25 +70,59 @@ for (const [about, capture, expected] of [
     ['problem clients-fenced'],
   ],
   [
+    'a commit gets INVALID_TXN_STATE between two fencings',
+    [...takeTurns, connection(4, commitInWrongState(21, 1))],
+    ['problem clients-fenced'],
+  ],
+  [
+    'a write gets INVALID_TXN_STATE between two fencings',
+    [...takeTurns, connection(4, refusedWrite(21, 1, 'INVALID_TXN_STATE'))],
+    ['problem clients-fenced'],
+  ],
+  [
+    'a write gets INVALID_TXN_STATE long after the fencings',
+    [...takeTurns, connection(4, refusedWrite(300, 3, 'INVALID_TXN_STATE'))],
+    ['problem clients-fenced', 'problem records-refused'],
+  ],
+  [
+    'another transactional.id gets INVALID_TXN_STATE between two fencings',
+    [...takeTurns, connection(4, changed(refusedWrite(21, 1, 'INVALID_TXN_STATE'), { transactionalId: 'ship' }))],
+    ['problem clients-fenced', 'problem records-refused'],
+  ],
+  [
+    'the old producer gets INVALID_TXN_STATE before it is fenced',
+    [
+      connection(0, init(1, 0), fencedCommit(11, 0)),
+      connection(1, startsAndCommits(10, 1)),
+      connection(2, refusedWrite(10.5, 0, 'INVALID_TXN_STATE')),
+    ],
+    [REPLACED],
+  ],
+  [
+    'a producer is fenced by an instance outside the capture, and starts again',
+    [connection(0, init(1, 0), commit(11, 0, errorCodeOf('PRODUCER_FENCED'))), connection(1, startsAndCommits(20, 2))],
+    ['problem request-refused'],
+  ],
+  [
     'a leader refuses the epoch of the latest producer',
     [connection(0, init(1, 1)), connection(1, refusedWrite(11, 1))],
-    ['problem records-refused'],
+    ['possible records-refused'],
   ],
   [
     'a producer raises its own epoch while it writes',
     [connection(0, init(1, 0), changed(init(10, 1), { producerId: 7, producerEpoch: 0 })), connection(1, refusedWrite(11, 0))],
-    ['problem records-refused'],
+    ['possible records-refused'],
   ],
   [
     'a member is fenced on a new connection, by an instance outside the capture',
     [connection(0, beats('old', 1)), connection(1, fencedBeat(11, 'old'))],
-    ['problem request-refused'],
+    ['possible request-refused'],
   ],
 ] as const) {
   test(about, async (t) => {
     const causes = (await findingsIn(capture)).filter(({ causedBy }) => causedBy === null);
     t.deepEqual(
-      causes.map(({ severity, code }) => `${severity} ${code}`),
+      causes.map(({ severity, isPossibleProblem, code }) => `${isPossibleProblem ? 'possible' : severity} ${code}`),
       [...expected],
     );
   });

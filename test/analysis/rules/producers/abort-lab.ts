@@ -1,7 +1,7 @@
 import { changed } from '../../../helpers/group-lab.ts';
 import type { ScriptedExchange } from '../../../helpers/lab.ts';
 import { batch, fetchExchange } from '../../../helpers/traffic-lab.ts';
-import { abort, commit, markers } from '../../transaction-lab.ts';
+import { abort, add, commit, markers } from '../../transaction-lab.ts';
 
 // The ends of transactions, as each place sees them. `outcomes` has an "a" for each abort and a "c" for each commit. Each transaction has
 // three records and a marker in partition 0 of "orders".
@@ -17,9 +17,18 @@ export function eachTransaction(outcomes: string, build: Builder, { start = 1, s
   return [...outcomes].flatMap((outcome, index) => build(start + index * seconds, outcome === 'a', index));
 }
 
-/** With `isV2`, each transaction has its own epoch (KIP-890). */
-export function endTxns(outcomes: string, { isV2 = true, ...pace }: Pace & { readonly isV2?: boolean } = {}): ScriptedExchange[] {
-  return eachTransaction(outcomes, (at, isAbort, index) => (isAbort ? abort : commit)(at, { producerEpoch: isV2 ? index : 0 }), pace);
+/** The requests of transactions v1 at the coordinator. */
+export function endTxns(outcomes: string, pace?: Pace): ScriptedExchange[] {
+  return eachTransaction(outcomes, (at, isAbort) => [add(at - 0.02), (isAbort ? abort : commit)(at)], pace);
+}
+
+/** In transactions v2, the producer sends only EndTxn to the coordinator, and each transaction has its own epoch (KIP-890). */
+export function endTxnsOfV2(outcomes: string, pace?: Pace): ScriptedExchange[] {
+  const end: Builder = (at, isAbort, producerEpoch) => {
+    const exchange = (isAbort ? abort : commit)(at, { producerEpoch });
+    return { ...changed(exchange, {}, { producerId: 7, producerEpoch: producerEpoch + 1 }), version: 5 };
+  };
+  return eachTransaction(outcomes, end, pace);
 }
 
 export function writtenMarkers(outcomes: string, pace?: Pace): ScriptedExchange[] {

@@ -1,10 +1,20 @@
 import test from 'ava';
+import { summary } from '../../../../src/library/analyses.ts';
 import { everySecond, reads } from '../../../helpers/consumer-lab.ts';
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
-import { changed, connectionOnPort, offsetFetch } from '../../../helpers/group-lab.ts';
-import type { ScriptedExchange } from '../../../helpers/lab.ts';
+import { changed, connectionOnPort, offsetFetch, range } from '../../../helpers/group-lab.ts';
+import { captureOf, metadata, type ScriptedExchange } from '../../../helpers/lab.ts';
 import { commit as commitOffsets, topicsOf } from '../../../helpers/traffic-lab.ts';
-import { commit, describeProducers, describeTransactions, init, job, write } from '../../transaction-lab.ts';
+import {
+  commit,
+  describeProducers,
+  describeTransactions,
+  describeUnknownTransaction,
+  init,
+  job,
+  listTransactions,
+  write,
+} from '../../transaction-lab.ts';
 import { type Capture, findingsIn } from '../scene.ts';
 
 // What findings say about the transaction that a consumer waits for.
@@ -20,6 +30,17 @@ const waiting = (seconds: number) =>
       changed(reads(10 + n, { offset: 50, count: 0, highWatermark: 500, lastStableOffset: 50 }), { isolationLevel: 1 }),
     ),
   );
+
+const brokers = (count: number) =>
+  metadata(
+    19,
+    range(count).map((n) => [n + 1, `10.0.0.${n + 1}`, 9092]),
+  );
+const atSecondBroker = (...script: ScriptedExchange[]) => ({ ...connectionOnPort('admin', 6, script), server: '10.0.0.2:9092' });
+/** The first steps of `find-hanging`, and then these at broker 1. */
+const findsHanging = (brokerCount: number, ...script: ScriptedExchange[]) =>
+  admin(brokers(brokerCount), describeProducers(20, 50), ...script);
+const ABORT = /^problem: .* is a hanging transaction .* abort --topic orders --partition 0 --start-offset 50 /;
 
 const pendingOffset = (at: number, place = 'orders-0', producer = { transactionalId: 'pay', producerId: 7 }) =>
   changed(commitOffsets(at, 'billing', { [place]: { committedOffset: 9 } }, { api: 28, version: 3 }), producer);
@@ -71,6 +92,53 @@ const openTransactions: readonly Case[] = [
     [waiting(15), admin(describeProducers(20, 50), describeTransactions(21, [1]))],
     /^problem: .* is a hanging transaction .* --start-offset 50 /,
   ],
+  ['is hanging if the only broker does not list it', [waiting(15), findsHanging(1, listTransactions(21, false))], ABORT, /restart/],
+  [
+    'is hanging if no broker lists it',
+    [waiting(15), findsHanging(2, listTransactions(21, false)), atSecondBroker(listTransactions(21, false))],
+    ABORT,
+  ],
+  [
+    'is not hanging if another broker lists it',
+    [waiting(130), findsHanging(2, listTransactions(21, false)), atSecondBroker(listTransactions(21, true))],
+    /restart it/,
+    /is a hanging| abort /,
+  ],
+  ['may be listed by a broker outside the capture', [waiting(130), findsHanging(2, listTransactions(21, false))], /restart it/, / abort /],
+  [
+    'may be missing only from a list of certain states',
+    [waiting(130), findsHanging(1, changed(listTransactions(21, false), { stateFilters: ['Empty'] }))],
+    /restart it/,
+    / abort /,
+  ],
+  [
+    'may be missing only from the list of a coordinator that is loading',
+    [waiting(130), findsHanging(1, changed(listTransactions(21, false), {}, { errorCode: errorCodeOf('COORDINATOR_LOAD_IN_PROGRESS') }))],
+    /restart it/,
+    / abort /,
+  ],
+  [
+    'is hanging if the coordinator does not find its id',
+    [waiting(15), findsHanging(2, listTransactions(21, true), describeUnknownTransaction(22))],
+    ABORT,
+    /restart/,
+  ],
+  [
+    'stays hanging if it is described again after the wait',
+    [waiting(15), findsHanging(1, describeTransactions(21, []), describeTransactions(26, []))],
+    ABORT,
+  ],
+  [
+    'that commits at last stays a problem',
+    recording('transaction-hangs-and-commits'),
+    /^problem: .*"importer" was open for at least 89.5 s.* previous transactions took at most/,
+  ],
+  [
+    'is known from its producer alone',
+    recording('transaction-hangs-at-its-host'),
+    /^notice: .*"eu.s4-exporter".* previous transactions took at most .* does not show whether .* restart it/,
+    /Probably/,
+  ],
   [
     'is not hanging if it was described before the wait',
     [waiting(130), admin(describeTransactions(5, []), describeProducers(20, 50))],
@@ -116,6 +184,15 @@ for (const [subject, code, cases] of [
     });
   }
 }
+
+test('the TRANSACTIONAL_ID_NOT_FOUND that shows a hanging transaction is not reported by itself', async (t) => {
+  const rows = await summary(captureOf(waiting(15), findsHanging(1, listTransactions(21, true), describeUnknownTransaction(22))));
+  const reported = rows.filter((row) => row.type === 'finding' || row.type === 'failure');
+  t.deepEqual(
+    reported.map((row) => ('code' in row ? row.code : row.text)),
+    ['transaction-open'],
+  );
+});
 
 test('UNSTABLE_OFFSET_COMMIT is a symptom of the consumer that hangs in its transaction', async (t) => {
   const [hang, ...others] = await findingsIn(recording('offsets-pending-in-a-transaction'));

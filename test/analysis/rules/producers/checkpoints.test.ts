@@ -16,7 +16,7 @@ type Verdict = 'problem' | 'unsure' | 'notice';
 async function verdictOn(code: string, capture: Capture): Promise<Verdict | undefined> {
   const findings = (await findingsIn(capture)).filter((row) => row.code === code);
   if (findings.some(({ severity }) => severity === 'problem')) return 'problem';
-  if (findings.some(({ advice }) => advice?.startsWith('To find out'))) return 'unsure';
+  if (findings.some(({ isPossibleProblem }) => isPossibleProblem)) return 'unsure';
   return findings.length > 0 ? 'notice' : undefined;
 }
 
@@ -27,6 +27,10 @@ function endsWithOpen(earlier: readonly CheckpointedTransaction[], seconds: numb
 
 const closedBy = (side: 'client' | 'server', connections: readonly ScriptedConnection[]) =>
   connections.map((connection, index) => (index < 2 ? { ...connection, closedBy: side } : connection));
+
+/** As franz-go does, 30 s after the last request. */
+const closedWhenIdle = (connections: readonly ScriptedConnection[]) =>
+  closedBy('client', connections).map((connection, index) => (index < 2 ? { ...connection, closedAt: 210.5 } : connection));
 
 const everyTenSeconds = atCheckpoints(10, [9, 9, 9]);
 const everyMinute = atCheckpoints(60, [59, 59, 59]);
@@ -41,6 +45,7 @@ const openTransactions: Record<string, [Capture, Verdict]> = {
   'follows rare ones that were committed at once': [endsWithOpen(atCheckpoints(60, [0.2, 0.2, 0.2]), 30), 'problem'],
   'is of usual length, but whose producer has disconnected': [closedBy('client', endsWithOpen(everyMinute, 30)), 'problem'],
   'is of usual length, and whose broker closed the connection': [closedBy('server', endsWithOpen(everyMinute, 30)), 'notice'],
+  'is of usual length, and whose producer closed its idle connections': [closedWhenIdle(endsWithOpen(everyMinute, 50)), 'notice'],
   'was committed after a pause in the input': [checkpointedJob(atCheckpoints(30, [25])), 'notice'],
 };
 
@@ -92,9 +97,9 @@ const refusedCommits: Record<string, [Capture, string, Verdict]> = {
   'is fenced': [[restored(FENCED)], 'request-refused', 'unsure'],
   'finds another state': [[restored(INVALID_STATE)], 'request-refused', 'unsure'],
   'follows a run that has ended': [[{ ...previousRun, closedBy: 'client' }, restored(FENCED)], 'request-refused', 'unsure'],
-  'is fenced by a producer that is still connected': [[previousRun, restored(FENCED)], 'clients-fenced', 'problem'],
+  'is fenced by a producer that is still connected': [[previousRun, restored(FENCED)], 'clients-fenced', 'unsure'],
   'fails again and again': [[restored(FENCED, 5)], 'request-refused', 'problem'],
-  'comes from a connection that is older than the capture': [[{ ...restored(FENCED), handshake: false }], 'request-refused', 'problem'],
+  'comes from a connection that is older than the capture': [[{ ...restored(FENCED), handshake: false }], 'request-refused', 'unsure'],
 };
 
 for (const [about, [capture, code, verdict]] of Object.entries(refusedCommits)) {

@@ -2,11 +2,11 @@ import test from 'ava';
 import { commits, reads } from '../../../helpers/consumer-lab.ts';
 import { errorCodeOf } from '../../../helpers/error-codes.ts';
 import { changed, connectionOnPort, leaders, range } from '../../../helpers/group-lab.ts';
-import type { ScriptedExchange } from '../../../helpers/lab.ts';
+import { metadata, type ScriptedExchange } from '../../../helpers/lab.ts';
 import { commit as commitOffsets } from '../../../helpers/traffic-lab.ts';
-import { abort, commit, INVALID_STATE, init, job, markers, write } from '../../transaction-lab.ts';
+import { abort, add, commit, INVALID_STATE, init, job, markers, write } from '../../transaction-lab.ts';
 import { type Captures, findingsIn, markOf } from '../scene.ts';
-import { eachTransaction, endTxns, fetchedMarkers, writtenMarkers } from './abort-lab.ts';
+import { eachTransaction, endTxns, endTxnsOfV2, fetchedMarkers, writtenMarkers } from './abort-lab.ts';
 
 const aborts = (count: number) => 'a'.repeat(count);
 const commitsOf = (count: number) => 'c'.repeat(count);
@@ -16,13 +16,24 @@ const writes = (outcomes: string) =>
   eachTransaction(outcomes, (at, _, index) => write(at, { baseOffset: 4 * index, producerEpoch: index }));
 const inOrder = (...scripts: ScriptedExchange[][]) => scripts.flat().sort((one, other) => one.at - other.at);
 
+const OFFSETS = [{ name: '__consumer_offsets', partitionIndexes: [0] }];
+const inOffsetsTopic = (exchange: ScriptedExchange) =>
+  changed(exchange, { markers: [{ producerId: 7, producerEpoch: 0, transactionResult: false, topics: OFFSETS, coordinatorEpoch: 0 }] });
+
 const STORY = `cc${aborts(20)}`;
 
 // biome-ignore format: a table
 const cases: readonly (readonly [about: string, capture: Captures, expected: readonly string[]])[] = [
-  ['ten aborts', [job(endTxns(aborts(10)))], ['10 of 10 "job" ongoing']],
+  ['ten aborts, which may be the attempts at one record', [job(endTxns(aborts(10)))], ['10 of 10 "job" unsure']],
+  ['ten slow aborts', [job(endTxns(aborts(10), { seconds: 4 }))], ['10 of 10 "job" ongoing']],
+  ['eleven aborts', [job(endTxns(aborts(11)))], ['11 of 11 "job" ongoing']],
+  ['eleven aborts, and a cure', [job(endTxns(aborts(11) + commitsOf(20)))], ['11 of 11 "job" ended']],
   ['nine aborts', [job(endTxns(aborts(9)))], []],
-  ['transactions v1', [job(endTxns(aborts(10), { isV2: false }))], ['10 of 10 "job" ongoing']],
+  ['transactions v2', [job(inOrder(writes(STORY), endTxnsOfV2(STORY, { start: 1.1 })))], ['20 of 20 "job" ongoing']],
+  ['transactions v2, whose records may go to another broker', [job(endTxnsOfV2(STORY))], ['20 of 20 "job" unsure']],
+  ['transactions v2 without records at any broker', [job(metadata(0, [[1, '10.0.0.1', 9092]]), endTxnsOfV2(STORY))], []],
+  ['transactions v1 without records', 'test/data/findings/aborts-without-records.pcap.gz', []],
+  ['markers for offsets alone', [coordinator(writtenMarkers(STORY).map(inOffsetsTopic))], []],
   ['a hundred aborts in five seconds', [job(endTxns(aborts(100), { seconds: 0.05 }))], []],
   ['one commit in six', [job(endTxns('aaaaac'.repeat(5)))], ['25 of 29 "job" ongoing']],
   ['one commit in two', [job(endTxns('ac'.repeat(100)))], []],
@@ -49,7 +60,7 @@ for (const [about, capture, expected] of cases) {
     const findings = (await findingsIn(capture)).filter(({ code }) => code === 'transactions-aborted');
     const summaries = findings.map((row) => {
       const [, counts, producer] = /^(\d+ of \d+) transactions of (?:client|producer id) (\S+)/.exec(row.title ?? '') ?? [];
-      return `${counts} ${producer} ${markOf(row)}`;
+      return `${counts} ${producer} ${row.isPossibleProblem ? 'unsure' : markOf(row)}`;
     });
     t.deepEqual(summaries, expected);
   });
@@ -78,13 +89,14 @@ const timeouts = [
 
 const STALL = commitsOf(20) + aborts(50) + commitsOf(20);
 const commitsOffsets = eachTransaction(STALL, (at, isAbort, index) => (isAbort ? [] : commits(at + 0.5, 4 * index + 4)));
-const producer = job(inOrder(writes(STALL), endTxns(STALL, { start: 1.1 })));
+const producer = job(inOrder(writes(STALL), endTxnsOfV2(STALL, { start: 1.1 })));
 const hangs = fetchedMarkers(STALL).filter(({ at }) => at < 60 || at > 141);
 
-/** It reads the record at offset 5 of "input", sends its offset in a transaction, aborts that, and seeks back. */
+/** It reads the record at offset 5 of "input", sends a record and its offset in a transaction, aborts that, and seeks back. */
 const failsOnRecord = job(
   eachTransaction(aborts(20), (at, _, producerEpoch) => [
     reads(at, { offset: 5, count: 3, highWatermark: 8 }),
+    changed(add(at + 0.1), { v3AndBelowProducerEpoch: producerEpoch }),
     changed(
       { ...commitOffsets(at + 0.2, 'billing', { 'orders-0': { committedOffset: 8 } }), api: 28, version: 3, clientId: 'job' },
       { transactionalId: 'pay', generationId: 1, producerEpoch },

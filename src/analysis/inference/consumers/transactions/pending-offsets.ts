@@ -7,8 +7,8 @@ import { topicAt } from '../../../entities/topics/topics.ts';
 import type { Member } from '../../../model/groups/members.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import type { OffsetWait } from '../../../model/producers/transactions/pending-offsets.ts';
-import type { Transaction } from '../../../model/producers/transactions/transaction.ts';
-import { type BlockedConsumer, LONG_MILLIS } from './blocked-consumers.ts';
+import { LONG_MILLIS, type Transaction } from '../../../model/producers/transactions/transaction.ts';
+import type { BlockedConsumer } from './blocked-consumers.ts';
 
 const waitsByClient = memoized((model) => groupBy(model.pendingOffsets.waits.values(), ({ firstRefusal }) => firstRefusal.client));
 
@@ -35,7 +35,7 @@ export interface PendingOffsetsFailure {
   readonly transaction: Transaction;
 }
 
-const pendingOffsetsFailures = memoized((model): PendingOffsetsFailure[] => {
+export const pendingOffsetsFailures = memoized((model): PendingOffsetsFailure[] => {
   const failures = failuresOf(model).filter(({ code }) => code === UNSTABLE_OFFSET_COMMIT);
   return failures.flatMap((failure) => transactionsWithPendingOffsets(model, failure).map((transaction) => ({ failure, transaction })));
 });

@@ -1,9 +1,17 @@
 import { sumOf } from '../../../../base/collections.ts';
+import type { Period } from '../../../../base/period.ts';
 import type { PacketPosition } from '../../../../pipeline/capture/packet.ts';
 import { elapsed, isAfter } from '../../../../request/instants.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
+import { secondsOf } from '../../statistics/series.ts';
 import type { StoredPartitionLog, StoredTraffic } from '../../traffic/traffic-entries.ts';
 import type { Produced } from '../../traffic/traffic-events.ts';
+
+/**
+ * From this length on, a transaction, a wait for one, or a producer's silence counts as long. It is the `transaction.timeout.ms` of Kafka
+ * Streams, and ordinary transactions are far shorter.
+ */
+export const LONG_MILLIS = 10_000;
 
 export type TransactionOutcome = 'committed' | 'aborted';
 
@@ -54,6 +62,12 @@ export class Transaction {
   memberId: string | null = null;
   /** Its latest accepted request. */
   lastRequest: RequestInfo;
+  /** The longest time between two of its accepted requests. */
+  longestPauseMillis = 0;
+  /** An AddPartitionsToTxn was accepted. The records may have gone to a broker outside the capture. */
+  hasAddedPartitions = false;
+  /** The {@link period}s of the client's previous few transactions with this id, oldest first. */
+  earlierPeriods: readonly Period[] = [];
   /** The earliest evidence that the transaction has ended; null while it is open. */
   endedAt: PacketPosition | null = null;
   /** Whether `endedAt` is the time at which a commit or abort marker was seen. */
@@ -84,6 +98,22 @@ export class Transaction {
 
   get isTimedOut(): boolean {
     return this.endedBy === 'coordinator' && this.isOverdueAt(this.endedAt);
+  }
+
+  /** A producer adds a partition only when it has a record for it. */
+  get hasRecords(): boolean {
+    return this.writes.size > 0 || this.hasAddedPartitions;
+  }
+
+  /** NaN while it is open. */
+  get lengthMillis(): number {
+    return elapsed(this.request.sentAt, this.endedAt);
+  }
+
+  /** When it was open. Null unless the producer itself ended it, as far as the capture shows. */
+  get period(): Period | null {
+    const isEndedByProducer = this.endedBy === 'client' || (this.isEndFirstSeenInMarker && this.outcome !== 'aborted');
+    return this.endedAt !== null && isEndedByProducer ? { from: secondsOf(this.request.sentAt), to: secondsOf(this.endedAt) } : null;
   }
 
   /** The writes that are known to be aborted. */
@@ -119,6 +149,13 @@ export class Transaction {
 
     const unfilteredWrite = this.writes.get(unfilteredLog)?.[0];
     return baseOffset <= (unfilteredWrite?.nextOffset ?? -1);
+  }
+
+  /** Records a further accepted request. */
+  continueWith(request: RequestInfo): void {
+    const pauseMillis = elapsed(this.lastRequest.answeredAt, request.sentAt);
+    if (pauseMillis > this.longestPauseMillis) this.longestPauseMillis = pauseMillis;
+    this.lastRequest = request;
   }
 
   /** Records a batch whose outcome will be counted in `clientTraffic` and `log`, which may be filtered or unfiltered counters. */

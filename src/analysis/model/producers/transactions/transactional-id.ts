@@ -13,6 +13,8 @@ export interface TransactionalIdState {
   hasMarkers: boolean;
   /** The latest transactions, oldest first. */
   readonly transactions: Transaction[];
+  /** The longest of the long transactions that another one has followed. It may no longer be in `transactions`. */
+  longest: Transaction | null;
 }
 
 /**

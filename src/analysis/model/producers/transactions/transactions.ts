@@ -1,3 +1,4 @@
+import type { Period } from '../../../../base/period.ts';
 import { MAX_PRODUCERS, MAX_TRANSACTION_WRITES } from '../../../../limits.ts';
 import type { Marker } from '../../../../protocol/decode/records/skipped-batches.ts';
 import type { Client, RequestInfo } from '../../../../request/request-info.ts';
@@ -9,7 +10,7 @@ import type { Traffic } from '../../traffic/traffic.ts';
 import type { StoredTraffic } from '../../traffic/traffic-entries.ts';
 import type { Fetched, Produced } from '../../traffic/traffic-events.ts';
 import { ClientTransactions, type TransactionCounts } from './client-transactions.ts';
-import { Transaction, type TransactionalProducer, type TransactionOutcome, type Write } from './transaction.ts';
+import { LONG_MILLIS, Transaction, type TransactionalProducer, type TransactionOutcome, type Write } from './transaction.ts';
 import { abortedErrors, TransactionEnds } from './transaction-ends.ts';
 import { applyFetchedMarker, applyWrittenMarker } from './transaction-markers.ts';
 import { type TransactionalIdState, transactionOf } from './transactional-id.ts';
@@ -20,7 +21,7 @@ const KEPT_TRANSACTIONS = 4;
 
 /**
  * Keeps the latest transactions of each transactional.id. An older transaction is retired: only its counts and its aborted writes remain,
- * unless it timed out.
+ * unless it timed out or is the id's longest.
  *
  * In transactions v2 (KIP-890), each transaction has its own producer epoch. In v1, many share one, so a missed EndTxn makes two of them
  * look like one; a transaction for which that is possible has `hasGap` set.
@@ -63,6 +64,13 @@ export class Transactions extends PerClusterStore {
   /** The latest transactions of each transactional.id. */
   kept(): Transaction[] {
     return [...this.#ids.values()].flatMap(({ transactions }) => transactions);
+  }
+
+  /** The same, and each id's longest transaction, so that a hang is still known after the producer has gone on. */
+  keptAndLongest(): Transaction[] {
+    return [...this.#ids.values()].flatMap(({ longest, transactions }) =>
+      longest === null || transactions.includes(longest) ? transactions : [longest, ...transactions],
+    );
   }
 
   timedOut(): Transaction[] {
@@ -152,8 +160,14 @@ export class Transactions extends PerClusterStore {
     const continuesLatest = producer.producerEpoch === latestEpoch && latest.endedAt === null;
     if (!continuesLatest) return this.#begin(state, request, producer, client);
 
-    latest.lastRequest = request;
+    latest.continueWith(request);
     return latest;
+  }
+
+  /** Like {@link beginOrContinue}, for an accepted AddPartitionsToTxn. */
+  recordAddedPartitions(request: RequestInfo, producer: TransactionalProducer, sender: 'producer' | 'broker'): void {
+    const transaction = this.beginOrContinue(request, producer, sender);
+    if (transaction !== undefined) transaction.hasAddedPartitions = true;
   }
 
   /**
@@ -229,13 +243,15 @@ export class Transactions extends PerClusterStore {
     if (previous !== undefined) {
       // An id has one transaction at a time, so the previous one has ended by now.
       previous.endedAt ??= request.sentAt;
-      if (this.#budget.isUsedUp || this.#isFull(transactions, request, client)) this.#retireOldest(transactions);
+      this.#keepIfLongest(state, previous);
+      if (this.#budget.isUsedUp || this.#isFull(transactions, request, client)) this.#retireOldest(state);
     }
     if (!this.#budget.take()) return undefined;
 
     const timeoutMillis = init?.client === client ? init.timeoutMillis : null;
     const transaction = new Transaction({ transactionalId, producerId, producerEpoch }, client, request, timeoutMillis);
     transaction.areEndsCaptured = state.hasCoordinator || state.hasMarkers;
+    if (previous?.client === client) transaction.earlierPeriods = periodsUpTo(previous);
     transactions.push(transaction);
 
     this.#clients.ensure(client, () => new ClientTransactions()).add(transaction, state);
@@ -249,14 +265,27 @@ export class Transactions extends PerClusterStore {
     return own.length >= KEPT_TRANSACTIONS || transactions.length >= 2 * KEPT_TRANSACTIONS;
   }
 
-  #retireOldest(transactions: Transaction[]): void {
+  #keepIfLongest(state: TransactionalIdState, ended: Transaction): void {
+    const { longest, transactions } = state;
+    const isLongest = ended.lengthMillis >= (longest?.lengthMillis ?? LONG_MILLIS);
+    if (!isLongest) return;
+
+    state.longest = ended;
+    if (longest !== null && !transactions.includes(longest) && !longest.isTimedOut) this.#releaseBudget(longest);
+  }
+
+  #retireOldest({ transactions, longest }: TransactionalIdState): void {
     const transaction = transactions.shift() as Transaction;
     this.#clients.get(transaction.client)?.retire(transaction);
 
     for (const write of transaction.abortedWrites) this.#retiredAborts.push(write);
-    // A timed-out transaction stays in memory, so it keeps its share of the budget: one for itself and one for each partition.
+    // A transaction that stays in memory keeps its share of the budget.
     if (transaction.isTimedOut) this.#retiredTimeouts.push(transaction);
-    else this.#budget.release(1 + transaction.writes.size);
+    else if (transaction !== longest) this.#releaseBudget(transaction);
+  }
+
+  #releaseBudget({ writes }: Transaction): void {
+    this.#budget.release(1 + writes.size);
   }
 
   #recordWriter(transactionalId: string, event: Produced): void {
@@ -283,7 +312,8 @@ export class Transactions extends PerClusterStore {
       if (ownState === state) continue;
 
       transactions.splice(index, 1);
-      if (ownState.transactions.unshift(transaction) > KEPT_TRANSACTIONS) this.#retireOldest(ownState.transactions);
+      if (state.longest === transaction) state.longest = null;
+      if (ownState.transactions.unshift(transaction) > KEPT_TRANSACTIONS) this.#retireOldest(ownState);
     }
   }
 
@@ -294,6 +324,11 @@ export class Transactions extends PerClusterStore {
       hasCoordinator: false,
       hasMarkers: false,
       transactions: [],
+      longest: null,
     }));
   }
+}
+
+function periodsUpTo({ earlierPeriods, period }: Transaction): readonly Period[] {
+  return period === null ? earlierPeriods : [...earlierPeriods.slice(1 - KEPT_TRANSACTIONS), period];
 }

@@ -1,12 +1,24 @@
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { fillPlaceholders } from '../../../../wording/filled-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
+import type { Partition } from '../../../entities/topics/topics.ts';
 import { type BlockedConsumer, certainOwnerOf } from '../../../inference/consumers/transactions/blocked-consumers.ts';
 import { isHarmfulWait } from '../../../inference/consumers/transactions/transaction-waits.ts';
 import * as say from '../../../names/say.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 
 const { abortTransaction, findHangingTransactions } = KAFKA_COMMANDS;
+const [LIST_TRANSACTIONS] = apiKeysOf('ListTransactions');
+
+/**
+ * A job with two-phase commit ends a transaction only after its checkpoint is complete, and does so again when it is restored. So a restart
+ * need not abort the transaction, and a lower timeout can abort records that the job will never write again.
+ */
+export const RESTART_PRODUCER = joinSentences(
+  message`if it hangs or has crashed, restart it with the same transactional.id; restore a job with checkpoints from its latest one, before the transaction times out`,
+  message`resend records only if they were aborted and the application does not write them again`,
+);
 
 export function adviceFor(consumer: BlockedConsumer): Message {
   const { wait, atCoordinator, ownerActivity } = consumer;
@@ -17,8 +29,8 @@ export function adviceFor(consumer: BlockedConsumer): Message {
   return isOwnerStillWriting ? commitAdvice(consumer) : restartAdvice(consumer);
 }
 
-export function describeProducers({ position }: BlockedConsumer): Message {
-  return fillPlaceholders([KAFKA_COMMANDS.describeProducers], { partition: position.partition.index });
+export function describeProducers({ index }: Partition): Message {
+  return fillPlaceholders([KAFKA_COMMANDS.describeProducers], { partition: index });
 }
 
 /** Null if nothing identifies the producer. */
@@ -37,16 +49,11 @@ function commitAdvice(consumer: BlockedConsumer): Message {
   return message`if that wait is too long, make ${producer} end its transactions sooner. ${atCheckpoints}`;
 }
 
-/**
- * A job with two-phase commit ends a transaction only after its checkpoint is complete, and does so again when it is restored. So a restart
- * need not abort the transaction, and a lower timeout can abort records that the job will never write again.
- */
 function restartAdvice(consumer: BlockedConsumer): Message {
   const mayHaveOutlastedTimeout = consumer.atCoordinator.timeoutMillis === null;
   return joinSentences(
     firstCheckOf(consumer),
-    message`if it hangs or has crashed, restart it with the same transactional.id; restore a job with checkpoints from its latest one, before the transaction times out`,
-    message`resend records only if they were aborted and the application does not write them again`,
+    RESTART_PRODUCER,
     mayHaveOutlastedTimeout && message`if the transaction outlasts the restart or its timeout, run ${findHangingTransactions}`,
   );
 }
@@ -56,14 +63,18 @@ function firstCheckOf(consumer: BlockedConsumer): Message {
   if (producer !== null) return message`check why ${producer} does not commit`;
 
   const isProducerIdKnown = consumer.atCoordinator.producerId !== null;
-  return message`run ${isProducerIdKnown ? [KAFKA_COMMANDS.listTransactions] : describeProducers(consumer)} to find the producer`;
+  return message`run ${isProducerIdKnown ? [KAFKA_COMMANDS.listTransactions] : describeProducers(consumer.position.partition)} to find the producer`;
 }
 
 /** A restart of the producer ends only the transactions that the coordinator knows. */
-function abortAdvice({ position, wait, atCoordinator }: BlockedConsumer): Message {
+function abortAdvice({ position, wait, atCoordinator: { hangShownBy } }: BlockedConsumer): Message {
   const abort = fillPlaceholders([abortTransaction], { partition: position.partition.index, offset: wait.offset });
   const warning = message`That discards its records in that partition, so check whether they must be written again`;
-  if (atCoordinator.verdict === 'hanging') return message`its timeout will not end it, so run ${abort} to abort it. ${warning}`;
+
+  // A broker leaves out the ids that the client may not describe, without an error (`KafkaApis.handleListTransactionsRequest`).
+  if (hangShownBy !== null && hangShownBy.apiKey === LIST_TRANSACTIONS)
+    return message`with ACLs, first check that ${say.client(hangShownBy.client)} may describe all transactional ids: brokers hide the others from it. Then run ${abort} to abort the transaction. ${warning}`;
+  if (hangShownBy !== null) return message`its timeout will not end it, so run ${abort} to abort it. ${warning}`;
 
   return joinSentences(
     message`run ${findHangingTransactions} to check whether it is hanging`,
