@@ -26,6 +26,8 @@ export interface StableOffsetWait {
    */
   until: { readonly last: PacketPosition };
   highWatermark: number;
+  /** When the high watermark last rose during the wait; null if it never did. */
+  logGrewAt: PacketPosition | null;
   isOver: boolean;
   /** The longest other wait of this consumer in this partition. */
   longestOtherMillis: number;
@@ -57,11 +59,13 @@ export function trackWait(waits: Waits, fetchOffset: number, event: Fetched, run
     first: request.answeredAt,
     until: run,
     highWatermark,
+    logGrewAt: null,
     isOver: false,
     longestOtherMillis: waitMillis(waits.longestPastWait),
   };
   // An existing wait may have been frozen, as when its partition left the fetch session. Its end now advances again.
   waits.transactionWait.until = run;
+  if (highWatermark > waits.transactionWait.highWatermark) waits.transactionWait.logGrewAt = request.answeredAt;
   waits.transactionWait.highWatermark = highWatermark;
 }
 

@@ -110,7 +110,6 @@ async function groupsIn(capture: string | Uint8Array): Promise<GroupRow[]> {
 }
 
 async function attemptsIn(capture: string | Uint8Array): Promise<Attempt[]> {
-  const malformed = await Array.fromAsync(dissect(capture, { apis: 'all', filter: { status: 'malformed' } }), (each) => each.requestFrame?.packet);
   const attempts: Attempt[] = [];
   for await (const exchange of dissect(capture, { apis: 'all' })) {
     const { apiName, server, request, response, requestFrame, responseFrame } = exchange;
@@ -121,7 +120,7 @@ async function attemptsIn(capture: string | Uint8Array): Promise<Attempt[]> {
       host: exchange.client.replace(/^\[|\]?:\d+$/g, ''),
       target: JSON.stringify([apiName, server, stringsIn(request, /^(groupId|transactionalId|topic|topicIdName|name)$/)]),
       apiName,
-      errors: malformed.includes(requestFrame?.packet) ? ['malformed'] : errorNames,
+      errors: exchange.reason === 'malformed' ? ['malformed'] : errorNames,
       isAnswered: exchange.status === 'complete',
       packets: [requestFrame, responseFrame].flatMap((frame) => (frame ? [frame.packet, frame.lastPacket] : [])),
     });

@@ -22,6 +22,16 @@ function waitsUntil(end: number) {
   return connectionOnPort('reader', 1, [...everySecond(end - 21, (n) => fetch(21 + n, 50)), fetch(end + 0.5, 999)]);
 }
 
+/** The capture has only the consumer. */
+const waitsAlone = (highWatermarkAt: (second: number) => number) =>
+  connectionOnPort(
+    'reader',
+    1,
+    everySecond(150, (n) =>
+      changed(reads(n, { offset: 50, count: 0, highWatermark: highWatermarkAt(n), lastStableOffset: 50 }), { isolationLevel: 1 }),
+    ),
+  );
+
 // biome-ignore format: a table
 const cases: readonly (readonly [about: string, capture: Capture, expected: readonly string[]])[] = [
   ['commits after a silence', [job(begins, goesOn(60)), waitsUntil(60)], ['problem ended']],
@@ -29,6 +39,9 @@ const cases: readonly (readonly [about: string, capture: Capture, expected: read
   ['is aborted after a silence', [job(begins, goesOn(60, abort(60))), waitsUntil(60)], ['problem ended']],
   ['keeps getting records for 40 s', [job(begins, keepsWriting(39), goesOn(60)), waitsUntil(60)], ['notice unknown']],
   ['keeps getting records for 70 s', [job(begins, keepsWriting(69), goesOn(90)), waitsUntil(90)], ['problem ended']],
+
+  ['has an unseen producer, and a log that stands still', [waitsAlone(() => 60)], ['problem ongoing']],
+  ['has an unseen producer, which may be what fills the log', [waitsAlone((second) => 60 + second)], ['possible unknown']],
 
   ['has no consumer, and stays open', [job(begins), endsAt(60)], ['possible unknown']],
   ['has no consumer, and commits after a silence', [job(begins, goesOn(60))], ['possible unknown']],
