@@ -110,8 +110,8 @@ export function refusalsOf(model: Model, { group, id, request, takenAt }: Fencin
 export const failuresByTransactionalId = memoized((model) => groupBy(failuresOf(model), ({ details }) => details.transactionalId));
 
 /**
- * The errors such as INVALID_TXN_STATE that these fencings of one id explain. A producer gets them in place of a fencing error if its
- * request arrives while the coordinator is aborting its transaction for the rival.
+ * The errors such as INVALID_TXN_STATE that these fencings of one id explain. A takeover aborts the old producer's transaction, so
+ * its next request may fail for the state of that transaction, and not for its epoch.
  */
 function stateErrorsOf(model: Model, fencings: NonEmpty<Fencing>, marginMillis: number): Failure[] {
   const [{ group, id, request }] = fencings;
@@ -154,7 +154,8 @@ export function mayBeReplacedUnseen(model: Model, failure: Failure): boolean {
   const { code, request, first, last, recoveredAt } = failure;
   const isFenced = producerFencingErrors.has(code) || (memberFencingErrors.has(code) && code !== UNRELEASED_INSTANCE_ID);
   const hasGivenUp = recoveredAt === null && elapsed(first, last) <= RECOVERY_MILLIS;
-  if (!isFenced || !hasGivenUp) return false;
+  const isBroker = request.client.nodeId !== null;
+  if (!isFenced || !hasGivenUp || isBroker) return false;
   if (clientsWithRivals(model).has(request.client) || timeoutsBehind(model, failure)) return false;
 
   // A new instance takes the id at the coordinator, which need not be the leader that refuses a Produce.

@@ -4,8 +4,7 @@
 import { groupBy } from '../../../base/collections.ts';
 import type { Instant } from '../../../contract/time.ts';
 import { elapsed } from '../../../request/instants.ts';
-import type { PartitionWriter } from '../../entities/producers/producers.ts';
-import { topicsWrittenBy } from '../../entities/producers/producers.ts';
+import { type PartitionWriter, topicsWrittenBy } from '../../entities/producers/producers.ts';
 import { topicAt } from '../../entities/topics/topics.ts';
 import { type Model, memoized } from '../../model/model.ts';
 import type { Transaction } from '../../model/producers/transactions/transaction.ts';

@@ -41,9 +41,12 @@ function retriesOf({ linked: { finding }, row }: Subject['findings'][number], at
   const last = secondsOf(row.lastTime);
   const isReported = ({ seconds, errors }: Attempt) => seconds <= last && errors.some((name) => row.text.includes(name));
 
-  const targets = new Set(own.filter(isReported).map(({ target }) => target));
-  const retries = own.filter(({ seconds, target }) => seconds > last && targets.has(target));
-  const isEachRetried = new Set(retries.map(({ target }) => target)).size === targets.size;
+  // The names in a malformed request may be unreadable.
+  const kindOf = ({ apiName, target }: Attempt) => (row.code === 'message-malformed' ? apiName : target);
+
+  const kinds = new Set(own.filter(isReported).map(kindOf));
+  const retries = own.filter((attempt) => attempt.seconds > last && kinds.has(kindOf(attempt)));
+  const isEachRetried = new Set(retries.map(kindOf)).size === kinds.size;
   return isEachRetried ? retries : [];
 }
 
