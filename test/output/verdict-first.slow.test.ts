@@ -12,7 +12,7 @@ const screenOf = async (...args: string[]) => String((await runInProcess(args, {
 const tallyOf = async (...args: string[]) => /^What stands out: (.*)/m.exec(await screenOf('summary', '--no-color', ...args))?.[1] ?? '';
 
 test('summary counts problems, security risks and notices', async (t) => {
-  t.is(await tallyOf(RETENTION), '8 problems, 1 possible problem, 1 security risk, 12 notices');
+  t.is(await tallyOf(RETENTION), '9 problems, 1 security risk, 12 notices');
   t.is(await tallyOf(HEALTHY), 'no known problem, 1 notice');
 });
 

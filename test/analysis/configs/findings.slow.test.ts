@@ -31,8 +31,7 @@ const ops = (...script: ScriptedExchange[]) => connectionFrom('ops', script);
 const other = (...script: ScriptedExchange[]) => connectionFrom('other', script, { client: '10.0.0.7:40001' });
 
 async function verdictsOf(connections: readonly ScriptedConnection[]): Promise<string[]> {
-  const findings = await findingsIn(connections);
-  return findings.map(({ severity, isPossibleProblem, code }) => `${isPossibleProblem ? 'possible problem' : severity} ${code}`).sort();
+  return (await findingsIn(connections)).map(({ severity, code }) => `${severity} ${code}`).sort();
 }
 
 const created = create(1, { 'retention.ms': WEEK, 'cleanup.policy': 'delete' });
@@ -79,8 +78,8 @@ const withoutOverride = { 'flush.ms': '1' };
 
 for (const [title, connections, severity] of [
   ['its own AlterConfigs', [ops(unchanged, replace(1, withOverride), replace(2, withoutOverride))], 'notice'],
-  ['its own IncrementalAlterConfigs', [ops(unchanged, set(1, withOverride), replace(2, withoutOverride))], 'possible problem'],
-  ["another client's AlterConfigs", [other(unchanged, replace(1, withOverride)), ops(replace(2, withoutOverride))], 'possible problem'],
+  ['its own IncrementalAlterConfigs', [ops(unchanged, set(1, withOverride), replace(2, withoutOverride))], 'problem'],
+  ["another client's AlterConfigs", [other(unchanged, replace(1, withOverride)), ops(replace(2, withoutOverride))], 'problem'],
 ] as const) {
   test(`an AlterConfigs that leaves out the override from ${title} is a ${severity}`, async (t) => {
     const resets = (await verdictsOf(connections)).filter((verdict) => verdict.endsWith('configs-reset'));
@@ -93,42 +92,6 @@ test("an AlterConfigs without configs that only takes back another client's over
   const verdicts = await verdictsOf([other(withoutOverrides, set(1, { 'segment.ms': HOUR })), ops(replace(2, {}))]);
   t.deepEqual(verdicts, ['notice config-changed', 'notice configs-reset']);
 });
-
-for (const [key, value, severity] of [
-  ['cleanup.policy', 'compact', 'problem'],
-  ['min.insync.replicas', '2', 'problem'],
-  ['segment.ms', HOUR, 'possible problem'],
-] as const) {
-  test(`an AlterConfigs that resets ${key} to an unknown default is a ${severity}`, async (t) => {
-    const overridden = describeConfigs(0, 'topic:orders', [{ key, value, source: 1 }]);
-    t.true((await verdictsOf([ops(overridden, replace(2, withoutOverride))])).includes(`${severity} configs-reset`));
-  });
-}
-
-test('an AlterConfigs whose reset makes writes fail is a problem', async (t) => {
-  const limit = (at: number, value: string, source: number) =>
-    describeConfigs(at, 'topic:orders', [{ key: 'max.message.bytes', value, source }]);
-  const write = (at: number, errorCode: number) => produce(at, { 'orders-0': { records: [batch(20)], errorCode } });
-  const MESSAGE_TOO_LARGE = 10;
-  const verdicts = await verdictsOf([
-    ops(limit(0, '1000000', 1), replace(2, {}), limit(3, '100', 4)),
-    other(write(1, 0), ...[4, 5, 6].map((at) => write(at, MESSAGE_TOO_LARGE))),
-  ]);
-
-  t.true(verdicts.includes('problem configs-reset'), verdicts.join());
-});
-
-for (const [title, key, writeTimes, severity] of [
-  ['one write', 'segment.ms', [2], 'possible problem'],
-  ['each of two writes', 'segment.ms', [2, 200], 'problem'],
-  ['one write that endangers records', 'retention.ms', [2], 'problem'],
-] as const) {
-  test(`the old value long after ${title} is a ${severity}`, async (t) => {
-    const oldValue = (at: number) => describeConfigs(at, 'topic:orders', [{ key, value: WEEK, source: 1 }]);
-    const script = writeTimes.flatMap((at) => [set(at, { [key]: HOUR }), oldValue(at + 100)]);
-    t.deepEqual(await verdictsOf([ops(oldValue(0), ...script)]), [`${severity} change-without-effect`]);
-  });
-}
 
 test('a repeated write that the last response contradicts is not given as the last value', async (t) => {
   const oldValue = (at: number) => describeConfigs(at, 'topic:orders', [{ key: 'segment.ms', value: WEEK, source: 1 }]);

@@ -40,11 +40,11 @@ test('a rolling restart is one finding for each broker', async (t) => {
   );
 });
 
-test('lost records come first, then secrets and refused tools, then notices', async (t) => {
+test('lost records come first, then risks, secrets and refused tools, then notices', async (t) => {
   const findings = await findingsIn('captures/incident-orders-retention.pcap.gz');
   t.deepEqual(
-    findings.slice(0, 3).map(({ code, packet }) => `${code} ${packet}`),
-    ['retention-cut 2010', 'secrets-readable 616', 'right-missing 634'],
+    findings.slice(0, 4).map(({ code, packet }) => `${code} ${packet}`),
+    ['retention-cut 2010', 'configs-reset 4635', 'secrets-readable 616', 'right-missing 634'],
   );
   t.notRegex(
     findings

@@ -24,7 +24,7 @@ export const scenes: readonly Scene[] = [
       oncall(...topics(5).map((name) => set(1, 'segment.ms', hour, name))),
       ops(...topics(5).map((name) => replaceAll(2, name, {}))),
     ],
-    expected: /^notice:.* 5 topics.* "ops".* no configs.* segment.ms \(was 3600000 \(1 hour\)\).* value: the default/,
+    expected: /^problem:.* 5 topics.* "ops".* no configs.* segment.ms \(was 3600000 \(1 hour\)\).* value: the default/,
     also: ['config-changed'],
     nearMiss: [oncall(set(1, 'segment.ms', hour)), ops(replaceAll(2, 'topic:orders', { 'segment.ms': hour }))],
   },

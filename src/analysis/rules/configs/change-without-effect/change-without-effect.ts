@@ -1,15 +1,12 @@
-import { groupByFields, unique } from '../../../../base/collections.ts';
+import { groupByFields } from '../../../../base/collections.ts';
 import type { ConfigChange } from '../../../../configs/levels/change.ts';
-import { message } from '../../../../wording/message.ts';
 import type { Finding, Rule } from '../../../findings/rule.ts';
-import type { Changes } from '../../../inference/configs/batches.ts';
 import { senderKeyOf } from '../../../inference/configs/change-events.ts';
-import { endangersRecords } from '../../../inference/configs/config-harm.ts';
 import { isKeyMissing } from '../../../inference/configs/missing-keys.ts';
 import { replicasAfter } from '../../../inference/configs/read-back.ts';
 import type { Model } from '../../../model/model.ts';
 import { changeFinding } from '../../../wording/configs/change-finding.ts';
-import { findingOfContradicted } from './contradicted-changes.ts';
+import { findingOfContradicted, mayBeUndoneUnseen } from './contradicted-changes.ts';
 import { ignoredGroupConfigFindings } from './ignored-group-configs.ts';
 import { findingOfIgnored, findingOfMissing, misplacementOf } from './ignored-keys.ts';
 import { ignoredValueFindings } from './ignored-values.ts';
@@ -61,24 +58,16 @@ function* notAppliedFindings(model: Model, notApplied: readonly ConfigChange[]):
     yield {
       ...changeFinding(model, changes),
       ...(wasOldValueSeenLater ? findingOfContradicted(changes, model) : findingOfIgnored(changes)),
-      ...harmOrDoubt(model, changes),
+      harm: countsAsFailure(model, first) ? { kind: 'failed', count: changes.length } : null,
     };
   }
 }
 
-/** One response with the old value doesn't show that a write failed: a request to a broker outside the capture may have undone it. */
-function harmOrDoubt(model: Model, changes: Changes): Pick<Finding, 'harm' | 'doubt'> {
-  const [{ madeBy, contradictedAt }] = changes;
+function countsAsFailure(model: Model, change: ConfigChange): boolean {
   // A change without a request is an old entry in the metadata log, and nobody is waiting for it to take effect.
-  if (madeBy === null) return { harm: null };
-
-  const count = changes.length;
-  if (contradictedAt === null) return { harm: { kind: 'failed', count } };
-  if (changes.some((change) => endangersRecords(change, model))) return { harm: { kind: 'data-at-risk', count } };
-
-  const hasFailedAgain = unique(changes, ({ resource }) => resource.name).length < count;
-  if (hasFailedAgain) return { harm: { kind: 'failed', count } };
-  return { harm: null, doubt: message`a request outside the capture may have undone the change` };
+  if (change.madeBy === null) return false;
+  // The change may have worked, and been undone while the capture was interrupted.
+  return !mayBeUndoneUnseen(model, change);
 }
 
 /** Accepted keys that a later DescribeConfigs response lacks. */
