@@ -101,7 +101,7 @@ function diagnosisOf(model: Model, rewinds: Rewinds): Pick<Finding, 'probableCau
 function doubtOf({ run }: Rewinds): Pick<Finding, 'doubt' | 'action'> {
   const client = say.clientOnHost(run.latest.request.client);
   return {
-    doubt: message`the application may seek back on purpose, since the capture does not show that its fetches kept advancing`,
+    doubt: message`the application may seek back on purpose, to retry or replay records`,
     action: message`check in the log of ${client} whether it seeks back, on purpose or to retry a record that fails. If it does not, change it ${COMMIT_LATEST}`,
   };
 }

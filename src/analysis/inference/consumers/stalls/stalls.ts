@@ -34,7 +34,7 @@ import { MIN_OVERTAKEN_SECONDS, pastWaits, repeatsCommit, unresolvedWaits } from
 //   nothing to read                                                no wait
 //   the consumer works on the older records of another partition   no wait
 //   a long batch or rare commits, as seen before                   a wait, but no stall
-//   the same or a hang, with too few commits to tell which         a stall with the doubt `too-short`, for 2 minutes
+//   rare commits or a hang, with too few commits to tell which     a stall with the doubt `too-short`, for 2 minutes
 //   a job read everything and exited                               a stall with the doubt `job`
 //   each record is committed after a fixed delay                   a stall with the doubt `fixed-delay`
 //   an ordinary transaction holds back the records                 a stall with the doubt `transaction`
@@ -42,11 +42,11 @@ import { MIN_OVERTAKEN_SECONDS, pastWaits, repeatsCommit, unresolvedWaits } from
 //   all consumers of a service are gone                            a stall, whatever the usual wait
 //   they are back, and their first commit is not yet overdue       a stall with the doubt `restarted`
 //   a record that is retried, or fetched and never committed       a stall, whatever the usual wait
-//   the same or stale commits, without a Fetch to tell which       a stall with the doubt `stale-commits`
+//   retries or stale commits, without a Fetch to tell which        a stall with the doubt `stale-commits`
 //   a hang, or an idle partition whose leader is not captured      a stall with the doubt `other-leader`
 //   any of these, but the capture would miss later commits         a stall with `hiddenSince`
 
-/** A member whose interval is unknown has stalled after this time. It is twice the longest default, that of Kafka Connect. */
+/** If a member's commit interval is unknown, a wait this long counts as a stall. It is twice the longest default, that of Kafka Connect. */
 const MAX_WAIT_SECONDS = 120;
 const DEFAULT_POLL_SECONDS = POLL_INTERVAL_MILLIS / 1000;
 
@@ -184,7 +184,7 @@ export function maxHarmlessSeconds(model: Model, { consumer, consumed, isFetchin
   const members = consumer.isKnown ? [consumer.member].filter((member) => member !== null) : membersAt(model, consumed.group, to);
 
   // A job that doesn't join its group commits at its checkpoints, and a sink connector when a file is full. Both go on fetching meanwhile.
-  const commitsOnSchedule = members.every(({ lastRequest }) => isConnectTask(lastRequest.client));
+  const commitsOnSchedule = members.length === 0 || members.every(({ lastRequest }) => isConnectTask(lastRequest.client));
   if (isFetching) return commitsOnSchedule ? Number.POSITIVE_INFINITY : MAX_WAIT_SECONDS;
   if (members.length === 0) return DEFAULT_POLL_SECONDS;
 

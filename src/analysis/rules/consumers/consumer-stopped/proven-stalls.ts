@@ -26,11 +26,11 @@ import { secondsAt, secondsOf } from '../../../model/statistics/series.ts';
 // Takes the stalls of a group's verdict and its past ones, and cuts each to the time for which the capture proves an unchanged offset. A lost
 // packet may have been a commit, and a member outside the capture may have taken over. Times are seconds since 1970.
 
-/** The part of a stall that the capture proves. */
+/** The part of a stall that the capture proves, or else all of it, with `isUnconfirmed`. */
 export interface ProvenStall extends Stall {
   /** The member that is assigned the partition; null if the capture doesn't show it. */
   readonly owner: Member | null;
-  /** Nothing of it is proven, since the capture may lack a commit or has no log end, or the group may no longer read the topic. */
+  /** The capture may lack a commit or has no log end, or the group may no longer read the topic. */
   readonly isUnconfirmed: boolean;
 }
 
@@ -56,18 +56,18 @@ export function provenStalls(model: Model, offsets: NonEmpty<CommittedOffset>): 
   const group = stateOfGroup(model, offsets);
   return [...current, ...past].flatMap((stall): ProvenStall | [] => {
     const { consumed, consumer, state } = stall;
-    // Such a partition is listed only from the time at which no commit can have been missed.
+    // Nothing needs to be cut: the wait in a partition without a commit begins only once no commit can have been missed.
     if (isWithoutCommit(consumed)) return { ...stall, owner: consumer.member, isUnconfirmed: false };
 
     const whole = { ...stall, consumed, owner: ownerOf(model, consumed), isUnconfirmed: false };
     if (state === 'resumed') return whole;
 
-    // A group that makes no progress always has a finding.
+    // The group's state rests on a certain stall, so that is reported even if no part of it is proven, as a possible problem.
     return provenPart(model, whole, group) ?? (isCertainStall(stall) ? { ...whole, isUnconfirmed: true } : []);
   });
 }
 
-/** The rule `consumer-stuck` reports a consumer that is stuck at a record. One that has certainly stalled needs no possible problem too. */
+/** Leaves out stuck records, which the rule `consumer-stuck` reports, and the doubtful stalls of a consumer that also has a certain one. */
 function stallsToReport(stalls: readonly Stall[]): Stall[] {
   const stalledConsumers = new Set(stalls.filter(isCertainStall).map(({ consumer }) => consumer));
   const addsNothing = ({ consumer, doubt }: Stall) =>

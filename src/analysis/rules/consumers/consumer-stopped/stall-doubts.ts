@@ -34,7 +34,11 @@ const MAY_HAVE_NO_RECORDS: DoubtFields = {
 // These read: "the capture is too short to tell <first argument>", and "capture again for more than <second argument>".
 // A capture of four intervals includes three whole ones, which are needed to know the usual interval.
 const MAY_BE_SCHEDULED = tooShortToTell(message`whether this is a scheduled job`, message`four times this pause`);
-const MAY_COMMIT_RARELY = tooShortToTell(message`whether the consumer just commits rarely`, message`four times its commit interval`);
+const MAY_COMMIT_RARELY = tooShortToTell(
+  message`whether the consumer hangs or just commits rarely`,
+  message`four times its commit interval`,
+  CHECK_OFFSETS,
+);
 // A consumer that doesn't join its group may stay connected without polling for any length of time.
 const MAY_READ_ON_SCHEDULE = tooShortToTell(
   message`whether the consumer hangs or reads on a schedule`,
