@@ -19,7 +19,7 @@ const writeApis = apiKeysOf('AlterConfigs', 'IncrementalAlterConfigs');
 export interface ExampleExchange {
   readonly number: number;
   /** False if the list may have it for another reason, such as an error. `show` would then reject it with `--key` or `--non-default`. */
-  readonly hasSelectedConfig: boolean;
+  readonly passesConfigFilters: boolean;
 }
 
 /** What a numbered list of exchanges has shown. */
@@ -96,7 +96,7 @@ function showHint({ example }: ListFacts, parsed: PrintArguments, run: Run): Hin
 
   const options = filterOptionsOf(parsed);
   const { key, nonDefault, ...withoutConfigOptions } = options;
-  const filters = contentFilterWords(example.hasSelectedConfig ? options : withoutConfigOptions, run.redactor !== null);
+  const filters = contentFilterWords(example.passesConfigFilters ? options : withoutConfigOptions, run.redactor !== null);
   const words = withOptions(['show', String(example.number), ...apiWords(parsed.api)], filters);
   return { purpose: `One exchange in ${filters.length > 0 ? 'detail' : 'full'}`, words };
 }

@@ -46,7 +46,10 @@ export class ReadingDelay {
     this.#previous = sample;
   }
 
-  /** If reading keeps up, the latest packet that was read since the previous sample was also captured since then. */
+  /**
+   * A lower bound of the delay: how long before the previous sample the latest packet was captured. That packet was read after the previous
+   * sample, so it has waited at least that long. The result is 0 or less if reading keeps up.
+   */
   #delayMillis(sample: ReadingSample, previous: ReadingSample): number {
     const { now, packets, firstTime, lastTime, hasWaited } = sample;
     if (firstTime === null || lastTime === null || packets === previous.packets) return 0;

@@ -54,7 +54,7 @@ export class ExtractedTraffic implements SegmentSink {
   }
 
   /** Whether requests were omitted between the connection's previous request and the one that begins in the packet `first`. */
-  followsOmission(connection: KafkaConnection, first: PacketPosition): boolean {
+  followsOmittedRequests(connection: KafkaConnection, first: PacketPosition): boolean {
     const places = this.hasOmissions ? this.#places.get(keyOf(first)) : undefined;
     if (places === undefined) return false;
     const leftOut = places.at(-1)?.leftOut;

@@ -1,6 +1,10 @@
 // Connects an exchange with its candidates: the exchanges of other legs that may be its original or its copy, as far as the requests show.
 // There may be several: if two clients send the same request through a proxy at once, each of the two copies has both as its possible
 // originals. `joiner.ts` chooses among them once the responses are known.
+//
+// A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
+// the broker's (back). Two legs are linked once an exchange has proven that one repeats the other. Twins are connections with the same TCP
+// sequence numbers, as before and after NAT.
 
 import type { Fingerprint } from './fingerprint.ts';
 import type { Leg, LegExchange } from './leg.ts';
@@ -30,8 +34,8 @@ export function findCopies(original: LegExchange, back: Leg): void {
 }
 
 /**
- * Repeats a search that a limit cut short. Call it for the head of a queue: the earlier copies have then taken their originals, so its
- * own is among the oldest of the linked leg.
+ * Repeats a search that a limit cut short. Call it when the copy is next to leave its leg's queue. The earlier copies have then taken their
+ * originals, so its own is among the oldest exchanges of the linked leg.
  */
 export function findOriginalsAgain(copy: LegExchange): void {
   const { front, isPartlySearched } = copy.leg;

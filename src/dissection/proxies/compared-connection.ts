@@ -1,3 +1,7 @@
+// A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
+// the broker's (back). The join stage finds such pairs. Until a connection shows a sign of being a leg, only a fingerprint (checksum and
+// addresses) is kept of each compared request. Twins are connections with the same TCP sequence numbers, as before and after NAT.
+
 import type { Call, Closing, Exchange, KafkaConnection, Reason } from '../../pipeline/kafka/exchange.ts';
 import { FrameDigest } from '../../pipeline/kafka/frame-digest.ts';
 import type { LegRequest, LegSink, LegTransport } from '../../pipeline/kafka/leg-sink.ts';
@@ -34,8 +38,8 @@ export interface JoinContext {
 type Compared = Fingerprint | LegExchange;
 
 /**
- * One connection in the join stage. It chooses the requests that are compared, and takes each through the states that `join-stage.ts`
- * draws, until it is queued or forgotten. Every connection has one, so all that only a proxy or NAT needs is in its {@link Leg}.
+ * One connection in the join stage. It chooses the requests that are compared, and follows each until it ends. The request is then queued
+ * to be joined with its counterpart, or forgotten. Every connection has one, so all that only a proxy or NAT needs is in its {@link Leg}.
  */
 export class ComparedConnection implements LegSink, Transport {
   leg: Leg | null = null;
@@ -98,8 +102,8 @@ export class ComparedConnection implements LegSink, Transport {
   }
 
   /**
-   * Adds a new exchange to its leg, finds its candidates, and postpones it if it may be a copy. It looks both for originals and for copies,
-   * because TCP reassembly may deliver either of the two first.
+   * Adds a new exchange to its leg, and looks both for its originals and for its copies, because TCP reassembly may deliver either first.
+   * If it may be a copy, it is postponed: the analysis hears of it only once that is decided.
    */
   private addToLeg(exchange: LegExchange): void {
     const { recent, delayed } = this.#context;
@@ -131,6 +135,7 @@ export class ComparedConnection implements LegSink, Transport {
     return fronts;
   }
 
+  /** Called at the header of a response. It may also make the connection a leg, and pause its queue until the next segment. */
   mayHaveCounterpart(compared: Compared): boolean {
     const mayGetTwin = this.mayGetTwinWithNextSegment(compared);
     if (mayGetTwin) this.#context.queues.pause(this.ensureLeg(this));
@@ -177,7 +182,7 @@ export class ComparedConnection implements LegSink, Transport {
     queues.add(exchange);
   }
 
-  /** A lone response is always compared, since the other leg may have its request. */
+  /** A response whose request is not in the capture is always compared, since the other leg may have the request. */
   loneResponse(lone: Exchange): void {
     const { queues, delayed } = this.#context;
     const { apiKey, first, response, responseState } = lone;

@@ -4,7 +4,10 @@
 import type { Call, Exchange, Frame, KafkaConnection, Original } from '../../pipeline/kafka/exchange.ts';
 import { recordApis } from '../../protocol/schema/api-keys.ts';
 
-/** What the sinks get for one exchange of a leg. A lone response has no call, and an API that nobody wants has no exchange. */
+/**
+ * What is passed on for one exchange of a connection: its headers (`call`), and its frames (`exchange`). A lone response, whose request is
+ * not in the capture, has no call. An API that is neither printed nor analysed has no exchange.
+ */
 export interface LegOutput {
   readonly call: Call | null;
   readonly exchange: Exchange | null;
@@ -88,7 +91,10 @@ function partsOf(exchange: Exchange): readonly Exchange[] {
   return exchange.parts ?? [exchange];
 }
 
-/** An exchange that may be kept. The bytes of a Produce or Fetch are only borrowed, unless it was completed. */
+/**
+ * An exchange that may be kept. The bytes of a Produce or Fetch lie in a reused buffer, so they are copied, unless {@link completed} has
+ * done that.
+ */
 export function owned(exchange: Exchange): Exchange {
   if (!recordApis.has(exchange.apiKey) || exchange.parts !== undefined) return exchange;
 

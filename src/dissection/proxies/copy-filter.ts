@@ -6,14 +6,16 @@ import type { DissectOptions } from '../interfaces.ts';
 type Options = Pick<DissectOptions, 'filter' | 'observer' | 'showsCopies'>;
 
 /**
- * Leaves out the exchanges that are marked as copies, and counts them. Unless copies are asked for, the printer and the observer get each
- * exchange once: the original, or the copy if the filter rejects the original's connection.
+ * Leaves out and counts the copies: the exchanges that the capture has a second time, on the other side of a proxy or NAT. Unless copies
+ * are asked for, the printer and the observer (the analysis) get each exchange once: the original, or the copy if the filter rejects the
+ * original's connection. A call is an exchange of which only the headers were read.
  */
 export class CopyFilter {
   readonly #options: Options;
   readonly #skipsCopies: boolean;
   /**
-   * The original of the last call on each connection, if that was a copy. A gap or a token has no original, and is treated like that call.
+   * The original of the last call on each connection, if that was a copy. A gap or a SASL token is never marked as a copy, so it is left
+   * out if that call was.
    */
   readonly #lastOriginals = new WeakMap<KafkaConnection, Original>();
   #copyCount = 0;
@@ -71,7 +73,7 @@ export class CopyFilter {
   }
 
   /** Whether to print an exchange that passed the filter. Counts the copies for {@link report}. */
-  admits({ connection, duplicateOf, first, request }: Exchange): boolean {
+  countAndAdmit({ connection, duplicateOf, first, request }: Exchange): boolean {
     if (duplicateOf === undefined) return true;
 
     const isLeftOut = this.leavesOut(connection, duplicateOf);

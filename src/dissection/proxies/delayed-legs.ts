@@ -1,3 +1,6 @@
+// A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
+// the broker's (back). Two legs are linked once an exchange has proven that one repeats the other.
+
 import type { WaitingConnection } from '../../pipeline/tcp/stream-sink.ts';
 import type { WaitingConnections } from '../../pipeline/tcp/waiting-connections.ts';
 import type { Leg, LegExchange, Transport } from './leg.ts';

@@ -3,16 +3,19 @@ import type { PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { KafkaConnection } from '../../pipeline/kafka/exchange.ts';
 import type { FrameDigest } from '../../pipeline/kafka/frame-digest.ts';
 import type { ComparedRequest, LegRequest } from '../../pipeline/kafka/leg-sink.ts';
-import { proxyApis } from './apis.ts';
+import { notAlwaysForwardedApis } from './apis.ts';
 import { type Leg, LegExchange, type Transport } from './leg.ts';
 import type { Route } from './route.ts';
 
 export interface PostponedSink {
-  /** Announces a request that was postponed, and has turned out not to be a copy. */
+  /** Tells the analysis that a request began. That was postponed while the request might have been a copy. */
   request(connection: KafkaConnection, request: LegRequest): void;
 }
 
-/** All that is kept of a pending request until its connection becomes a leg. The first requests of every connection get one. */
+/**
+ * The checksum and addresses of a pending request, by which a proxy's or NAT's copy of it can be recognised. The first requests of every
+ * connection get one. Nothing else is kept until the connection becomes a {@link Leg}, a possible side of a proxy or NAT.
+ */
 export class Fingerprint implements ComparedRequest {
   readonly transport: Transport;
   readonly request: LegRequest;
@@ -21,9 +24,9 @@ export class Fingerprint implements ComparedRequest {
   /** The stream offset of the request's first byte. */
   readonly offset: number;
   readonly route: Route;
-  /** See {@link hasUncertainAddresses}. */
+  /** The analysis hasn't been told that the request began. See {@link hasUncertainAddresses}. */
   readonly isPostponed: boolean;
-  /** Its place in `RecentRequests`; -1 if it has none. */
+  /** Its index in the ring buffer of `RecentRequests`; -1 if it has none. */
   slot = -1;
 
   constructor(transport: Transport, request: LegRequest, digest: FrameDigest, offset: number) {
@@ -50,15 +53,15 @@ export class Fingerprint implements ComparedRequest {
     return exchange;
   }
 
-  /** Stops comparing the request, which has found no counterpart. */
+  /** Stops comparing the request, which has found no counterpart. Counts it as unmatched, and announces it if it was postponed. */
   forget(sink: PostponedSink): void {
     const { transport, request } = this;
     request.compared = null;
-    if (!proxyApis.has(request.apiKey)) transport.unmatchedRequests++;
+    if (!notAlwaysForwardedApis.has(request.apiKey)) transport.unmatchedRequests++;
     if (this.isPostponed) sink.request(transport.connection, request);
   }
 
-  /** Whether the other request may have the same bytes. A lone response matches every request of its API. */
+  /** Whether the other request may have the same bytes. A response without a captured request matches every request of its API. */
   matches(other: Fingerprint | LegExchange): boolean {
     if (other.apiKey !== this.apiKey) return false;
     if (other.request === null) return true;
@@ -69,8 +72,10 @@ export class Fingerprint implements ComparedRequest {
 }
 
 /**
- * Without a handshake, later packets may change whom a request belongs to. A reply shows the address that a redirected connection is meant
- * for, and the second packet of a connection may be the first that the capture has before NAT.
+ * Whether later packets may change the addresses of a request, on a connection whose handshake is not in the capture. There are two cases:
+ *
+ * - The first request may have been captured only after NAT, so that the addresses before NAT come with the next packet.
+ * - A connection that was redirected to loopback shows the address that it is meant for only in a reply.
  */
 function hasUncertainAddresses({ client, server, endsOnLoopback }: Route, ordinal: number): boolean {
   const mayBeRedirected = endsOnLoopback && isLoopback(server) && !isLoopback(client);

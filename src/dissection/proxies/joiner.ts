@@ -1,7 +1,10 @@
+// A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
+// the broker's (back). Two legs are linked once an exchange has proven that one repeats the other.
+
 import { isLater } from '../../pipeline/capture/packet.ts';
 import type { Original } from '../../pipeline/kafka/exchange.ts';
 import type { Schemas } from '../../protocol/schema/schemas.ts';
-import { addressApis, criticalApis, proxyApis } from './apis.ts';
+import { addressApis, configAndAdminApis, notAlwaysForwardedApis } from './apis.ts';
 import { completed, hasWholeResponse, type LegOutput } from './completion.ts';
 import type { LegExchange } from './leg.ts';
 import { LikelyBrokers } from './likely-brokers.ts';
@@ -10,10 +13,10 @@ import { RewrittenResponses } from './rewritten-responses.ts';
 import { hasUnprovenOriginal, isOriginalHeldBack, pendingOriginalsOf } from './waiting.ts';
 
 /**
- * Decides whether an exchange that leaves its queue is a copy, and records what that shows about its legs.
+ * Decides whether an exchange that has ended is a copy, and records what that shows about its legs.
  *
  * Equal bytes don't prove a copy. A client on broker 1's host may send the same request to broker 2 that broker 1 has just received, and
- * get the same response. Showing an exchange twice is the smaller harm than hiding a real one, so in doubt, both are shown.
+ * get the same response. Showing an exchange twice does less harm than hiding a real one, so in doubt, both are shown.
  */
 export class Joiner {
   readonly brokers = new LikelyBrokers();
@@ -32,7 +35,8 @@ export class Joiner {
       if (best === null || isLikelier(copy, original, best)) best = original;
     }
 
-    // Of identical requests, one without a response must not take the copy of one whose response is still to come.
+    // Say two possible originals have the same request. One ended without a response, and the other is pending. A copy that has a response
+    // more likely belongs to the second, so wait for that.
     const mayGetBetterOriginal = best?.response === null && copy.response !== null && pendingOriginalsOf(copy).length > 0;
     return mayWait && mayGetBetterOriginal ? null : best;
   }
@@ -49,7 +53,7 @@ export class Joiner {
 
   /**
    * Links the legs, completes the original, and marks the copy. None of that happens if the match may be chance. The copy also stays
-   * unmarked if only it has the response to one of the {@link criticalApis}.
+   * unmarked if only it has the response to one of the {@link configAndAdminApis}.
    */
   join(copy: LegExchange, output: LegOutput, original: LegExchange): void {
     const back = copy.leg;
@@ -57,7 +61,7 @@ export class Joiner {
     const isRewritten = compareResponses(copy, original, this.#rewritten) === 'rewritten';
     const duplicateOf = back.originalOn(front);
 
-    original.joinedLegs = [...original.joinedLegs, back];
+    original.legsWithCopy = [...original.legsWithCopy, back];
     if (duplicateOf.cause === 'proxy' && !this.#acceptAsForwarded(copy, original)) return;
 
     back.isRenumbered = copy.correlationId !== original.correlationId;
@@ -71,7 +75,7 @@ export class Joiner {
     if (state.name === 'queued' && !mayBeRewritten) state.output = completed(state.output, output);
 
     // The client got no response, and only the copy shows what the broker did.
-    if (!showsWholeResponse(original) && hasWholeResponse(output) && criticalApis.has(copy.apiKey)) return;
+    if (!showsWholeResponse(original) && hasWholeResponse(output) && configAndAdminApis.has(copy.apiKey)) return;
     copy.duplicateOf = duplicateOf;
   }
 
@@ -92,7 +96,8 @@ export class Joiner {
   }
 
   /**
-   * The wait of an exchange has ended without an original. It may still be presumed to be a copy. If not, it counts against its leg's link.
+   * Handles an exchange whose wait has ended without an original. Marks it as a copy if that can be presumed. Otherwise it may count as
+   * evidence that its leg repeats no other.
    */
   concludeWithoutOriginal(exchange: LegExchange): void {
     const { leg, apiKey, request } = exchange;
@@ -102,7 +107,7 @@ export class Joiner {
     if (pendingOriginalsOf(exchange).length > 0) return;
 
     if (exchange.originals.some((original) => this.#hasOtherResponse(exchange, original))) leg.isLinkInDoubt = true;
-    if (proxyApis.has(apiKey)) return;
+    if (notAlwaysForwardedApis.has(apiKey)) return;
 
     // If the capture has all bytes of the front leg, it would have had the original.
     if (leg.front?.transport.lacksBytes === false) leg.isLinkInDoubt = true;
@@ -129,13 +134,13 @@ function isLikelier({ leg }: LegExchange, one: LegExchange, other: LegExchange):
 function presumedOriginalOf(copy: LegExchange): Original | undefined {
   const { leg, apiKey, seq } = copy;
   const { front, natOriginal } = leg;
-  const isCritical = criticalApis.has(apiKey);
+  const isCritical = configAndAdminApis.has(apiKey);
   const isPending = pendingOriginalsOf(copy).some((original) => original.leg === front);
   if (front !== null && isPending) return isCritical ? undefined : leg.originalOn(front);
 
   if (natOriginal === undefined) return undefined;
-  // A possible original that is still without a copy has been rejected for this exchange, so presume nothing.
-  if (copy.originals.some(({ joinedLegs }) => joinedLegs.length === 0)) return undefined;
+  // If a possible original is still without a copy, the comparison has rejected it for this exchange. So presume nothing.
+  if (copy.originals.some(({ legsWithCopy }) => legsWithCopy.length === 0)) return undefined;
 
   if (front !== null && isOriginalHeldBack(copy, front) && !isCritical) return natOriginal;
 

@@ -1,3 +1,6 @@
+// A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
+// the broker's (back). An exchange that has ended is queued until it is known whether it is a copy, and then emitted to the sink.
+
 import { MAX_HELD_COPY_BYTES } from '../../limits.ts';
 import { assignPosition, isLater, nanosBetween, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { Call, Closing, Exchange, ExchangeSink } from '../../pipeline/kafka/exchange.ts';
@@ -37,7 +40,7 @@ export class LegQueues {
   /** The legs with queued or emitted exchanges. */
   readonly #legs = new Set<Leg>();
   #keptBytes = 0;
-  /** The limit doesn't count this exchange, so that a response of any size can wait for its original. */
+  /** {@link MAX_HELD_COPY_BYTES} doesn't count this exchange, so that a response of any size can wait for its original. */
   #largest: LegExchange | null = null;
   /** Nothing is emitted from this leg until {@link resume}. */
   #paused: Leg | null = null;
@@ -219,7 +222,10 @@ export class LegQueues {
   }
 }
 
-/** The legs that may wait for an exchange. Of identical copies, that of a linked leg gets it, and then the one that began first. */
+/**
+ * The legs whose copies may be waiting for this exchange. If several have an identical copy, the first in this list gets the original. So
+ * the legs that are known to repeat this one come first, and then the others, by when their copy began.
+ */
 function waitingBacksOf({ leg, copies }: LegExchange): readonly Leg[] {
   if (copies.every((copy) => copy.leg.front === leg)) return leg.backs;
 

@@ -1,17 +1,22 @@
-// Says whether the exchanges of two legs are the same. Nothing here changes state, or depends on which APIs are decoded.
+// A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
+// the broker's (back). This file says whether two exchanges are such a pair. Nothing here changes state, or depends on which APIs are
+// decoded.
 //
 // The requests and responses must be equal, apart from what a Kafka proxy rewrites. But a healthy client sends equal requests all the time,
 // so the two must also lie where a copy would:
 //
-// - NAT rewrites only the addresses, so the copy has the same correlation id and TCP sequence number as its original.
+// - NAT rewrites only the addresses, so the copy has the same correlation id and TCP sequence number as its original. Two connections with
+//   the same sequence numbers are called twins.
 // - A proxy opens a connection of its own. Its exchange lies within the client's: if that has the packets 10 and 13, the copy's are
 //   between those two.
+//
+// Two legs are linked once an exchange has proven that one repeats the other. A lone response is one whose request is not in the capture.
 
 import { isLater, nanosBetween } from '../../pipeline/capture/packet.ts';
 import { isClosed, wasLeftWaiting } from '../../pipeline/kafka/exchange.ts';
 import { hasClientIdAt } from '../../pipeline/kafka/request-head.ts';
 import { API_VERSIONS } from '../../protocol/schema/api-keys.ts';
-import { addressApis, criticalApis } from './apis.ts';
+import { addressApis, configAndAdminApis } from './apis.ts';
 import type { LegExchange } from './leg.ts';
 import type { RewrittenResponses } from './rewritten-responses.ts';
 import { changesLocalAddress, MAX_FORWARDING_NANOS, mayForward } from './route.ts';
@@ -23,7 +28,7 @@ export function mayBeCopyOf(copy: LegExchange, original: LegExchange): boolean {
   if (copy.apiKey !== original.apiKey || back === front || requestsDiffer(copy, original)) return false;
 
   // An original has at most one copy on each twin, and at most one from a proxy.
-  if (back.isTwinOf(front) && isAtSamePlaceInStream(copy, original)) return !original.joinedLegs.includes(back);
+  if (back.isTwinOf(front) && isAtSamePlaceInStream(copy, original)) return !original.legsWithCopy.includes(back);
   if (back.natOriginal !== undefined || original.hasProxyCopy || !back.mayForwardFor(front)) return false;
 
   return mayForward(front.route, back.route) && haveIdsOfProxy(copy, original) && isNestedInTime(copy, original);
@@ -125,17 +130,19 @@ export function areSameExchange(copy: LegExchange, original: LegExchange, rewrit
   const responses = compareResponses(copy, original, rewritten);
   if (responses === 'different') return false;
 
-  const isLinked = copy.leg.trustedFront === original.leg;
+  // The legs are linked, and no exchange since their last match has put that in doubt.
+  const hasTrustedLink = copy.leg.trustedFront === original.leg;
   const isNat = copy.leg.isTwinOf(original.leg) && isAtSamePlaceInStream(copy, original);
   const hasLoneResponse = copy.request === null || original.request === null;
   if (hasLoneResponse) {
-    if (responses === 'equal') return isLinked || isNat;
+    if (responses === 'equal') return hasTrustedLink || isNat;
     // Neither the requests nor the responses can be compared. If a Kafka proxy has changed the correlation id too, only the times remain.
-    return isLinked && (!isRenumbered(copy, original) || isOnlyOriginal(copy, original, rewritten));
+    return hasTrustedLink && (!isRenumbered(copy, original) || isOnlyOriginal(copy, original, rewritten));
   }
 
-  if (isLinked || isNat) return true;
-  // Without a link, only a correlation id of its own shows that a Kafka proxy is there to rewrite anything.
+  if (hasTrustedLink || isNat) return true;
+  // The responses differ in what a proxy may rewrite, but two unrelated exchanges can differ in that too. So there must be a second sign of
+  // a Kafka proxy: the copy has another correlation id.
   if (responses === 'rewritten') return isRenumbered(copy, original);
   return (copy.isFullyCompared && original.isFullyCompared) || areIncompleteAlike(copy, original);
 }
@@ -147,11 +154,14 @@ function isOnlyOriginal(copy: LegExchange, original: LegExchange, rewritten: Rew
 }
 
 /**
- * Whether two incomplete exchanges lack the same part. The snapshot length, a capture filter or a close affects both legs alike, so no
- * exchange would ever be whole enough to link them. A lost packet affects one, and may hide a difference.
+ * Whether two incomplete exchanges lack the same part, and may therefore count as the same.
+ *
+ * A snapshot length, a capture filter or a close cuts both legs alike, and the first two may cut every exchange. If only complete exchanges
+ * counted, such legs would never be linked. A lost packet is no such case: it affects one leg, and may hide a difference.
  */
 function areIncompleteAlike(copy: LegExchange, original: LegExchange): boolean {
-  if (criticalApis.has(copy.apiKey) || copy.ending === null || original.ending === null) return false;
+  // One such request can be the cause of an incident, so a partial match is not enough to hide it.
+  if (configAndAdminApis.has(copy.apiKey) || copy.ending === null || original.ending === null) return false;
   if (copy.response === null && original.response === null) return copy.ending.whyMissing !== 'gap' && original.ending.whyMissing !== 'gap';
   return copy.response !== null && original.response !== null && !copy.isFullyCompared && !original.isFullyCompared;
 }

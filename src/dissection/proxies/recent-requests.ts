@@ -1,3 +1,7 @@
+// A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
+// the broker's (back). Two legs are linked once an exchange has proven that one repeats the other. Twins are connections with the same TCP
+// sequence numbers, as before and after NAT.
+
 import { isLater, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import { Fingerprint } from './fingerprint.ts';
 import { Leg, NONE, type Transport, twinStreamOf } from './leg.ts';
@@ -8,7 +12,7 @@ const SLOTS = 256;
 /** A leg that is still looking for its other leg isn't displaced. One addition skips at most this many, which bounds its work. */
 const MAX_SPARED_LEGS = 16;
 
-/** A leg has one entry, for all its requests. */
+/** A fingerprint stands for one request of a connection that is not known to be a leg. A leg has one entry for all its requests. */
 type Entry = Fingerprint | Leg;
 
 /**
@@ -82,9 +86,11 @@ export class RecentRequests {
   }
 
   /**
-   * The legs that are not linked with `front`, and may already have the copy of a request that began in the packet `first`; that is null for
-   * a lone response. A copy is captured after its original, so it is added earlier only if the original is delivered late. But if the
-   * capture lacks the first packets on the client's side of NAT, the twin on the server's side may count as the original.
+   * The legs that are not linked with `front`, and may already have the copy of a request that began in the packet `first`. `first` is null
+   * if the capture has only the response.
+   *
+   * A copy is captured after its original, so it is here first only in two cases. TCP reassembly may have delivered the original late. Or
+   * the capture lacks the first packets before NAT, so that the twin after NAT was seen first and counts as the original.
    */
   backsOf(front: Entry, first: PacketPosition | null): readonly Leg[] {
     if (!this.#isRecent(this.#lastLeg)) return NONE;

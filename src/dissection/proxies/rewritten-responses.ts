@@ -27,6 +27,7 @@ export class RewrittenResponses {
     const body = bodyEntry(one);
     if (body === NO_ENTRY) return false;
 
+    // A decoded message is a flat array, its tape, with one entry of `ENTRY_WORDS` integers for each field.
     const end = Math.min(one.tapeLength, other.tapeLength);
     for (let entry = body; entry < end; entry += ENTRY_WORDS) if (!isEqualOrAddress(one, other, entry)) return false;
     return true;

@@ -1,4 +1,8 @@
-// Says how long an exchange waits for its counterpart on another leg. Nothing here changes state. `now` is the stage's time, in
+// A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
+// the broker's (back). Two legs are linked once an exchange has proven that one repeats the other. Twins are connections with the same TCP
+// sequence numbers, as before and after NAT.
+//
+// This file says how long an exchange waits for its counterpart on another leg. Nothing here changes state. `now` is capture time, in
 // nanoseconds.
 //
 // After a lost packet, TCP reassembly delivers one leg up to a minute later than the other. So a counterpart may still come for three
@@ -6,7 +10,7 @@
 
 import { WAIT_NANOS_UNSEEN } from '../../limits.ts';
 import { isLater } from '../../pipeline/capture/packet.ts';
-import { proxyApis } from './apis.ts';
+import { notAlwaysForwardedApis } from './apis.ts';
 import type { Leg, LegExchange } from './leg.ts';
 import { mayBeCopyOf } from './matching.ts';
 import { MAX_FORWARDING_NANOS } from './route.ts';
@@ -36,8 +40,8 @@ export function awaitsOriginal(copy: LegExchange, now: number): boolean {
   const { leg } = copy;
   const waited = nanosWaited(copy, now);
   const pending = pendingOriginalsOf(copy);
-  // This wait has no time limit: the original's lost response shows only when its connection is used again or closed, and nothing is
-  // queued behind this copy.
+  // If the original's response was lost, that shows only when its connection is used again or closed. So this wait has no time limit. It
+  // delays no other exchange, since nothing is queued behind this copy.
   if (leg.queue.length === 1 && pending.some((original) => original.leg === leg.front)) return true;
 
   if (waited > MAX_WAIT_NANOS) return false;
@@ -53,8 +57,9 @@ function awaitsFront(copy: LegExchange, front: Leg, waited: number): boolean {
   if (isOriginalHeldBack(copy, front)) return true;
   if (front.isClosed || isOvertaken(copy, front)) return false;
 
-  // If the original's request is lost, its response follows at once, and shows that. A proxy's own request has none to wait for.
-  return waited <= MAX_FORWARDING_NANOS && (!proxyApis.has(copy.apiKey) || copy.leg.isTwinOf(front));
+  // If the capture lost the original's request, the response to the client follows at once, so a short wait is enough. A request that the
+  // proxy may have sent by itself doesn't wait at all.
+  return waited <= MAX_FORWARDING_NANOS && (!notAlwaysForwardedApis.has(copy.apiKey) || copy.leg.isTwinOf(front));
 }
 
 /** Whether TCP reassembly may still deliver the original on the linked leg. */
@@ -101,7 +106,7 @@ export function expectsCopy(original: LegExchange, now: number): boolean {
 
 /** An original has at most one copy on each twin, and at most one from a proxy. */
 function mayStillCopy(back: Leg, original: LegExchange): boolean {
-  return back.isTwinOf(original.leg) ? !original.joinedLegs.includes(back) : !original.hasProxyCopy;
+  return back.isTwinOf(original.leg) ? !original.legsWithCopy.includes(back) : !original.hasProxyCopy;
 }
 
 /** Whether an exchange may still be joined to `original` as its copy. */

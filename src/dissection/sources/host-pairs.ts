@@ -1,5 +1,6 @@
-// Evidence that a clock was set back, for captures whose connections are too short to go on across the step. If two ranges both show a
-// client sending to a broker all the time from 150 s to 250 s, but share no segment, those can't be the same 100 seconds.
+// Evidence that a clock was set back, for captures whose connections are too short to go on across the step. Say the packets before the
+// step and those after it both show a client sending to a broker all the time from 150 s to 250 s. If they share no segment, those can't be
+// the same 100 seconds.
 
 import { epochMillis } from '../../pipeline/capture/packet.ts';
 import type { Segment } from '../../pipeline/net/segment.ts';
@@ -8,8 +9,8 @@ import { HASH_FACTOR } from './shared-segments.ts';
 /** Only the first pairs are followed. A capture with many more also has connections that last. */
 const MAX_PAIRS = 16;
 /**
- * An overlap must be this many times as long as the longest pause. Rotated files that were concatenated in the wrong order overlap too, as
- * files 1 and 3 do with file 2, but the overlap is then a pause in one of the ranges.
+ * An overlap must be this many times as long as the longest pause. This rules out rotated files that were concatenated as 1, 3, 2. The
+ * period of files 1 and 3 overlaps with that of file 2, but only during its own pause between the two files.
  */
 const MIN_OVERLAP_IN_PAUSES = 3;
 

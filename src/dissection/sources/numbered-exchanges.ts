@@ -3,11 +3,14 @@ import { MAX_PROVISIONAL_EXCHANGES } from '../../limits.ts';
 import type { Exchange, Frame } from '../../pipeline/kafka/exchange.ts';
 
 /**
- * Remembers the exchanges of a provisional pass. If a second pass follows, an exchange keeps the number that the first gave it, and the others
- * get the following ones. `show N` reads in the same way, and so finds the exchange that was printed with that number.
+ * Keeps the numbers of exchanges the same if the captures are read twice.
  *
- * Say the first pass over `cat 2.pcap 1.pcap` has printed the 4 exchanges of file 2 as #1 to #4. The second pass begins with the 5 exchanges
- * of file 1, and prints them as #5 to #9. It then meets #1 to #4, and leaves them out.
+ * The first pass (reading) of a large file or a pipe prints before it is known whether the packets are stored in order. If they aren't, a
+ * second pass reads them in the right order. An exchange then keeps the number that the first pass gave it, and the others get the
+ * following ones. `show N` reads in the same way, and so finds the exchange that was printed with that number.
+ *
+ * Say the first pass over `cat 2.pcap 1.pcap` has printed the 4 exchanges of file 2 as #1 to #4. The second pass begins with the 5
+ * exchanges of file 1, and prints them as #5 to #9. It then meets #1 to #4, and leaves them out.
  */
 export class NumberedExchanges {
   /** How many exchanges the first pass has printed. */
@@ -15,10 +18,10 @@ export class NumberedExchanges {
   /** Called once, when the second pass is about to print an exchange that belongs before one of those. */
   onOutOfOrder = () => {};
   readonly #onFull: () => void;
-  /** True in the first pass, until the order is checked. */
+  /** True in the first pass, until it is known whether a second one follows. */
   #isRemembering = true;
   readonly #numbered = new ExchangeList();
-  /** The config writes that were passed on without a number. */
+  /** The config writes, such as AlterConfigs, that the first pass gave the printer. They are shown between the exchanges, unnumbered. */
   readonly #writes = new ExchangeList();
   /** By the number of the exchange, less one. */
   readonly #isPrinted: boolean[] = [];
@@ -31,6 +34,7 @@ export class NumberedExchanges {
     this.#onFull = onFull;
   }
 
+  /** Gives an exchange its number, so call it once for each in a pass. */
   numberOf(exchange: Exchange): number {
     if (!this.#isRemembering) return this.#numbered.take(exchange) ?? ++this.#count;
 
@@ -39,8 +43,8 @@ export class NumberedExchanges {
     return ++this.#count;
   }
 
-  /** Whether to print the exchange with this number. The first pass records it as printed, so ask only once. */
-  admits(number: number): boolean {
+  /** Returns whether to print the exchange with this number, and records that the pass has reached it. Call it once for each. */
+  claimPrinting(number: number): boolean {
     if (this.#isRemembering) {
       this.#isPrinted[number - 1] = true;
       this.printedCount++;
@@ -58,8 +62,8 @@ export class NumberedExchanges {
     return true;
   }
 
-  /** Like {@link admits}, for a config write. */
-  admitsWrite(exchange: Exchange): boolean {
+  /** Like {@link claimPrinting}, for a config write. */
+  claimWrite(exchange: Exchange): boolean {
     if (!this.#isRemembering) return this.#writes.take(exchange) === null;
 
     this.#remember(exchange, this.#writes);
@@ -80,14 +84,14 @@ export class NumberedExchanges {
   }
 
   /** No second pass follows. */
-  confirm(): void {
+  stopRemembering(): void {
     this.#isRemembering = false;
     this.#numbered.clear();
     this.forgetPrinted();
   }
 
-  /** The second pass follows. */
-  abandon(): void {
+  /** Ends the first pass, and indexes its exchanges so that the second can look them up. */
+  prepareSecondPass(): void {
     this.#isRemembering = false;
     this.#unmetCount = this.printedCount;
     this.#numbered.index();
@@ -100,8 +104,9 @@ export class NumberedExchanges {
 }
 
 /**
- * Identifies exchanges by what was on the wire, since another pass may use another host's copy of their packets. Keys are made only after a
- * sign of several sources, so that an ordinary file costs no allocation for each exchange.
+ * Identifies exchanges by client, TCP sequence number and correlation id. Packet numbers won't do, since another pass may use another
+ * host's copy of the packets. The three are joined into a string key only once an exchange is looked up. That never happens for an ordinary
+ * file, which so costs no allocation for each exchange.
  */
 class ExchangeList {
   readonly #clients: string[] = [];

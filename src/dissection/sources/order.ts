@@ -1,5 +1,7 @@
-// Decides which packet ranges of a capture (`segment-scan.ts`) are one source. Say the time of a file goes back from 90 s to 30 s. There
-// are two explanations, which need opposite treatment:
+// Groups the packet ranges of a capture into sources. A range ends at a file header, or where the time goes back. A source is a series of
+// packets that are in order and have one clock. A part is what lies between two file headers.
+//
+// Say the time of a file goes back from 90 s to 30 s. There are two explanations, which need opposite treatment:
 //
 // - Files were concatenated in the wrong order, or come from several hosts. The ranges must then be merged by time. A file header at the
 //   step shows that. Without one, as after `mergecap -a`, it takes proof from TCP: segments that belong before earlier ones, or that the
@@ -20,7 +22,7 @@ import { betweenGroups, type Comparison } from './shared-segments.ts';
 /** One host stamps a packet at two of its interfaces within microseconds. */
 const MIN_INTERFACE_OFFSET_NANOS = 1e6;
 
-/** What is read in its stored order, as one `PacketRun`. */
+/** A run: ranges that are read in their stored order. Each has the packets of one interface. */
 export type RunRanges = readonly InterfaceRange[];
 /** The runs of one source, which are merged by time. */
 export type SourceRuns = readonly RunRanges[];

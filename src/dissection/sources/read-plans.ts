@@ -1,5 +1,9 @@
-// Turns a segment scan into a plan for reading each capture. Splitting a capture into sources means copying its packets, so that is done only
-// if its stored order, with one shift for all its times, won't do.
+// Turns the segment scan, which has read the TCP headers of all captures, into a plan for reading each capture. A source is a series of
+// packets that are in order and have one clock, such as one of several concatenated files. A source consists of runs, each of which is read
+// in its stored order. A tap is a capture point with its own clock.
+//
+// Splitting a capture into sources means copying its packets. So a capture is not split if it can be read in its stored order, with one
+// shift for all its times.
 
 import { groupBy, maxBy } from '../../base/collections.ts';
 import { shifted } from '../../pipeline/capture/packet.ts';

@@ -1,4 +1,5 @@
-// The segment scan reads the TCP headers of all captures, and collects the facts from which their sources are found. It decides nothing.
+// The segment scan reads the TCP headers of all captures, and collects the facts from which their sources are found: the series of packets
+// that are in order and have one clock. It decides nothing.
 //
 // It cuts a capture into packet ranges, at each file header and wherever the time goes back. Say packets 1 to 500 have the times 60 s to
 // 90 s, and packets 501 to 900 the times 0 s to 60 s. These are two ranges. They may be swapped files, the captures of two hosts, or one
@@ -34,7 +35,10 @@ export interface PacketRange {
   readonly previous: PacketRange | null;
   /** A connection goes on with exactly the sequence number that it had reached in the previous range. */
   continuesPrevious: boolean;
-  /** For each other range, how many senders go on exactly where they were in it, but with an earlier time. */
+  /**
+   * For each other range, how many senders (directions of connections) go on here with the sequence number that they had reached there, but
+   * with an earlier time.
+   */
   readonly reversedSenders: Map<PacketRange, number>;
   readonly hostPairs: HostPairs;
   readonly span: PacketTimeSpan;
@@ -79,7 +83,10 @@ export class ScannedCapture {
   /** It has more than {@link MAX_PACKET_RANGES} interface ranges. The further packets count as those of the last one. */
   isTooFragmented = false;
   readonly #files = new Map<string, StoredFile>();
-  /** Each pass has its own arrays for `Packet.part`, so parts are found by the array's text. The second map saves making it for each packet. */
+  /**
+   * Each reading of the capture has its own arrays for `Packet.part`, so parts are found by the array's text. The second map saves making
+   * that text for each packet.
+   */
   readonly #partsByName = new Map<string, FilePart>();
   readonly #parts = new WeakMap<Packet['part'], FilePart>();
 

@@ -7,6 +7,8 @@
 //
 // - Connections go on across the step, and their later bytes have the earlier times.
 // - The same two hosts exchange data at the same times in both periods. Two capture points would both have recorded that data, so this is one.
+//
+// A range is a series of packets that ends at a file header, or where the time goes back. A sender is one direction of a connection.
 
 import { countWhile } from '../../base/collections.ts';
 import { nanosBetween, type PacketPosition } from '../../pipeline/capture/packet.ts';

@@ -15,12 +15,18 @@ import type { Segment } from '../../pipeline/net/segment.ts';
 
 /** Fewer shared segments may be equal by chance, or all have travelled in one direction. */
 const MIN_SHARED_SEGMENTS = 4;
-/** Equal numbers with other data mean other traffic, as from a generator. Only a few segments may have been damaged on their way. */
+/**
+ * Segments with equal sequence numbers but other data are other traffic, as from a generator. Up to this share of them is put down to
+ * damage on the way.
+ */
 const MAX_DIFFERING_SHARE = 1 / 8;
 /** A segment is compared with this many earlier recordings of it. */
 const MAX_SIGHTINGS = 8;
 const COMPARED_PAYLOAD_BYTES = 256;
-/** A shifted copy stays this much later than the other one. It is the resolution of a classic pcap file. */
+/**
+ * A clock is shifted by this much less than it is ahead, so that its copy of a packet stays later than the other one. It is the resolution
+ * of a classic pcap file.
+ */
 export const MARGIN_NANOS = 1000;
 /** 2^32 divided by the golden ratio (Knuth's multiplicative hash). */
 export const HASH_FACTOR = 0x9e3779b1;

@@ -1,12 +1,14 @@
-// What timestamps and file headers alone can tell: whether captures may have more than one source. They prove nothing, so a false sign
-// costs only a segment scan. This runs for every packet of a large file.
+// Looks in timestamps and file headers for signs that captures have more than one source, that is, more than one series of packets that are
+// in order and have one clock. A sign proves nothing, and only calls for the segment scan, which reads all TCP headers. So a false sign
+// costs only time. This runs for every packet of a large file.
 
 import { nanosBetween, type Packet, type PacketTime } from '../../pipeline/capture/packet.ts';
 import { MIN_MISPLACED_MILLIS, MIN_STEP_MILLIS } from '../../pipeline/net/packet-order.ts';
 
 /**
- * A rotated file begins right after the one before it. Another host's clock may be off by just the length of a file, so the gap must also be
- * small against that length: at most 0.3 s after a file of 30 s, and 1 s after one of 100 s or more.
+ * A rotated file begins right after the one before it. So may another host's file, by chance, if that host's clock is ahead by the file's
+ * length. To make that unlikely, the gap must also be small against that length: at most 0.3 s after a file of 30 s, and 1 s after one of
+ * 100 s or more.
  */
 const MAX_ROTATION_GAP = { nanos: 1e9, share: 0.01 };
 
@@ -20,7 +22,7 @@ export class TimeSteps {
     return { seconds: this.#seconds, nanos: this.#nanos };
   }
 
-  /** Call this for each packet. */
+  /** Records a packet's time, and returns whether it is such a step back. Call it once for each packet. */
   goesBackAt({ seconds, nanos, interfaceId }: Packet): boolean {
     if (Number.isNaN(seconds)) return false;
 
@@ -56,8 +58,8 @@ export class TimestampFacts {
   #interfaceId = 0;
   readonly #steps = new TimeSteps();
 
-  /** `includesRotated`: rotated files are worth one too. */
-  needSegmentScan(includesRotated: boolean): boolean {
+  /** `includesRotated`: several files need the scan even if each begins where the one before it ends. */
+  needsSegmentScan(includesRotated: boolean): boolean {
     return this.isIrregular || (includesRotated && this.hasSeveralParts);
   }
 

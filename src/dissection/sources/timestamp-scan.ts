@@ -1,6 +1,9 @@
-// The timestamp scan looks at a capture before it is dissected, to see whether it needs a segment scan. It must cost an ordinary file next
-// to nothing, so it reads only record headers: all of a small capture, and a sample of a large one. Of a file of 1 GiB, that is the first
-// packets, one packet in every 32 MiB, and the last packets. A large compressed file allows no such jumps, so only its beginning is seen.
+// The timestamp scan looks at a capture before it is dissected, for signs of concatenated files or several clocks, such as a time that goes
+// back. Only a capture with such a sign needs the slower segment scan, which reads all TCP headers.
+//
+// This scan must cost an ordinary file next to nothing, so it reads only record headers: all of a small capture, and a sample of a large
+// one. Of a file of 1 GiB, that is the first packets, one packet in every 32 MiB, and the last packets. A large compressed file allows no
+// such jumps, so only its beginning is seen.
 
 import { ignoreDiagnostics } from '../../diagnostics.ts';
 import { CaptureError } from '../../errors.ts';
@@ -23,7 +26,10 @@ const MIN_SAMPLE_DISTANCE_BYTES = 1 << 19;
 const USUAL_SAMPLES = 16;
 /** Captures rarely shrink by more when they are compressed. */
 const MAX_USUAL_RATIO = 16;
-/** The last sample has all packets of this many bytes at the end, so that a ring that has wrapped around is found whatever the size of its files. */
+/**
+ * The last sample has all packets of this many bytes at the end. If tcpdump's ring of rotated files has wrapped around, the time may go
+ * back there, however small the files are.
+ */
 const LAST_SAMPLE_BYTES = MAX_SEARCHED_RECORD_BYTES;
 
 interface ScanOptions {

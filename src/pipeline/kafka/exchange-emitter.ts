@@ -65,7 +65,7 @@ export class ExchangeEmitter {
     if (request.compared !== null) this.legSink?.forgetIfAlone(request.compared, true);
 
     const call = this.needsCall(request) ? this.callOf(request, callResponseOf(response, last, frame), state, damage, waited) : null;
-    if (frame !== null && request.frame === null) request.earlyOutcome = { response: frame, responseState: state, reason: null };
+    if (frame !== null && request.frame === null) request.outcomeBeforeFrameEnd = { response: frame, responseState: state, reason: null };
     const exchange = frame && request.frame && this.exchangeOf(request, request.frame, frame, state, null, waited);
 
     if (request.compared !== null && call !== null) this.legSink?.ended(request.compared, call, exchange, digest);
@@ -76,7 +76,7 @@ export class ExchangeEmitter {
     if (request.compared !== null) this.legSink?.forgetIfAlone(request.compared, false);
 
     const call = this.needsCall(request) ? this.callOf(request, null, state, reason, null) : null;
-    if (request.isWanted && request.frame === null) request.earlyOutcome = { response: null, responseState: state, reason, queue };
+    if (request.isWanted && request.frame === null) request.outcomeBeforeFrameEnd = { response: null, responseState: state, reason, queue };
     const exchange = request.frame && this.exchangeOf(request, request.frame, null, state, reason, null, queue);
 
     if (request.compared !== null && call !== null) this.legSink?.ended(request.compared, call, exchange, null);
@@ -84,7 +84,7 @@ export class ExchangeEmitter {
   }
 
   /** Emits the exchange of a request that got its outcome before its own frame ended. Its call was emitted then. */
-  lateExchange(request: PendingRequest, frame: Frame, outcome: NonNullable<PendingRequest['earlyOutcome']>): void {
+  lateExchange(request: PendingRequest, frame: Frame, outcome: NonNullable<PendingRequest['outcomeBeforeFrameEnd']>): void {
     const { response, responseState, reason, queue } = outcome;
     const exchange = this.exchangeOf(request, frame, response, responseState, reason, null, queue);
     if (request.compared === null) this.#sinks.exchanges.exchange(exchange);

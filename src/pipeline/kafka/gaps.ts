@@ -50,9 +50,9 @@ export class Gaps {
   }
 
   /** Call it for each request that expects a response. */
-  noteRequest({ ordinal, earlySeq }: PendingRequest): void {
+  noteRequest({ ordinal, seqNearCaptureStart }: PendingRequest): void {
     this.#lastRequest = ordinal;
-    if (earlySeq !== null && this.#tcp.isDeliveredLate?.(this.#client, earlySeq)) this.#lastRecordedLate = ordinal;
+    if (seqNearCaptureStart !== null && this.#tcp.isDeliveredLate?.(this.#client, seqNearCaptureStart)) this.#lastRecordedLate = ordinal;
   }
 
   get hasHadResponse(): boolean {
@@ -138,13 +138,13 @@ export class Gaps {
   }
 
   /** The bytes before the server's first captured one that may hold the response to a request (`tcp/start-gap.ts`); null if none may. */
-  startGapAfter({ earlySeq }: PendingRequest): StartGap | null {
-    if (earlySeq === null || !this.mayPrecedeCapture) return null;
-    return this.#tcp.startGapAfter?.(this.#client, earlySeq) ?? null;
+  startGapAfter({ seqNearCaptureStart }: PendingRequest): StartGap | null {
+    if (seqNearCaptureStart === null || !this.mayPrecedeCapture) return null;
+    return this.#tcp.startGapAfter?.(this.#client, seqNearCaptureStart) ?? null;
   }
 
   /** Whether the client had already received the response at this stream offset when it sent the request, so that they can't be a pair. */
-  wasSentAfterResponse({ earlySeq }: PendingRequest, responseOffset: number): boolean {
-    return earlySeq !== null && responseOffset < (this.#tcp.acknowledgedOffsetAt?.(this.#client, earlySeq) ?? 0);
+  wasSentAfterResponse({ seqNearCaptureStart }: PendingRequest, responseOffset: number): boolean {
+    return seqNearCaptureStart !== null && responseOffset < (this.#tcp.acknowledgedOffsetAt?.(this.#client, seqNearCaptureStart) ?? 0);
   }
 }

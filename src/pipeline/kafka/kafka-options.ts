@@ -23,7 +23,7 @@ export interface KafkaOptions {
   /** Whether frames may be absent without a gap in TCP. That is so in an extract, the capture that `-w` writes, which omits SASL tokens. */
   readonly hasOmissions?: () => boolean;
   /** Whether an extract omitted requests before the one that begins in the packet `first`. */
-  readonly followsOmission?: (connection: KafkaConnection, first: PacketPosition) => boolean;
+  readonly followsOmittedRequests?: (connection: KafkaConnection, first: PacketPosition) => boolean;
   /** What the open connections add to the memory budget at the moment. */
   readonly extraBudgetBytes?: () => number;
   readonly maxFrameBytes: number;

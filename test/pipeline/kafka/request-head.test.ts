@@ -1,7 +1,7 @@
 import test from 'ava';
 import {
   expectsNoResponse,
-  isPlausibleHead,
+  isLikelyHeadWithTextId,
   isPossibleHead,
   readRequestHead,
   requestHeadBytes,
@@ -156,6 +156,6 @@ for (const { title, bytes, possible, plausible } of likelihoods) {
   test(`a head with ${title} is ${possible ? 'possible' : 'impossible'} and ${plausible ? 'plausible' : 'implausible'}`, (t) => {
     const size = new DataView(bytes.buffer).getInt32(0);
     t.is(isPossibleHead(bytes, 0, bytes.length, size), possible);
-    t.is(isPlausibleHead(bytes, 0, bytes.length, size), plausible);
+    t.is(isLikelyHeadWithTextId(bytes, 0, bytes.length, size), plausible);
   });
 }
