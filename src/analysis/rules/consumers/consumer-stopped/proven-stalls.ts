@@ -67,11 +67,14 @@ export function provenStalls(model: Model, offsets: NonEmpty<CommittedOffset>): 
   });
 }
 
-/** Leaves out stuck records, which the rule `consumer-stuck` reports, and the doubtful stalls of a consumer that also has a certain one. */
+/**
+ * Leaves out stuck records, which the rule `consumer-stuck` reports. If a consumer has certainly stalled, its partitions without a commit
+ * need no possible problem of their own.
+ */
 function stallsToReport(stalls: readonly Stall[]): Stall[] {
   const stalledConsumers = new Set(stalls.filter(isCertainStall).map(({ consumer }) => consumer));
-  const addsNothing = ({ consumer, doubt }: Stall) =>
-    doubt === 'too-short' && (consumer.isKnown ? stalledConsumers.has(consumer) : stalledConsumers.size > 0);
+  const addsNothing = ({ consumer, consumed, doubt }: Stall) =>
+    doubt === 'too-short' && isWithoutCommit(consumed) && (consumer.isKnown ? stalledConsumers.has(consumer) : stalledConsumers.size > 0);
   return stalls.filter((stall) => stall.state !== 'stuck' && !addsNothing(stall));
 }
 
