@@ -1,5 +1,5 @@
 import type { IndexedConfig, Report } from '../output/report/report.ts';
-import { searchWords } from './search.ts';
+import { isSetting, searchWords } from './search.ts';
 
 type IndexedConfigs = Pick<Report, 'configLists' | 'resourceLists'>;
 
@@ -8,12 +8,11 @@ type IndexedConfigs = Pick<Report, 'configLists' | 'resourceLists'>;
  * name some of the resources, one of those must have that value. All words are in lower case.
  */
 export function searchConfigs({ configLists, resourceLists }: IndexedConfigs, word: string, words: readonly string[]): boolean[] {
-  const isSetting = word.includes('=');
   const matches = configTest(word);
   const isInConfigList = configLists.map((configs) => configs.some(matches));
 
   return resourceLists.map((resources) => {
-    const named = isSetting ? resources.filter(([name]) => words.includes(name.toLowerCase())) : [];
+    const named = isSetting(word) ? resources.filter(([name]) => words.includes(name.toLowerCase())) : [];
     const candidates = named.length > 0 ? named : resources;
     return candidates.some(([, configList]) => isInConfigList[configList]);
   });
@@ -26,7 +25,7 @@ export function configRowMatcher(search: string): (text: string, config: Indexed
 }
 
 function configTest(word: string): (config: IndexedConfig) => boolean {
-  return word.includes('=') ? settingTest(word) : ([key]) => key.toLowerCase().includes(word);
+  return isSetting(word) ? settingTest(word) : ([key]) => key.toLowerCase().includes(word);
 }
 
 /**

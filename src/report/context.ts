@@ -31,7 +31,7 @@ export interface ReportState {
   readonly selection: TimeSpan | null;
   /** The part of `axis` that the timeline shows: the selection, or all of it. */
   readonly zoomed: TimeAxis;
-  /** The subjects of the selected finding, and the time span of that finding and its symptoms. */
+  /** The subjects of the selected finding, and the time span of that finding, its changed values and its symptoms. */
   readonly highlight: { readonly span: TimeSpan | null; readonly subjects: ReadonlySet<SubjectKey> };
   /** The subjects whose chart lines are emphasised: those of the selected finding, or of all findings if none is selected. */
   readonly emphasis: ReadonlySet<SubjectKey>;
@@ -59,7 +59,7 @@ export function isSelected(time: number | null, selection: TimeSpan | null): boo
 
 export function highlightOf({ findings }: Report, id: string): ReportState['highlight'] {
   const chosen = findings.filter((finding) => finding.id === id).flatMap((finding) => withSymptoms(finding, findings));
-  const times = chosen.flatMap(({ span }) => (span === null ? [] : [span.start, span.end]));
+  const times = chosen.flatMap(({ span }) => (span === null ? [] : [span.start, span.appliedUntil ?? span.end]));
   return {
     span: times.length === 0 ? null : { start: Math.min(...times), end: Math.max(...times) },
     subjects: new Set(chosen[0]?.subjects),

@@ -2,7 +2,7 @@ import type { ListedExchange, Report } from '../output/report/report.ts';
 import { searchConfigs } from './config-search.ts';
 import { axisMillis, isSelected } from './context.ts';
 import { clock } from './format.ts';
-import { searchWords } from './search.ts';
+import { isSetting, searchWords } from './search.ts';
 import { TimeAxis } from './time-axis.ts';
 import type { View } from './view.ts';
 
@@ -23,7 +23,12 @@ export function exchangeFilter(report: Report, { search, failed, time }: FilterC
     if (!isSelected(axisMillis(exchange.time, exchange.shiftMs), selection)) return false;
 
     const isInRow = rowTest(exchange);
-    return words.every(({ word, isInFrame }) => isInRow(word) || isInFrame(exchange.request) || isInFrame(exchange.response));
+    // A row doesn't tell the search which of its resources has a value, so the configs of the frames decide if there are any.
+    const hasConfigs = [exchange.request, exchange.response].some((index) => report.frames[index ?? -1]?.resourceList !== undefined);
+    return words.every(({ word, isInFrame }) => {
+      if (isInFrame(exchange.request) || isInFrame(exchange.response)) return true;
+      return !(hasConfigs && isSetting(word)) && isInRow(word);
+    });
   };
 }
 
@@ -44,7 +49,16 @@ function rowTest(exchange: ListedExchange): (word: string) => boolean {
   const text = [id, api, clientIdText(exchange), principal, client, server, `v${version}`, subject, result, packets]
     .join(' ')
     .toLowerCase();
-  return (word) => text.includes(word) || (TIME_WORD.test(word) && clock(time, 6).includes(word));
+  return (word) => {
+    if (isSetting(word)) return hasWholeSetting(text, word);
+    return text.includes(word) || (TIME_WORD.test(word) && clock(time, 6).includes(word));
+  };
+}
+
+/** `acks=1` is not in `acks=10`, nor is `retention.ms=1` in `log.retention.ms=1`. */
+function hasWholeSetting(text: string, setting: string): boolean {
+  const valueEnd = setting.endsWith('=') ? '' : '(?![.-]?\\w)';
+  return text.includes(setting) && new RegExp(`(?<![\\w.-])${RegExp.escape(setting)}${valueEnd}`).test(text);
 }
 
 /** Tests whether the frame with an index has a word among its topics, groups and configs. `words` are all words of the search. */

@@ -103,6 +103,8 @@ export interface Claim {
 export interface FindingSpan extends TimeSpan {
   /** Present if `start` is only when a config change was first seen. */
   readonly notBefore?: number;
+  /** Present for config changes: until when their values applied. */
+  readonly appliedUntil?: number;
 }
 
 export interface ReportFinding
@@ -161,7 +163,7 @@ export interface Band extends TimeSpan {
 }
 
 export interface Chart {
-  /** `latency` (milliseconds) and `lag` (records) are gauges. The other kinds count events in each interval. */
+  /** `latency` is the p95 of each interval in milliseconds, and `lag` its highest value in records. The other kinds count events in it. */
   readonly kind: 'produced' | 'consumed' | 'errors' | 'latency' | 'lag' | 'describes' | 'network';
   readonly series: readonly Series[];
   /** The number of series that aren't drawn. */
@@ -181,6 +183,6 @@ export interface TopicTraffic extends Series {
   /** Bytes produced. */
   readonly bytes: Values;
   readonly producers: readonly Series[];
-  /** Groups, and consumers whose group isn't known. */
+  /** Groups, and consumers whose group isn't known. `lag` is that at the end of each interval. */
   readonly consumers: readonly (Series & { readonly lag: Values })[];
 }

@@ -43,7 +43,7 @@ const styles: Readonly<Record<Chart['kind'], ChartStyle>> = {
     unit: 'peak, records',
     legend: 'peak',
     leastTop: 40,
-    about: 'Log end minus committed offset',
+    about: 'Log end minus committed offset, at its highest in each interval',
   },
   network: {
     title: 'Network',
@@ -146,16 +146,16 @@ function Legend({ id, chart, span }: ChartProps) {
     <ul class="legend">
       {chart.series.map((series, colour) => {
         const value = axis[legend](series.values, span);
-        const hasUnknownCluster = series === isolated;
-        const isHidden = isolated !== undefined && !hasUnknownCluster;
+        const isIsolated = series === isolated;
+        const isHidden = isolated !== undefined && !isIsolated;
         return (
           <li key={series} class={`series${colour}${isHidden ? ' off' : ''}`}>
             <button
               type="button"
-              aria-pressed={hasUnknownCluster}
+              aria-pressed={isIsolated}
               aria-label={`Show only ${series.name}`}
-              title={hasUnknownCluster ? 'Show all series' : 'Show only this series'}
-              onClick={() => browser?.setView({ [chart.kind]: hasUnknownCluster ? '' : series.name, at: id })}
+              title={isIsolated ? 'Show all series' : 'Show only this series'}
+              onClick={() => browser?.setView({ [chart.kind]: isIsolated ? '' : series.name, at: id })}
             />
             <Name {...series} /> <span class="number">{value === null ? '–' : format(value)}</span>
           </li>

@@ -7,6 +7,7 @@ import { useReport } from '../context.ts';
 import { spanText } from '../format.ts';
 import { helpPassages } from '../help-commands.ts';
 import { fragmentOf, type View } from '../view.ts';
+import { Prose } from './prose.tsx';
 import { useUnfolded } from './use-unfolded.ts';
 
 const SHOWN_LINKS = 12;
@@ -148,7 +149,7 @@ export function Linked({ text }: { readonly text: LinkedText }) {
     <bdi>
       {text.map((part) =>
         typeof part === 'string' ? (
-          part
+          <Prose key={part} text={part} />
         ) : (
           <PageLink key={part} subject={part[1]}>
             {part[0]}

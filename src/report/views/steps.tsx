@@ -8,6 +8,7 @@ import { defaultClient } from '../default-selection.ts';
 import { clock } from '../format.ts';
 import { useChosenSubject } from '../subjects.ts';
 import { Checkbox, ExchangeLink, PageLinks, SelectedTime } from './controls.tsx';
+import { Prose } from './prose.tsx';
 
 const STYLES = { error: 'bad', change: 'change', routine: '', connection: 'soft', setup: 'soft' };
 
@@ -65,7 +66,9 @@ export function Steps() {
                   </ExchangeLink>
                 </td>
                 <td class={STYLES[step.kind]}>
-                  <bdi>{step.text}</bdi>
+                  <bdi>
+                    <Prose text={step.text} />
+                  </bdi>
                 </td>
                 <td class="soft">{brokersText([step])}</td>
                 <td class="number soft">{spanText(step)}</td>

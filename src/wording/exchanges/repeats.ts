@@ -1,10 +1,10 @@
-import { pluralize } from '../../base/text/quantities.ts';
 import { isLater, type PacketPosition } from '../../pipeline/capture/packet.ts';
 import type { DecodedExchange } from '../../pipeline/kafka/decoded-exchange.ts';
 import { Recent } from '../../protocol/decode/records/recent.ts';
 import { Resends } from '../../protocol/decode/records/resends.ts';
 import { FETCH } from '../../protocol/schema/api-keys.ts';
-import type { PartitionTransfer, Transfer } from './transfer.ts';
+import { byTopicAndPartition, type PartitionTransfer, type Transfer } from './transfer.ts';
+import { joined, shortList } from './words.ts';
 
 /** The client's side of a connection. */
 export interface Peer {
@@ -26,8 +26,6 @@ interface Delivered {
 
 /** Counted for each entry, because an entry may keep the `Peer` of a closed connection in memory. */
 const PEER_BYTES = 300;
-/** A commit may take hundreds of partitions back, and its description is one line. */
-const MAX_LISTED_REWINDS = 3;
 
 /** Detects records that are fetched or produced again, and commits that move an offset backwards. */
 export class RecordRepeats {
@@ -41,11 +39,9 @@ export class RecordRepeats {
     const { apiKey, connection } = decoded.exchange;
     // ShareFetch is not checked, because its response says how often each record has been delivered (KIP-932).
     if (apiKey === FETCH) this.#fetched(transfer, connection.stream, peer);
-    if (kind === 'produce') {
-      for (const entry of partitions.all) transfer.mark = this.#sent(entry, decoded, peer) || transfer.mark;
-    }
-    if (kind === 'commit' && decoded.response?.hasErrorCode === false)
-      transfer.mark = this.#committed(partitions.all, `${connection.server} ${group}`) || transfer.mark;
+    else if (kind === 'produce') transfer.mark = this.#resendText(partitions.all, decoded, peer);
+    else if (kind === 'commit' && decoded.response?.hasErrorCode === false)
+      transfer.mark = this.#rewindText(partitions.all, `${connection.server} ${group}`);
   }
 
   #fetched(transfer: Transfer, stream: number, peer: Peer): void {
@@ -92,6 +88,15 @@ export class RecordRepeats {
     return delivered;
   }
 
+  #resendText(entries: readonly PartitionTransfer[], decoded: DecodedExchange, peer: Peer): string {
+    let marks: Set<string> | undefined;
+    for (const entry of entries) {
+      const mark = this.#sent(entry, decoded, peer);
+      if (mark !== '') marks = (marks ?? new Set<string>()).add(mark);
+    }
+    return marks === undefined ? '' : shortList([...marks]);
+  }
+
   #sent(entry: PartitionTransfer, { exchange }: DecodedExchange, { client }: Peer): string {
     const { topic, partition, first: baseOffset, checksum, maxTimestamp, errorCode } = entry;
     if (entry.bytes === 0 || exchange.responseState === 'not-expected') return '';
@@ -105,18 +110,20 @@ export class RecordRepeats {
     return resend.kind === 'duplicate' ? `same batch as ${topic}-${partition} @${other.baseOffset}` : 'batch sent again';
   }
 
-  #committed(entries: readonly PartitionTransfer[], group: string): string {
-    const rewinds: string[] = [];
-    for (const { topic, partition, offset } of entries) {
-      const key = `${group} ${partition} ${topic}`;
-      const before = this.#commits.get(key) ?? offset;
-      this.#commits.set(key, offset);
-      if (offset < before) rewinds.push(`${topic}-${partition} goes back from @${before} to @${offset}`);
+  /** `orders-0 goes back from @22 to @3, orders-1 from @21 to @2`; empty if no offset does. */
+  #rewindText(entries: readonly PartitionTransfer[], group: string): string {
+    const rewinds: (PartitionTransfer & { readonly before: number })[] = [];
+    for (const entry of entries) {
+      const key = `${group} ${entry.partition} ${entry.topic}`;
+      const before = this.#commits.get(key) ?? entry.offset;
+      this.#commits.set(key, entry.offset);
+      if (entry.offset < before) rewinds.push({ ...entry, before });
     }
 
-    const listed = rewinds.slice(0, MAX_LISTED_REWINDS).join(', ');
-    const otherCount = rewinds.length - MAX_LISTED_REWINDS;
-    return otherCount > 0 ? `${listed}, and ${pluralize(otherCount, 'more partition')}` : listed;
+    return shortList(rewinds.sort(byTopicAndPartition), (rewind) => {
+      const { topic, partition, before, offset } = rewind;
+      return joined(' ', `${topic}-${partition}`, rewind === rewinds[0] && 'goes back', `from @${before} to @${offset}`);
+    });
   }
 }
 

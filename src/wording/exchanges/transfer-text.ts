@@ -3,7 +3,7 @@ import { bytesText, countText, durationText, pluralize } from '../../base/text/q
 import { DAY_MILLIS } from '../../contract/time.ts';
 import type { Phrase } from './description.ts';
 import { rangeText } from './shares.ts';
-import type { PartitionTransfer, Transfer } from './transfer.ts';
+import { byTopicAndPartition, type PartitionTransfer, type Transfer } from './transfer.ts';
 import { clauses, dateText, joined, LISTED, partitionsText, shortList } from './words.ts';
 
 /** `orders-0: 5 records`, `group billing orders-0 @125`. For a run of fetches that got records, only the result shows the offsets. */
@@ -90,7 +90,7 @@ function partsOf(all: readonly PartitionTransfer[], isRun: boolean): Part[] {
   const isByTopic = isRun || all.length > LISTED;
   const parts: Part[] = [];
   let part: Part | null = null;
-  for (const entry of all.length < 2 ? all : all.toSorted(compare)) {
+  for (const entry of all.length < 2 ? all : all.toSorted(byTopicAndPartition)) {
     if (isByTopic && part !== null && part[0].topic === entry.topic) part.push(entry);
     else {
       part = [entry];
@@ -98,11 +98,6 @@ function partsOf(all: readonly PartitionTransfer[], isRun: boolean): Part[] {
     }
   }
   return parts;
-}
-
-function compare(one: PartitionTransfer, other: PartitionTransfer): number {
-  if (one.topic === other.topic) return one.partition - other.partition;
-  return one.topic < other.topic ? -1 : 1;
 }
 
 function listedParts(parts: readonly Part[], textOf: (part: Part) => string): string {

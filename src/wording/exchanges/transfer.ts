@@ -164,6 +164,11 @@ export function transferOf(decoded: DecodedExchange, say: NameFormatter): Transf
   return apiKey === FETCH ? transfer : shareFetched(transfer, decoded, say);
 }
 
+export function byTopicAndPartition(one: PartitionTransfer, other: PartitionTransfer): number {
+  if (one.topic === other.topic) return one.partition - other.partition;
+  return one.topic < other.topic ? -1 : 1;
+}
+
 export function isUnusual({ mark, overlap }: Transfer): boolean {
   return mark !== '' || overlap !== null;
 }

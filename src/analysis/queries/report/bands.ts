@@ -10,19 +10,25 @@ export function band(tone: Band['tone'], text: string, start: number, end: numbe
   return { tone, text, start, end };
 }
 
-/** Flattens overlapping bands into one sequence. `background` gives the start and the end, and fills the gaps. */
-export function flattened(layers: readonly Band[], background: Band): Band[] {
+/**
+ * Flattens overlapping bands into one sequence. `background` gives the start and the end, and fills the gaps. Adjacent bands become one if
+ * they have the same `identityOf`.
+ */
+export function flattened(layers: readonly Band[], background: Band, identityOf = ({ text }: Band): unknown => text): Band[] {
   const layersByTime = new IntervalIndex(layers, ({ start, end }) => ({ from: start, to: end }));
   const boundaries = layers
     .flatMap(({ start, end }) => [start, end])
     .filter((time) => time > background.start && time < background.end)
     .sort((one, other) => one - other);
 
-  // A new band starts at each boundary where the visible text changes, and lasts until the next one starts.
+  // A new band starts at each boundary where another one becomes visible, and lasts until the next one starts.
   const bands: Band[] = [];
+  let previousLayer: Band | null = null;
   for (const time of [background.start, ...boundaries]) {
     const visibleLayer = topLayerAt(layersByTime, time) ?? background;
-    if (visibleLayer.text !== bands.at(-1)?.text) bands.push({ ...visibleLayer, start: time });
+    const isNew = previousLayer === null || identityOf(visibleLayer) !== identityOf(previousLayer);
+    if (isNew) bands.push({ ...visibleLayer, start: time });
+    previousLayer = visibleLayer;
   }
   return bands.map((each, index) => ({ ...each, end: bands[index + 1]?.start ?? background.end }));
 }

@@ -1,7 +1,7 @@
-import { unique } from '../../../base/collections.ts';
+import { maxOf, unique } from '../../../base/collections.ts';
 import { hostOf } from '../../../base/text/endpoint.ts';
 import { commandLabel } from '../../../base/text/filter-words.ts';
-import { notBeforeOf } from '../../../configs/levels/change.ts';
+import { mayHaveEffect, notBeforeOf } from '../../../configs/levels/change.ts';
 import { clientIdentity } from '../../../contract/client-identity.ts';
 import { type FindingCode, isCaveat } from '../../../contract/findings.ts';
 import { isoTime } from '../../../contract/time.ts';
@@ -18,6 +18,7 @@ import * as say from '../../names/say.ts';
 import { ownPacket } from '../../scope/own-evidence.ts';
 import { isPossibleProblem, type RenderedFinding } from '../shared/findings/finding-rows.ts';
 import { millisOf } from './axis.ts';
+import { startMillisOf } from './config-bands.ts';
 import type { ReportContext } from './context.ts';
 
 /** The commands of one step get at most this many lines. */
@@ -58,7 +59,7 @@ function findingOf(context: ReportContext, { linked, wording, endState, row }: R
     ...(isAboutLostRecords && { isAboutLostRecords }),
     ...(endState && { endState }),
     at: evidencePacket(context, finding),
-    span: timeSpanOf(finding),
+    span: timeSpanOf(context, finding),
     subjects: [...new Set(subjectsOf(context, finding.about))],
     clients: unique(finding.about.clients ?? [], (client) => identityOf(context, client)),
   };
@@ -86,12 +87,15 @@ function evidencePacket({ model }: ReportContext, finding: Finding): ReportFindi
   return { capture, number };
 }
 
-function timeSpanOf({ first, last, configChanges = [] }: Finding): ReportFinding['span'] {
+function timeSpanOf({ axis }: ReportContext, { first, last, configChanges = [] }: Finding): ReportFinding['span'] {
   const start = validMillis(first);
   if (start === null) return null;
 
   const notBefore = validMillis(notBeforeOf(configChanges, first));
-  return { start, end: Math.max(start, validMillis(last) ?? start), ...(notBefore !== null && { notBefore }) };
+  const end = Math.max(start, validMillis(last) ?? start);
+  const axisEnd = axis.span?.end ?? end;
+  const appliedUntil = maxOf(configChanges.filter(mayHaveEffect), ({ next }) => (next && startMillisOf(next)) ?? axisEnd);
+  return { start, end, ...(notBefore !== null && { notBefore }), ...(appliedUntil > end && { appliedUntil }) };
 }
 
 function validMillis(time: Finding['last']): number | null {

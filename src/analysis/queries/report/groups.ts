@@ -47,12 +47,40 @@ function laneOf(label: SubjectLabel, axisSpan: TimeSpan, rebalances: readonly Re
   if (rebalanceBands.length === 0 && endingBands.length === 0) return null;
 
   const background = band('original', '', axisSpan.start, axisSpan.end);
-  const layers = [...lastPerSlot(rebalanceBands, minWidthMillis), ...lastPerSlot(endingBands, minWidthMillis)];
+  const drawnEndings = flattened([...lastPerSlot(endingBands, minWidthMillis)], background).filter(({ text }) => text !== '');
+  const layers = [...countableRebalances(rebalanceBands, drawnEndings, minWidthMillis), ...drawnEndings];
   return {
     ...label,
     detail: rebalanceBands.length > 0 ? `${pluralize(rebalanceBands.length, 'rebalance')} in total` : '',
-    bands: flattened(layers, background),
+    bands: flattened(layers, background, (layer) => layer),
   };
+}
+
+/**
+ * Bands in which the reader can count the rebalances. A short one that a member's leaving would cover is drawn right after that, and those
+ * that are too close together to tell apart share a band that says how many they are.
+ */
+function countableRebalances(rebalances: readonly Band[], endings: readonly Band[], minWidthMillis: number): Band[] {
+  const runs: { start: number; end: number; count: number }[] = [];
+  for (const rebalance of rebalances.toSorted((one, other) => one.start - other.start)) {
+    const start = firstUncoveredTime(rebalance.start, endings);
+    const end = Math.max(rebalance.end, start + minWidthMillis);
+    const previous = runs.at(-1);
+    if (previous !== undefined && start < previous.start + minWidthMillis) {
+      previous.end = Math.max(previous.end, end);
+      previous.count++;
+    } else runs.push({ start, end, count: 1 });
+  }
+
+  return runs.map(({ start, end, count }, index) => {
+    const text = count === 1 ? 'rebalance' : pluralize(count, 'rebalance');
+    return band('notice', text, start, Math.min(end, runs[index + 1]?.start ?? end));
+  });
+}
+
+/** `bands` are in order of time, and don't overlap. */
+function firstUncoveredTime(from: number, bands: readonly Band[]): number {
+  return bands.reduce((time, { start, end }) => (start <= time && time < end ? end : time), from);
 }
 
 /** Thousands of members may leave at once. Of the bands that start in the same slot of time, only the last is drawn. */

@@ -7,9 +7,10 @@ import { typed } from '../../../wording/message.ts';
 import type { Chart, Series, TopicTraffic, Values } from '../../../wording/report.ts';
 import { type CommittedOffset, knownSince, lagOverTime } from '../../entities/consumers/offsets.ts';
 import type { ClientTopicTraffic } from '../../entities/topics/topics.ts';
-import { isWithoutCommit, uncommittedCount } from '../../inference/consumers/group-partitions.ts';
+import { isWithoutCommit, type PartitionWithoutCommit, uncommittedCount } from '../../inference/consumers/group-partitions.ts';
 import { lagsAt } from '../shared/consumers/lag-window.ts';
 import type { ReportContext } from './context.ts';
+import { peakLags } from './lag-peaks.ts';
 import { isTraffic, perTopic, perUser, type Split, type TrafficItem, type TrafficLine } from './traffic-lines.ts';
 
 /** The number of table lines for the producers and consumers of all topics together. */
@@ -55,7 +56,7 @@ export function lagChart(context: ReportContext, offsets = context.traffic.lags,
   const lines = split(context, [...offsetsWithLag(offsets), ...offsets.filter(isWithoutCommit)]).map(({ name, subject, items }) => {
     const peakLag = maxOf(lagOverTime(offsetsWithLag(items)), ({ value }) => value);
     const lagWithoutCommit = sumOf(items.filter(isWithoutCommit), (partition) => uncommittedCount(partition));
-    return { name, subject, weight: peakLag + lagWithoutCommit, values: () => lagValues(context, items) };
+    return { name, subject, weight: peakLag + lagWithoutCommit, values: () => lagValues(context, items, peakLags) };
   });
   return context.chart('lag', lines);
 }
@@ -85,7 +86,7 @@ export function topicTraffic(context: ReportContext): TopicTraffic[] {
       producers: topUsers(writes, 'producer').map((line) => recordSeries(context, line, 'producer')),
       consumers: topUsers(readsAndOffsets, 'consumer').map((line) => ({
         ...recordSeries(context, line, 'consumer'),
-        lag: lagValues(context, line.items),
+        lag: lagValues(context, line.items, lagsAtEnds),
       })),
     };
   });
@@ -104,12 +105,14 @@ function recordSeries(context: ReportContext, { name, subject, items }: TrafficL
   return { name, subject, values: context.counts(volumesOf(items, role)) };
 }
 
-/** The lag at the end of each interval of the axis. */
-function lagValues(context: ReportContext, items: readonly TrafficItem[]): Values {
+/** A lag for each interval of the axis; empty if the items have none. */
+function lagValues(context: ReportContext, items: readonly TrafficItem[], measure: typeof peakLags | typeof lagsAtEnds): Values {
   const offsets = offsetsWithLag(items);
   const withoutCommit = items.filter(isWithoutCommit);
-  if (offsets.length + withoutCommit.length === 0) return [];
+  return offsets.length + withoutCommit.length === 0 ? [] : measure(context, offsets, withoutCommit);
+}
 
+function lagsAtEnds(context: ReportContext, offsets: readonly CommittedOffset[], withoutCommit: readonly PartitionWithoutCommit[]): Values {
   const intervalEnds = context.axis.edges.slice(1);
   return context.withoutStaleValues(lagsAt(context.model, offsets, withoutCommit, intervalEnds));
 }
