@@ -48,15 +48,6 @@ export function withSymptoms(finding: ReportFinding, all: readonly ReportFinding
   return [finding, ...all.filter(({ causedBy }) => causedBy === finding.id).flatMap((symptom) => withSymptoms(symptom, all))];
 }
 
-/** The place of a packet's time on the time axis, which has the aligned clock of the analysis. */
-export function axisMillis(time: string | null, shiftMs = 0): number {
-  return Date.parse(time ?? '') - shiftMs;
-}
-
-export function isSelected(time: number | null, selection: TimeSpan | null): boolean {
-  return selection === null || (time !== null && time >= selection.start && time < selection.end);
-}
-
 export function highlightOf({ findings }: Report, id: string): ReportState['highlight'] {
   const chosen = findings.filter((finding) => finding.id === id).flatMap((finding) => withSymptoms(finding, findings));
   const times = chosen.flatMap(({ span }) => (span === null ? [] : [span.start, span.appliedUntil ?? span.end]));

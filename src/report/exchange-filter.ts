@@ -1,9 +1,8 @@
 import type { ListedExchange, Report } from '../output/report/report.ts';
 import { searchConfigs } from './config-search.ts';
-import { axisMillis, isSelected } from './context.ts';
 import { clock } from './format.ts';
 import { isSetting, searchWords } from './search.ts';
-import { TimeAxis } from './time-axis.ts';
+import { axisMillis, isSelected, TimeAxis } from './time-axis.ts';
 import type { View } from './view.ts';
 
 /** `18:14`, `14:47.120` or `47.120`. A plain number is no time, or else a search for a port or a count would match unrelated rows. */

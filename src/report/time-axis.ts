@@ -96,3 +96,12 @@ export class TimeAxis implements TimeSpan {
     return known.length === 0 ? null : known.reduce(join);
   }
 }
+
+/** The place of a packet's time on the time axis, which has the aligned clock of the analysis. */
+export function axisMillis(time: string | null, shiftMs = 0): number {
+  return Date.parse(time ?? '') - shiftMs;
+}
+
+export function isSelected(time: number | null, selection: TimeSpan | null): boolean {
+  return selection === null || (time !== null && time >= selection.start && time < selection.end);
+}

@@ -10,7 +10,8 @@ import { forTopics, wideCapture } from '../helpers/wide-cluster.ts';
 
 /** The smallest heap that docs/limits.md allows. */
 const HEAP_MIB = 128;
-const CLIENTS = 8000;
+const CLIENTS = 11_000;
+const MANY_CLIENTS = 60_000;
 
 const describe = describeConfigs(0, 'topic:orders', [{ key: 'retention.ms', value: '1000', source: 1 }]);
 
@@ -34,6 +35,14 @@ for (const command of ['summary -f table', 'describe -f table', 'trace', 'report
   test.serial(`${command} of ${CLIENTS} connected clients, each on its own host, names the limit`, async (t) => {
     const capture = Buffer.concat([...crowd(CLIENTS, [exchange(1), exchange(2)], CLIENTS)]);
     t.regex(await runInSmallHeap(t, command.split(' '), capture), /NODE_OPTIONS=--max-old-space-size/);
+  });
+}
+
+// Most of these connections are evicted and then forgotten, and none is seen to close.
+for (const command of ['report', 'summary']) {
+  test.serial(`${command} keeps nothing of ${MANY_CLIENTS} clients beyond its budget`, async (t) => {
+    const capture = Buffer.concat([...crowd(MANY_CLIENTS, [exchange(1), exchange(2)], MANY_CLIENTS)]);
+    t.regex(await runInSmallHeap(t, [command], capture), /NODE_OPTIONS=--max-old-space-size/);
   });
 }
 

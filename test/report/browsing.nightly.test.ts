@@ -446,3 +446,45 @@ inBrowser(`a dropped file that is no capture is named, with the reason${why}`, a
   t.regex(await textOf(page, '#app .banner'), /notes\.txt: this is a text file, which begins with "<b>broker 2/);
   t.is(await page.locator('#app b').count(), 0);
 });
+
+inBrowser(`"Zoom to this time" selects the time in which a changed value applied${why}`, async (t) => {
+  const page = await opened('retention.html');
+  await page.getByRole('link', { name: 'Zoom to this time' }).first().click();
+  t.regex(await textOf(page, '#timeline .chip'), /^18:14:46 to 18:16:10/);
+});
+
+inBrowser(`no line breaks between a number and its unit, at any narrow width${why}`, async (t) => {
+  const page = await opened('size.html');
+  const countBroken = () =>
+    page.locator('#findings').evaluate((findings) => {
+      const walker = findings.ownerDocument.createTreeWalker(findings, 4 /* NodeFilter.SHOW_TEXT */);
+      const lineCounts: number[] = [];
+      for (let node = walker.nextNode(); node !== null; node = walker.nextNode()) {
+        for (const { index, 0: text } of (node.textContent ?? '').matchAll(/\d (m?s|[KM]iB)\b/g)) {
+          const range = findings.ownerDocument.createRange();
+          range.setStart(node, index);
+          range.setEnd(node, index + text.length);
+          lineCounts.push(range.getClientRects().length);
+        }
+      }
+      return lineCounts.length === 0 ? null : lineCounts.filter((count) => count > 1).length;
+    });
+
+  for (let width = 320; width <= 500; width += 10) {
+    await page.setViewportSize({ width, height: 844 });
+    t.is(await countBroken(), 0, `${width} pixels`);
+  }
+});
+
+inBrowser(`an EndTxn opens on its request, which says whether the transaction was aborted${why}`, async (t) => {
+  await writeReport('aborts.html', 'test/data/findings/aborts-and-old-commits.pcap.gz');
+  const page = await opened('aborts.html');
+  await search(page, 'EndTxn abort');
+  await page.locator('#list .row').first().click();
+  await t.notThrowsAsync(
+    page
+      .locator('#exchanges')
+      .getByRole('button', { name: /^request/i, pressed: true })
+      .waitFor(),
+  );
+});

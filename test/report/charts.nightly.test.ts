@@ -3,7 +3,7 @@ import { contentOf, type Report } from '../../src/output/report/report.ts';
 import type { Chart } from '../../src/wording/report.ts';
 import { summaryOf } from '../analysis/body-lab.ts';
 import { simulate } from '../analysis/inference/consumers/progress/simulated-group.ts';
-import { range } from '../helpers/group-lab.ts';
+import { connectionOnPort, heartbeat, join, leave, range } from '../helpers/group-lab.ts';
 import { captureOf, describeConfigs, metadata, type ScriptedConnection, type ScriptedExchange } from '../helpers/lab.ts';
 import { batch, fetchExchange, produce } from '../helpers/traffic-lab.ts';
 import { worsened } from '../helpers/worsened.ts';
@@ -159,4 +159,18 @@ test("a missing rotated file is a gap in a client's chart of DescribeConfigs", a
 
   const [content] = report.pages.filter(({ name }) => name === 'tool').map(contentOf);
   t.regex(shapeOf({ charts: content?.charts ?? [] }, 'describes'), /^#+\?+#+$/);
+});
+
+test('the lane of a group has a band for each rebalance, or counts those that are too close together', async (t) => {
+  // The axis is so long that a band is at least 5 s wide.
+  const rejoins = [100, 110, 120, 300, 301, 302].flatMap((at, index) => [
+    leave(at - 0.5, 'member-1', 'consumer poll timeout has expired.'),
+    join(at, 2 * index + 3),
+  ]);
+  const slowJoins = [500, 510].map((at, index) => ({ ...join(at, 20 + index), takes: 9.99 }));
+  const { groups } = await reportOf(captureOf(connectionOnPort('worker', 0, join(0, 1), ...rejoins, ...slowJoins, heartbeat(1000))));
+
+  t.is(groups[0]?.detail, '9 rebalances in total');
+  const texts = groups[0]?.bands.flatMap(({ text, tone }) => (tone === 'notice' ? text : []));
+  t.deepEqual(texts, ['rebalance', 'rebalance', 'rebalance', 'rebalance', '3 rebalances', 'rebalance', 'rebalance']);
 });

@@ -33,6 +33,9 @@ for (const [search, words] of [
   ['retention.ms=60000 (1 m', ['retention.ms=60000']],
   ['cleanup.policy=[compact,delete], orders', ['cleanup.policy=[compact,delete]', 'orders']],
   ['rule="a b=c" orders', ['rule=a b=c', 'orders']],
+  ['orders retention.ms = 3600000 (1 hour)', ['orders', 'retention.ms=3600000']],
+  ['rule = "a = b" retention.ms =1', ['rule=a = b', 'retention.ms=1']],
+  ['retention.ms= orders', ['retention.ms=', 'orders']],
   ['done (validateOnly)', ['done', '(validateonly)']],
 ] as const) {
   test(`the search ${search} has the words ${words.join(' and ')}`, (t) => {

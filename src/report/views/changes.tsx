@@ -1,6 +1,7 @@
 import { changeTimeText } from '../../wording/change-time.ts';
-import { isSelected, useReport } from '../context.ts';
+import { useReport } from '../context.ts';
 import { clock } from '../format.ts';
+import { isSelected } from '../time-axis.ts';
 import { EvidenceLink, Linked, SelectedTime } from './controls.tsx';
 
 /** Config changes and other admin operations in the selected time. */

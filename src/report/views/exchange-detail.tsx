@@ -11,7 +11,7 @@ import { Checkbox, Linked } from './controls.tsx';
 import { Message } from './message.tsx';
 
 /** APIs whose request is shown first, because their response only confirms the write. */
-const WRITES = /^(Produce|Envelope|OffsetCommit|Create|Delete|Alter|IncrementalAlter)/;
+const WRITES = /^(Produce|Envelope|OffsetCommit|TxnOffsetCommit|EndTxn|WriteTxnMarkers|Create|Delete|Alter|IncrementalAlter)/;
 
 type Side = 'request' | 'response';
 

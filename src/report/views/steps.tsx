@@ -3,10 +3,11 @@ import { groupBy } from '../../base/collections.ts';
 import type { ReportStep } from '../../contract/step-row.ts';
 import { brokersText, spanText, withoutSetup } from '../../wording/steps.ts';
 import { clientMenu } from '../client-menu.ts';
-import { axisMillis, useReport } from '../context.ts';
+import { useReport } from '../context.ts';
 import { defaultClient } from '../default-selection.ts';
 import { clock } from '../format.ts';
 import { useChosenSubject } from '../subjects.ts';
+import { axisMillis } from '../time-axis.ts';
 import { Checkbox, ExchangeLink, PageLinks, SelectedTime } from './controls.tsx';
 import { Prose } from './prose.tsx';
 

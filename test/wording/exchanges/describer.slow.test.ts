@@ -29,9 +29,6 @@ const compacted = { name: 'a', numPartitions: 3, replicationFactor: 2, configs: 
 const defaults = ['a', 'b', 'c', 'retention.ms'].map((key) => ({ key, value: '7', source: key === 'a' ? 1 : 5 }));
 const refused = produce(0, { 'orders-0': { records: [batch(1)], errorCode: errorCodeOf('REQUEST_TIMED_OUT') } });
 
-const commitIn = (partitionCount: number) => (committedOffset: number) =>
-  commit(0, 'g', Object.fromEntries(Array.from({ length: partitionCount }, (_, index) => [`a-${index}`, { committedOffset }])));
-
 // biome-ignore format: a table
 const lines: readonly (readonly [expected: string, ...ScriptedExchange[]])[] = [
   ['JoinGroup group billing, subscribes to orders (range, session timeout 45 s) → generation 4, leader', join(0, 4)],
@@ -81,8 +78,11 @@ const lines: readonly (readonly [expected: string, ...ScriptedExchange[]])[] = [
   ['orders-0 @3 → 5 records @3-7, 2 of 5 fetched again', read(0, 0, 5), read(3, 3, 5)],
   ['orders-0 @0 → 5 records @0-4 1', read(50, 50, 5), read(0, 0, 5)],
   ['committed, a-0 goes back from @9 to @2', ...[9, 2].map((committedOffset) => commit(0, 'g', { 'a-0': { committedOffset } }))],
-  ['committed, a-0 goes back from @9 to @2, a-1 goes back from @9 to @2', ...[9, 2].map(commitIn(2))],
-  ['committed, a-0 goes back from @9 to @2, a-1 goes back from @9 to @2, a-2 goes back from @9 to @2, and 2 more partitions', ...[9, 2].map(commitIn(5))],
+  ['committed, a-0 goes back from @9 to @3, a-2 from @8 to @2',
+    commit(0, 'g', { 'a-0': { committedOffset: 9 }, 'a-1': { committedOffset: 5 }, 'a-2': { committedOffset: 8 } }),
+    commit(0, 'g', { 'a-2': { committedOffset: 2 }, 'a-1': { committedOffset: 6 }, 'a-0': { committedOffset: 3 } })],
+  ['a-2 from @9 to @2 +2', ...[9, 2].map((committedOffset) =>
+    commit(0, 'g', Object.fromEntries([0, 1, 2, 3, 4].map((partition) => [`a-${partition}`, { committedOffset }]))))],
   ['→ offset 0, batch sent again', refused, produce(0, { 'orders-0': { records: [batch(1)] } })],
   ['idempotent, timestamps of 1970-01-20)', produce(0, { 'orders-0': { records: [batch(1, { timestamp: 1.7e9, producerId: 1 })] } })],
 ];
