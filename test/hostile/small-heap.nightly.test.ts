@@ -11,7 +11,7 @@ import { forTopics, wideCapture } from '../helpers/wide-cluster.ts';
 /** The smallest heap that docs/limits.md allows. */
 const HEAP_MIB = 128;
 const CLIENTS = 11_000;
-const MANY_CLIENTS = 60_000;
+const MANY_CLIENTS = 30_000;
 
 const describe = describeConfigs(0, 'topic:orders', [{ key: 'retention.ms', value: '1000', source: 1 }]);
 

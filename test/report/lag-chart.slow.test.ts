@@ -14,15 +14,16 @@ const lagsOf = ({ charts }: Report) => charts.find(({ kind }) => kind === 'lag')
 const peakOf = (report: Report) => maxOf(lagsOf(report), (lag) => lag ?? 0);
 
 test('the chart has a lag that lasted for only a part of an interval, and the table of rates has the lag at the end', async (t) => {
+  // The last stale commit leaves a lag of 151, and one more record is written before the next commit.
   const { report } = await pageOf(STALE_COMMITS);
-  t.is(peakOf(report), 151);
-  t.is(lagsOf(report).at(-1), 151);
+  t.is(peakOf(report), 152);
+  t.is(lagsOf(report).at(-1), 152);
   t.is(report.topics[0]?.consumers[0]?.lag.at(-1), 77);
 });
 
 test('the peak is that of the selected time, including the lag at its start', async (t) => {
   const peakIn = async (...options: string[]) => peakOf((await pageOf(...options, STALE_COMMITS)).report);
-  t.is(await peakIn('--since', '01:45:00', '--until', '01:45:02'), 1);
+  t.is(await peakIn('--since', '01:45:01', '--until', '01:45:02'), 1);
   t.is(await peakIn('--since', '01:45:03'), 152);
 });
 
