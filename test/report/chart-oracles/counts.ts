@@ -10,6 +10,8 @@ import { isProtocolStep } from '../../../src/protocol/schema/error-table.ts';
 import type { Series } from '../../../src/wording/report.ts';
 import { type Facts, keyOf, type PlacedChart } from './facts.ts';
 
+/** Rows have an IPv6 address in brackets. */
+const hostKey = (host: string) => keyOf('host', host.replace(/[[\]]/g, ''));
 const totalOf = ({ values }: Series) => sumOf(values, (value) => value ?? 0);
 
 /** Each value is rounded to hundredths. */
@@ -20,7 +22,7 @@ function* mismatch(name: string, series: readonly Series[], expected: number): G
 }
 
 function keysOfFlow({ topic, group, clientId, client, clusterId }: FlowRow): string[] {
-  return [keyOf('topic', topic, clusterId), keyOf('group', group, clusterId), keyOf('client', clientId), keyOf('host', client)];
+  return [keyOf('topic', topic, clusterId), keyOf('group', group, clusterId), keyOf('client', clientId), hostKey(client)];
 }
 
 export function* recordViolations({ flows }: Facts, { kind, series, omitted, page }: PlacedChart): Generator<string> {
@@ -36,7 +38,7 @@ export function* recordViolations({ flows }: Facts, { kind, series, omitted, pag
 
 export function* networkViolations({ paths }: Facts, { series }: PlacedChart): Generator<string> {
   for (const line of series) {
-    const pathsOfHost = paths.filter(({ client }) => keyOf('host', client) === line.subject);
+    const pathsOfHost = paths.filter(({ client }) => hostKey(client) === line.subject);
     yield* mismatch(
       line.name,
       [line],
@@ -52,7 +54,7 @@ export function* describeViolations({ exchanges }: Facts, { series }: PlacedChar
 }
 
 export function* errorViolations({ exchanges }: Facts, { series }: PlacedChart): Generator<string> {
-  const names = exchanges.filter(({ requestFrame }) => requestFrame !== null).flatMap(errorsOf);
+  const names = exchanges.filter(({ reason }) => reason !== 'request-missing').flatMap(errorsOf);
   for (const line of series) yield* mismatch(line.name, [line], names.filter((name) => name === line.name).length);
 }
 

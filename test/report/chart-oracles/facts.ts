@@ -6,7 +6,7 @@ import { contentOf, type Report } from '../../../src/output/report/report.ts';
 import { safeText } from '../../../src/output/safe-text.ts';
 import type { Chart, SubjectPage } from '../../../src/wording/report.ts';
 import { runCli } from '../../helpers/run-cli.ts';
-import { pageOf } from '../incident.ts';
+import { unpackPage } from '../incident.ts';
 
 /** A capture's report, and what the other commands print for it. */
 export interface Facts {
@@ -31,9 +31,13 @@ async function rowsOf(...words: string[]): Promise<Row[]> {
   return stdout.split('\n').flatMap((line) => (line === '' ? [] : (JSON.parse(line) as Row)));
 }
 
-/** Null if the packets have no timestamps. */
+/** Null if the file is no capture, or its packets have no timestamps. */
 export async function factsOf(file: string): Promise<Facts | null> {
-  const { report } = await pageOf(file);
+  // A damaged capture has a report too, but another exit code.
+  const { stdout: html } = await runCli(['report', '-q', file]);
+  if (html === '') return null;
+
+  const { report } = unpackPage(html);
   if (report.edges.length === 0) return null;
 
   const summary = await rowsOf('summary', '--full', file);

@@ -81,7 +81,7 @@ export function replayedLags(exchanges: readonly ExchangeRecord[], rows: readonl
   const result = { last: 0, peak: 0, completeAtMillis: 0 };
   let knownCount = 0;
 
-  const lastPacketOf = ({ responseFrame }: ExchangeRecord) => responseFrame?.lastPacket ?? 0;
+  const lastPacketOf = ({ responseFrame }: ExchangeRecord) => responseFrame?.lastPacket ?? responseFrame?.packet ?? 0;
   for (const exchange of exchanges.toSorted((one, other) => lastPacketOf(one) - lastPacketOf(other))) {
     for (const [kind, key, offset] of updatesIn(exchange, rows)) {
       if (offset < 0) continue;

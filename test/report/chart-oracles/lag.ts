@@ -9,7 +9,7 @@ import { type Facts, keyOf, type PlacedChart } from './facts.ts';
 import { replayedLags } from './lag-replay.ts';
 
 /** The replay knows neither of missing commits nor of a log end that falls. */
-const NOT_REPLAYED: readonly FindingCode[] = ['capture-incomplete', 'records-lost'];
+const NOT_REPLAYED: readonly FindingCode[] = ['capture-incomplete', 'records-lost', 'topic-replaced'];
 
 const peakOf = (values: Values) => maxOf(values, (value) => value ?? 0);
 const numberOf = (text: string) => Number(text.replaceAll(',', ''));

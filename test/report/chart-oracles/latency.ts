@@ -1,6 +1,7 @@
 // The peak of a broker's line must be the highest p95 that its exchanges have in any interval.
 
 import { groupBy, maxOf } from '../../../src/base/collections.ts';
+import { hostOf } from '../../../src/base/text/endpoint.ts';
 import type { ExchangeRecord } from '../../../src/contract/records.ts';
 import type { Facts, PlacedChart } from './facts.ts';
 
@@ -25,16 +26,24 @@ function p95Of(exchanges: readonly ExchangeRecord[]): number {
   return sorted[Math.round(0.95 * sorted.length) - 1] ?? 0;
 }
 
-export function* latencyViolations({ report, exchanges }: Facts, { series }: PlacedChart): Generator<string> {
-  for (const { name, subject, values } of series) {
-    // The keys of a broker's page include its addresses.
-    const keys: readonly string[] = report.pages.find(({ subjects }) => subjects[0] === subject)?.subjects ?? [subject];
-    const ofBroker = exchanges.filter(({ server, response }) => response !== null && keys.includes(`broker ${server}`));
-    const byInterval = groupBy(ofBroker, ({ time }) => report.edges.findLastIndex((edge) => edge <= Date.parse(time ?? '')));
+function peakAt({ report, exchanges }: Facts, servers: readonly string[]): number {
+  const answered = exchanges.filter(({ server }) => servers.includes(server));
+  const byInterval = groupBy(answered, ({ time }) => report.edges.findLastIndex((edge) => edge <= Date.parse(time ?? '')));
+  return maxOf([...byInterval.values()], p95Of);
+}
 
-    const expected = maxOf([...byInterval.values()], p95Of);
+export function* latencyViolations(facts: Facts, { series }: PlacedChart): Generator<string> {
+  // The keys of a broker's page are its name and its addresses.
+  const namesOfPages = facts.report.pages.map(({ subjects }) => subjects.map((key) => key.replace(/^broker /, '')));
+
+  for (const { name, subject, values } of series) {
+    const servers = namesOfPages.find(([first]) => `broker ${first}` === subject) ?? [];
+    // The line also has the host's listeners without a node id, if they stopped together with the broker.
+    const onSameHost = namesOfPages.flatMap(([first = '']) => (servers.some((server) => hostOf(server) === hostOf(first)) ? first : []));
+    const expected = [peakAt(facts, servers), peakAt(facts, [...servers, ...onSameHost])];
+
     const peak = maxOf(values, (value) => value ?? 0);
-    const isClose = peak >= expected - ROUNDING_MILLIS && peak <= expected * MAX_RATIO + ROUNDING_MILLIS;
-    if (!isClose) yield `${name} has a peak of ${peak} ms, not ${expected} ms`;
+    const isClose = (exact: number) => peak >= exact - ROUNDING_MILLIS && peak <= exact * MAX_RATIO + ROUNDING_MILLIS;
+    if (!expected.some(isClose)) yield `${name} has a peak of ${peak} ms, not ${expected[0]} ms`;
   }
 }

@@ -33,12 +33,13 @@ export function groupLanes(context: ReportContext): Lane[] {
 function laneOf(label: SubjectLabel, axisSpan: TimeSpan, rebalances: readonly Rebalance[], members: readonly Member[]): Lane | null {
   const minWidthMillis = MIN_BAND_SHARE * (axisSpan.end - axisSpan.start);
   const bandIfVisible = (tone: Band['tone'], text: string, first: PacketTime, last: PacketTime): Band[] => {
-    const start = millisOf(first);
-    if (start === null) return [];
+    const time = millisOf(first);
+    if (time === null || time >= axisSpan.end) return [];
 
-    const end = Math.max(millisOf(last) ?? start, start + minWidthMillis);
-    const overlapsAxis = start < axisSpan.end && end > axisSpan.start;
-    return overlapsAxis ? [band(tone, text, start, end)] : [];
+    // At the end of the axis, there must be room for a member's leaving and for the rebalance after it.
+    const start = Math.min(time, axisSpan.end - 2 * minWidthMillis);
+    const end = Math.max(start + ((millisOf(last) ?? time) - time), start + minWidthMillis);
+    return end > axisSpan.start ? [band(tone, text, start, end)] : [];
   };
 
   const endings = members.flatMap(({ end }) => end ?? []);

@@ -20,13 +20,15 @@ export function activityHandler(activity: ChartActivity): Handler {
       const { request, decoded } = exchange;
       if (activity.start === null || isBefore(request.sentAt, activity.start)) activity.start = request.sentAt;
       if (activity.end === null || isAfter(request.answeredAt, activity.end)) activity.end = request.answeredAt;
-      if (decoded.response === null) return;
+      if (decoded.exchange.response === null) return;
 
       const server = activity.servers.ensure(request.server);
       server.isController ||= controllerApis.has(request.apiKey);
       countEvent(server.responses, request.answeredAt);
       server.latency.add(secondsOf(request.sentAt), latencyWithoutWaitNanos(exchange));
 
+      // A malformed response has a latency, but its values may be wrong.
+      if (decoded.response === null) return;
       for (const code of distinctErrorCodes(request.apiKey, decoded.response))
         countEvent(activity.errorsByCode.ensure(code), request.answeredAt);
     },
