@@ -44,7 +44,8 @@ test('charts count records, errors and lag in each second', async (t) => {
   const during = (inside: number, outside: number) => range(60).map((second) => (second >= 20 && second < 40 ? inside : outside));
   t.deepEqual(chartOf(report, 'produced'), { documents: during(0, 2), clicks: during(10, 10) });
   t.deepEqual(chartOf(report, 'errors'), { MESSAGE_TOO_LARGE: during(1, 0) });
-  t.deepEqual(chartOf(report, 'lag'), { billing: during(30, 30) });
+  // From the second write on, each one raises the lag by 10 until the next commit.
+  t.deepEqual(chartOf(report, 'lag'), { billing: during(40, 40).with(0, 30) });
 });
 
 test('topics and groups with the same name in two clusters are not added up', async (t) => {
