@@ -47,7 +47,6 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
   const topics = unique(partitions, ({ topic }) => topic);
   const members = stall.state === 'resumed' ? [] : possibleOwners(model, stalls);
   const records = peakLagOf(stalls.flatMap(({ parts }) => parts));
-  const isLagLowerBound = stalls.some((each) => hasInexactLogEnd(model, each));
   const abandonedFetch = abandonedFetchOf(model, stall);
   const effect = stallSentence(stalls);
 
@@ -63,7 +62,7 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
     text: [
       effect,
       usualIntervalSentence(stall),
-      records > 0 && message`its lag there reached ${say.atLeastIf(isLagLowerBound, say.pluralize(records, 'record'))}`,
+      lagSentence(model, stalls, records),
       pastDowntimeSentence(stall),
       whatConsumerDid(model, stall, members),
       stall.otherStalls > 0 && message`this was the longest of at least ${say.pluralize(stall.otherStalls + 1, 'such stall')}`,
@@ -103,6 +102,16 @@ function requestOf({ pause, consumed, owner }: CommitStall): RequestInfo | null 
 function proofOfPause({ before, endedBy, owner }: CommitPause): RequestInfo {
   const isEndedByItself = endedBy.client === before.lastCommit?.client && owner?.hasEndedPause !== false;
   return isEndedByItself ? endedBy : (before.lastCommit ?? endedBy);
+}
+
+/** Once the capture would miss a commit, the records that wait are no longer known to be the group's lag. */
+function lagSentence(model: Model, stalls: NonEmpty<CommitStall>, records: number): Message | null {
+  if (records === 0) return null;
+
+  const isLowerBound = stalls.some((each) => hasInexactLogEnd(model, each));
+  const count = say.atLeastIf(isLowerBound, say.pluralize(records, 'record'));
+  const mayLackCommits = stalls.some(({ isUnconfirmed, hiddenSince }) => isUnconfirmed && hiddenSince !== null);
+  return mayLackCommits ? message`the capture shows no commit for ${count} there` : message`its lag there reached ${count}`;
 }
 
 function hasInexactLogEnd(model: Model, { partitions, to }: CommitStall): boolean {

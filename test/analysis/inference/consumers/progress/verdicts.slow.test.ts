@@ -46,3 +46,16 @@ test('without the coordinator, slow rereads are not blamed on a record, and none
   t.like(alarms, [{ code: 'consumer-stuck', severity: 'problem', probableCause: null }]);
   t.regex(alarms[0]?.advice ?? '', /max\.poll\.interval\.ms\. Skip no record/);
 });
+
+test('a member that only repeats its commit at the coordinator may be waiting at another leader', async (t) => {
+  const { stdout, code } = await runCli([
+    'summary',
+    '-f',
+    'table',
+    '--fail-on',
+    'lag',
+    'test/data/progress/waits-at-another-leader.pcap.gz',
+  ]);
+  t.regex(stdout, /progress unknown \(.* or waits for records at a broker outside the capture\)/);
+  t.is(code, 0);
+});
