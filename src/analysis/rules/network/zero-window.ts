@@ -29,7 +29,8 @@ export const zeroWindow: Rule = {
       'A broker throttled the client, and does not read from it meanwhile.',
       'The process was frozen, for example by a long garbage collection.',
     ],
-    routineWhen: 'The pauses recur and stay below 30 s, as when a consumer takes that long between polls, or a broker throttles the client.',
+    routineWhen:
+      'The pauses recur and stay below 30 s, as when a consumer takes that long between polls, or a broker throttles the client.',
     action: 'Look for a long garbage collection, a paused process or slow processing on the side that stopped reading.',
   },
   causedBy: ['broker-unresponsive', 'broker-stopped', 'throttled'],
