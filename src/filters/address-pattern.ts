@@ -14,10 +14,10 @@ interface Endpoint {
 /** An address or network in brackets, with an optional port. `WITH_PORT` matches the form without brackets, which can't be IPv6. */
 const BRACKETED = /^\[([^\]]+)\](?::(\d+))?$/;
 const WITH_PORT = /^([^:]*):(\d+)$/;
-/** A broker's id of a connection: `BROKER:PORT-CLIENT:PORT`, then up to two counters, by release (`ServerConnectionId`). */
+/** A broker's id of a connection: `BROKER:PORT-CLIENT:PORT`, then up to two counters, depending on the release (`ServerConnectionId`). */
 const CONNECTION_ID = /^([^-]+:\d+)-([^-]+:\d+)(?:-\d+){0,2}$/;
 /**
- * Java's `InetAddress.toString` puts a slash before an address, and before that its host name, nothing, or the address again. A network
+ * The prefix that Java's `InetAddress.toString` puts before an address: `kafka-1/10.0.0.2`, `/10.0.0.2` or `10.0.0.2/10.0.0.2`. A network
  * with a mask (`10.0.0.0/255.0.0.0`) must not match.
  */
 const JAVA_HOST_NAME = /^(?:[a-z\d._-]*[a-z][a-z\d._-]*)?\/|^([^/]+)\/(?=\[?\1)/i;

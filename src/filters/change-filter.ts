@@ -8,7 +8,7 @@ import { Filter } from './filter.ts';
  * takes its old value from a response to a monitoring tool.
  */
 export class ChangeFilter {
-  /** For the dissection. */
+  /** The filter that the dissection applies to exchanges, before their configs are compared. */
   readonly exchanges: ExchangeFilter;
   /** The resource and config options alone. */
   readonly content: Filter;
@@ -28,7 +28,10 @@ export class ChangeFilter {
     };
   }
 
-  /** Whether the changes that only this response shows get rows. Their author is unknown, so no option about clients selects them. */
+  /**
+   * Whether to print rows for changes that are seen only in this response, without a captured write. Their author is unknown, so
+   * `--client`, `--client-id` and `--principal` reject them.
+   */
   admitsResponse(decoded: DecodedExchange): boolean {
     return !this.#asksForAuthor && (this.#others === null || this.#others.apply(decoded) !== null);
   }

@@ -16,7 +16,7 @@ import { HASH_ALL_BYTES, WireMemo } from '../protocol/decode/wire-memo.ts';
 import { DESCRIBE_CONFIGS } from '../protocol/schema/api-keys.ts';
 import { messagesOf, namedResources } from './named-resources.ts';
 
-/** The tests of `Filter`. */
+/** The methods of `Filter` that this class needs. */
 interface NameTests {
   resource(type: number, name: string): boolean;
   key(key: string): boolean;
@@ -49,7 +49,7 @@ export class ConfigChoice {
   }
 
   #holdsConfig(message: Decoded, context: MessageContext | null): boolean {
-    // The configs of a huge response are not on its tape, so any of them may match.
+    // The configs of a huge response are not decoded yet, so any of them may match.
     if (hasDeferredConfigs(message)) return true;
 
     const filter = this.#filter;
@@ -122,8 +122,8 @@ export class ConfigChoice {
   }
 
   /**
-   * The same for one resource, counted from its list. Most topics have one of a few lists, byte for byte, and the same bytes give the same
-   * offsets. So a response with 5,000 topics costs a few tests of each config, not 5,000.
+   * The tape positions of one resource's rejected configs, relative to its config list. Most topics have one of a few lists, byte for byte,
+   * and the same bytes give the same offsets. So a response with 5,000 topics costs a few tests of each config, not 5,000.
    */
   #rejectedOffsets(message: Decoded, resource: ResourceEntry, list: number): readonly number[] {
     const isAsked = this.#filter.resource(resource.type, resource.name);
@@ -134,7 +134,8 @@ export class ConfigChoice {
     };
     if (message.error !== null) return find();
 
-    // Besides the bytes, the result depends on these two, which the memo takes as one number.
+    // Besides the bytes, the result depends on the resource's type and on whether the resource is selected. The memo takes both as one
+    // number.
     const typeAndIsAsked = 2 * resource.type + Number(isAsked);
     const memo = this.#rejectedByList;
     const key = [nodeAt(message, list), typeAndIsAsked, message.bytes, ...byteRangeOf(message, list)] as const;

@@ -6,10 +6,10 @@ import { looksLikeTopicId } from './topic-choice.ts';
 const LISTED_NAMES = 4;
 /** `Topic.MAX_NAME_LENGTH` is 249. */
 const LONGEST_NAME = 256;
-/** `TopicPartition.toString` */
+/** A topic and a partition, as Kafka's `TopicPartition.toString` writes them: `orders-3`. */
 const PARTITION = /^(.+)-(\d+)$/;
 
-/** Collects the names that one filter option rejected, until the option matches a name. They become hints if it matches nothing. */
+/** Collects the names that one filter option rejects, until it matches one. If it never does, the rejected names become hints. */
 export class Misses {
   readonly noun: string;
   readonly #asked: readonly string[];

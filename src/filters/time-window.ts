@@ -30,8 +30,8 @@ export class TimeWindow implements RequestedTimeRange {
   }
 
   /**
-   * Whether a packet lies in the window, which one without a time never does. Records its time for {@link seen}. Throws a
-   * {@link FilterError} if the capture's start shows that the window is empty.
+   * Whether a packet lies in the window; false if it has no timestamp. Records its time for {@link seen}. Throws a {@link FilterError} if
+   * the capture's start shows that the window is empty.
    */
   has(at: PacketTime, start: PacketPosition | null): boolean {
     this.#start = start;
@@ -43,7 +43,8 @@ export class TimeWindow implements RequestedTimeRange {
   }
 
   /**
-   * Whether a time span overlaps the window. A null time is an open end. A span that ended before the capture counts as seen at its start.
+   * Whether a time span overlaps the window. A null time is an open end. A span that ended before the capture began is treated as ending at
+   * the capture's start.
    */
   overlaps(first: PacketTime | null, last: PacketTime | null, start: PacketPosition | null): boolean {
     const isEarly = (at: PacketTime | null) => this.#begin !== null && at !== null && nanosSince(this.#begin, at, start) < 0;

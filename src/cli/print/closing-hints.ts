@@ -15,10 +15,13 @@ import { refusalsText } from './refusals.ts';
 /** The requests that change configs, and that `timeline` shows. */
 const writeApis = apiKeysOf('AlterConfigs', 'IncrementalAlterConfigs');
 
-/** The exchange that the example of `show` names. */
+/** The exchange whose number the suggested `show` command uses. */
 export interface ExampleExchange {
   readonly number: number;
-  /** False if the list may have it for another reason, such as an error. `show` would then reject it with `--key` or `--non-default`. */
+  /**
+   * False if the exchange may be listed although none of its configs matches `--key` or `--non-default`, for example because it has an
+   * error. The suggested `show` must then omit those options, or it would reject the exchange.
+   */
   readonly passesConfigFilters: boolean;
 }
 
@@ -36,19 +39,23 @@ export interface ListFacts {
 
 /** A command to suggest. */
 interface Hint {
-  /** A sentence that gives the reason for it. */
+  /** A sentence that says why the command is suggested. */
   readonly remark?: string;
   readonly purpose: string;
   readonly words: readonly string[];
 }
 
-/** Ends a list with the commands to go on with. `-f table` is a copy of the screen; in a pipe, the other formats get theirs on stderr. */
+/**
+ * Ends a list with suggestions for the next command. They go to stdout on a terminal, and always with `-f table`, which prints the
+ * terminal's view even into a pipe. When another format is piped, they go to stderr.
+ */
 export async function printClosingHints(list: ListFacts, parsed: PrintArguments, run: Run): Promise<void> {
   const { streams, inputs, redactor, writer } = run;
   const stepOf = ({ purpose, words }: Hint) => ({ purpose, command: suggestedCommand(words, inputs, redactor !== null) });
 
   if (streams.terminal === null && parsed.format !== 'table') {
-    // Few hints are worth a line on stderr. That of `show` is if the list has other APIs than the default, which `show` must be given too.
+    // Only two hints are worth a line on stderr: `describe` after a long `--key` list, and `show` if `--api` selects other APIs than the
+    // default, because `show` then needs the same `--api`.
     const hints = [keyHint(list, parsed, run), apiWords(parsed.api).length > 0 ? showHint(list, parsed, run) : null];
     for (const { purpose, command } of hints.filter((hint) => hint !== null).map(stepOf)) run.note([`${purpose}: ${unwrapped(command)}`]);
     return;
@@ -74,25 +81,30 @@ function failureHint({ example, unansweredCount }: ListFacts, { format }: PrintA
   return failures.length === 0 ? null : { remark: failures.join(' '), purpose: 'Causes of failures', words: ['summary'] };
 }
 
-/** After a long list of the keys that `--key` selects, points to `describe`, which has a row for each value. */
+/** If `--key` has listed many resources, points to `describe`, which has one row for each value. */
 function keyHint({ listedResources }: ListFacts, { key }: PrintArguments, run: Run): Hint | null {
-  if (key === undefined || listedResources < MANY_RESOURCES || run.inputs.isInterface) return null;
+  // A live capture from a network interface leaves no file in which another command could find the same exchanges.
+  const isLiveCapture = run.inputs.isInterface;
+  if (key === undefined || listedResources < MANY_RESOURCES || isLiveCapture) return null;
   return { purpose: 'Resources by value', words: withOptions(['describe'], filterWords({ key })) };
 }
 
-/** Points to `timeline` for the writes that were not printed, or else for the causes of the changes that were. */
+/** Points to `timeline` if the list omits config writes that the capture has, or if it shows changes, whose causes `timeline` gives. */
 function timelineHint({ example, showsAllWrites, hasChanges }: ListFacts, _: PrintArguments, run: Run): Hint | null {
   if (example === null || hasChanges === null) return null;
 
   const hasUnlistedWrites = !showsAllWrites && writeApis.values().some((api) => run.totals?.apis.has(api));
   if (hasUnlistedWrites)
     return { remark: 'The capture has requests that write configs.', purpose: 'Who changed what', words: ['timeline'] };
-  return hasChanges && !run.inputs.isInterface ? { purpose: 'History of the changes', words: ['timeline'] } : null;
+
+  const isLiveCapture = run.inputs.isInterface;
+  return hasChanges && !isLiveCapture ? { purpose: 'History of the changes', words: ['timeline'] } : null;
 }
 
-/** An example of `show`. Exchange numbers count only the selected APIs, so it needs the same `--api`. */
+/** An example of `show`. Exchange numbers count only the selected APIs, so `show` needs the same `--api` as the list. */
 function showHint({ example }: ListFacts, parsed: PrintArguments, run: Run): Hint | null {
-  if (example === null || run.inputs.isInterface) return null;
+  const isLiveCapture = run.inputs.isInterface;
+  if (example === null || isLiveCapture) return null;
 
   const options = filterOptionsOf(parsed);
   const { key, nonDefault, ...withoutConfigOptions } = options;

@@ -65,8 +65,8 @@ function recordKeyHints(filter: Filter, run: Run): string[] {
 }
 
 /**
- * The lines for a `--key` that matched no config, although the filter selected something: it also keeps refusals. One of Kafka's own keys
- * is no typing error, so it gets them only with `includesKafkaKeys`, and if the capture has other keys.
+ * The lines for a `--key` that matched no config. The output may still have exchanges, since `--key` also keeps refused requests. A key
+ * that Kafka defines is no typing error, so it gets these lines only with `includesKafkaKeys`, and only if the capture has other keys.
  */
 export function unmatchedKeyLines(filter: Filter, run: Run, { includesKafkaKeys = false } = {}): string[] {
   const key = filter.unmatchedKey;

@@ -11,9 +11,12 @@ const HOME = '\x1b[H';
 const ERASE_LINE = '\x1b[2K';
 const ERASE_BELOW = '\x1b[J';
 const TICK_MILLIS = 1000;
-/** Nothing is read during a redraw. The next one waits this many times as long, so redraws take at most a fifth of the time. */
+/** Nothing is read during a redraw. The pause after one is this many times its duration, so redraws take at most a fifth of the time. */
 const PAUSE_PER_DRAW_TIME = 4;
-/** A redraw that took longer than this multiple of its CPU time was suspended, as by Ctrl-Z or Ctrl-S. That is not its cost. */
+/**
+ * If a redraw takes longer than this multiple of its CPU time, the process was suspended, as by Ctrl-Z or Ctrl-S. The excess doesn't count
+ * as the redraw's cost.
+ */
 const MAX_TIME_PER_CPU_TIME = 10;
 /** An event loop that is busy for less than this share of the time is waiting for input. */
 const BUSY_UTILIZATION = 0.9;
@@ -25,8 +28,8 @@ const COLUMNS = 80;
 type Draw = (record: SummaryRecord, paceNow: () => LivePace, columns: number, rows: number) => readonly string[];
 
 /**
- * Redraws the terminal's alternate screen every second, or less often if a redraw takes long. A pipe that ends within the first second
- * never opens it.
+ * Redraws the terminal's alternate screen every second, or less often if a redraw takes long. If the input ends within the first second,
+ * the alternate screen is never opened.
  */
 export class LiveScreen implements LiveDisplay {
   readonly #isPiped: boolean;

@@ -26,7 +26,7 @@ export function noMatchLines(scope: Scope, run: Run, columns = noteColumns(run))
   return [...nothingMatches(filter, record, run, []), ...hintLines(hints, run, columns)];
 }
 
-/** The same lines, for a caller that knows that nothing matched. `asked` is the filter as the user gave it. */
+/** Like {@link noMatchLines}, for a caller that knows that nothing matched. `asked` is the filter as the user gave it. */
 export function nothingMatches(
   filter: Filter,
   record: SummaryRecord,

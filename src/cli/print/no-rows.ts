@@ -45,13 +45,14 @@ const MEANINGS: Readonly<Record<RowType, string | null>> = {
   quotaChange: 'quotas that were set or removed',
   unseen: 'reasons why the result may be incomplete',
   difference: null,
+  // The sides are the two arguments of `diff`. With `'topic:staging.*' 'topic:prod.*'`, the partner of `staging.a` is `prod.a`.
   unpaired: 'topics or groups without a partner, if the sides are patterns',
 };
 
 /** These rows need no decoded request. */
 const NETWORK_TYPES: readonly RowType[] = ['notKafka', 'tls', 'path', 'openConnections', 'unseen'];
 
-/** Says that there is no row of a type, or that the capture can't show whether there is one, and what such rows are. */
+/** The note for an empty `--rows`. It says that there are no such rows, or that the capture can't tell, and then what the rows mean. */
 export function noRowsText(type: RowType, scope: Scope): string | null {
   const meaning = MEANINGS[type];
   if (meaning === null) return null;
@@ -68,9 +69,12 @@ export function noRowsText(type: RowType, scope: Scope): string | null {
 function doubtAbout(type: RowType, { model, filteredCounts }: Scope): string | null {
   if (model.capture.record?.frames.requests === 0 && !NETWORK_TYPES.includes(type)) return 'no Kafka request could be read';
 
-  const { oldBrokerMaximums } = filteredCounts.requests.requests;
-  if (type !== 'belowKafka4' || oldBrokerMaximums.size === 0) return null;
+  // `filteredCounts.requests` has several stores for the exchanges that match the filter, among them one for requests.
+  const { requests: requestStore } = filteredCounts.requests;
+  // By API key, a version that Kafka 4 rejects but that was the broker's highest. The client may well support a newer one.
+  const versionsLimitedByBroker = requestStore.oldBrokerMaximums;
+  if (type !== 'belowKafka4' || versionsLimitedByBroker.size === 0) return null;
 
-  const versions = Array.from(oldBrokerMaximums, ([apiKey, version]) => `${apiNameOf(apiKey)} v${version}`);
+  const versions = Array.from(versionsLimitedByBroker, ([apiKey, version]) => `${apiNameOf(apiKey)} v${version}`);
   return `clients sent ${versions.join(', ')}, but their broker offers nothing newer`;
 }

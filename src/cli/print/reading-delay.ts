@@ -26,7 +26,7 @@ export class ReadingDelay {
   /** A lower bound of the delay, or null if reading keeps up. */
   behindMillis: number | null = null;
   readonly #liveness = new Liveness(LIVE_PACE);
-  /** How far this host's clock is ahead of the capture's, at most. */
+  /** An upper bound on how far this host's clock is ahead of the capture's clock. */
   #clockOffsetMillis: number;
   #previous: ReadingSample | null = null;
   #wasLate = false;
@@ -54,7 +54,7 @@ export class ReadingDelay {
     const { now, packets, firstTime, lastTime, hasWaited } = sample;
     if (firstTime === null || lastTime === null || packets === previous.packets) return 0;
 
-    // `lastTime` is the highest time so far, so it stands still if new packets have earlier ones.
+    // `lastTime` is the highest timestamp so far, so it stands still if the new packets have earlier timestamps.
     const wasClockSetBack = lastTime === previous.lastTime;
     if (wasClockSetBack) {
       this.#clockOffsetMillis = Number.POSITIVE_INFINITY;

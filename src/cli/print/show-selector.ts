@@ -65,7 +65,7 @@ export class ShowSelector implements ExchangeFilter {
   }
 }
 
-/** The error for when nothing was found. It names the connections that could not be read, since they may have it. */
+/** The error for when nothing was found. It names the unreadable connections, since they may hold the wanted exchange or record. */
 export function notFoundError(run: Run, message: string): UsageError {
   return new UsageError([...unreadTexts(unreadConnections(run.unread)).map((text) => `${text}.`), message].join('\n'));
 }

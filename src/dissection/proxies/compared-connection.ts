@@ -1,6 +1,10 @@
 // A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
 // the broker's (back). The join stage finds such pairs. Until a connection shows a sign of being a leg, only a fingerprint (checksum and
 // addresses) is kept of each compared request. Twins are connections with the same TCP sequence numbers, as before and after NAT.
+//
+// An exchange on a leg is pending until it ends, and then queued until it can be passed on. Two other words are independent of that state:
+// - Postponed: the request may be a copy, so the analysis is not told of it until that is decided.
+// - Delayed: TCP reassembly has a connection's segments but can't deliver them yet, because earlier bytes are missing.
 
 import type { Call, Closing, Exchange, KafkaConnection, Reason } from '../../pipeline/kafka/exchange.ts';
 import { FrameDigest } from '../../pipeline/kafka/frame-digest.ts';
@@ -15,7 +19,7 @@ import type { LikelyBrokers } from './likely-brokers.ts';
 import type { RecentRequests } from './recent-requests.ts';
 import { type Route, routeOf } from './route.ts';
 
-/** If a capture begins between the two copies of a request, the second is taken to be among this many first packets. */
+/** If a capture begins between a request's original and its copy, the copy is assumed to be within this many first packets. */
 const FIRST_PACKETS = 16;
 
 /** Receives all that leaves the join stage. */
@@ -39,7 +43,8 @@ type Compared = Fingerprint | LegExchange;
 
 /**
  * One connection in the join stage. It chooses the requests that are compared, and follows each until it ends. The request is then queued
- * to be joined with its counterpart, or forgotten. Every connection has one, so all that only a proxy or NAT needs is in its {@link Leg}.
+ * to be joined with its counterpart (its original or its copy), or forgotten. Every connection has an instance, so the state that only a
+ * proxy or NAT needs is kept apart, in a {@link Leg}.
  */
 export class ComparedConnection implements LegSink, Transport {
   leg: Leg | null = null;
@@ -86,7 +91,7 @@ export class ComparedConnection implements LegSink, Transport {
     return recent.frontsOf(fingerprint).some(matches) || recent.backsOf(fingerprint, request.first).some(matches);
   }
 
-  /** Makes this or another connection a leg, unless it is one. Its fingerprints become pending exchanges. */
+  /** Returns the leg of this or another connection. If it has none, creates one, and turns its fingerprints into pending exchanges. */
   private ensureLeg(transport: Transport): Leg {
     if (transport.leg !== null) return transport.leg;
 
@@ -103,7 +108,7 @@ export class ComparedConnection implements LegSink, Transport {
 
   /**
    * Adds a new exchange to its leg, and looks both for its originals and for its copies, because TCP reassembly may deliver either first.
-   * If it may be a copy, it is postponed: the analysis hears of it only once that is decided.
+   * Postpones the exchange if it may be a copy.
    */
   private addToLeg(exchange: LegExchange): void {
     const { recent, delayed } = this.#context;
@@ -118,6 +123,7 @@ export class ComparedConnection implements LegSink, Transport {
 
     if (exchange.originals.length > 0 || delayed.updateFront(exchange) || leg.mayBeBack(previous)) {
       exchange.isPostponed = true;
+      // A possible copy suggests that the connection is behind a proxy or NAT, so its next requests are compared too.
       leg.noteHint();
     }
   }
@@ -135,7 +141,10 @@ export class ComparedConnection implements LegSink, Transport {
     return fronts;
   }
 
-  /** Called at the header of a response. It may also make the connection a leg, and pause its queue until the next segment. */
+  /**
+   * Whether another connection may have the same exchange. It is called at the header of the response, and has side effects: it makes this
+   * connection a leg if a twin or a delayed copy may turn up, and pauses the leg's queue if the next segment may reveal a twin.
+   */
   mayHaveCounterpart(compared: Compared): boolean {
     const mayGetTwin = this.mayGetTwinWithNextSegment(compared);
     if (mayGetTwin) this.#context.queues.pause(this.ensureLeg(this));
@@ -145,8 +154,8 @@ export class ComparedConnection implements LegSink, Transport {
   }
 
   /**
-   * If the capture lacks a connection's first request before NAT, that side first appears with the copy of the response, which is the next
-   * segment. The exchange is held back until that segment has been read, and no longer, which keeps the order of the output.
+   * If the capture has a connection's first request only after NAT, the twin before NAT first appears with the translated response, which
+   * is the next segment. The exchange stays queued until that segment has been read, and no longer, to keep the output in order.
    */
   private mayGetTwinWithNextSegment({ request, first }: Compared): boolean {
     const { segmentSeq, recent } = this.#context;
@@ -154,7 +163,10 @@ export class ComparedConnection implements LegSink, Transport {
     return first.number <= FIRST_PACKETS || recent.hasUnlinkedTwin;
   }
 
-  /** Makes the connection a leg if TCP reassembly has found its twin meanwhile, or holds back what may be the request's copy. */
+  /**
+   * Makes the connection a leg if it now has a twin, or if a delayed connection may have the request's copy. The leg records that delayed
+   * connection, so that the exchange can wait for the copy.
+   */
   private findDelayedBack(compared: Compared): void {
     const { delayed } = this.#context;
     const bytes = compared.request?.bytes ?? null;

@@ -14,12 +14,12 @@ export class CopyFilter {
   readonly #options: Options;
   readonly #skipsCopies: boolean;
   /**
-   * The original of the last call on each connection, if that was a copy. A gap or a SASL token is never marked as a copy, so it is left
-   * out if that call was.
+   * For each connection whose last call was a copy, that call's original. Gaps in the TCP stream and SASL tokens are not compared between
+   * connections, so they are treated like the call before them: if that call was left out as a copy, so are they.
    */
   readonly #lastOriginals = new WeakMap<KafkaConnection, Original>();
   #copyCount = 0;
-  /** The copies whose original is in the capture too. */
+  /** `#copyCount` without the copies whose original the capture has lost. Only these exchanges are really in the capture twice. */
   #doubledCount = 0;
   #firstCopyAt: PacketPosition | null = null;
   /** Why the first copy is in the capture, for the diagnostic. */
@@ -36,7 +36,7 @@ export class CopyFilter {
     return this.#options.filter?.admitsConnection?.({ ...connection, ...original }) ?? true;
   }
 
-  /** A sink that passes traffic to the observer, without that of copies; null if there is no observer. */
+  /** A sink that passes the traffic of connections to the observer, except the traffic of copies; null if there is no observer. */
   get traffic(): TrafficSink | null {
     const { observer } = this.#options;
     if (observer === undefined) return null;
@@ -105,6 +105,7 @@ export class CopyFilter {
 
     const exchanges = this.#doubledCount === 1 ? '1 exchange is' : `${this.#doubledCount} exchanges are`;
     diagnostics.report({
+      // Despite its name, this code covers proxies as well as NAT.
       code: 'exchanges-translated',
       message: `${exchanges} there twice, ${this.#reason}; ${this.#skipsCopies ? 'each counts once' : 'the copies are included'}`,
       ...packetDiagnosticFields(this.#firstCopyAt),

@@ -1,5 +1,6 @@
 // A capture at a proxy or NAT has each exchange on two connections, called legs: the original on the client's side (front), and its copy on
 // the broker's (back). An exchange that has ended is queued until it is known whether it is a copy, and then emitted to the sink.
+// It is emitted in two parts: its call (the headers of the request and the response), and its frames (the bytes of both messages).
 
 import { MAX_HELD_COPY_BYTES } from '../../limits.ts';
 import { assignPosition, isLater, nanosBetween, noPosition, type PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -31,7 +32,7 @@ export interface QueueSink extends Required<ExchangeSink> {
  * exchange 5 waits for its original, exchange 6 waits behind it, even if its own original is known.
  */
 export class LegQueues {
-  /** Capture time in nanoseconds, which doesn't go back if the packets do. It was advanced last at `#checkedAt`. */
+  /** Capture time in nanoseconds. It never decreases, even if the timestamps go back. It was last advanced at `#checkedAt`. */
   now = 0;
   readonly #checkedAt = noPosition();
   readonly #sink: QueueSink;
@@ -51,24 +52,30 @@ export class LegQueues {
     this.#recent = recent;
   }
 
-  /** Appends an exchange that has just become `queued`. Its bytes are borrowed. */
+  /**
+   * Appends an exchange that has just become `queued`. The caller may reuse the buffers of its frames after this returns, so the frames are
+   * copied if the exchange has to wait.
+   */
   add(exchange: LegExchange): void {
     const { leg } = exchange;
     if (exchange.response !== null && exchange.request !== null && leg.backs.length > 0) leg.lastAnswered = exchange.first;
     if (exchange.originals.length > 0) exchange.originals = exchange.originals.filter((each) => !isRejectedByBroker(exchange, each));
 
     leg.queue.push(exchange);
-    // The copies go first, so that they can still complete this exchange.
+    // The copies are released first: if the capture lacks part of this exchange, a copy can supply it only until this one is emitted.
     for (const back of waitingBacksOf(exchange)) this.#release(back);
     this.#release(leg);
 
-    // Most exchanges were emitted by now. Only one that waits needs a copy of its bytes.
+    // Usually the exchange has been emitted by now. Its frames need to be kept only if it still waits.
     const { state } = exchange;
     if (state.name === 'queued') this.#keepFrames(exchange, state, state.output.exchange);
     if (this.#keptBytes - (this.#largest?.keptBytes ?? 0) > MAX_HELD_COPY_BYTES) this.flush();
   }
 
-  /** Adds the frames of an exchange whose call ended before its request did. */
+  /**
+   * Adds the frames of an exchange that was queued without them, because the response came, or the server closed the connection, before the
+   * request's last byte.
+   */
   addFrames(exchange: LegExchange, frames: Exchange): void {
     const { state } = exchange;
     if (state.name === 'queued') this.#keepFrames(exchange, state, frames);
@@ -108,7 +115,7 @@ export class LegQueues {
     }
   }
 
-  /** Ends all waits. Copies come first, so that they can still complete their originals. */
+  /** Ends all waits. The back legs go first, so that their copies can supply missing requests or responses to the queued originals. */
   flush(): void {
     this.resume();
     for (const leg of this.#legs) if (leg.front !== null) this.#release(leg, false);
@@ -185,7 +192,7 @@ export class LegQueues {
     this.#countMemory(exchange, frames);
   }
 
-  /** Counts the memory of an exchange that stays. */
+  /** Counts the memory of an exchange that is kept, either in a queue or for a copy that may still come. */
   #countMemory(exchange: LegExchange, frames: Exchange | null): void {
     const frameBytes = (frames?.request?.bytes.length ?? 0) + (frames?.response?.bytes.length ?? 0);
     const digestBytes = (exchange.request?.digest.keptBytes ?? 0) + (exchange.ending?.digest?.keptBytes ?? 0);
@@ -197,7 +204,7 @@ export class LegQueues {
     this.#legs.add(exchange.leg);
   }
 
-  /** Frees an exchange that no copy will look for. If it was answered without one, that suggests that its server is a broker. */
+  /** Frees an exchange that no copy will look for. If it was answered and has no copy, its server is probably a broker, not a proxy. */
   #forget(exchange: LegExchange): void {
     const { leg, apiKey, request, response, duplicateOf, copies } = exchange;
     const isAnswered = request !== null && response !== null && duplicateOf === undefined;

@@ -35,10 +35,14 @@ export class TimeSteps {
     return goesBack;
   }
 
-  /** dumpcap writes the packets of each interface in batches, so a step from one interface to another may be longer. */
+  /**
+   * Within one interface, a step back is routine only up to a few milliseconds (less than `MIN_MISPLACED_MILLIS`). Between interfaces, a
+   * far longer step back is routine (less than `MIN_STEP_MILLIS`), because dumpcap writes each interface's packets in batches.
+   */
   #isLongStep(seconds: number, nanos: number, interfaceId: number): boolean {
     const millis = (this.#seconds - seconds) * 1000 + (this.#nanos - nanos) / 1e6;
-    return millis >= (interfaceId === this.#interfaceId ? MIN_MISPLACED_MILLIS : MIN_STEP_MILLIS);
+    const isSameInterface = interfaceId === this.#interfaceId;
+    return millis >= (isSameInterface ? MIN_MISPLACED_MILLIS : MIN_STEP_MILLIS);
   }
 }
 
@@ -58,9 +62,9 @@ export class TimestampFacts {
   #interfaceId = 0;
   readonly #steps = new TimeSteps();
 
-  /** `includesRotated`: several files need the scan even if each begins where the one before it ends. */
-  needsSegmentScan(includesRotated: boolean): boolean {
-    return this.isIrregular || (includesRotated && this.hasSeveralParts);
+  /** With `scansRotatedFiles`, several files always need the scan, even if each begins where the one before it ends. */
+  needsSegmentScan(scansRotatedFiles: boolean): boolean {
+    return this.isIrregular || (scansRotatedFiles && this.hasSeveralParts);
   }
 
   add(packet: Packet): void {
@@ -78,7 +82,8 @@ export class TimestampFacts {
   #beginPart({ part, interfaceId, tap, seconds, nanos }: Packet): void {
     const start = { seconds, nanos };
     if (this.#part !== null) {
-      // A packet's `tap` is above 0 if its file overlaps with another.
+      // `tap` numbers the capture points from 0, and a file gets a new number if it overlaps another in time. So a number above 0
+      // shows a second capture point, which rotation can't explain.
       const isRotation = part !== this.#part && tap === 0 && this.isRotatedTo(start);
       this.hasSeveralParts = true;
       this.isIrregular ||= !isRotation;

@@ -34,7 +34,7 @@ const LAST_SAMPLE_BYTES = MAX_SEARCHED_RECORD_BYTES;
 
 interface ScanOptions {
   readonly inputCount: number;
-  /** Read all packets, however large the capture is, or those up to the first sign. */
+  /** Read on however large the capture is, until its end or the first sign of several sources. */
   readonly isThorough: boolean;
   readonly isStopped: () => boolean;
 }
@@ -60,7 +60,8 @@ export async function scanTimestamps(input: Input, { inputCount, isThorough, isS
   } catch (error) {
     if (!(error instanceof CaptureError)) throw error;
 
-    // Any other error means that the file is no capture, and so has no packets that are yet to be seen.
+    // `ArchiveFound` is an archive that was too large to open here, and that may hold several files. Every other `CaptureError` means that
+    // the input can't be read as a capture, so it has no packets left to scan.
     if (error instanceof ArchiveFound) facts.hasSeveralParts = true;
     else facts.coverage = 'all';
     return facts;
@@ -75,6 +76,7 @@ export async function scanTimestamps(input: Input, { inputCount, isThorough, isS
     }
 
     const { hasOtherTap, part } = reader.packet;
+    // `part` has an index for each archive that encloses the packet's file, followed by one for the file itself.
     const isInArchive = part.length > 1;
     if (hasOtherTap || isInArchive) facts.hasSeveralParts = true;
     await readSamples(reader, facts, isStopped);
@@ -84,7 +86,7 @@ export async function scanTimestamps(input: Input, { inputCount, isThorough, isS
   }
 }
 
-/** Reads packets to the end, which gives true, or until `goesOn` refuses more bytes. */
+/** Reads packets until the capture ends or `goesOn` returns false. Returns whether the end was reached. */
 async function readWhile(reader: CaptureReader, facts: TimestampFacts, goesOn: () => boolean): Promise<boolean> {
   while (readBuffered(reader, facts) === Step.starved) {
     if (!goesOn()) return false;
@@ -99,9 +101,13 @@ function readBuffered(reader: CaptureReader, facts: TimestampFacts): Step {
   return step;
 }
 
-/** The size after decompression, at the ratio so far. An archive reports its progress too late for that. */
+/**
+ * Estimates the size after decompression from the ratio so far. An archive reports its progress too late to give a ratio, so only the bytes
+ * read so far count.
+ */
 function expectedBytes({ packet, bytesRead, inputBytesRead, inputBytes = inputBytesRead }: CaptureReader): number {
-  return packet.part.length > 1 ? bytesRead : bytesRead * Math.max(1, inputBytes / inputBytesRead);
+  const isInArchive = packet.part.length > 1;
+  return isInArchive ? bytesRead : bytesRead * Math.max(1, inputBytes / inputBytesRead);
 }
 
 async function readSamples(reader: CaptureReader, facts: TimestampFacts, isStopped: () => boolean): Promise<void> {
@@ -113,7 +119,8 @@ async function readSamples(reader: CaptureReader, facts: TimestampFacts, isStopp
   const count = Math.ceil(lastOffset / distance);
   for (let sample = 1; sample <= count && !facts.isIrregular && !isStopped(); sample++) {
     const isFound = await skipTo(Math.floor((sample * lastOffset) / count));
-    // The file may go on in another format, or in another year. Only a segment scan can tell.
+    // `skipTo` finds only packets like those read so far: of the same file format, and in a classic pcap with a timestamp at most some
+    // months away. If it finds none, a different capture may have been appended, which only a segment scan can tell.
     if (!isFound) facts.isIrregular = true;
     else if (reader.next() === Step.packet) facts.add(reader.packet);
   }
