@@ -17,7 +17,8 @@ const findingsOf = async (path: string) => (await strictSummary([path])).filter(
 
 /** Runs a finding's command with NDJSON in place of `-f line`. */
 async function listedBy<Row>({ see }: FindingRow, path: string, ...options: string[]): Promise<Row[]> {
-  const { stdout } = await runCli([...see.slice(2).filter((word) => word !== '--full'), ...options, '-q', path]);
+  const words = see[0] === '-f' ? see.slice(2) : see;
+  const { stdout } = await runCli([...words.filter((word) => word !== '--full'), ...options, '-q', path]);
   return stdout.split('\n').flatMap((line) => (line === '' ? [] : JSON.parse(line)));
 }
 

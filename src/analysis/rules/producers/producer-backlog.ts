@@ -70,10 +70,8 @@ function findingOf(backlogs: NonEmpty<Backlog>): Finding {
   const requests = backlogs.map((backlog) => backlog.request);
   const clients = unique(requests, ({ client }) => client);
   // A backlog has cleared only if the age came down and was still low at the last measurement.
-  const didAgeComeDown = end !== null;
-  const haveAllCleared = didAgeComeDown && backlogs.every(hasCleared);
+  const haveAllCleared = end !== null && backlogs.every(hasCleared);
   const isBelowCommonTimeouts = growthMillis < TIMEOUT_MILLIS;
-  const isHarmless = didAgeComeDown || isBelowCommonTimeouts;
 
   const effect = message`${say.clients(clients)} built up a backlog`;
   return findingFromRequests(requests, {
@@ -91,7 +89,7 @@ function findingOf(backlogs: NonEmpty<Backlog>): Finding {
     course: backlogs.map((each) => ({ confirmedAt: each.end === null ? instantAt(each.peak.time) : null, isOver: hasCleared(each) })),
     proof: request.sentAt,
     evidence: { view: 'lines', apis: [PRODUCE], clients, since: instantAt(onset.time) },
-    harm: isHarmless ? null : { kind: 'blocked', clients: backlogs.length, millis: growthMillis, effect },
+    harm: isBelowCommonTimeouts ? null : { kind: 'blocked', clients: backlogs.length, millis: growthMillis, effect },
     subjects: [...clients, ...unique(requests, ({ server }) => server)],
   });
 }

@@ -31,9 +31,11 @@ for (const [index, file] of sweep(recordings.entries())) {
     );
     const all = [...subjects, ['--resource', 'broker:1']];
     const columns = index % 2 === 0 ? 80 : 100;
+    // In a narrow terminal, the last cells of a table's row go on a second line.
+    const maxLines = columns === 80 ? 130 : 120;
     for (const words of all) {
       const lines = (await pageOf(words, file, columns)).trimEnd().split('\n');
-      t.true(lines.length <= 120, `${words.join(' ')}: ${lines.length} lines`);
+      t.true(lines.length <= maxLines, `${words.join(' ')}: ${lines.length} lines`);
       t.deepEqual(
         lines.filter((line) => line.length > columns && !SUBJECT_OF_COMMAND.test(line)),
         [],

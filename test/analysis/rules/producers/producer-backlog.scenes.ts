@@ -37,7 +37,7 @@ export const scenes: readonly Scene[] = [
     code: 'producer-backlog',
     about: 'it clears; an idle producer that copies event times has none',
     trigger: delayed((n) => (n < 15 ? n / 2 : 0), 0.9),
-    expected: /^notice: .*The backlog cleared 1 s after its peak\.$/,
+    expected: /^problem: .*The backlog cleared 1 s after its peak\.$/,
     nearMiss: delayed((n) => n / 2, 0.002),
   },
   {
