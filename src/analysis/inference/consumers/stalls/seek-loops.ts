@@ -7,9 +7,9 @@ import { memberships } from '../../../entities/groups/memberships.ts';
 import { MIN_READS, type Reread, type SeekReread } from '../../../model/consumers/fetch-position.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { secondsOf } from '../../../model/statistics/series.ts';
+import { showsAllRequests } from '../../capture/capture-point.ts';
 import { consumerKey } from '../consumers.ts';
 import { committedOffsetsOfConsumer, positionsOfConsumer } from '../partition-consumers.ts';
-import { wouldShowFetches } from './fetch-activity.ts';
 import { latePollsOf } from './late-polls.ts';
 import { MIN_LOOP_MILLIS, type RereadLoop, soleOffsetWithValue } from './loop-criteria.ts';
 
@@ -90,7 +90,7 @@ export function causeOfLoop(model: Model, { group, count, first, last, isRestart
   if (!isRestart && isExplainedByRebalances(model, group, count)) return 'rebalances';
   if (elapsed(first, last) / (count - 1) < MIN_SLOW_POLL_MILLIS) return 'record';
 
-  const mayBeSlow = group === null ? !wouldShowFetches(model) : pollsTooLate(model, group);
+  const mayBeSlow = group === null ? !showsAllRequests(model) : pollsTooLate(model, group);
   return mayBeSlow ? 'record-or-slowness' : 'record';
 }
 
