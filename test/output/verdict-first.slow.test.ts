@@ -6,7 +6,7 @@ const SIZE_LIMIT = 'captures/incident-max-message-bytes.pcap.gz';
 const RETENTION = 'captures/incident-orders-retention.pcap.gz';
 const HEALTHY = 'captures/kafka4.1-kafkajs-v2.pcap.gz';
 const LAGGING = 'test/data/cluster/slow-consumer.pcap.gz';
-const POSSIBLY_HUNG = 'test/data/findings/hung-before-the-capture.pcap.gz';
+const POSSIBLY_HUNG = 'test/data/progress/hung-for-100-seconds.pcap.gz';
 
 const screenOf = async (...args: string[]) => String((await runInProcess(args, { columns: 120, rows: 50 })).stdout);
 const tallyOf = async (...args: string[]) => /^What stands out: (.*)/m.exec(await screenOf('summary', '--no-color', ...args))?.[1] ?? '';

@@ -529,7 +529,7 @@ test('a report with only notices has the same verdict, unless one of them is uns
   t.deepEqual([...new Set(report.findings.map(({ severity }) => severity))], ['notice']);
   t.regex(visibleText(html), /The checks found no known problem/);
 
-  const unsure = visibleText((await pageOf('test/data/findings/hung-before-the-capture.pcap.gz')).html);
+  const unsure = visibleText((await pageOf('test/data/progress/hung-for-100-seconds.pcap.gz')).html);
   t.regex(unsure, /1 possible problem.*possible problem\s+Group .*claims-readers/s);
   t.notRegex(unsure, /no known problem/);
 });

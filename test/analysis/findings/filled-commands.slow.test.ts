@@ -12,7 +12,7 @@ import { runCli } from '../../helpers/run-cli.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { findingsIn } from '../rules/scene.ts';
 
-const HUNG = 'test/data/findings/hung-before-the-capture.pcap.gz';
+const HUNG = 'test/data/progress/hung-for-100-seconds.pcap.gz';
 const DENIED = 'captures/incident-orders-retention.pcap.gz';
 const HOSTILE = [
   '$(id)',

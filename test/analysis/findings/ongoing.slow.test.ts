@@ -219,7 +219,7 @@ test('the live screen marks the ongoing problem, and does not call the other one
 });
 
 test('the live screen marks a possible problem', async (t) => {
-  t.regex(await liveScreenOf(recording('hung-before-the-capture')), /• +\[possible problem\] Group "claims-readers" /);
+  t.regex(await liveScreenOf('test/data/progress/hung-for-100-seconds.pcap.gz'), /• +\[possible problem\] Group "claims-readers" /);
 });
 
 for (const words of ['summary', 'summary --full', 'summary --redact', 'describe', 'describe --full'])
