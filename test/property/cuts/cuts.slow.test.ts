@@ -3,7 +3,7 @@ import { METADATA } from '../../../src/protocol/schema/api-keys.ts';
 import { connectionFrom, ordersMetadata, unanswered } from '../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
 import { range } from '../../helpers/group-lab.ts';
-import { captureOf, frame, type Raw, type ScriptedConnection, type ScriptedExchange } from '../../helpers/lab.ts';
+import { captureOf, frame, metadata, type Raw, type ScriptedConnection, type ScriptedExchange } from '../../helpers/lab.ts';
 import { scratchFile } from '../../helpers/scratch.ts';
 import { recordTls } from '../../helpers/tls-recording.ts';
 import { batch, produce } from '../../helpers/traffic-lab.ts';
@@ -114,6 +114,9 @@ const NOT_LEADER = errorCodeOf('NOT_LEADER_OR_FOLLOWER');
 const CONCURRENT = errorCodeOf('CONCURRENT_TRANSACTIONS');
 const failsForSixSeconds = (errorCode: number) => range(7).map((at) => write(at, errorCode));
 
+/** With further brokers, a redirected producer may have gone on outside the capture. */
+const onlyBroker = (at: number) => metadata(at, [[1, '10.0.0.1', 9092]]);
+
 const retries: readonly [title: string, script: readonly ScriptedExchange[], end: number, problems: readonly string[]][] = [
   ['during a wait for the previous transaction has no problem', failsForSixSeconds(CONCURRENT), 6, []],
   ['long after a failed wait for the previous transaction has a problem', failsForSixSeconds(CONCURRENT), 11, ['records-refused']],
@@ -123,6 +126,7 @@ const retries: readonly [title: string, script: readonly ScriptedExchange[], end
 
 for (const [title, script, end, problems] of retries) {
   test(`a capture that ends ${title}`, async (t) => {
-    t.deepEqual(await liveProblems(t, [monitorUntil(end), connectionFrom('shop', script, OPEN)]), problems);
+    const monitor = connectionFrom('monitor', range(end + 1).map(onlyBroker), OPEN);
+    t.deepEqual(await liveProblems(t, [monitor, connectionFrom('shop', script, OPEN)]), problems);
   });
 }
