@@ -8,20 +8,23 @@ import { type Model, memoized } from '../../model/model.ts';
 import { stalls } from '../network/paths.ts';
 import { heartbeatMillisOf, type Withdrawal } from './withdrawals.ts';
 
+/**
+ * - `up`: a connection of the host outlasted the heartbeats. A new connection would prove nothing, since the host may have restarted.
+ * - `unreachable`: the host stopped acknowledging data when the heartbeats stopped.
+ */
+export type HostState = 'up' | 'unreachable' | 'unknown';
+
 const unacknowledgedByHost = memoized((model) => {
   const unacknowledged = stalls(model).filter(({ kind }) => kind === 'unacknowledged');
   return groupBy(unacknowledged, ({ host }) => host);
 });
 
-/**
- * Whether the capture shows that a member's host was still up after the member withdrew: one of its connections outlasted the heartbeats.
- * A new connection would prove nothing, since the host may have restarted.
- */
-export function hasHostStayedUp(model: Model, { how, request, rejoin, state }: Withdrawal): boolean {
-  if (how === 'left' || rejoin !== null) return true;
+/** The state of a member's host just after the member left its group, or stopped sending heartbeats. */
+export function hostStateAfter(model: Model, { how, request, rejoin, state }: Withdrawal): HostState {
+  if (how === 'left' || rejoin !== null) return 'up';
 
   const host = connectionOf(model, request)?.host;
-  if (host === undefined) return false;
+  if (host === undefined) return 'unknown';
 
   // A few missed heartbeats. The session timeout itself may be minutes.
   const silenceMillis = HEARTBEATS_PER_SESSION * heartbeatMillisOf(state);
@@ -37,7 +40,8 @@ export function hasHostStayedUp(model: Model, { how, request, rejoin, state }: W
     isBefore(connection.first, request.sentAt) &&
     !stalledStreams.has(connection.stream) &&
     elapsed(request.sentAt, connection.ended ?? connection.last) - idleMillisAtEnd(connection) > silenceMillis;
-  return connectionsOfHost(model, host).some(hasOutlasted);
+  if (connectionsOfHost(model, host).some(hasOutlasted)) return 'up';
+  return stalledStreams.size > 0 ? 'unreachable' : 'unknown';
 }
 
 /** A broker closes an idle connection whether or not its peer is up, and a host that has restarted resets it. */

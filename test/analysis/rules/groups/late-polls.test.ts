@@ -53,30 +53,22 @@ const asksForMetadata = (client: string, from: number): ScriptedConnection => ({
 });
 const otherHost = asksForMetadata('10.0.0.8:40000', 0);
 
-for (const [about, capture] of [
-  ['another connection of its host goes on', [fallsSilent(30), asksForMetadata('10.0.0.9:40001', 0)]],
-  ['its heartbeats stop after the default interval', [fallsSilent(309)]],
-] as const) {
-  test(`a silent member probably exceeded its unknown poll interval if ${about}`, async (t) => {
-    const finding = (await findingsIn([...capture, otherHost])).find(({ code }) => code === 'group-unsettled');
-    t.like(finding, { severity: 'problem', probableCause: 'The application exceeded max.poll.interval.ms.' });
-    t.regex(finding?.advice ?? '', /^Take a thread dump/);
-  });
-}
+const POLL_TITLE = /may have exceeded max\.poll\.interval\.ms/;
+const NEUTRAL_TITLE = /stopped making progress, and then stopped sending heartbeats/;
 
-for (const [about, capture] of [
-  ['nothing else comes from it', [fallsSilent(30)]],
-  ['it only opens a new connection', [fallsSilent(30), asksForMetadata('10.0.0.9:40001', 90)]],
-  ['the broker closes its idle connection', [{ ...fallsSilent(30), closedBy: 'server', closedAt: 400 }]],
+for (const [about, capture, title, advice] of [
+  ['nothing else comes from its host', [fallsSilent(30)], NEUTRAL_TITLE, /^Check whether 10\.0\.0\.9 went down/],
+  ['its host only opens a new connection', [fallsSilent(30), asksForMetadata('10.0.0.9:40001', 90)], NEUTRAL_TITLE, /^Check whether/],
+  ['the broker closes its idle connection', [{ ...fallsSilent(30), closedBy: 'server', closedAt: 400 }], NEUTRAL_TITLE, /^Check whether/],
+  ['another connection of its host goes on', [fallsSilent(30), asksForMetadata('10.0.0.9:40001', 0)], POLL_TITLE, /^Take a thread dump/],
+  ['its heartbeats stop after the default interval', [fallsSilent(309)], POLL_TITLE, /^Take a thread dump/],
 ] as const) {
-  test(`a silent member's host may have crashed if ${about}, so only the stall is reported`, async (t) => {
-    const findings = await findingsIn([...capture, otherHost]);
-    const alarms = findings.filter(({ severity, isPossibleProblem }) => severity === 'problem' || isPossibleProblem);
-    t.deepEqual(
-      alarms.map(({ code }) => code),
-      ['consumer-stopped'],
-    );
-    t.notRegex(alarms[0]?.probableCause ?? '', /max\.poll/);
+  test(`a member with an unknown poll interval falls silent, and ${about}`, async (t) => {
+    const finding = (await findingsIn([...capture, otherHost])).find(({ code }) => code === 'group-unsettled');
+    t.is(finding?.severity, 'problem');
+    t.regex(finding?.title ?? '', title);
+    t.regex(finding?.advice ?? '', advice);
+    t.is(finding?.probableCause !== null, title === POLL_TITLE);
   });
 }
 

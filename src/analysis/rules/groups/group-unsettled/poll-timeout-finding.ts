@@ -59,6 +59,7 @@ export function findingOfPollTimeouts(
   const { clients } = fields.about;
 
   const isCertain = timeouts.some((timeout) => timeout.isCertain);
+  const mayBeUnreachable = timeouts.every((timeout) => timeout.mayBeUnreachable);
   const isWorker = kindOfMember(model, timeouts[0].member) === 'connect';
   const knownIntervals = unique(timeouts, ({ intervalMillis }) => intervalMillis).filter((millis) => millis !== null);
   const missing = isWorker ? [] : missingMembers(model, membership.group, timeouts);
@@ -71,15 +72,20 @@ export function findingOfPollTimeouts(
   const verb = isCertain ? 'exceeded' : 'may have exceeded';
   const key = literal(isWorker ? WORKER_POLL_KEY : POLL_KEY);
   const keyAndValue = knownIntervals.length > 0 ? message`${key} (${say.list(knownIntervals.map(say.duration))})` : key;
-  const title = message`${who} of ${say.group(membership.group)} ${verb} ${keyAndValue}${howOften(timeouts.length)}`;
+  const what = mayBeUnreachable ? message`stopped making progress, and then stopped sending heartbeats` : message`${verb} ${keyAndValue}`;
+  const title = message`${who} of ${say.group(membership.group)} ${what}${howOften(timeouts.length)}`;
 
   return {
     title,
     seen: [
       leaveSentence(timeouts, clients),
-      joinSentences(gapSentence(timeouts), knownIntervals.length === 0 && message`the capture does not show the value of ${key}`),
+      joinSentences(
+        gapSentence(timeouts),
+        knownIntervals.length === 0 && message`the capture does not show the value of ${key}`,
+        mayBeUnreachable && message`the application may have exceeded ${keyAndValue}, or its host may have crashed or been cut off`,
+      ),
     ],
-    probableCause: !isCertain && message`the application exceeded ${key}`,
+    probableCause: !isCertain && !mayBeUnreachable && message`the application exceeded ${key}`,
     action: isWorker ? WORKER_ADVICE : consumerAdvice(model, membership, clients, missing, pendingOffsets),
     followUp: isNonEmpty(missing) ? hangAdvice(missing) : null,
     ...fields,
@@ -162,8 +168,12 @@ function consumerAdvice(
 function hangAdvice(missing: NonEmpty<MissingMember>): Message {
   const { timeout, fate } = missing.find((each) => each.fate === 'hung') ?? missing.find((each) => each.fate === 'unknown') ?? missing[0];
   const who = say.clientOnHost(timeout.request.client);
-  if (fate === 'replaced') return message`if ${who} stops polling again, take a thread dump before you restart it`;
-  return message`take a thread dump of ${who} to see where it waits, and restart each consumer that hangs`;
+  const dumpAdvice =
+    fate === 'replaced'
+      ? message`if ${who} stops polling again, take a thread dump before you restart it`
+      : message`take a thread dump of ${who} to see where it waits, and restart each consumer that hangs`;
+  if (!timeout.mayBeUnreachable) return dumpAdvice;
+  return message`check whether ${say.host(timeout.request.client.host)} went down or lost its network. If it did not: ${dumpAdvice}`;
 }
 
 /** `a consumer`, `3 consumers` */
