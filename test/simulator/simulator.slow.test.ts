@@ -33,3 +33,11 @@ test('a reader that is halfway through a transaction that has just ended raises 
 test('a hang is found although a break and a stall make up most of the earlier waits', async (t) => {
   await assertSeedsPass(t, [833]);
 });
+
+test('a growing lag is not hidden under the notice of a short stall', async (t) => {
+  await assertSeedsPass(t, [261]);
+});
+
+test('a stall with only three waiting offsets is no problem that a longer capture would take back', async (t) => {
+  await assertSeedsPass(t, [318]);
+});

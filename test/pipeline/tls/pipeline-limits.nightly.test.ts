@@ -24,7 +24,7 @@ function replay(link: Link, sent: typeof large.sent): Link {
 
 function otherSecrets(count: number): string {
   return range(count)
-    .map((index) => `CLIENT_RANDOM ${index.toString(16).padStart(64, '0')} ${'0'.repeat(96)}\n`)
+    .map((index) => `CLIENT_RANDOM ${index.toString(16).padStart(64, '0')} ${'1'.repeat(96)}\n`)
     .join('');
 }
 

@@ -46,6 +46,11 @@ export function maySeekOnPurpose(model: Model, rewinds: Rewinds): boolean {
   const positions = positionsOfGroup(model, { group, partition, lastCommit: request });
   if (positions.some(({ latestReread }) => latestReread !== null && isAfter(latestReread.last, first))) return true;
 
+  // A connection that read on through the earlier rewinds rules out seeks, even if a restart then went back to the stale offset.
+  const hasReadOn = (position: FetchPosition) =>
+    isBefore(position.request.sentAt, first) && elapsed(previousCommit.sentAt, position.lastConfirmation()) > 0;
+  if (positions.some(hasReadOn)) return false;
+
   // To seek, franz-go cancels its pending Fetch by closing the connection. So the records come again on a new one.
   const isOlder = (position: FetchPosition) => isBefore(position.request.sentAt, previousCommit.sentAt);
   if (positions.some((position) => !isOlder(position) && position.deliveredFrom >= 0 && position.deliveredFrom < from)) return true;

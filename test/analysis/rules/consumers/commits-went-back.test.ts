@@ -96,7 +96,7 @@ const repeatedFetches = connectionOnPort(
   1,
   range(24).map((second) => reads(second + 0.5, { offset: 100 + Math.floor(second / 2), count: 1, highWatermark: 200 })),
 );
-const afterSeek = connectionOnPort('reader', 2, reads(20, { offset: 10, count: 1, highWatermark: 300 }));
+const afterRestart = connectionOnPort('reader', 2, reads(20, { offset: 10, count: 1, highWatermark: 300 }));
 
 async function findingIn(capture: Captures) {
   return (await findingsIn(capture)).find(({ code }) => code === 'commits-went-back');
@@ -105,7 +105,7 @@ async function findingIn(capture: Captures) {
 for (const [about, fetches, level, advice] of [
   ['advance', [advancingFetches(24)], 'problem', /^Change client "reader"/],
   ['go back', [repeatedFetches], 'possible problem', /whether it seeks back/],
-  ['go back on a new connection', [advancingFetches(20), afterSeek], 'possible problem', /whether it seeks back/],
+  ['advance, and go back only after a restart', [advancingFetches(20), afterRestart], 'problem', /^Change client "reader"/],
   ['end before the last such commit', [advancingFetches(10)], 'possible problem', /whether it seeks back/],
   ['are not captured', [], 'possible problem', /whether it seeks back/],
 ] as const) {

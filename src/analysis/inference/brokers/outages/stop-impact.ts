@@ -3,6 +3,8 @@ import { FETCH, PRODUCE } from '../../../../protocol/schema/api-keys.ts';
 import { elapsed, isKnownBefore } from '../../../../request/instants.ts';
 import { EARLY_MILLIS, RECOVERY_MILLIS } from '../../../../request/timings.ts';
 import { clusterSize, isController, mayBeOneCluster } from '../../../entities/brokers/brokers.ts';
+import type { CapturedConnection } from '../../../entities/connections/connections.ts';
+import { connectionsOfHost } from '../../../entities/connections/connections.ts';
 import { lossesOf } from '../../../entities/replication/losses.ts';
 import { type Model, memoized } from '../../../model/model.ts';
 import { showsAllRequests } from '../../capture/capture-point.ts';
@@ -82,7 +84,9 @@ export function mayHaveFailedOverUnseen(model: Model, { stops, first, observedSe
   if (showsOtherBrokers || clusterSize(model) === 1 || stops.some(({ isAbrupt }) => isAbrupt)) return false;
 
   const attempts = stops.flatMap(({ failedAttempts }) => failedAttempts);
-  return attempts.length > 0 && attempts.every((attempt) => elapsed(first, attempt.first) < RECOVERY_MILLIS);
+  const isSeenAtOtherBrokers = ({ host }: CapturedConnection) =>
+    connectionsOfHost(model, host).some(({ server }) => server.host !== observedServer.host);
+  return !attempts.every(isSeenAtOtherBrokers) && attempts.every((attempt) => elapsed(first, attempt.first) < RECOVERY_MILLIS);
 }
 
 /** The servers that transferred records. */

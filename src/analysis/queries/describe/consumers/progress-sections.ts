@@ -3,7 +3,6 @@
 import { unique } from '../../../../base/collections.ts';
 import type { Section } from '../../../../wording/description.ts';
 import { type Message, message } from '../../../../wording/message.ts';
-import { isTrouble } from '../../../../wording/progress.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
 import type { Topic } from '../../../entities/topics/topics.ts';
 import * as say from '../../../names/say.ts';
@@ -36,11 +35,16 @@ export function troubleSections(facts: ScopeFacts, groups: readonly Group[], top
 /** `falls behind; offsets in partitions 0 and 1: nothing committed, 11/s written; lag ≥ 698` */
 function consumptionText(facts: ScopeFacts, group: Group): Message {
   const progress = facts.lag.progressOf(group);
-  return say.joined('; ', progressText(progress), ratesText(facts, progress), isTrouble(progress.state) && totalLagText(facts, group));
+  return say.joined(
+    '; ',
+    progressText(progress),
+    ratesText(facts, progress),
+    facts.lag.mayBeInTrouble(group) && totalLagText(facts, group),
+  );
 }
 
 function totalLagText(facts: ScopeFacts, group: Group): Message | null {
-  const offsets = offsetsAbout(facts, [group]).filter(({ topic }) => facts.lag.isInTrouble(group, topic));
+  const offsets = offsetsAbout(facts, [group]).filter(({ topic }) => facts.lag.subscribesTo(group, topic));
   const topics = unique(offsets, ({ topic }) => topic);
   const { lag } = lagOver(facts, offsets, topics);
   // A lower bound holds however many partitions it covers.

@@ -98,7 +98,12 @@ export class LagQuery {
   /** Whether a group falls behind or makes no progress. With a `topic`, the group must also still subscribe to it. */
   isInTrouble(group: Group, topic?: Topic): boolean {
     if (!isTrouble(this.progressOf(group).state)) return false;
-    return topic === undefined || !this.#progress.partitions.unsubscribedTopicsOf(group).has(topic);
+    return topic === undefined || this.subscribesTo(group, topic);
+  }
+
+  /** False if the group is known to keep only its old offsets in the topic. */
+  subscribesTo(group: Group, topic: Topic): boolean {
+    return !this.#progress.partitions.unsubscribedTopicsOf(group).has(topic);
   }
 
   /** Whether a group is in trouble, or has a consumer that may have stalled. */

@@ -2,7 +2,7 @@ import { lengthOf } from '../../../../base/period.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { DoubtFields } from '../../../findings/rule.ts';
-import { MAX_UNSEEN_MARKERS, RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
+import { MAX_UNSEEN_MARKERS, MIN_RECORDS, RESTART_SECONDS } from '../../../inference/consumers/consumers.ts';
 import { isConnectTask } from '../../../inference/consumers/frameworks.ts';
 import { abandonedFetchOf, clientOfStall } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
 import { outlastsRestart } from '../../../inference/consumers/stalls/downtime.ts';
@@ -31,6 +31,10 @@ const MAY_HAVE_NO_RECORDS: DoubtFields = {
   doubt: message`the consumer did not fetch, so the capture does not show whether records are waiting`,
   actionInDoubt: message`check with ${KAFKA_COMMANDS.describeGroup} whether the group has a lag. If so, read the consumer's log`,
 };
+const MAY_BE_MARKERS: DoubtFields = {
+  doubt: message`so few offsets may be transaction markers, and no records`,
+  actionInDoubt: message`check with ${KAFKA_COMMANDS.describeGroup} whether the lag grows`,
+};
 // These read: "the capture is too short to tell <first argument>", and "capture again for more than <second argument>".
 // A capture of four intervals includes three whole ones, which are needed to know the usual interval.
 const MAY_BE_SCHEDULED = tooShortToTell(message`whether this is a scheduled job`, message`four times this pause`);
@@ -52,6 +56,7 @@ export function doubtOf(model: Model, stall: CommitStall): DoubtFields | null {
   if (doubt === 'fixed-delay') return MAY_BE_DELAYED;
   if (state === 'resumed') return doubt === 'job' ? MAY_BE_SCHEDULED : null;
   if (stall.isUnconfirmed) return whyUnconfirmed(stall);
+  if (peakLagOf(stall.parts) < MIN_RECORDS) return MAY_BE_MARKERS;
   if (doubt === 'job') return MAY_RUN_AGAIN;
 
   const isConnected = stall.committerState === 'connected';

@@ -12,6 +12,7 @@ import { historyOf, isWithoutCommit } from '../../../inference/consumers/group-p
 import { isLogEndOld } from '../../../inference/consumers/lag/log-end-age.ts';
 import { positionsOfGroup } from '../../../inference/consumers/partition-consumers.ts';
 import { abandonedFetchOf } from '../../../inference/consumers/stalls/abandoned-fetches.ts';
+import { isCertainStall } from '../../../inference/consumers/stalls/stalls.ts';
 import { type CommitPause, MIN_STALL_SECONDS } from '../../../model/consumers/group-offset.ts';
 import type { StableOffsetWait } from '../../../model/consumers/stable-offset-waits.ts';
 import type { Model } from '../../../model/model.ts';
@@ -82,6 +83,7 @@ export function findingOfStalls(model: Model, stalls: NonEmpty<CommitStall>): Fi
     ...resourceFields(group),
     evidence: { view: 'lines', apis: evidenceApis, resource: group, since: evidenceStart(stall, proof) },
     stalled: partitions,
+    decidesGroupState: stalls.some(isCertainStall),
     harm: harmOf(model, stalls, effect),
     subjects: [group, ...requests.map(({ client }) => client)],
     affectedThrough: topics,

@@ -36,7 +36,7 @@ const atTheClient = {
   'backlog-after-a-fix':
     /payout-runs +progress unknown \(needs a capture that has the writes .*\) · offsets: (8\.\d|9(\.\d)?)\/s committed/,
   'backlog-without-a-fetch': /refunding +progress unknown \(needs a capture that has the writes .*\) · offsets: (3\.\d|4)\/s committed/,
-  'bad-record-before-the-capture': /Worth a look\n.*makes no progress .*at offset 7 of partition 1/,
+  'bad-record-before-the-capture': /1 possible problem\n.*makes no progress .*at offset 7 of partition 1/s,
   'slow-java-consumer': /label-printing +progress unknown .* 2\.[45]\/s committed/,
 };
 
