@@ -56,6 +56,13 @@ const otherHost = asksForMetadata('10.0.0.8:40000', 0);
 const POLL_TITLE = /may have exceeded max\.poll\.interval\.ms/;
 const NEUTRAL_TITLE = /stopped making progress, and then stopped sending heartbeats/;
 
+test('a recorded hang is not told from a crashed host, if the capture lacks the join and the host sends nothing else', async (t) => {
+  const [finding] = await findingsOf('hang-static-java-from-the-middle');
+  t.like(finding, { code: 'group-unsettled', severity: 'problem', isOngoing: true, probableCause: null });
+  t.regex(finding?.title ?? '', NEUTRAL_TITLE);
+  t.regex(finding?.advice ?? '', /^Check whether 10\.88\.0\.2 went down .* take a thread dump of client "label-printer"/);
+});
+
 for (const [about, capture, title, advice] of [
   ['nothing else comes from its host', [fallsSilent(30)], NEUTRAL_TITLE, /^Check whether 10\.0\.0\.9 went down/],
   ['its host only opens a new connection', [fallsSilent(30), asksForMetadata('10.0.0.9:40001', 90)], NEUTRAL_TITLE, /^Check whether/],
