@@ -2,13 +2,15 @@ import test from 'ava';
 import { connectionFrom, deleteTopic, ordersMetadata, unanswered } from '../../helpers/cluster-lab.ts';
 import { errorCodeOf } from '../../helpers/error-codes.ts';
 import { range } from '../../helpers/group-lab.ts';
-import { alter, describeConfigs, type ScriptedConnection, type ScriptedExchange } from '../../helpers/lab.ts';
+import { alter, describeConfigs, metadata, type ScriptedConnection, type ScriptedExchange } from '../../helpers/lab.ts';
 import { batch, fetchExchange, produce } from '../../helpers/traffic-lab.ts';
 import { findingsIn } from './scene.ts';
 
 const server = '10.0.0.3:9092';
 const UNKNOWN_TOPIC = errorCodeOf('UNKNOWN_TOPIC_OR_PARTITION');
 const NOT_LEADER = errorCodeOf('NOT_LEADER_OR_FOLLOWER');
+/** With further brokers, a redirected client may have gone on outside the capture. */
+const onlyBroker = metadata(0, [[1, '10.0.0.1', 9092]]);
 const DENIED = errorCodeOf('TOPIC_AUTHORIZATION_FAILED');
 const INVALID_RECORD = errorCodeOf('INVALID_RECORD');
 const monitor = connectionFrom('monitor', [ordersMetadata(0), ordersMetadata(200)]);
@@ -63,9 +65,9 @@ const thresholds: readonly Threshold[] = [
   ['seconds until a client gives up', /given-up/, 5.1, 4.9, (s) => [connectionFrom('app', [read(1), unanswered(read(2))], { closedAt: 2 + s })]],
   ['seconds unanswered at the end', /answer-overdue/, 5.1, 4.9,
     (s) => [monitor, connectionFrom('app', [read(1), unanswered(read(200 - s))], { closedBy: null })]],
-  ['retriable errors in a row', /problem records-refused/, 5, 4, (n) => [shop(...spread(n, 8).map((at) => write(at, NOT_LEADER)))]],
+  ['retriable errors in a row', /problem records-refused/, 5, 4, (n) => [shop(onlyBroker, ...spread(n, 8).map((at) => write(at, NOT_LEADER)))]],
   ['seconds of retries that never succeed', /problem records-refused/, 5.1, 4.9,
-    (s) => [shop(...spread(5, s).map((at) => write(at, NOT_LEADER)))]],
+    (s) => [shop(onlyBroker, ...spread(5, s).map((at) => write(at, NOT_LEADER)))]],
   ['seconds of retries until a Produce succeeds', /problem records-refused/, 10.1, 9.9,
     (s) => [shop(...spread(5, s).map((at) => write(at, NOT_LEADER)), write(12))]],
   ['seconds of retries until Metadata succeeds', /problem request-refused/, 30.1, 29.9,

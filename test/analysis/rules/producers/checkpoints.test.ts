@@ -66,8 +66,8 @@ const recording = (name: string) => `test/data/checkpoints/${name}.pcap.gz`;
 test('a job with sparse input has no problem, and is not told to lower its timeout', async (t) => {
   const findings = await findingsIn(recording('sparse-input'));
   t.deepEqual(
-    findings.map(({ code, severity }) => `${severity} ${code}`),
-    ['notice transaction-open'],
+    findings.map(({ code, severity, causedBy }) => `${causedBy === null ? severity : 'symptom'} ${code}`),
+    ['notice transaction-open', 'symptom consumer-stopped'],
   );
   t.notRegex(findings[0]?.advice ?? '', /timeout/);
 });
