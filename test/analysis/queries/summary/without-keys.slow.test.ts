@@ -55,7 +55,7 @@ test('path rows, summary, the broker page and the report agree on a pausing brok
   for (const words of [TABLE, ['describe', 'broker', '10.91.0.12:9093', '-f', 'table'], ['report', '-o', '-']])
     t.true(
       /3 old, 0 new.*1\.1\sms \(2 conn.*500\sms \(1 conn.*4 times, up to 2\.9\ss \(at 05:3.*pipelined/s.test(
-        (await printed(...words, PAUSES)).replaceAll(/<\/?span[^>]*>/g, ''),
+        await printed(...words, PAUSES),
       ),
       words[0],
     );
