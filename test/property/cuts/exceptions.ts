@@ -16,8 +16,8 @@ export function isNotYetRead({ row, linked }: Reported, cut: number): boolean {
   if (row.code === 'follower-slow') return elapsed(linked.finding.first, linked.finding.last) < 11_000;
 
   const isInLastPackets = row.packet !== null && cut - row.packet <= PACKETS_UNTIL_REPLY;
-  // A request's secrets are read with its response, and a TLS alert when its connection ends.
-  return isInLastPackets && (row.code === 'secrets-readable' || row.code === 'tls-refused');
+  // A request is read with its response or the end of its connection, and so is a TLS alert.
+  return isInLastPackets && ['secrets-readable', 'message-malformed', 'tls-refused'].includes(row.code);
 }
 
 /** Whether a finding of a longer capture rightly takes the place of a problem. */
