@@ -67,7 +67,7 @@ function checkLag(scope: Scope, run: Run): void {
   const states = new TrafficQuery(scope).states();
   if (states.length === 0) {
     const reason = scope.filter === null ? 'the capture shows no consumer group' : 'no consumer group matches the filters';
-    note(message`Nothing was checked, because ${literal(reason)}`);
+    note(message`No lag was checked, because ${literal(reason)}`);
   }
 
   const [first, ...others] = states.filter(({ progress }) => isTrouble(progress));

@@ -103,6 +103,24 @@ test('a redirect and a close are a shutdown only if the capture goes on long eno
   t.deepEqual(await outline(redirected, until(20)), ['notice broker-stopped']);
 });
 
+test('redirects up to the end are a possible problem if the new leader is outside the capture', async (t) => {
+  const redirects = [10, 11, 12, 13, 14, 15, 16].map((at) => write(at, NOT_LEADER));
+  const [finding] = await findingsIn([shop(write(1), ...redirects)]);
+  t.like(finding, { code: 'records-refused', severity: 'notice' });
+  t.regex(finding?.text ?? '', /A retry may have succeeded at a broker that the capture does not show/);
+});
+
+for (const [code, syn] of [
+  ['connection-refused', 'refused'],
+  ['server-silent', 'ignored'],
+] as const) {
+  test(`${code} is a possible problem if no Metadata shows whether clients need the address`, async (t) => {
+    const attempts = [5, 15].map((closedAt) => connectionFrom('shop', [], { server: '10.0.0.3:9092', syn, closedAt, retransmissions: 2 }));
+    const writer = connectionFrom('shop', [write(1), write(30)], running);
+    t.regex(await textOf(code, writer, ...attempts), /No Metadata shows whether clients need this address/);
+  });
+}
+
 test('a broker that refuses connections from the start may be down, if others respond at their advertised addresses', async (t) => {
   const refused = [1, 2].map((closedAt) => connectionFrom('shop', [], { server: '10.0.0.3:9092', syn: 'refused', closedAt }));
   const bootstrap = (server: string) => connectionFrom('shop', [ordersMetadata(0)], { server });

@@ -29,6 +29,12 @@ export function mayBeUnneededAddress(model: Model, attempts: NonEmpty<CapturedCo
   return attempts[0].broker.nodeId === null && attempts.every(({ host }) => hostsWithTraffic(model).has(host));
 }
 
+/** The doubt about an address for which {@link mayBeUnneededAddress} holds, unless Metadata shows where the cluster's brokers are. */
+export function doubtWithoutMetadata(model: Model, server: Server): Message | null {
+  if (hasRespondingBrokers(model, server)) return null;
+  return message`no Metadata shows whether clients need this address, or it is only an old entry in bootstrap.servers`;
+}
+
 /** Advice for an address that never responded and that Metadata doesn't list, although it lists others; otherwise null. */
 export function unlistedAddressAdvice(model: Model, { server, broker, host }: CapturedConnection): Message | null {
   const isUnknownAddress = broker.nodeId === null && model.servers.of(server).lastResponse === null;

@@ -41,6 +41,7 @@ const atSecondBroker = (...script: ScriptedExchange[]) => ({ ...connectionOnPort
 const findsHanging = (brokerCount: number, ...script: ScriptedExchange[]) =>
   admin(brokers(brokerCount), describeProducers(20, 50), ...script);
 const ABORT = /^problem: .* is a hanging transaction .* abort --topic orders --partition 0 --start-offset 50 /;
+const UNLISTED = /^problem: .* No broker named .* Probably it is a hanging transaction.* With ACLs, first check .* --start-offset 50 /;
 
 const pendingOffset = (at: number, place = 'orders-0', producer = { transactionalId: 'pay', producerId: 7 }) =>
   changed(commitOffsets(at, 'billing', { [place]: { committedOffset: 9 } }, { api: 28, version: 3 }), producer);
@@ -92,11 +93,16 @@ const openTransactions: readonly Case[] = [
     [waiting(15), admin(describeProducers(20, 50), describeTransactions(21, [1]))],
     /^problem: .* is a hanging transaction .* --start-offset 50 /,
   ],
-  ['is hanging if the only broker does not list it', [waiting(15), findsHanging(1, listTransactions(21, false))], ABORT, /restart/],
   [
-    'is hanging if no broker lists it',
+    'is probably hanging if the only broker does not list it',
+    [waiting(15), findsHanging(1, listTransactions(21, false))],
+    UNLISTED,
+    /restart|It is a hanging/,
+  ],
+  [
+    'is probably hanging if no broker lists it',
     [waiting(15), findsHanging(2, listTransactions(21, false)), atSecondBroker(listTransactions(21, false))],
-    ABORT,
+    UNLISTED,
   ],
   [
     'is not hanging if another broker lists it',

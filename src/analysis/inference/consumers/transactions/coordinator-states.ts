@@ -1,6 +1,7 @@
 // Decides whether a coordinator will still end the transaction that a consumer waits for. A transaction is "hanging" if a partition has its
 // records, but the coordinator doesn't know that, and so never writes a marker there (KIP-664).
 
+import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { TRANSACTIONAL_ID_NOT_FOUND } from '../../../../protocol/schema/error-codes.ts';
 import { isAfter, isBefore } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
@@ -15,6 +16,7 @@ import { transactionAt } from '../../producers/long-transactions.ts';
 
 /** Twice the default of `transaction.abort.timed.out.transaction.cleanup.interval.ms`, at which a coordinator looks for timeouts. */
 const ABORT_DELAY_MILLIS = 20_000;
+const [LIST_TRANSACTIONS] = apiKeysOf('ListTransactions');
 
 /** A transaction, as far as the capture shows what its coordinator knows. */
 export interface CoordinatorState {
@@ -56,6 +58,14 @@ export function coordinatorStateOf(
 
   const isOverdue = timeoutMillis !== null && waitMillis(wait) > timeoutMillis + ABORT_DELAY_MILLIS;
   return { ...facts, verdict: isOverdue ? 'overdue' : 'open' };
+}
+
+/**
+ * Whether only ListTransactions suggests a hang. That is no proof, since a broker leaves out the ids that the client may not describe,
+ * without an error (`KafkaApis.handleListTransactionsRequest`).
+ */
+export function mayBeHiddenByAcls({ hangShownBy }: CoordinatorState): boolean {
+  return hangShownBy?.apiKey === LIST_TRANSACTIONS;
 }
 
 /** The TRANSACTIONAL_ID_NOT_FOUND that showed a transaction to be hanging, if any. It is evidence, and no fault of its own. */

@@ -11,7 +11,12 @@ import type { Model } from '../../../model/model.ts';
 import type { ReplicationState } from '../../../model/replication/partition-states.ts';
 import * as say from '../../../names/say.ts';
 import { comparedConnections } from '../../../wording/connections/connection-peers.ts';
-import { hasRespondingBrokers, mayBeUnneededAddress, unlistedAddressAdvice } from '../../../wording/connections/listed-addresses.ts';
+import {
+  doubtWithoutMetadata,
+  hasRespondingBrokers,
+  mayBeUnneededAddress,
+  unlistedAddressAdvice,
+} from '../../../wording/connections/listed-addresses.ts';
 import type { ConnectionWords } from '../../../wording/connections/per-server.ts';
 import { underMinIsrPeriods, withMinIsrAdvice } from '../../../wording/replication/min-isr-advice.ts';
 import { withStartOrder } from '../../../wording/replication/start-order.ts';
@@ -72,6 +77,7 @@ function describeAtUnneededAddress(model: Model, refusals: Refusals): Partial<Fi
     ...defaultDiagnosis(model, refusals),
     seen: [acceptedSentence(refusals), message`other brokers serve ${refusals.words.briefHosts}`],
     harm: null,
+    doubt: doubtWithoutMetadata(model, refusals.connections[0].server),
   };
 }
 

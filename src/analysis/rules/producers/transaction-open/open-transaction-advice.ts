@@ -1,15 +1,14 @@
-import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { KAFKA_COMMANDS } from '../../../../protocol/schema/kafka-commands.ts';
 import { fillPlaceholders } from '../../../../wording/filled-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
 import { type BlockedConsumer, certainOwnerOf } from '../../../inference/consumers/transactions/blocked-consumers.ts';
+import { mayBeHiddenByAcls } from '../../../inference/consumers/transactions/coordinator-states.ts';
 import { isHarmfulWait } from '../../../inference/consumers/transactions/transaction-waits.ts';
 import * as say from '../../../names/say.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
 
 const { abortTransaction, findHangingTransactions } = KAFKA_COMMANDS;
-const [LIST_TRANSACTIONS] = apiKeysOf('ListTransactions');
 
 /**
  * A job with two-phase commit ends a transaction only after its checkpoint is complete, and does so again when it is restored. So a restart
@@ -67,12 +66,12 @@ function firstCheckOf(consumer: BlockedConsumer): Message {
 }
 
 /** A restart of the producer ends only the transactions that the coordinator knows. */
-function abortAdvice({ position, wait, atCoordinator: { hangShownBy } }: BlockedConsumer): Message {
+function abortAdvice({ position, wait, atCoordinator }: BlockedConsumer): Message {
+  const { hangShownBy } = atCoordinator;
   const abort = fillPlaceholders([abortTransaction], { partition: position.partition.index, offset: wait.offset });
   const warning = message`That discards its records in that partition, so check whether they must be written again`;
 
-  // A broker leaves out the ids that the client may not describe, without an error (`KafkaApis.handleListTransactionsRequest`).
-  if (hangShownBy !== null && hangShownBy.apiKey === LIST_TRANSACTIONS)
+  if (hangShownBy !== null && mayBeHiddenByAcls(atCoordinator))
     return message`with ACLs, first check that ${say.client(hangShownBy.client)} may describe all transactional ids: brokers hide the others from it. Then run ${abort} to abort the transaction. ${warning}`;
   if (hangShownBy !== null) return message`its timeout will not end it, so run ${abort} to abort it. ${warning}`;
 
