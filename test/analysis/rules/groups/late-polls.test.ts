@@ -1,6 +1,6 @@
 import test from 'ava';
 import { commits, reads } from '../../../helpers/consumer-lab.ts';
-import { changed, connectionOnPort, heartbeat, leaders, range } from '../../../helpers/group-lab.ts';
+import { changed, connectionOnPort, heartbeat, join, leaders, range } from '../../../helpers/group-lab.ts';
 import type { ScriptedConnection } from '../../../helpers/lab.ts';
 import { analysed, findingsIn } from '../scene.ts';
 import { asStatic } from './member-lab.ts';
@@ -76,6 +76,21 @@ for (const [about, capture, title, advice] of [
     t.regex(finding?.title ?? '', title);
     t.regex(finding?.advice ?? '', advice);
     t.is(finding?.probableCause !== null, title === POLL_TITLE);
+  });
+}
+
+for (const [restartAt, severity] of [
+  [130, 'problem'],
+  [40, 'notice'],
+] as const) {
+  test(`a probable poll timeout is a ${severity} after a restart that came ${restartAt - 30} s later`, async (t) => {
+    const hung: ScriptedConnection = { ...fallsSilent(30), closedBy: 'client', closedAt: restartAt };
+    const rejoin = asStatic(changed(join(restartAt + 5, 3, 'member-2'), { rebalanceTimeoutMs: 15_000 }));
+    const findings = await findingsIn([hung, connectionOnPort('worker', 1, rejoin), otherHost]);
+    t.like(
+      findings.find(({ code }) => code === 'group-unsettled'),
+      { severity, causedBy: null },
+    );
   });
 }
 

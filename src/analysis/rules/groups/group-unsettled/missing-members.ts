@@ -2,7 +2,7 @@
 
 import { maxOf } from '../../../../base/collections.ts';
 import type { Instant } from '../../../../contract/time.ts';
-import { elapsed } from '../../../../request/instants.ts';
+import { elapsed, isBefore } from '../../../../request/instants.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
@@ -30,6 +30,8 @@ export interface MissingMember {
    * - `unknown`: the capture shows too little of the time after its timeout.
    */
   readonly fate: 'hung' | 'replaced' | 'unknown';
+  /** It kept its connection and stayed away for long, whether or not it was replaced afterwards. */
+  readonly hasStayedAway: boolean;
   /** Until when its connection to the coordinator stayed open. */
   readonly connectedUntil: Instant | null;
 }
@@ -48,12 +50,16 @@ export function missingMembers(model: Model, group: Group, timeouts: readonly Po
 function missingMember(model: Model, group: Group, timeout: PollTimeout, longestReturnMillis: number): MissingMember {
   const { request, intervalMillis } = timeout;
   const connectedUntil = connectionOf(model, request)?.ended ?? model.capture.end;
-  if (laterJoinOf(model, group, request) !== undefined) return { timeout, connectedUntil, fate: 'replaced' };
+  const laterJoin = laterJoinOf(model, group, request);
+  const absentUntil = laterJoin && isBefore(laterJoin.sentAt, connectedUntil) ? laterJoin.sentAt : connectedUntil;
 
   const minAbsentMillis = Math.max(Math.min(intervalMillis ?? HANG_MILLIS, HANG_MILLIS), 2 * longestReturnMillis);
-  const hasStayedAway = elapsed(request.sentAt, connectedUntil) >= minAbsentMillis;
-  const wouldShowReturn = wouldShowClosing(model) && wouldShowTraffic(model, request, request.answeredAt, connectedUntil);
-  return { timeout, connectedUntil, fate: hasStayedAway && wouldShowReturn ? 'hung' : 'unknown' };
+  const wouldShowReturn = wouldShowClosing(model) && wouldShowTraffic(model, request, request.answeredAt, absentUntil);
+  const hasStayedAway = wouldShowReturn && elapsed(request.sentAt, absentUntil) >= minAbsentMillis;
+
+  const facts = { timeout, connectedUntil, hasStayedAway };
+  if (laterJoin !== undefined) return { ...facts, fate: 'replaced' };
+  return { ...facts, fate: hasStayedAway ? 'hung' : 'unknown' };
 }
 
 /** The committed offsets at which a member stopped, if records wait there and no member has committed any of them since. */

@@ -66,7 +66,7 @@ export function findingOfPollTimeouts(
   const hung = missing.filter(({ fate }) => fate === 'hung');
   const pendingOffsets = hung.flatMap(({ timeout }) => failuresDueToMember(model, timeout.member));
   const wasRemoved = timeouts.some(({ state }) => state.end?.how === 'removed');
-  const isProblem = isCertain || timeouts.length > 1 || hung.length > 0 || wasRemoved;
+  const isProblem = isCertain || timeouts.length > 1 || missing.some(({ hasStayedAway }) => hasStayedAway) || wasRemoved;
 
   const who = oneOrCount(clients.length, isWorker ? 'Connect worker' : 'consumer');
   const verb = isCertain ? 'exceeded' : 'may have exceeded';
