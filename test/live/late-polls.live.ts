@@ -60,6 +60,8 @@ test.after.always(stopAll);
   await tcpdump.stop();
 
   const after = await findingsIn(capture);
-  for (const member of members) t.like(causesIn(after, member), [{ code: 'group-unsettled', hasEnded: true }], member.name);
+  const outline = after.map(({ id, severity, causedBy, title }) => `${id} (${causedBy ?? severity}): ${title}`).join('\n');
+  for (const member of members)
+    t.like(causesIn(after, member), [{ code: 'group-unsettled', hasEnded: true }], `${member.name}\n${outline}`);
   t.false(after.some(({ isOngoing }) => isOngoing));
 });

@@ -4,6 +4,7 @@ import { connectionOf } from '../../entities/connections/connections.ts';
 import type { Membership } from '../../entities/groups/memberships.ts';
 import { HEARTBEATS_PER_SESSION, type Member, NO_GENERATION } from '../../model/groups/members.ts';
 import type { Model } from '../../model/model.ts';
+import { instantAt, secondsAt } from '../../model/statistics/series.ts';
 import { wouldShowTraffic } from '../capture/coverage.ts';
 import { staticRejoinsOf, successorOf } from './successors.ts';
 
@@ -63,10 +64,14 @@ function requestBeforeSilence(model: Model, member: Member, nextJoin: RequestInf
   const connectedUntil = connectionOf(model, request)?.ended ?? model.capture.end;
   const backAt = (end === null ? nextJoin?.sentAt : silence?.last) ?? connectedUntil;
   const silentUntil = elapsed(connectedUntil, backAt) > 0 ? connectedUntil : backAt;
+
+  // Once several heartbeats are missing, it doesn't matter whether the capture lacks later packets.
+  const overdueAt = instantAt(secondsAt(request.answeredAt) + (HEARTBEATS_PER_SESSION * heartbeatMillisOf(member)) / 1000);
+  if (elapsed(overdueAt, silentUntil) > 0) return wouldShowTraffic(model, request, request.answeredAt, overdueAt) ? request : null;
+
   // A consumer that joins again on its connection has stopped its heartbeats, however briefly.
   const hasRejoined = nextJoin?.endpoint === request.endpoint;
-  const isSilent = hasRejoined || elapsed(request.answeredAt, silentUntil) > HEARTBEATS_PER_SESSION * heartbeatMillisOf(member);
-  return isSilent && wouldShowTraffic(model, request, request.answeredAt, silentUntil) ? request : null;
+  return hasRejoined && wouldShowTraffic(model, request, request.answeredAt, silentUntil) ? request : null;
 }
 
 export function heartbeatMillisOf({ heartbeatIntervalMillis, heartbeatGapMillis }: Member): number {

@@ -2,6 +2,7 @@ import test from 'ava';
 import { commits, reads } from '../../../helpers/consumer-lab.ts';
 import { changed, connectionOnPort, heartbeat, join, leaders, range } from '../../../helpers/group-lab.ts';
 import type { ScriptedConnection } from '../../../helpers/lab.ts';
+import { Recording } from '../../../property/cuts/recording.ts';
 import { analysed, findingsIn } from '../scene.ts';
 import { asStatic } from './member-lab.ts';
 
@@ -33,6 +34,13 @@ test('nobody took over a partition if another member saw no rebalance', async (t
     stalls.map(({ linked }) => linked.finding.doubt),
     [undefined],
   );
+});
+
+test('packets that are lost long after the heartbeats stopped do not hide the poll timeout', async (t) => {
+  const whole = await Recording.open('test/data/consumers/hang-static-java.pcap.gz');
+  const lossy = whole.without([{ from: whole.seconds - 12, to: whole.seconds - 4 }]);
+  const { findings } = await lossy.readFile(lossy.lastPacket);
+  t.like(findings.find(({ row }) => row.code === 'group-unsettled')?.row, { severity: 'problem', causedBy: null });
 });
 
 /** A static member that joined before the capture. Its commits stop at second 10 while records wait, and its heartbeats at `silentAt`. */
