@@ -211,7 +211,9 @@ class Checker {
         entry.key === config.key &&
         entry.synonymSource === null &&
         (entry.hasMoreResources || entry.resources.includes(config.resource)) &&
-        (entry.hasMoreChanges || entry.values.slice(1).some((value) => value === described || value === to.value)),
+        (entry.hasMoreChanges ||
+          (from.value === to.value && entry.newSources.includes(to.source)) ||
+          entry.values.slice(1).some((value) => value === described || value === to.value)),
     );
     return [
       ...fault('change', needsChangeRow && !hasChangeRow ? 'missed change' : null, details),
@@ -221,7 +223,7 @@ class Checker {
   }
 
   /** The values of an entry must be ones that a broker really had, in this order, with a change between each two. */
-  #isTrueEntry({ resources, key, synonymSource, values }: ListEntry): boolean {
+  #isTrueEntry({ resources, key, synonymSource, values, newSources }: ListEntry): boolean {
     const truth = this.#truth;
     const isTrueAt = (config: Config, broker: BrokerId) => {
       const level = levelsOf(config, broker).find(({ source }) => source === synonymSource);
@@ -233,11 +235,20 @@ class Checker {
         if (valueText(now) !== previous && now.value === values[matched]) matched++;
         previous = valueText(now);
       }
-      return matched === values.length;
+      return matched === values.length && newSources.every((source) => this.#getsSourceWithSameValue(config, broker, source));
     };
     const configs = resources.map((resource) => ({ resource, key }));
     const isTrue = (config: Config) => isSimulated(config) && brokersOf(config.resource).some((broker) => isTrueAt(config, broker));
     return key !== RETENTION_HOURS && configs.length > 0 && configs.every(isTrue);
+  }
+
+  /** Whether a broker has a value from this source that it had from another before. */
+  #getsSourceWithSameValue(config: Config, broker: BrokerId, source: number): boolean {
+    const entries = range(0, this.#truth.end).map((state) => entryOf(this.#truth.state(state), config, broker) ?? NO_VALUE);
+    return entries.some(
+      (later, index) =>
+        later.source === source && entries.slice(0, index).some((earlier) => earlier.source !== source && earlier.value === later.value),
+    );
   }
 
   #lastValueFaults(config: Config): Fault[] {

@@ -28,6 +28,8 @@ export interface ListEntry {
   readonly synonymSource: number | null;
   /** The successive values. Null is a key that has none. */
   readonly values: readonly (string | null)[];
+  /** The successive new sources of a key that kept its value. Such an entry has no `values`. */
+  readonly newSources: readonly number[];
   /** Some changes before the last are only counted. */
   readonly hasMoreChanges: boolean;
 }
@@ -58,24 +60,33 @@ const SOURCE_WORDS = [
   [/all brokers/, Source.allBrokers],
   [/on the broker/, Source.broker],
   [/topic/, Source.topic],
+  [/default/, Source.default],
 ] as const;
+
+const sourceIn = (text: string) => SOURCE_WORDS.find(([words]) => words.test(text))?.[1] ?? Source.file;
 
 export function closingListOf(screen: string): ClosingList {
   const block = screen.replaceAll('\u00a0', ' ').match(/^Changes seen.*\n((?: .*\n)+)/m)?.[1] ?? '';
-  const entries = [...block.matchAll(/^ {4}(\S.*?): (.*)\n((?: {6}.*\n)+)/gm)].map(([text, who = '', what = '', changes = '']) => {
-    const [, origin, key = what] = what.match(/^\S+ \((.*)\), which (\S+) overrides/) ?? [];
-    const parts = changes.trim().split(/\s*→\s*/);
-    const values = parts.filter((part) => !/more change/.test(part));
-    return {
-      text: text.trim().replaceAll(/\s+/g, ' '),
-      resources: [...who.matchAll(/(topic|broker) (\w+)|all brokers/g)].map(([, type, name]) => (type ? `${type}:${name}` : ALL_BROKERS)),
-      hasMoreResources: / and \d+ more/.test(who),
-      key,
-      synonymSource: origin === undefined ? null : (SOURCE_WORDS.find(([words]) => words.test(origin))?.[1] ?? Source.file),
-      values: values.map((part) => (/^(\(no|null)/.test(part) ? null : part.replace(/ .*/s, '').replace('""', ''))),
-      hasMoreChanges: values.length < parts.length,
-    };
-  });
+  const entries = [...block.matchAll(/^ {4}(\S.*?): (.*)\n((?: {6}.*\n)+)/gm)].flatMap(entriesOf);
   if (block !== '' && entries.length === 0) throw new Error(`can't read the closing list:\n${block}`);
-  return { entries, isCut: /^ +and \d+ more/m.test(block) };
+  return { entries, isCut: /^ +and more configs of /m.test(block) || /: the source of .* and \d+ more$/m.test(block) };
+}
+
+/** An entry about the sources of several keys becomes one entry for each. */
+function entriesOf([text = '', who = '', what = '', changes = '']: readonly string[]): ListEntry[] {
+  const parts = changes.trim().split(/\s*→\s*/);
+  const steps = parts.filter((part) => !/more change/.test(part));
+  const common = {
+    text: text.trim().replaceAll(/\s+/g, ' '),
+    resources: [...who.matchAll(/(topic|broker) (\w+)|all brokers/g)].map(([, type, name]) => (type ? `${type}:${name}` : ALL_BROKERS)),
+    hasMoreResources: / and \d+ more/.test(who),
+    hasMoreChanges: steps.length < parts.length,
+  };
+
+  const keys = what.match(/^the source of (.*?)(?: and \d+ more)?$/)?.[1]?.split(', ');
+  if (keys) return keys.map((key) => ({ ...common, key, synonymSource: null, values: [], newSources: steps.map(sourceIn) }));
+
+  const [, origin, key = what] = what.match(/^\S+ \((.*)\), which (\S+) overrides/) ?? [];
+  const values = steps.map((step) => (/^(\(no|null)/.test(step) ? null : step.replace(/ .*/s, '').replace('""', '')));
+  return [{ ...common, key, synonymSource: origin === undefined ? null : sourceIn(origin), values, newSources: [] }];
 }

@@ -16,7 +16,7 @@ for (const [about, name, host, expected] of [
   ['a redirect is no list of all brokers', 'answers/places/k8s-broker-returns-with-a-new-address-in-the-pod', '10.244.2.10', []],
   ['Metadata just after a close shows the handover', 'consumers/stall-ends-after-move', '10.96.14.55', []],
   ['a client may have gone on at another broker', 'shippers/one-broker-stops', '127.18.0.34', ['broker-stopped?']],
-  ['a redirected producer may have succeeded at the new leader', 'findings/retry-merges-two-batches', '10.78.0.12', []],
+  ['a redirected producer may have succeeded at the new leader', 'findings/retry-merges-two-batches', '10.78.0.12', ['records-refused?']],
   ['a broker is refused while another one starts', 'findings/refused-during-a-restart', '10.78.0.12', ['connection-refused?']],
   [
     'a client without a coordinator needs no advertised address',

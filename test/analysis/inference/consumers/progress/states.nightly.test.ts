@@ -100,8 +100,13 @@ const cases: Record<string, [group: SimulatedGroup, progress: string, line: RegE
   ],
   'a hung member that commits nothing': [
     { partitions: [{}, { ...STUCK, member: 1 }], commitsOnlyChanges: true },
-    'falls-behind',
-    /offsets in partition 1: nothing committed, 10\/s written · lag ≥ 600 · no commit seen in partition 1 /,
+    'unknown',
+    /^progress unknown \(needs a longer capture\) .* lag ≥ 600 · no commit seen in partition 1 /,
+  ],
+  'a hung member that commits nothing for over two minutes': [
+    { partitions: [{}, { ...STUCK, member: 1 }], commitsOnlyChanges: true, seconds: 140 },
+    'no-progress',
+    /in partition 1 \(no commit seen\)/,
   ],
   'a hung member at another broker': [
     { partitions: [{}, elsewhere({ ...STUCK, member: 1 })], commitsOnlyChanges: true },
@@ -201,13 +206,18 @@ test('the absence of fetches is no stall if the capture may lack a broker', asyn
   t.is(await progressIn(traffic(captureOf(consumerConnection(leaders(0, [2]), repeats)))), 'unknown');
 });
 
-test('a sink that keeps fetching may commit less often than max.poll.interval.ms', async (t) => {
-  const sink = consumerConnection(
-    commits(0, 0),
-    everySecond(420, (second) => [keepsUp(second), heartbeat(second + 0.5)]),
-  );
-  t.is(await progressIn(traffic(captureOf(sink))), 'unknown');
-});
+for (const [seconds, state] of [
+  [110, 'unknown'],
+  [420, 'no-progress'],
+] as const) {
+  test(`a member that keeps fetching, and commits nothing for ${seconds} s, has the state ${state}`, async (t) => {
+    const sink = consumerConnection(
+      commits(0, 0),
+      everySecond(seconds, (second) => [keepsUp(second), heartbeat(second + 0.5)]),
+    );
+    t.is(await progressIn(traffic(captureOf(sink))), state);
+  });
+}
 
 test('on its own host, a consumer that commits once for each long batch is not said to keep up', async (t) => {
   const batches = [0, 1, 2].flatMap((count) => [
