@@ -35,7 +35,7 @@ export interface RequestInfo {
   readonly apiKey: number;
   /** The first byte of the request. */
   readonly sentAt: PacketPosition;
-  /** The last byte of the response; the same object as `sentAt` if the capture lacks it. */
+  /** The last byte of the response, or its first if it never ended. Without a response, the same object as `sentAt`. */
   readonly answeredAt: PacketPosition;
   readonly responseState: ResponseState;
 }

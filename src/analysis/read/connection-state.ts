@@ -120,7 +120,7 @@ export class ConnectionState {
 
   /** The same without registering the sender. */
   requestInfoOf(client: Client, { apiKey, response, responseState }: Call | Exchange, sentAt: PacketPosition): RequestInfo {
-    const answeredAt = response?.last ?? sentAt;
+    const answeredAt = response?.last ?? response?.first ?? sentAt;
     const { server, connection } = this;
     const { client: endpoint, principal = null } = connection;
     return { client, endpoint, principal, server, apiKey, sentAt, answeredAt, responseState };

@@ -143,3 +143,10 @@ test('the tables say as of when a lag is known, and what was written since', asy
   t.regex(stdout, /billing +progress unknown +orders +\d+ +110 +≥ 10\.5 s +22:13:40\S* +800 /);
   t.regex(stdout, /billing +orders-0 +110 +≥ 10\.5 s +22:13:40\S* +800 /);
 });
+
+// The Fetch of 00:32:08.6 gets the record that is written at 00:32:12.1, and the client resets the connection. The capture ends at 00:32:30.
+test('the log end in a response that never ends dates from that response, and not from its request', async (t) => {
+  const rows = await traffic('test/data/cluster/broker-killed.pcap.gz');
+  const lag = rows.find((row) => row.type === 'lag' && row.group === 'alarms' && row.partition === 1);
+  t.like(lag, { lagSeconds: 17.867 });
+});
