@@ -117,7 +117,7 @@ for (const [code, syn] of [
   test(`${code} is a possible problem if no Metadata shows whether clients need the address`, async (t) => {
     const attempts = [5, 15].map((closedAt) => connectionFrom('shop', [], { server: '10.0.0.3:9092', syn, closedAt, retransmissions: 2 }));
     const writer = connectionFrom('shop', [write(1), write(30)], running);
-    t.regex(await textOf(code, writer, ...attempts), /No Metadata shows whether clients need this address/);
+    t.regex(await textOf(code, writer, ...attempts), /The capture lacks the Metadata to tell a broker that clients need from an old entry/);
   });
 }
 

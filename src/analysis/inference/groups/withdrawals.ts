@@ -51,7 +51,7 @@ function withdrawalOf(model: Model, member: Member, state: Member, nextJoin: Req
   return { member, state, how, request, rejoin: nextJoin?.endpoint === request.endpoint ? nextJoin : null };
 }
 
-/** Null unless the member's kind may stay in its group after a poll timeout, and several heartbeats are missing on an open connection. */
+/** Null unless the member's kind may stay in its group after a poll timeout, and it stopped its heartbeats on an open connection. */
 function requestBeforeSilence(model: Model, member: Member, nextJoin: RequestInfo | null): RequestInfo | null {
   const { instanceId, protocol, generation, end, silence, hasLostCoordinator } = member;
   const mayStay = protocol === 'consumer' || instanceId !== null;

@@ -32,7 +32,7 @@ export function mayBeUnneededAddress(model: Model, attempts: NonEmpty<CapturedCo
 /** The doubt about an address for which {@link mayBeUnneededAddress} holds, unless Metadata shows where the cluster's brokers are. */
 export function doubtWithoutMetadata(model: Model, server: Server): Message | null {
   if (hasRespondingBrokers(model, server)) return null;
-  return message`no Metadata shows whether clients need this address, or it is only an old entry in bootstrap.servers`;
+  return message`the capture lacks the Metadata to tell a broker that clients need from an old entry in bootstrap.servers`;
 }
 
 /** Advice for an address that never responded and that Metadata doesn't list, although it lists others; otherwise null. */

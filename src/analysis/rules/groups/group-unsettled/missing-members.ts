@@ -18,10 +18,10 @@ import type { Model } from '../../../model/model.ts';
 import { secondsAt } from '../../../model/statistics/series.ts';
 import type { PartitionOffset } from '../../../wording/consumers/partition-offsets.ts';
 
-/** A consumer probably hangs once it has stayed away for this long, or for another poll interval if that is shorter. This is a heuristic. */
+/** A consumer probably hangs once it has stayed away for this long, or for one more poll interval if that is shorter. This is a heuristic. */
 const HANG_MILLIS = 60_000;
 
-/** A member whose process is not seen to join again after its poll timeout. */
+/** A member that did not join again on the same connection after its poll timeout. */
 export interface MissingMember {
   readonly timeout: PollTimeout;
   /**
@@ -36,7 +36,7 @@ export interface MissingMember {
   readonly connectedUntil: Instant | null;
 }
 
-/** In the order of their timeouts. If other members came back from a slow batch, it has only those that stayed away much longer. */
+/** In the order of their timeouts. If some members came back from a slow batch, only the `hung` ones are returned. */
 export function missingMembers(model: Model, group: Group, timeouts: readonly PollTimeout[]): MissingMember[] {
   const returnsMillis = timeouts.flatMap(({ request, rejoin }) => (rejoin ? elapsed(request.sentAt, rejoin.sentAt) : []));
   const longestReturnMillis = maxOf(returnsMillis, (millis) => millis);

@@ -72,7 +72,7 @@ function abortAdvice({ position, wait, atCoordinator }: BlockedConsumer): Messag
   const warning = message`That discards its records in that partition, so check whether they must be written again`;
 
   if (hangShownBy !== null && mayBeHiddenByAcls(atCoordinator))
-    return message`with ACLs, first check that ${say.client(hangShownBy.client)} may describe all transactional ids: brokers hide the others from it. Then run ${abort} to abort the transaction. ${warning}`;
+    return message`with ACLs, first check that ${say.client(hangShownBy.client)} may describe all transactional ids, or list them again as a user who may. If the id is still missing, run ${abort} to abort the transaction. ${warning}`;
   if (hangShownBy !== null) return message`its timeout will not end it, so run ${abort} to abort it. ${warning}`;
 
   return joinSentences(
