@@ -18,6 +18,10 @@ for (const name of ['findings/only-broker-frozen', 'findings/restart-waits-for-t
   });
 }
 
+test('old commits stay a problem although the capture ends before the next Fetch response', async (t) => {
+  await checkLaws(t, await Recording.open('test/data/findings/aborts-and-old-commits.pcap.gz'), [2574, 2689]);
+});
+
 test('a freeze stays a problem although its clients turned to idle connections after a pause', async (t) => {
   const recording = await Recording.open('test/data/findings/only-broker-frozen.pcap.gz');
   const { findings } = await recording.readFile(recording.lastPacket);

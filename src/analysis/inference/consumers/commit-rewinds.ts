@@ -41,14 +41,15 @@ export function hasTwoCommitters(model: Model, { run, group }: Rewinds): boolean
 export function maySeekOnPurpose(model: Model, rewinds: Rewinds): boolean {
   if (hasTwoCommitters(model, rewinds)) return false;
 
-  const { run, group, partition, first } = rewinds;
+  const { run, group, partition, first, millis } = rewinds;
   const { request, previousCommit, from } = run.latest;
   const positions = positionsOfGroup(model, { group, partition, lastCommit: request });
   if (positions.some(({ latestReread }) => latestReread !== null && isAfter(latestReread.last, first))) return true;
 
-  // A connection that read on through the earlier rewinds rules out seeks, even if a restart then went back to the stale offset.
+  // A connection that read on through the first half of the rewinds rules out seeks. The capture may end right after the latest one, or a
+  // restart may then have gone back to the stale offset.
   const hasReadOn = (position: FetchPosition) =>
-    isBefore(position.request.sentAt, first) && elapsed(previousCommit.sentAt, position.lastConfirmation()) > 0;
+    isBefore(position.request.sentAt, first) && elapsed(first, position.lastConfirmation()) > millis / 2;
   if (positions.some(hasReadOn)) return false;
 
   // To seek, franz-go cancels its pending Fetch by closing the connection. So the records come again on a new one.
