@@ -143,7 +143,8 @@ function packetsOf(connection: ScriptedConnection): CapturedPacket[] {
       0;
     // The handshake comes just before the first message. The close comes just after the last one, unless `closedAt` is given.
     const micros = Math.round(at * 1e6) + (index < before ? index - before : Math.max(0, index - before - scripted.length + 1)) + 10;
-    return { bytes, seconds: FIRST_SECOND + Math.floor(micros / 1e6), nanos: (micros % 1e6) * 1000 };
+    const seconds = Math.floor(micros / 1e6);
+    return { bytes, seconds: FIRST_SECOND + seconds, nanos: (micros - seconds * 1e6) * 1000 };
   });
   const again = (index: number) => packets.slice(-1).map((last) => ({ ...last, seconds: last.seconds + index + 1 }));
   const captured = packets.filter((_, index) => scripted[index - before]?.isMissing !== true);

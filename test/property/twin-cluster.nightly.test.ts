@@ -66,8 +66,15 @@ async function totalsOf(connections: readonly ScriptedConnection[]): Promise<Rec
   return totals;
 }
 
+/** In these, no packet is sent while a request is pending. At two brokers at once, that looks like an interruption of the capture. */
+const NOT_BUSY = new Set([
+  "answer-overdue: unlike a request behind the client's own long poll",
+  'answer-overdue: after a loss on another connection, unlike during one',
+  'rebalance-slow: it is still waiting when the capture ends',
+]);
+
 for (const { code, about, trigger } of sweep(scenes)) {
-  if (!Array.isArray(trigger)) continue;
+  if (!Array.isArray(trigger) || NOT_BUSY.has(`${code}: ${about}`)) continue;
   test.serial(`a busy twin cluster doubles each result, and adds no other: ${code}: ${about}`, async (t) => {
     const original = identified(trigger);
     const doubled = Object.entries(await totalsOf(original)).map(([key, total]) => [key, 2 * total]);
