@@ -2,7 +2,7 @@
 
 import { maxOf } from '../../../../base/collections.ts';
 import type { Instant } from '../../../../contract/time.ts';
-import { elapsed, isBefore } from '../../../../request/instants.ts';
+import { elapsed, isKnownBefore } from '../../../../request/instants.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
@@ -51,7 +51,7 @@ function missingMember(model: Model, group: Group, timeout: PollTimeout, longest
   const { request, intervalMillis } = timeout;
   const connectedUntil = connectionOf(model, request)?.ended ?? model.capture.end;
   const laterJoin = laterJoinOf(model, group, request);
-  const absentUntil = laterJoin && isBefore(laterJoin.sentAt, connectedUntil) ? laterJoin.sentAt : connectedUntil;
+  const absentUntil = laterJoin && isKnownBefore(laterJoin.sentAt, connectedUntil) ? laterJoin.sentAt : connectedUntil;
 
   const minAbsentMillis = Math.max(Math.min(intervalMillis ?? HANG_MILLIS, HANG_MILLIS), 2 * longestReturnMillis);
   const wouldShowReturn = wouldShowClosing(model) && wouldShowTraffic(model, request, request.answeredAt, absentUntil);
