@@ -36,12 +36,21 @@ test('nobody took over a partition if another member saw no rebalance', async (t
   );
 });
 
-test('packets that are lost long after the heartbeats stopped do not hide the poll timeout', async (t) => {
-  const whole = await Recording.open('test/data/consumers/hang-static-java.pcap.gz');
-  const lossy = whole.without([{ from: whole.seconds - 12, to: whole.seconds - 4 }]);
-  const { findings } = await lossy.readFile(lossy.lastPacket);
-  t.like(findings.find(({ row }) => row.code === 'group-unsettled')?.row, { severity: 'problem', causedBy: null });
-});
+// The absence is counted only up to the loss, which may include a JoinGroup.
+for (const [name, absence] of [
+  ['hang-static-java', '90.5 s'],
+  ['hang-static-java-from-the-middle', '63.8 s'],
+  ['hang-kip848-java', '86.7 s'],
+] as const) {
+  test(`packets that are lost long after the poll timeout of ${name} do not hide the hang`, async (t) => {
+    const whole = await Recording.open(`test/data/consumers/${name}.pcap.gz`);
+    const lossy = whole.without([{ from: whole.seconds - 12, to: whole.seconds - 4 }]);
+    const { findings } = await lossy.readFile(lossy.lastPacket);
+    const finding = findings.find(({ row }) => row.code === 'group-unsettled')?.row;
+    t.like(finding, { severity: 'problem', causedBy: null });
+    t.true(finding?.text.includes(`did not join again in the next ${absence}`));
+  });
+}
 
 /** A static member that joined before the capture. Its commits stop at second 10 while records wait, and its heartbeats at `silentAt`. */
 function fallsSilent(silentAt: number): ScriptedConnection {

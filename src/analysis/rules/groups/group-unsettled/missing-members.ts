@@ -3,10 +3,11 @@
 import { maxOf } from '../../../../base/collections.ts';
 import type { Instant } from '../../../../contract/time.ts';
 import { elapsed, isKnownBefore } from '../../../../request/instants.ts';
+import type { RequestInfo } from '../../../../request/request-info.ts';
 import { connectionOf } from '../../../entities/connections/connections.ts';
 import { offsetsByGroup } from '../../../entities/consumers/offsets.ts';
 import type { Group } from '../../../entities/groups/groups.ts';
-import { wouldShowTraffic } from '../../../inference/capture/coverage.ts';
+import { trafficHiddenSince } from '../../../inference/capture/coverage.ts';
 import { wouldShowClosing } from '../../../inference/capture/tcp-coverage.ts';
 import { movedAt } from '../../../inference/consumers/commit-rhythm.ts';
 import { MAX_UNSEEN_MARKERS } from '../../../inference/consumers/consumers.ts';
@@ -15,7 +16,7 @@ import { POLL_TOLERANCE_MILLIS } from '../../../inference/groups/poll-intervals.
 import type { PollTimeout } from '../../../inference/groups/poll-timeouts.ts';
 import { laterJoinOf } from '../../../inference/groups/successors.ts';
 import type { Model } from '../../../model/model.ts';
-import { secondsAt } from '../../../model/statistics/series.ts';
+import { instantAt, secondsAt } from '../../../model/statistics/series.ts';
 import type { PartitionOffset } from '../../../wording/consumers/partition-offsets.ts';
 
 /** A consumer probably hangs once it has stayed away for this long, or for one more poll interval if that is shorter. This is a heuristic. */
@@ -32,7 +33,7 @@ export interface MissingMember {
   readonly fate: 'hung' | 'replaced' | 'unknown';
   /** It kept its connection and stayed away for long, whether or not it was replaced afterwards. */
   readonly hasStayedAway: boolean;
-  /** Until when its connection to the coordinator stayed open. */
+  /** Until when its connection to the coordinator stayed open, as far as the capture would show a JoinGroup on it. */
   readonly connectedUntil: Instant | null;
 }
 
@@ -49,17 +50,25 @@ export function missingMembers(model: Model, group: Group, timeouts: readonly Po
 
 function missingMember(model: Model, group: Group, timeout: PollTimeout, longestReturnMillis: number): MissingMember {
   const { request, intervalMillis } = timeout;
-  const connectedUntil = connectionOf(model, request)?.ended ?? model.capture.end;
+  const connectedUntil = observedUntil(model, request);
   const laterJoin = laterJoinOf(model, group, request);
   const absentUntil = laterJoin && isKnownBefore(laterJoin.sentAt, connectedUntil) ? laterJoin.sentAt : connectedUntil;
 
   const minAbsentMillis = Math.max(Math.min(intervalMillis ?? HANG_MILLIS, HANG_MILLIS), 2 * longestReturnMillis);
-  const wouldShowReturn = wouldShowClosing(model) && wouldShowTraffic(model, request, request.answeredAt, absentUntil);
-  const hasStayedAway = wouldShowReturn && elapsed(request.sentAt, absentUntil) >= minAbsentMillis;
+  const hasStayedAway = wouldShowClosing(model) && elapsed(request.sentAt, absentUntil) >= minAbsentMillis;
 
   const facts = { timeout, connectedUntil, hasStayedAway };
   if (laterJoin !== undefined) return { ...facts, fate: 'replaced' };
   return { ...facts, fate: hasStayedAway ? 'hung' : 'unknown' };
+}
+
+/** The end of a request's connection, or the first time after the request at which the capture may lack some of its packets. */
+function observedUntil(model: Model, request: RequestInfo): Instant | null {
+  const end = connectionOf(model, request)?.ended ?? model.capture.end;
+  if (end === null) return null;
+
+  const hiddenSince = trafficHiddenSince(model, request, request.answeredAt, end);
+  return hiddenSince === null ? end : instantAt(hiddenSince);
 }
 
 /** The committed offsets at which a member stopped, if records wait there and no member has committed any of them since. */
