@@ -46,8 +46,8 @@ export function maySeekOnPurpose(model: Model, rewinds: Rewinds): boolean {
   const positions = positionsOfGroup(model, { group, partition, lastCommit: request });
   if (positions.some(({ latestReread }) => latestReread !== null && isAfter(latestReread.last, first))) return true;
 
-  // A connection that read on through the first half of the rewinds rules out seeks. The capture may end right after the latest one, or a
-  // restart may then have gone back to the stale offset.
+  // A connection that kept reading during the rewinds rules out seeks. It need not outlast the latest one, since the capture may end there,
+  // or a restart may go back to the stale offset. That half of their time is enough is a heuristic.
   const hasReadOn = (position: FetchPosition) =>
     isBefore(position.request.sentAt, first) && elapsed(first, position.lastConfirmation()) > millis / 2;
   if (positions.some(hasReadOn)) return false;

@@ -1,7 +1,6 @@
 // Decides whether a coordinator will still end the transaction that a consumer waits for. A transaction is "hanging" if a partition has its
 // records, but the coordinator doesn't know that, and so never writes a marker there (KIP-664).
 
-import { apiKeysOf } from '../../../../protocol/schema/api-keys.ts';
 import { TRANSACTIONAL_ID_NOT_FOUND } from '../../../../protocol/schema/error-codes.ts';
 import { isAfter, isBefore } from '../../../../request/instants.ts';
 import type { RequestInfo } from '../../../../request/request-info.ts';
@@ -16,7 +15,6 @@ import { transactionAt } from '../../producers/long-transactions.ts';
 
 /** Twice the default of `transaction.abort.timed.out.transaction.cleanup.interval.ms`, at which a coordinator looks for timeouts. */
 const ABORT_DELAY_MILLIS = 20_000;
-const [LIST_TRANSACTIONS] = apiKeysOf('ListTransactions');
 
 /** A transaction, as far as the capture shows what its coordinator knows. */
 export interface CoordinatorState {
@@ -25,11 +23,13 @@ export interface CoordinatorState {
   readonly timeoutMillis: number | null;
   /**
    * - `hanging`: the coordinator answered for the producer without naming this partition, while the transaction was open there.
+   * - `unlisted`: no broker listed its producer id. That is no proof of a hang, since a broker leaves out the ids that the client may not
+   *   describe, without an error (`KafkaApis.handleListTransactionsRequest`).
    * - `overdue`: it has outlasted its timeout. It is hanging, or the coordinator can't write the marker.
-   * - `open`: nothing shows either.
+   * - `open`: nothing shows any of these.
    */
-  readonly verdict: 'hanging' | 'overdue' | 'open';
-  /** The DescribeTransactions or ListTransactions that got that answer; null unless the transaction is hanging. */
+  readonly verdict: 'hanging' | 'unlisted' | 'overdue' | 'open';
+  /** The DescribeTransactions if it is `hanging`, or the ListTransactions if it is `unlisted`; otherwise null. */
   readonly hangShownBy: RequestInfo | null;
 }
 
@@ -54,18 +54,10 @@ export function coordinatorStateOf(
   const hangShownBy =
     descriptions.length > 0 ? descriptionWithout(descriptions, position) : listingWithout(model, producerId, position, wait);
   const facts = { producerId, transactionalId, timeoutMillis, hangShownBy };
-  if (hangShownBy !== null) return { ...facts, verdict: 'hanging' };
+  if (hangShownBy !== null) return { ...facts, verdict: descriptions.length > 0 ? 'hanging' : 'unlisted' };
 
   const isOverdue = timeoutMillis !== null && waitMillis(wait) > timeoutMillis + ABORT_DELAY_MILLIS;
   return { ...facts, verdict: isOverdue ? 'overdue' : 'open' };
-}
-
-/**
- * Whether only ListTransactions suggests a hang. That is no proof, since a broker leaves out the ids that the client may not describe,
- * without an error (`KafkaApis.handleListTransactionsRequest`).
- */
-export function mayBeHiddenByAcls({ hangShownBy }: CoordinatorState): boolean {
-  return hangShownBy?.apiKey === LIST_TRANSACTIONS;
 }
 
 /** The TRANSACTIONAL_ID_NOT_FOUND that showed a transaction to be hanging, if any. It is evidence, and no fault of its own. */

@@ -3,7 +3,6 @@ import { fillPlaceholders } from '../../../../wording/filled-commands.ts';
 import { type Message, message } from '../../../../wording/message.ts';
 import type { Partition } from '../../../entities/topics/topics.ts';
 import { type BlockedConsumer, certainOwnerOf } from '../../../inference/consumers/transactions/blocked-consumers.ts';
-import { mayBeHiddenByAcls } from '../../../inference/consumers/transactions/coordinator-states.ts';
 import { isHarmfulWait } from '../../../inference/consumers/transactions/transaction-waits.ts';
 import * as say from '../../../names/say.ts';
 import { joinSentences } from '../../../wording/sentences.ts';
@@ -67,11 +66,11 @@ function firstCheckOf(consumer: BlockedConsumer): Message {
 
 /** A restart of the producer ends only the transactions that the coordinator knows. */
 function abortAdvice({ position, wait, atCoordinator }: BlockedConsumer): Message {
-  const { hangShownBy } = atCoordinator;
+  const { verdict, hangShownBy } = atCoordinator;
   const abort = fillPlaceholders([abortTransaction], { partition: position.partition.index, offset: wait.offset });
   const warning = message`That discards its records in that partition, so check whether they must be written again`;
 
-  if (hangShownBy !== null && mayBeHiddenByAcls(atCoordinator))
+  if (hangShownBy !== null && verdict === 'unlisted')
     return message`with ACLs, first check that ${say.client(hangShownBy.client)} may describe all transactional ids, or list them again as a user who may. If the id is still missing, run ${abort} to abort the transaction. ${warning}`;
   if (hangShownBy !== null) return message`its timeout will not end it, so run ${abort} to abort it. ${warning}`;
 
