@@ -14,7 +14,9 @@ interface Endpoint {
 /** An address or network in brackets, with an optional port. `WITH_PORT` matches the form without brackets, which can't be IPv6. */
 const BRACKETED = /^\[([^\]]+)\](?::(\d+))?$/;
 const WITH_PORT = /^([^:]*):(\d+)$/;
-/** A broker's id of a connection: `BROKER:PORT-CLIENT:PORT`, then up to two counters, depending on the release (`ServerConnectionId`). */
+/**
+ * A connection id in a broker's log: `BROKER:PORT-CLIENT:PORT`, then up to two counters, depending on the release (`ServerConnectionId`).
+ */
 const CONNECTION_ID = /^([^-]+:\d+)-([^-]+:\d+)(?:-\d+){0,2}$/;
 /**
  * The prefix that Java's `InetAddress.toString` puts before an address: `kafka-1/10.0.0.2`, `/10.0.0.2` or `10.0.0.2/10.0.0.2`. A network
@@ -33,7 +35,7 @@ const CACHED_ENDPOINTS = 1024;
  * Parses an option's value: an address (`10.0.0.2`, `2001:db8::1`), a network (`10.0.0.0/8`, `2001:db8::/32`), a port (`9092` or `:9092`),
  * an address or network with a port (`10.0.0.2:9092`, `[2001:db8::1]:9092`), or several of these separated by commas. An IPv4-mapped IPv6
  * address is treated as its IPv4 address. The forms of Kafka's logs are accepted too: `/10.0.0.2:9092`, `kafka-1/10.0.0.2:9092`, and a
- * connection id, which stands for the end that the option selects.
+ * connection id, of which `--client` uses the client's address and `--server` the broker's.
  */
 export function parseEndpoints(option: string, asked: string): EndpointTest {
   const tests = asked.split(',').map((part) => endpointTest(option, part.trim()));
@@ -97,7 +99,7 @@ function portOf(option: string, digits: string): number {
   return port;
 }
 
-/** Null for a host name. An address without a port gets the port NaN, which matches no port in a filter. */
+/** Parses the endpoint of a connection; null for a host name. A missing port becomes NaN, which matches no port in a filter. */
 function readEndpoint(text: string): Endpoint | null {
   const [, host = text, port] = BRACKETED.exec(text) ?? WITH_PORT.exec(text) ?? [];
   const address = parseAddress(host);

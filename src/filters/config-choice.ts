@@ -1,5 +1,6 @@
-// With `--key retention.ms`, an exchange is wanted if it has that config. But an operator who looks for a config must also see the
-// exchanges that should have had it: a request for it that got no response, or a response with TOPIC_AUTHORIZATION_FAILED in its place.
+// With `--key retention.ms`, an exchange passes if it contains that config. An operator also needs the exchanges that failed to return the
+// config, so these pass too: a request for the config that got no response, and a response that has an error such as
+// TOPIC_AUTHORIZATION_FAILED instead of the config.
 
 import { MAX_MEMO_BYTES } from '../limits.ts';
 import type { DecodedExchange, LeftOut } from '../pipeline/kafka/decoded-exchange.ts';
@@ -27,20 +28,20 @@ interface NameTests {
 export class ConfigChoice {
   readonly #filter: NameTests;
   readonly #isNonDefaultOnly: boolean;
-  readonly #rejectedByList = new WireMemo<readonly number[]>(MAX_MEMO_BYTES, HASH_ALL_BYTES);
+  readonly #rejectedOffsetsCache = new WireMemo<readonly number[]>(MAX_MEMO_BYTES, HASH_ALL_BYTES);
 
   constructor(filter: NameTests, isNonDefaultOnly: boolean) {
     this.#filter = filter;
     this.#isNonDefaultOnly = isNonDefaultOnly;
   }
 
-  /** Whether the exchange has a matching config, asks for one, or may have been refused one. */
+  /** Whether the exchange contains a matching config, requests a matching key, or has an error that may hide a matching config. */
   matches(decoded: DecodedExchange): boolean {
     if (messagesOf(decoded).some((message) => this.#holdsConfig(message, decoded.context))) return true;
     return this.#asksForKey(decoded) || this.#mayRefuseConfig(decoded);
   }
 
-  /** The configs that are not to be printed; null if there are none. */
+  /** The configs that don't match, and so are not printed; null if all configs match. */
   leftOut({ request, response }: DecodedExchange): LeftOut | null {
     const ofRequest = this.#rejectedEntries(request);
     const ofResponse = this.#rejectedEntries(response);
@@ -67,15 +68,15 @@ export class ConfigChoice {
   }
 
   /**
-   * A DescribeConfigs request that names a matching key passes regardless of its response. A request for all keys passes if its response is
-   * missing or not fully decoded.
+   * Whether a DescribeConfigs request makes the exchange pass. A request that names a matching key always does. A request for all keys does
+   * only if its response is missing, incomplete or malformed. With `--non-default` no request does: only a response shows defaults.
    */
   #asksForKey({ request, response, context }: DecodedExchange): boolean {
     if (request === null || this.#isNonDefaultOnly || request.plan.apiKey !== DESCRIBE_CONFIGS) return false;
 
     return this.#filter.matchingResources(request, context).some(({ index }) => {
       const keys = keysAsked(request, index) ?? [];
-      // Brokers from 2.8 on take an empty list for all keys, like a null list (`ConfigHelper.describeConfigs`).
+      // From Kafka 2.8 on, an empty list requests all keys, as a null list does (`ConfigHelper.describeConfigs`).
       return keys.length === 0 ? !isWholeAndValid(response) : keys.some((key) => this.#filter.key(key));
     });
   }
@@ -92,7 +93,10 @@ export class ConfigChoice {
     return refused.some((resource) => !unrelated.has(resourceKey(resource)));
   }
 
-  /** The resources for which a DescribeConfigs request names only keys that don't match. Only a whole, valid request proves that. */
+  /**
+   * The resources for which a DescribeConfigs request names only keys that don't match. Empty if the request is incomplete or malformed,
+   * because the part that wasn't decoded may name a matching key.
+   */
   #resourcesAskedForOtherKeys(request: Decoded | null): Set<string> {
     if (request === null || !isWholeAndValid(request)) return new Set();
 
@@ -108,7 +112,7 @@ export class ConfigChoice {
     return unrelated.difference(related);
   }
 
-  /** The positions on the message's tape of the configs that don't match. */
+  /** The positions of the configs that don't match on the message's tape, which is the flat array of its decoded fields. */
   #rejectedEntries(message: Decoded | null): Set<number> {
     const entries = new Set<number>();
     if (message === null) return entries;
@@ -123,22 +127,22 @@ export class ConfigChoice {
 
   /**
    * The tape positions of one resource's rejected configs, relative to its config list. Most topics have one of a few lists, byte for byte,
-   * and the same bytes give the same offsets. So a response with 5,000 topics costs a few tests of each config, not 5,000.
+   * and the same bytes give the same offsets. The offsets are therefore cached: for 5,000 topics, only a few lists are tested.
    */
   #rejectedOffsets(message: Decoded, resource: ResourceEntry, list: number): readonly number[] {
-    const isAsked = this.#filter.resource(resource.type, resource.name);
+    const isResourceSelected = this.#filter.resource(resource.type, resource.name);
     const find = () => {
       const isMatch = this.#configTest(message, resource);
-      const rejected = configEntries(message, resource.index).filter((config) => !isAsked || !isMatch(config));
+      const rejected = configEntries(message, resource.index).filter((config) => !isResourceSelected || !isMatch(config));
       return Array.from(rejected, ({ index }) => index - list);
     };
     if (message.error !== null) return find();
 
-    // Besides the bytes, the result depends on the resource's type and on whether the resource is selected. The memo takes both as one
-    // number.
-    const typeAndIsAsked = 2 * resource.type + Number(isAsked);
-    const memo = this.#rejectedByList;
-    const key = [nodeAt(message, list), typeAndIsAsked, message.bytes, ...byteRangeOf(message, list)] as const;
+    // Besides the bytes, the result depends on the resource's type and on whether the resource is selected. The cache key has room for one
+    // extra number, so both are packed into that number.
+    const typeAndSelection = 2 * resource.type + Number(isResourceSelected);
+    const memo = this.#rejectedOffsetsCache;
+    const key = [nodeAt(message, list), typeAndSelection, message.bytes, ...byteRangeOf(message, list)] as const;
     const offsets = memo.get(...key) ?? find();
     if (memo.wasSeenBefore) memo.keep(...key, offsets, offsets.length * Float64Array.BYTES_PER_ELEMENT);
     return offsets;

@@ -4,12 +4,12 @@ import type { TextTest } from './pattern.ts';
 import { looksLikeTopicId } from './topic-choice.ts';
 
 const LISTED_NAMES = 4;
-/** `Topic.MAX_NAME_LENGTH` is 249. */
+/** Longer names are not kept for hints. Every valid topic name fits, since Kafka's `Topic.MAX_NAME_LENGTH` is 249. */
 const LONGEST_NAME = 256;
 /** A topic and a partition, as Kafka's `TopicPartition.toString` writes them: `orders-3`. */
 const PARTITION = /^(.+)-(\d+)$/;
 
-/** Collects the names that one filter option rejects, until it matches one. If it never does, the rejected names become hints. */
+/** Collects the names that one filter option rejects. If the option never matches, they are used to suggest what the user meant. */
 export class Misses {
   readonly noun: string;
   readonly #asked: readonly string[];
@@ -17,7 +17,7 @@ export class Misses {
   #rejected: Set<string> | null = new Set();
   readonly #rejectedTopics = new Set<string>();
 
-  /** `noun` is plural. */
+  /** `noun` is the plural that hints use, such as `client ids`. `asked` has the names and patterns that the user gave. */
   constructor(noun: string, asked: readonly string[]) {
     this.noun = noun;
     this.#asked = asked;
@@ -27,7 +27,7 @@ export class Misses {
     return this.#rejected === null;
   }
 
-  /** Records the result of a test, and returns it. */
+  /** Records whether a name matched the option, and returns `isMatch`. */
   note(name: string, isMatch: boolean, isTopic = false): boolean {
     if (isMatch) this.#rejected = null;
     else if (this.#rejected !== null && this.#rejected.size < MAX_TOPIC_NAMES && name.length <= LONGEST_NAME) {
@@ -66,7 +66,7 @@ export class Misses {
   }
 }
 
-/** The name that is nearest in spelling, and those that contain what was asked for. */
+/** The name whose spelling is nearest to `asked`, if any is close, and the names that contain `asked`. */
 function similarNames(asked: string, names: readonly string[]): string[] {
   const ofSimilarLength = names.filter(({ length }) => Math.abs(length - asked.length) <= 1 + asked.length / 3);
   const nearestName = nearest(asked, ofSimilarLength);

@@ -19,7 +19,7 @@ export interface MentionedResource extends ResourceEntry {
 
 /**
  * The resources that a message names, at any depth: config resources in the config APIs, and topics (also by id) and groups in all other
- * APIs. The `index` of each result is the struct that holds the resource's data.
+ * APIs. The `index` of each result is the position, in the decoded message, of the struct that holds the resource's data.
  */
 export function* namedResources(message: Decoded, context: MessageContext | null): Generator<MentionedResource> {
   if (configApis.has(message.plan.apiKey)) {
@@ -30,7 +30,7 @@ export function* namedResources(message: Decoded, context: MessageContext | null
   let metadataLog = NO_ENTRY;
   for (const { resource, role, struct: index } of mentionsOf(message).names) {
     const { typeName, name, isId } = resource;
-    // The resource name of an ACL may be a prefix or a wildcard.
+    // The resource name of an ACL is skipped, because it may be a prefix or a wildcard instead of a real name.
     if (role === 'resourceName') continue;
     if (typeName === 'GROUP') yield { index, type: GROUP, name };
     if (typeName !== 'TOPIC') continue;

@@ -9,7 +9,7 @@ const REGEX_FLAGS = /^[imsu]*$/;
 
 /**
  * Parses an option's value: a text, a glob (`*` is any characters, `?` is one), or several of these separated by commas, of which any may
- * match. Or a regular expression between slashes (`/^a|b$/i`), which can't be part of a list because it may contain commas.
+ * match. The value can also be a regular expression (`/^a|b$/i`), which can't be part of a list because it may contain commas.
  */
 export function parseTexts(option: string, asked: string): TextTest {
   const [, source, flags = ''] = REGEX.exec(asked) ?? [];
@@ -18,7 +18,7 @@ export function parseTexts(option: string, asked: string): TextTest {
   return (text) => tests.some((test) => test(text));
 }
 
-/** A text or a glob. */
+/** A test for one exact text or one glob. Commas and slashes have no special meaning here. */
 export function textTest(asked: string): TextTest {
   if (!/[*?]/.test(asked)) return (text) => text === asked;
   const glob = globRegex(asked);

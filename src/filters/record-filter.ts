@@ -14,7 +14,7 @@ interface PartitionFacts {
 
 /** A filter as it applies to record rows: first to the exchanges, and then to each of their partitions. */
 export class RecordFilter {
-  /** Ignores `--since`, because a Fetch that began earlier may get its records later. */
+  /** The filter for whole exchanges. It ignores `--since`, because a Fetch that was sent before that time may get its records after it. */
   readonly exchanges: Filter | null;
   readonly #filter: Filter;
 
@@ -27,6 +27,7 @@ export class RecordFilter {
     this.exchanges = filter.options.since === undefined ? filter : Filter.of({ ...filter.options, since: undefined });
   }
 
+  /** Whether a partition of a message passes the time window, `--error` and the topic options. */
   readonly isChosen = ({ name, id, errorCode, at, start }: PartitionFacts): boolean => {
     const { window, error, topics } = this.#filter;
     if (window?.has(at, start) === false || error?.(errorCode) === false) return false;

@@ -3,7 +3,7 @@ import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import type { Status } from '../pipeline/kafka/exchange.ts';
 import { isMalformed } from '../protocol/decode/malformed.ts';
 
-/** `overdue` and `malformed` exist only as filters: such an exchange also has one of the other statuses. */
+/** `overdue` and `malformed` exist only as values of `--status`. An exchange that matches them still has an ordinary `Status`. */
 type StatusFilter = Status | 'overdue' | 'malformed';
 export const STATUSES: readonly string[] = ['complete', 'partial', 'unanswered', 'overdue', 'malformed'] satisfies readonly StatusFilter[];
 
@@ -23,10 +23,10 @@ export function hasStatus(decoded: DecodedExchange, statuses: ReadonlySet<string
 }
 
 function isMalformedExchange({ reason, request, response, context, hadMalformedRequest, hadMalformedResponse }: DecodedExchange): boolean {
-  // The reason also covers a response that could not be found after an invalid size prefix.
+  // `reason` is also `malformed` if the response could not be found after an invalid size prefix, so that there is no message to test.
   if (reason === 'malformed' || isMalformed(request) || isMalformed(response)) return true;
   if ([request, response].some((message) => message && context?.malformedConsumerData(message))) return true;
 
-  // `trace` filters exchanges from which `withoutMalformed` has removed such messages.
+  // In `trace`, `withoutMalformed` replaces malformed messages with null before the filter runs, and sets these flags.
   return hadMalformedRequest === true || hadMalformedResponse === true;
 }

@@ -10,6 +10,7 @@ export class TimeWindow implements RequestedTimeRange {
   readonly #end: Moment | null;
   /** Whether `--until` is later than `--since`; null if that depends on the capture's start. */
   readonly #isNonEmpty: boolean | null;
+  /** The capture's first packet, as last passed to {@link has}. */
   #start: PacketPosition | null = null;
   #latestSeconds = Number.NEGATIVE_INFINITY;
 
@@ -78,6 +79,7 @@ export class TimeWindow implements RequestedTimeRange {
 
   #throwIfEmpty(start: PacketPosition | null): void {
     if (start === null || this.#begin === null || this.#end === null) return;
+    // `start − begin <= start − end` is the same as `end <= begin`.
     if (nanosSince(this.#begin, start, start) <= nanosSince(this.#end, start, start)) throw emptySpan();
   }
 }

@@ -10,7 +10,10 @@ const ANY_TYPE = /^[^/]*:/;
 /** The most unresolved topic ids that are kept. The diagnostic lists a few of them. */
 const REMEMBERED_IDS = 1000;
 
-/** A name can have the length of an id, but an id almost always has a capital letter. */
+/**
+ * Whether a text is probably a topic id. A topic name can match `TOPIC_ID` too, but names are usually in lower case, while a random id
+ * almost always has a capital letter.
+ */
 export function looksLikeTopicId(text: string): boolean {
   return TOPIC_ID.test(text) && text !== text.toLowerCase();
 }
@@ -21,11 +24,11 @@ export function looksLikeTopicId(text: string): boolean {
  */
 export class TopicChoice implements TopicFilter {
   readonly #test: ResourceTest;
-  /** Ids, names and patterns. */
+  /** The topic ids, names and patterns that the user gave, without the prefix `topic:`. */
   readonly #asked: readonly string[];
-  /** A topic was given by a name or a pattern. */
+  /** Whether the user gave a topic name, or a pattern other than `*`. Neither can be compared with an id alone. */
   readonly needsNames: boolean;
-  /** A topic may have been given by its id. */
+  /** Whether the user gave a value that has the form of a topic id. */
   readonly hasIds: boolean;
   /** The ids without a name, and how many exchanges with such an id were rejected. */
   readonly #unresolvedIds = new Set<string>();
@@ -40,7 +43,7 @@ export class TopicChoice implements TopicFilter {
     this.needsNames = !this.#asked.includes('*') && this.#asked.some((part) => !looksLikeTopicId(part));
   }
 
-  /** Patterns apply only to names, since `a*` would match ids by chance. */
+  /** Whether a topic matches; `name` or `id` is null if unknown. Patterns apply only to names, since `a*` would match ids by chance. */
   has(name: string | null, id: string | null): boolean {
     if (id !== null && this.#asked.includes(id)) return true;
     return name === null ? this.#asked.includes('*') : this.#test({ type: TOPIC, name });
@@ -65,6 +68,7 @@ export class TopicChoice implements TopicFilter {
     if (this.#unresolvedIds.size < REMEMBERED_IDS) this.#unresolvedIds.add(id);
   }
 
+  /** The diagnostic about the exchanges that {@link noteUnresolvedId} recorded; null if there are none. */
   unnamedIdsDiagnostic(nameOf: (id: string) => string | null) {
     const ids = [...this.#unresolvedIds];
     if (ids.length === 0) return null;
