@@ -3,12 +3,15 @@ import type { DecodedExchange } from '../pipeline/kafka/decoded-exchange.ts';
 import { Filter } from './filter.ts';
 
 /**
- * Applies a filter to the rows of config changes. The resource and config options select what is compared. The others select only rows,
- * since the old value of a write may come from any client, server or time. With `--client-id script`, the row of that script's write still
- * takes its old value from a response to a monitoring tool.
+ * Applies a filter to the rows of config changes. The resource and config options select what is compared. The other options only decide
+ * which rows are printed, since the old value of a write may come from any client, server or earlier time. With `--client-id script`, the
+ * row of that script's write still takes its old value from a response to a monitoring tool.
  */
 export class ChangeFilter {
-  /** The filter that the dissection applies to exchanges, before their configs are compared. */
+  /**
+   * The filter that the dissection applies to exchanges, before their configs are compared. Its `window` only ends the reading and limits
+   * the totals and diagnostics. Its `admitsConnection` only chooses between an exchange and a proxy's copy of it.
+   */
   readonly exchanges: ExchangeFilter;
   /** The resource and config options alone. */
   readonly content: Filter;

@@ -5,8 +5,8 @@ import { configWriteApis } from '../totals/config-writes.ts';
 export const addressApis = apiKeysOf('Metadata', 'FindCoordinator', 'DescribeCluster');
 
 /**
- * A Kafka proxy may answer these itself, or send them to a broker unasked. So it says nothing about a connection if the capture has such a
- * request on only one side of the proxy.
+ * A Kafka proxy may answer these itself, or send them to a broker unasked. So if only one of two connections has such a request, one may
+ * still be the proxy's copy of the other.
  */
 export const notAlwaysForwardedApis: ReadonlySet<number> = new Set([...preLoginApis, ...addressApis]);
 
@@ -29,5 +29,5 @@ const adminWriteApis = apiKeysOf(
   'UnregisterBroker',
 );
 
-/** A single one of these requests can be the cause of an incident, so it takes firm evidence to hide one as a proxy's copy of another. */
+/** One such exchange may be the cause of an incident, or its only proof. So it takes firm evidence to hide it as a proxy's copy. */
 export const configAndAdminApis: ReadonlySet<number> = new Set([DESCRIBE_CONFIGS, ...configWriteApis, ...adminWriteApis]);

@@ -1,6 +1,9 @@
-// Turns the segment scan, which has read the TCP headers of all captures, into a plan for reading each capture. A source is a series of
-// packets that are in order and have one clock, such as one of several concatenated files. A source consists of runs, each of which is read
-// in its stored order. A tap is a capture point with its own clock.
+// Turns the segment scan, which has read the TCP headers of all captures, into a plan for reading each capture.
+//
+// Say a file was concatenated from captures of hosts A and B, and B's clock was set back by 100 s halfway through. The file then has two
+// sources, which are series of packets that are in order and have one clock. B's source has two runs, before and after the step. A run is
+// read in its stored order, with its own correction for the step. Each host is a tap: a capture point with its own clock, which may have
+// several sources. A packet's time is shifted by the correction of its run, plus the clock offset of its tap.
 //
 // Splitting a capture into sources means copying its packets. So a capture is not split if it can be read in its stored order, with one
 // shift for all its times.
@@ -30,19 +33,21 @@ interface ScannedSource extends FoundSource {
 /** What becomes a {@link PacketRun}. */
 interface ScannedRun {
   readonly interfaceRanges: RunRanges;
+  /** The correction for the later times at which the clock was set back. */
   readonly shiftNanos: number;
 }
 
 interface NumberedSource {
   readonly source: ScannedSource;
   readonly number: number;
+  /** The clock offset of its tap. */
   readonly shiftNanos: number;
 }
 
 /** Where the pipeline finds a source. */
 interface Place {
   readonly capture: number;
-  /** See `sourceOf` in `packet.ts`. */
+  /** The index of the capture, unless that is split. The sources of split captures are numbered after all captures. */
   readonly number: number;
 }
 
@@ -54,11 +59,11 @@ export function planReading(scan: SegmentScan): ReadPlans {
   // Clocks that were set back are corrected first. Only then does one offset hold between two hosts.
   const sequences = orders.flatMap((order) => order.sequences);
   const { setBacks, shifts } = findSetBacks(sequences, comparisons);
-  const setBackOf = ({ range }: InterfaceRange) => shifts.get(range) ?? 0;
-  const found = orders.map((order) => ({ ...order, sources: order.sources.map((runs) => sourceOf(runs, setBackOf)) }));
+  const correctionOf = ({ range }: InterfaceRange) => shifts.get(range) ?? 0;
+  const found = orders.map((order) => ({ ...order, sources: order.sources.map((runs) => scannedSourceOf(runs, correctionOf)) }));
 
   const allSources = found.flatMap(({ sources }) => sources);
-  const corrected = comparisons.map((each) => each.shiftedBy(setBackOf(each.pair[1]) - setBackOf(each.pair[0])));
+  const corrected = comparisons.map((each) => each.shiftedBy(correctionOf(each.pair[1]) - correctionOf(each.pair[0])));
   const clocks = clocksOf(allSources, corrected);
   const shiftOf = (source: FoundSource) => clocks.taps.get(source)?.shiftNanos ?? 0;
 
@@ -66,7 +71,7 @@ export function planReading(scan: SegmentScan): ReadPlans {
   let nextNumber = captures.length;
   const plans = found.map(({ capture, sources, isMisordered }, index): ReadPlan => {
     const taps = [...new Set(sources.flatMap((source) => clocks.taps.get(source) ?? []))];
-    const hasOneShift = taps.length <= 1 && capture.interfaceRanges.every((each) => setBackOf(each) === 0);
+    const hasOneShift = taps.length <= 1 && capture.interfaceRanges.every((each) => correctionOf(each) === 0);
     if (hasOneShift && !isMisordered) {
       for (const source of sources) places.set(source, { capture: index, number: index });
       return { shiftNanos: taps[0]?.shiftNanos ?? 0, split: null };
@@ -93,9 +98,9 @@ function comparisonsWithinCaptures({ captures, comparisons }: SegmentScan) {
 }
 
 /** A run has one shift, so a new one begins wherever the clock was set back. */
-function sourceOf(uncutRuns: SourceRuns, setBackOf: (range: InterfaceRange) => number): ScannedSource {
+function scannedSourceOf(uncutRuns: SourceRuns, correctionOf: (range: InterfaceRange) => number): ScannedSource {
   const runs = uncutRuns.flatMap((run) =>
-    Array.from(groupBy(run, setBackOf), ([shiftNanos, interfaceRanges]) => ({ interfaceRanges, shiftNanos })),
+    Array.from(groupBy(run, correctionOf), ([shiftNanos, interfaceRanges]) => ({ interfaceRanges, shiftNanos })),
   );
 
   const span = new PacketTimeSpan();
@@ -113,7 +118,7 @@ function clocksOf(sources: readonly ScannedSource[], comparisons: readonly Compa
   return alignClocks(sources, betweenSources);
 }
 
-/** A file may have grown since the scan. Its new packets go to the run that had its last one. */
+/** Assigns each packet of a capture to a run. If the file has grown since the scan, the new packets go to the run with the last scanned one. */
 function splitOf(capture: ScannedCapture, numbered: readonly NumberedSource[]): Split {
   const lastRange = maxBy(capture.interfaceRanges, ({ lastNumber }) => lastNumber);
   const runByRange = new Map<InterfaceRange | undefined, PacketRun>();
@@ -134,6 +139,7 @@ function splitOf(capture: ScannedCapture, numbered: readonly NumberedSource[]): 
   };
 }
 
+/** An offset that has changed was at most `lowMillis` at one time, and at least `highMillis` at another: its bounds have crossed. */
 function offsetChangeOf(comparison: Comparison<Tap>, places: ReadonlyMap<FoundSource, Place>): OffsetChange {
   const { pair, lowestUpperBoundNanos, highestLowerBoundNanos } = comparison;
   const placesOf = ({ sources }: Tap) => sources.flatMap((source) => places.get(source) ?? []);

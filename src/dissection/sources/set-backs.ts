@@ -1,14 +1,15 @@
 // Corrects a clock that was set back. If a file's times run from 100 s to 250 s, and then from 150 s on, a config change at 220 s would seem to
-// follow its undo at 180 s. So the packets before the step are shifted by 100 s, as those of a host whose clock is ahead are. The same goes for
-// the rotated files before that one. The time that passed during the step itself is unknown, and counts as none.
+// follow its undo at 180 s. So the packets before the step are moved 100 s earlier, also those in earlier rotated files. The time that passed
+// during the step itself is unknown. It counts as one microsecond, which keeps the order of the packets.
 //
-// Captures that `mergecap -a` has concatenated also go back in time, and their times are right. So a shift needs one of two proofs, and the periods
-// on either side of the step must not share a segment:
+// Captures that `mergecap -a` has concatenated also go back in time, and their times are right. So the periods on either side of the step
+// must not share a segment, and one of these must prove that the clock was set back:
 //
 // - Connections go on across the step, and their later bytes have the earlier times.
-// - The same two hosts exchange data at the same times in both periods. Two capture points would both have recorded that data, so this is one.
+// - The same two hosts exchange data at the same times in both periods. If those times were right, both periods would have the same segments.
 //
-// A range is a series of packets that ends at a file header, or where the time goes back. A sender is one direction of a connection.
+// A range is a series of packets that ends at a file header, or where the time goes back. A sender is one direction of a connection. A chain
+// is all that one capture point has written, such as a set of rotated files.
 
 import { countWhile } from '../../base/collections.ts';
 import { nanosBetween, type PacketPosition } from '../../pipeline/capture/packet.ts';
@@ -24,7 +25,7 @@ const MIN_REVERSED_SENDERS = 2;
 /** A rotated file follows the one before it within this share of the longer one's length. A longer gap is a missing file. */
 const MAX_GAP_SHARE = 0.5;
 
-/** Ranges that are read one after the other. They all have times. */
+/** Ranges that are read one after the other. */
 type Sequence = readonly PacketRange[];
 
 /** Consecutive ranges of one capture point, between two steps back in time. */
@@ -41,19 +42,19 @@ interface SetBacks {
   readonly shifts: ReadonlyMap<PacketRange, number>;
 }
 
-/** `sequences` are those of all captures, as they were named or stored. */
+/** `sequences` are those of all captures, in the order of the command line, and then in their order within a file. */
 export function findSetBacks(sequences: readonly Sequence[], comparisons: readonly Comparison<InterfaceRange>[]): SetBacks {
   const timed = sequences.map((each) => each.filter(({ span }) => span.first !== null)).filter(({ length }) => length > 0);
-  const recordings = recordingsOf(timed).map(periodsOf);
+  const chains = chainsOf(timed).map(periodsOf);
 
-  const periodOf = new Map(recordings.flat().flatMap((period) => period.ranges.map((range) => [range, period] as const)));
-  // Pairs of periods with at least one identical segment.
+  const periodOf = new Map(chains.flat().flatMap((period) => period.ranges.map((range) => [range, period] as const)));
+  // Pairs of periods with at least one identical segment. A `differing` one has the same sequence number in both, but other data.
   const sharing = betweenGroups(comparisons, ({ range }) => periodOf.get(range)).filter((each) => each.segments > each.differing);
   const sharingKeys = new Set(sharing.map(({ pair }) => pairKey(...pair)));
 
   const setBacks: SetBack[] = [];
   const shifts = new Map<PacketRange, number>();
-  for (const periods of recordings) {
+  for (const periods of chains) {
     // The last period keeps its times. Each earlier one is shifted by all the steps that follow it.
     let shiftNanos = 0;
     for (let index = periods.length - 1; index > 0; index--) {
@@ -79,8 +80,8 @@ function reverses(before: Sequence, after: Sequence): boolean {
   return (after[0]?.reversedSenders.get(before.at(-1) as PacketRange) ?? 0) >= MIN_REVERSED_SENDERS;
 }
 
-/** Chains the sequences that one capture point has written one after the other, such as rotated files. Returns the ranges of each chain. */
-function recordingsOf(sequences: readonly Sequence[]): PacketRange[][] {
+/** Links the sequences that continue each other, and returns the ranges of each chain. */
+function chainsOf(sequences: readonly Sequence[]): PacketRange[][] {
   const nextOf = new Map<Sequence, Sequence>();
   // The two ends of each chain, by the other end.
   const lastByFirst = new Map(sequences.map((each) => [each, each]));

@@ -4,7 +4,8 @@
 // - as an `Exchange`, which has the two frames, if its API is wanted.
 //
 // Both go straight to their sinks, unless the request is compared with those of other connections, to find the copy that a proxy or NAT
-// made of it. The `LegSink` then takes both, and passes them on once it knows whether they are a copy.
+// made of it. A leg is the connection on one side of a proxy. The `LegSink` takes both forms of a compared request, and passes them on once
+// it knows whether they are a copy.
 
 import { copyPosition, type PacketPosition } from '../capture/packet.ts';
 import {
@@ -40,7 +41,7 @@ export class ExchangeEmitter {
     this.legSink = legSink;
   }
 
-  /** Announces a request that begins at a stream offset. It has a digest if it is compared. */
+  /** Announces a request that begins at a stream offset. A compared one has a digest, and the leg sink may announce it later instead. */
   requestBegan(request: PendingRequest, digest: FrameDigest | null, offset: number): void {
     if (digest !== null) this.legSink?.began(request, digest, offset);
     if (!request.compared?.isPostponed) this.#sinks.traffic?.request(this.#connection, request, request.first);
@@ -51,7 +52,10 @@ export class ExchangeEmitter {
     return compared !== null && this.legSink?.mayHaveCounterpart(compared) === true;
   }
 
-  /** See `Conversation.answered`. */
+  /**
+   * A response ended with the packet `last`, or is incomplete because of `damage`. `frame` has its bytes if the exchange is wanted, and
+   * `digest` their checksum if it is compared. `waited` says how long the request was queued behind earlier ones on its connection.
+   */
   answered(
     request: PendingRequest,
     response: FrameFacts,
@@ -62,6 +66,7 @@ export class ExchangeEmitter {
     waited: Waited | null,
   ): void {
     const state = isClosed(damage) ? 'cut-short' : 'answered';
+    // This sets `compared` to null if no other connection can have the request. The second argument says that there is a response.
     if (request.compared !== null) this.legSink?.forgetIfAlone(request.compared, true);
 
     const call = this.needsCall(request) ? this.callOf(request, callResponseOf(response, last, frame), state, damage, waited) : null;
@@ -83,7 +88,7 @@ export class ExchangeEmitter {
     else this.emitUncompared(request, call, exchange, false, reason);
   }
 
-  /** Emits the exchange of a request that got its outcome before its own frame ended. Its call was emitted then. */
+  /** Emits the exchange of a request that got its outcome before its own frame ended. Its call was already emitted with the outcome. */
   lateExchange(request: PendingRequest, frame: Frame, outcome: NonNullable<PendingRequest['outcomeBeforeFrameEnd']>): void {
     const { response, responseState, reason, queue } = outcome;
     const exchange = this.exchangeOf(request, frame, response, responseState, reason, null, queue);
@@ -191,7 +196,10 @@ function callResponseOf(response: FrameFacts, last: PacketPosition | null, frame
   };
 }
 
-/** If the request's own response came after all, or may be lost, the one with the wrong id was an additional one. */
+/**
+ * The correlation id of a response that seems to have come in place of this request's. It counts only if the request was left waiting: if
+ * the right response came too, or may be lost, the other one was an additional response.
+ */
 function wrongResponseIdOf(request: PendingRequest, state: ResponseState): number | undefined {
   return wasLeftWaiting(state) ? request.wrongResponseId : undefined;
 }
