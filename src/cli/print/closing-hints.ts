@@ -30,8 +30,9 @@ export interface ListFacts {
   /** Null if the list has no exchange. */
   readonly example: ExampleExchange | null;
   readonly unansweredCount: number;
+  /** Whether every config write in the capture is printed between the exchanges. */
   readonly showsAllWrites: boolean;
-  /** Null if the format doesn't compare configs. */
+  /** Whether the list shows that a config has changed. Null if the format doesn't compare configs. */
   readonly hasChanges: boolean | null;
   /** How many resources were listed with all their configs. */
   readonly listedResources: number;
@@ -41,7 +42,9 @@ export interface ListFacts {
 interface Hint {
   /** A sentence that says why the command is suggested. */
   readonly remark?: string;
+  /** The label of the command, such as `Who changed what`. */
   readonly purpose: string;
+  /** The command's arguments, without the captures. */
   readonly words: readonly string[];
 }
 
@@ -54,8 +57,8 @@ export async function printClosingHints(list: ListFacts, parsed: PrintArguments,
   const stepOf = ({ purpose, words }: Hint) => ({ purpose, command: suggestedCommand(words, inputs, redactor !== null) });
 
   if (streams.terminal === null && parsed.format !== 'table') {
-    // Only two hints are worth a line on stderr: `describe` after a long `--key` list, and `show` if `--api` selects other APIs than the
-    // default, because `show` then needs the same `--api`.
+    // `show` is worth a line on stderr only if `--api` selects other APIs than the default, because `show` must repeat that `--api` to
+    // number the exchanges in the same way.
     const hints = [keyHint(list, parsed, run), apiWords(parsed.api).length > 0 ? showHint(list, parsed, run) : null];
     for (const { purpose, command } of hints.filter((hint) => hint !== null).map(stepOf)) run.note([`${purpose}: ${unwrapped(command)}`]);
     return;
@@ -73,7 +76,7 @@ export async function printClosingHints(list: ListFacts, parsed: PrintArguments,
 
 /** Says how many of the listed requests got no response, and which servers refused connections. `summary` looks for the causes of both. */
 function failureHint({ example, unansweredCount }: ListFacts, { format }: PrintArguments, run: Run): Hint | null {
-  // Without exchanges or unanswered writes, the note about the empty result names the refused connections.
+  // If the list has no exchange and no unanswered config write, `empty-result.ts` reports the refused connections instead.
   if (format === 'line' || (example === null && unansweredCount === 0)) return null;
 
   const unanswered = unansweredCount === 0 ? null : `${pluralize(unansweredCount, 'request')} got no response.`;
@@ -101,7 +104,7 @@ function timelineHint({ example, showsAllWrites, hasChanges }: ListFacts, _: Pri
   return hasChanges && !isLiveCapture ? { purpose: 'History of the changes', words: ['timeline'] } : null;
 }
 
-/** An example of `show`. Exchange numbers count only the selected APIs, so `show` needs the same `--api` as the list. */
+/** Suggests `show` for a listed exchange. Exchange numbers count only the selected APIs, so `show` needs the list's `--api`. */
 function showHint({ example }: ListFacts, parsed: PrintArguments, run: Run): Hint | null {
   const isLiveCapture = run.inputs.isInterface;
   if (example === null || isLiveCapture) return null;
@@ -113,6 +116,7 @@ function showHint({ example }: ListFacts, parsed: PrintArguments, run: Run): Hin
   return { purpose: `One exchange in ${filters.length > 0 ? 'detail' : 'full'}`, words };
 }
 
+/** The `--api` option that selects these APIs. Empty for the default, which is DescribeConfigs alone. */
 function apiWords(apis: PrintArguments['api']): string[] {
   if (apis === 'all') return ['--api', 'all'];
   if (apis === undefined || (apis.size === 1 && apis.has(DESCRIBE_CONFIGS))) return [];

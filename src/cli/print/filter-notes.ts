@@ -20,7 +20,7 @@ export function shownOptions(filter: Filter | null, { redactor }: Run): OptionWo
   return redactor === null ? options : withPlaceholders(options);
 }
 
-/** `--topic orders --since +10s` */
+/** The filter as command-line text, such as `--topic orders --since +10s`. */
 export function filterText(filter: Filter, run: Run): string {
   return unwrapped(commandText(withOptions([], shownOptions(filter, run))));
 }
@@ -32,7 +32,7 @@ export function filterHeading(filter: Filter, hidden: HiddenProblems, run: Run):
   return leftOut === '' ? heading : `${heading} (leaves out ${leftOut})`;
 }
 
-/** {@link filterHeading}, as a caution if the filter hides a problem. */
+/** The line of {@link filterHeading} as a table cell, which is highlighted if the filter hides a problem. */
 export function filterCell(filter: Filter, hidden: HiddenProblems, run: Run, cells: Cells): Cell {
   const text = filterHeading(filter, hidden, run);
   return hidden.proven + hidden.possible > 0 ? cells.notable(text) : cells.plain(text);
@@ -51,7 +51,10 @@ export function filterHints(filter: Filter, span: IsoTimeSpan, run: Run): string
   ];
 }
 
-/** Says how to find a record if the capture has records, and `--key` is neither a config in the capture nor close to one of Kafka's. */
+/**
+ * Says how to find a record by its key, for a user who may have taken `--key` for that. This is assumed if the capture has records, and the
+ * value matches no config in the capture and resembles none that Kafka defines.
+ */
 function recordKeyHints(filter: Filter, run: Run): string[] {
   const key = filter.unmatchedKey;
   const hasRecords = recordApis.values().some((api) => run.totals?.apis.has(api));
@@ -65,8 +68,10 @@ function recordKeyHints(filter: Filter, run: Run): string[] {
 }
 
 /**
- * The lines for a `--key` that matched no config. The output may still have exchanges, since `--key` also keeps refused requests. A key
- * that Kafka defines is no typing error, so it gets these lines only with `includesKafkaKeys`, and only if the capture has other keys.
+ * The note for a `--key` that matched no config. The output may still have exchanges, since `--key` also keeps refused requests.
+ *
+ * A key that Kafka defines is no typing error, so by default it gets no note. With `includesKafkaKeys`, it gets the note if the capture has
+ * other names to suggest.
  */
 export function unmatchedKeyLines(filter: Filter, run: Run, { includesKafkaKeys = false } = {}): string[] {
   const key = filter.unmatchedKey;
@@ -76,8 +81,8 @@ export function unmatchedKeyLines(filter: Filter, run: Run, { includesKafkaKeys 
   if (isKafkaKey(key) && !(includesKafkaKeys && hints.length > 0)) return [];
 
   const recordHints = recordKeyHints(filter, run);
-  const meant = nearest(key, kafkaKeys());
-  if (hints.length === 0 && meant !== null) hints.push(`Kafka has a similar key: ${JSON.stringify(meant)}.`);
+  const similarKey = nearest(key, kafkaKeys());
+  if (hints.length === 0 && similarKey !== null) hints.push(`Kafka has a similar key: ${JSON.stringify(similarKey)}.`);
   if (hints.length === 0) return recordHints;
   return [`No config matches ${filterText(filter, run)}.`, ...(run.redactor ? [] : hints), ...recordHints];
 }
@@ -94,7 +99,7 @@ function kafkaKeys(): string[] {
   return `${brokerKeyNames}${otherKeyNames}`.split('\n');
 }
 
-/** Names may contain spaces, so a list that lost its commas in PowerShell can't be told from one name. */
+/** Warns of a value with spaces. PowerShell may pass an unquoted `a,b` as `a b`, which is read as one name, since names may have spaces. */
 function spaceHints({ clientId, principal, group, resource, topic, key }: Filter['options']): string[] {
   const hasSpaceBetweenWords = (value: string) => /[^ ,] +[^ ,]/.test(value);
   const isRegex = (value: string) => /\/[a-z]*$/.test(value);
@@ -103,13 +108,13 @@ function spaceHints({ clientId, principal, group, resource, topic, key }: Filter
     .map(([option]) => `The value of ${option} was read as one name with spaces. In PowerShell, a list needs quotes: "a,b".`);
 }
 
-/** `--resource broker` selects the resources of any type that are named "broker". */
+/** Warns of a resource type without a colon: `--resource broker` selects the resources that are named "broker", not all brokers. */
 function resourceTypeHints({ resource = '' }: Filter['options']): string[] {
   const [, type] = /(?:^|,)(topic|group|broker|broker-logger|client-metrics)s?(?:,|$)/i.exec(resource) ?? [];
   return type === undefined ? [] : [`Without a colon, the value is a name. For all resources of that type, write --resource "${type}:*".`];
 }
 
-/** The line that an empty result must begin with if connections were not decrypted. The closing text then doesn't repeat it. */
+/** The lines that begin an empty result if connections were not decrypted. Marks them as reported, so that they are printed only once. */
 export function undecryptedNote(unread: readonly Unread[], run: Run): string[] {
   const lines = undecryptedLines(unread);
   if (lines.length > 0) run.outcome.markReported(['not-kafka']);

@@ -1,9 +1,12 @@
 import type { Run } from '../run/run.ts';
 
-/** Longer than the 3 s at which consumers send heartbeats, so that those don't get a line each. */
+/** Longer than a consumer's default heartbeat interval of 3 s, so that a series of heartbeats can still be merged into one line. */
 const IDLE_MILLIS = 4000;
 
-/** Prints what a printer holds back, once live input has had no exchange for a few seconds. */
+/**
+ * A printer holds back similar exchanges, to merge them, until a different exchange arrives. With live input, that may take hours. So this
+ * timer calls `printPending` once there has been no exchange for a few seconds.
+ */
 export class IdleFlush {
   readonly #timer: NodeJS.Timeout;
   #failure: unknown = null;
@@ -14,7 +17,7 @@ export class IdleFlush {
         printPending();
         run.writer.flush();
       } catch (error) {
-        // Nothing can catch what a timer throws, so `stop` throws it.
+        // No caller can catch an exception from a timer, so the error is kept for `IdleFlush.stop` to throw.
         this.#failure = error;
         run.stop();
       }

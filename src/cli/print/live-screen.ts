@@ -11,7 +11,7 @@ const HOME = '\x1b[H';
 const ERASE_LINE = '\x1b[2K';
 const ERASE_BELOW = '\x1b[J';
 const TICK_MILLIS = 1000;
-/** Nothing is read during a redraw. The pause after one is this many times its duration, so redraws take at most a fifth of the time. */
+/** A redraw blocks reading. So it is followed by a pause of this many times its duration, which limits redraws to a fifth of the time. */
 const PAUSE_PER_DRAW_TIME = 4;
 /**
  * If a redraw takes longer than this multiple of its CPU time, the process was suspended, as by Ctrl-Z or Ctrl-S. The excess doesn't count
@@ -21,10 +21,13 @@ const MAX_TIME_PER_CPU_TIME = 10;
 /** An event loop that is busy for less than this share of the time is waiting for input. */
 const BUSY_UTILIZATION = 0.9;
 /** Defaults for a terminal that doesn't report its size. */
-const ROWS = 24;
-const COLUMNS = 80;
+const DEFAULT_ROWS = 24;
+const DEFAULT_COLUMNS = 80;
 
-/** Call `paceNow` after the costly work, since the wait for the next redraw depends on it. */
+/**
+ * Returns the lines of the screen. `paceNow` gives the reading delay and the redraw interval to display. Call it after the costly work,
+ * because it derives the interval from the time that this redraw has taken so far.
+ */
 type Draw = (record: SummaryRecord, paceNow: () => LivePace, columns: number, rows: number) => readonly string[];
 
 /**
@@ -88,7 +91,7 @@ export class LiveScreen implements LiveDisplay {
       isPiped: this.#isPiped,
     });
     const { terminal } = this.#streams;
-    this.#show(this.#draw(record, paceNow, terminal?.columns || COLUMNS, (terminal?.rows || ROWS) - 1));
+    this.#show(this.#draw(record, paceNow, terminal?.columns || DEFAULT_COLUMNS, (terminal?.rows || DEFAULT_ROWS) - 1));
     this.#nextRedrawAt = performance.now() + costMillis() * PAUSE_PER_DRAW_TIME;
   }
 
@@ -98,7 +101,7 @@ export class LiveScreen implements LiveDisplay {
   }
 }
 
-/** Returns a function that gives the milliseconds since now, without most of the time for which the process was suspended. */
+/** Returns a function that gives the milliseconds since this call, without most of the time for which the process was suspended. */
 function startCostTimer(): () => number {
   const began = performance.now();
   const cpuBefore = process.cpuUsage();

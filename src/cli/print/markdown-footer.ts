@@ -4,7 +4,10 @@ import { copiesNote, SHOW_COPIES } from '../../wording/duplicates.ts';
 import { provenanceText } from '../../wording/provenance.ts';
 import type { Run } from '../run/run.ts';
 
-/** The last paragraphs of Markdown output, whose reader sees neither the command line nor stderr. */
+/**
+ * The last paragraphs of Markdown output, whose reader sees neither the command line nor stderr. They say which captures were read, and how
+ * many exchanges were left out as copies that a proxy or NAT forwarded.
+ */
 export function markdownFooter({ outcome: { records, skippedCopies } }: Run, printer: TablePrinter, cells: Cells): string {
   const [first] = records;
   if (first === undefined) return '';

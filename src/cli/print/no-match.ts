@@ -15,7 +15,7 @@ import { filterHints, filterText, undecryptedNote } from './filter-notes.ts';
 /** On standard error, the lines after the first are indented. */
 const NOTE_INDENT = 2;
 
-/** The message for a filter that matched nothing. Empty if something matched. `columns` is the width of a hint with a command. */
+/** The message for a filter that matched nothing. Empty if something matched. A hint that contains a command is wrapped at `columns`. */
 export function noMatchLines(scope: Scope, run: Run, columns = noteColumns(run)): string[] {
   const { filter, model } = scope;
   const { record } = model.capture;
@@ -26,7 +26,7 @@ export function noMatchLines(scope: Scope, run: Run, columns = noteColumns(run))
   return [...nothingMatches(filter, record, run, []), ...hintLines(hints, run, columns)];
 }
 
-/** Like {@link noMatchLines}, for a caller that knows that nothing matched. `asked` is the filter as the user gave it. */
+/** The lines "Nothing matches …", with hints, for a caller that already knows that nothing matched. `asked` is the text for the "…". */
 export function nothingMatches(
   filter: Filter,
   record: SummaryRecord,
@@ -50,7 +50,10 @@ export function missingNameHints({ options }: Filter, model: Model, groupHints: 
   return hints.map((hint) => fillPlaceholders(hint, { topic: options.topic, group: options.group }));
 }
 
-/** Only a hint with a command is wrapped here, since the caller would break the command without a backslash. */
+/**
+ * Turns hints into redacted lines of text. A hint that contains a command is wrapped here, because a line break in a command needs a
+ * backslash, which the caller's wrapping would not add. Any other hint stays one line.
+ */
 export function hintLines(hints: readonly Message[], run: Run, columns = noteColumns(run)): string[] {
   const textOf = (words: Message) => run.redactor?.message(words) ?? messageText(words);
   return hints.flatMap((hint) => (hasCommand(hint) ? wrapAdvice(hint, columns, textOf) : textOf(hint)));

@@ -49,10 +49,13 @@ const MEANINGS: Readonly<Record<RowType, string | null>> = {
   unpaired: 'topics or groups without a partner, if the sides are patterns',
 };
 
-/** These rows need no decoded request. */
+/** The types of rows that a capture can have even if no Kafka request could be read. */
 const NETWORK_TYPES: readonly RowType[] = ['notKafka', 'tls', 'path', 'openConnections', 'unseen'];
 
-/** The note for an empty `--rows`. It says that there are no such rows, or that the capture can't tell, and then what the rows mean. */
+/**
+ * The note for when `--rows` finds nothing. It says that there are no such rows, or that the capture can't tell, and then what the rows
+ * mean. Null for a type whose command explains an empty result itself.
+ */
 export function noRowsText(type: RowType, scope: Scope): string | null {
   const meaning = MEANINGS[type];
   if (meaning === null) return null;
@@ -69,9 +72,9 @@ export function noRowsText(type: RowType, scope: Scope): string | null {
 function doubtAbout(type: RowType, { model, filteredCounts }: Scope): string | null {
   if (model.capture.record?.frames.requests === 0 && !NETWORK_TYPES.includes(type)) return 'no Kafka request could be read';
 
-  // `filteredCounts.requests` has several stores for the exchanges that match the filter, among them one for requests.
+  // The outer `requests` is a group of stores that count only the exchanges that match the filter. The inner one is a store in that group.
   const { requests: requestStore } = filteredCounts.requests;
-  // By API key, a version that Kafka 4 rejects but that was the broker's highest. The client may well support a newer one.
+  // By API key, a version that Kafka 4 rejects, and that was the broker's highest. The client itself may support a newer version.
   const versionsLimitedByBroker = requestStore.oldBrokerMaximums;
   if (type !== 'belowKafka4' || versionsLimitedByBroker.size === 0) return null;
 

@@ -1,9 +1,9 @@
 import type { SummaryRecord } from '../../contract/records.ts';
 import { Liveness, type SteadyPace } from '../../dissection/time/liveness.ts';
 
-/** A smaller delay is not reported. libpcap holds packets back for up to a second, and so may a redraw. */
+/** A smaller delay is normal, and not reported: libpcap holds packets back for up to a second, and a redraw may block reading as long. */
 const NOTABLE_MILLIS = 3000;
-/** How steadily a pipe with old packets must deliver them to count as live. */
+/** A pipe with old packets counts as live once their age on arrival has stayed within the tolerance for `forMillis`. */
 const LIVE_PACE: SteadyPace = { toleranceMillis: 2000, forMillis: 5000 };
 /** Two clocks may drift apart by 500 ppm, the frequency tolerance of NTP (MAXFREQ in RFC 5905). */
 const MAX_DRIFT = 0.0005;
@@ -19,8 +19,8 @@ export interface ReadingSample extends Pick<SummaryRecord, 'packets' | 'firstTim
  * Estimates how far reading is behind a live capture, from a sample every second or so.
  *
  * The age of the latest packet alone doesn't tell: the network may be quiet, and a pipe may carry an old file or come from a host with
- * another clock. So only packets that were just read count, and only by how much their age exceeds the smallest age seen. If
- * packets were once 60 s old when they were read, and are now at least 68 s old, reading is 8 s behind.
+ * another clock. So only packets that were just read are considered, and the smallest age seen so far is taken as the offset between the
+ * clocks. If packets were once 60 s old when they were read, and are now at least 68 s old, reading is 8 s behind.
  */
 export class ReadingDelay {
   /** A lower bound of the delay, or null if reading keeps up. */
@@ -64,6 +64,7 @@ export class ReadingDelay {
     const capturedAt = Date.parse(lastTime);
     this.#liveness.add({ now, firstPacketAt: Date.parse(firstTime), latestPacketAt: capturedAt, hasWaited });
 
+    // The bound is first loosened by the drift that is possible since the previous sample.
     this.#clockOffsetMillis = Math.min(this.#clockOffsetMillis + (now - previous.now) * MAX_DRIFT, now - capturedAt);
     return previous.now - capturedAt - this.#clockOffsetMillis;
   }

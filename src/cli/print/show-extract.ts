@@ -5,7 +5,7 @@ import type { Run } from '../run/run.ts';
 import { extract } from './extract-output.ts';
 import { notFoundError, ShowSelector } from './show-selector.ts';
 
-/** Implements `show -w`: writes the packets of the wanted exchange. If there is none, it throws and leaves the file as it is. */
+/** Implements `show -w`: writes the packets of the wanted exchange to `path`. If no exchange matches, it throws without writing. */
 export async function extractExchange(wanted: WantedExchange, parsed: PrintArguments, run: Run, path: string): Promise<void> {
   const selector = await ShowSelector.create(wanted, parsed, run);
   const pass = {
@@ -15,7 +15,8 @@ export async function extractExchange(wanted: WantedExchange, parsed: PrintArgum
     namesTopics: selector.contentFilter !== null,
     // The wanted exchange may be the copy that a proxy forwarded.
     showsCopies: true,
-    // With `continue`, exchanges are numbered as the main command has printed them, even if the captures are read again.
+    // The captures may have to be read again, as when they turn out to be concatenated. With `continue`, the exchanges that were already
+    // read keep their numbers, as they do in the main command's list, from which the user took the number.
     ifAbandoned: wanted.isUnique ? 'continue' : undefined,
     beforeWriting() {
       if (selector.isEmpty && run.outcome.exitCode !== ExitCode.unreadable) throw notFoundError(run, selector.notFoundMessage);

@@ -15,11 +15,12 @@ const NUMBERING_NOTE = 'If you listed exchanges with --api, pass the same --api 
 export class ShowSelector implements ExchangeFilter {
   /** Selects the resources and configs within an exchange. */
   readonly contentFilter: Filter | null;
-  /** Set if the user may have taken the number from a list made with `--api`, where it meant another exchange. */
+  /** A reminder that exchange numbers depend on `--api`. Null if `--api` is given, or the exchange is selected independently of it. */
   readonly numberingNote: string | null;
   readonly #wanted: WantedExchange;
   readonly #run: Run;
   #exchangeCount = 0;
+  /** The exchanges that match the argument of `show`. `#selectedCount` counts those of them that also pass `contentFilter`. */
   #matchCount = 0;
   #selectedCount = 0;
 
